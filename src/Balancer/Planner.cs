@@ -2,9 +2,8 @@ using System.Collections.Immutable;
 
 namespace ShardStore.Balancer;
 
-/// <summary>The balancer's one question. Pure: the same snapshot, time and seed give the same answer, whatever the
-/// order of the lists in the snapshot. To compare strategies side by side, ask twice with another
-/// <see cref="BalancingPolicy.Mode"/>.</summary>
+/// <summary>The balancer's one question: which actions lower the expected points of the policy's objective. Pure: the
+/// same snapshot, time and seed give the same answer, whatever the order of the lists in the snapshot.</summary>
 public static class Planner
 {
     /// <param name="snapshot">Everything the decision may know; refused with an
@@ -14,67 +13,39 @@ public static class Planner
     public static Decision Decide(ClusterSnapshot snapshot, long nowMs, ulong seed) =>
         Decide(snapshot, nowMs, seed, PredictiveParts.All);
 
-    /// <summary>The same for a simulation that leaves parts of predictive balancing out.</summary>
+    /// <summary>The same with parts of predictive balancing left out.</summary>
     internal static Decision Decide(ClusterSnapshot snapshot, long nowMs, ulong seed, PredictiveParts parts)
     {
-        var round = Begin(snapshot, nowMs, seed, parts);
-        var outlooks = OutlookReport.OfAll(round.State, round.PolicyRules, nowMs);
-        var recommender = Carry(round);
+        var round = new Round(snapshot, nowMs, seed, parts, isExplained: true);
+        var outlooks = round.Outlooks.OfAll();
+        var recommender = new Recommender(round);
+        var endangered = Enumerable.Range(0, outlooks.Length)
+            .Where(node => outlooks[node].Worst.BreachMsAct is not null && recommender.IsBelieved(node)).ToList();
+        recommender.Plan();
+        ImmutableArray<Recommendation> rows = [.. recommender.Ranked()];
         return new Decision
         {
-            Strategy = snapshot.Policy.Mode == BalancerMode.Off ? "off" : round.Strategy.Name,
+            Strategy = snapshot.Policy.Mode.ToString().ToLowerInvariant(),
             PolicyVersion = snapshot.Policy.Version,
-            Recommendations = [.. recommender.Ranked()],
-            Advice = [.. recommender.Advice],
+            Recommendations = rows,
+            Advice = [.. endangered.SelectMany(node => AdviceRules.For(round, node, outlooks[node].Worst, rows))],
             Outlooks = outlooks,
-            Rejections = round.Rejections(),
-            Refusals = round.Refusals(),
-            WhyNothing = WhyNothing(round, recommender, outlooks),
+            Rejections = round.Refusals!.Counts(),
+            Refusals = round.Refusals.OfShards(round.IsMoving),
+            WhyNothing = rows.Length > 0 ? ""
+                : snapshot.Policy.Mode == BalancerMode.Off ? "The balancer is off."
+                : endangered.Count == 0 ? Explanations.NothingToDo(round, outlooks)
+                : Explanations.AllDropped(round, outlooks[endangered.MaxBy(round.Worth.HarmOf)].Node),
         };
     }
 
-    /// <summary>The rows of <see cref="Decide"/> without the outlooks, which only people read: in a simulation of many
-    /// shards they would take most of the time.</summary>
-    internal static IEnumerable<Recommendation> Recommend(
-        ClusterSnapshot snapshot, long nowMs, ulong seed, PredictiveParts parts) =>
-        Carry(Begin(snapshot, nowMs, seed, parts)).Ranked();
-
-    internal static Round Begin(ClusterSnapshot snapshot, long nowMs, ulong seed, PredictiveParts parts)
+    /// <summary>The rows of <see cref="Decide"/> that start now, without all that only people read: in a simulation
+    /// that would take most of the time.</summary>
+    internal static IEnumerable<Recommendation> Due(
+        ClusterSnapshot snapshot, long nowMs, ulong seed, PredictiveParts parts)
     {
-        SnapshotChecks.Check(snapshot);
-        IMoveStrategy strategy = snapshot.Policy.Mode == BalancerMode.Reactive
-            ? new ReactiveStrategy() : new PredictiveStrategy(parts);
-        var nodes = IdOrder.Sorted(snapshot.Nodes);
-        if (strategy.PlansWithMeasured)
-        {
-            nodes = Array.ConvertAll(
-                nodes, node => node with { BackgroundCores = null, LatelyUnexplainedCores = null });
-        }
-        var shards = IdOrder.Sorted(snapshot.Shards);
-        var state = new PlanState(nodes, shards, strategy.ReadDemand(shards, snapshot.Policy), snapshot.Costs);
-        state.Measure(SettlingNodes.Of(snapshot, nowMs));
-        var round = new Round(snapshot, state, strategy, new Instant(nowMs, seed));
-        PendingInfluence.Apply(round);
-        return round;
-    }
-
-    private static Recommender Carry(Round round)
-    {
-        var recommender = new Recommender(round);
-        recommender.AddDrains();
-        if (round.Policy.Mode != BalancerMode.Off)
-            recommender.AddRelief();
-        return recommender;
-    }
-
-    private static string WhyNothing(Round round, Recommender recommender, ImmutableArray<OverloadOutlook> outlooks)
-    {
-        if (recommender.Rows.Count > 0)
-            return "";
-        if (round.Policy.Mode == BalancerMode.Off)
-            return "The balancer is off.";
-        return recommender.StuckNode.IsNone
-            ? Explanations.NothingToDo(round, outlooks)
-            : Explanations.AllDropped(round, recommender.StuckNode);
+        var recommender = new Recommender(new Round(snapshot, nowMs, seed, parts, isExplained: false));
+        recommender.Plan();
+        return recommender.Ranked().Where(row => row.ExecuteAtMs <= nowMs);
     }
 }

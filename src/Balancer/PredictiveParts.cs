@@ -6,8 +6,8 @@ public enum PredictivePart : byte
     /// <summary>Knowing how demand goes on. Without: the last value is expected to stay, with the spread that it was
     /// measured to have over each number of steps.</summary>
     Forecasts = 1,
-    /// <summary>Moving in the trough before the deadline, and not yet against a mere chance. Without: each move starts
-    /// at once, outside the quiet hours.</summary>
+    /// <summary>Starting a move when it is worth most. Without: each one that is planned starts at once, outside the
+    /// quiet hours.</summary>
     Trough = 2,
     /// <summary>Counting moves under way as done. Without: nodes are judged by what they hold now. A shard still makes
     /// one move at a time, and limits on how many run hold.</summary>

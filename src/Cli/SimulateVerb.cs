@@ -28,7 +28,7 @@ internal static class SimulateVerb
         "Which traces of the folder to take, such as 'shards_*'.");
 
     private static readonly Setting<IReadOnlyList<SimulatedStrategy>> Balancer = Some("balancer",
-        "Balancers to compare; oracle: predictive that knows what comes; objective: a planner without margins.",
+        "Balancers to compare; oracle: predictive that knows what comes.",
         Enum.GetValues<SimulatedStrategy>(), SimulateJson.Word) with
     {
         Default = new Parsed<IReadOnlyList<SimulatedStrategy>>(Enum.GetValues<SimulatedStrategy>()),

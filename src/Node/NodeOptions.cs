@@ -69,6 +69,10 @@ public sealed record NodeOptions
     public required string Zone { get; init; }
     public required double CapacityCores { get; init; }
 
+    /// <summary>What its disk can write and its network carry. Unit: MiB/s; 0: no limit.</summary>
+    public double CapacityDiskMb { get; init; }
+    public double CapacityNetworkMb { get; init; }
+
     /// <summary>Threads that serve the shards, each its own part of them.</summary>
     public int Loops { get; init; } = 1;
 

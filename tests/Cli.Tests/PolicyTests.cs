@@ -41,6 +41,15 @@ public sealed class PolicyTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_check_names_the_fields_that_have_no_effect()
+    {
+        _admin.Answer(
+            "POST /api/v1/policy/check",
+            """{"version":3,"changes":[],"new":[],"gone":[],"withoutEffect":["$.triggers.reserve"]}""");
+        Assert.Contains("$.triggers.reserve has no effect", (await CtlAsync("policy", "check", _file)).Output);
+    }
+
+    [Fact]
     public async Task The_history_tells_what_each_version_changed()
     {
         _admin.Answer("GET /api/v1/policy/versions", """

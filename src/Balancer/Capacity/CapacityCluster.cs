@@ -18,9 +18,12 @@ internal sealed class CapacityCluster
         _snapshot = snapshot;
         _nodes = [.. snapshot.Nodes.OrderBy(node => node.Id)];
         _shards = [.. snapshot.Shards.OrderBy(shard => shard.Id)];
-        _state = new PlanState(_nodes, _shards, DemandGrid.Flat(_shards), snapshot.Costs);
         // What was learnt over many seconds counts for every node, not what one moment leaves unexplained.
-        _state.Measure(_nodes.Select(node => node.Id).ToHashSet());
+        _state = new PlanState(snapshot with
+        {
+            Nodes = [.. _nodes.Select(node => node with { LatelyUnexplainedCores = node.BackgroundCores })],
+            Policy = BalancingPolicy.Default,
+        }, nowMs: long.MaxValue);
     }
 
     /// <summary>Cores of a node that would be added.</summary>
@@ -77,7 +80,7 @@ internal sealed class CapacityCluster
     /// <summary>What is measured beyond the shards' costs. Of a node that is down nothing is known: it idles as the
     /// others when it returns.</summary>
     private double Idle(int node) => _nodes[node].State == NodeState.Down
-        ? _snapshot.Costs.IdleCores : Math.Max(0, _state.Curves[node].BackgroundCores);
+        ? _snapshot.Costs.IdleCores : Math.Max(0, _state.Cpu.Background(node));
 
     private double AddedIdle() => Enumerable.Range(0, _nodes.Length).Average(Idle);
 
@@ -86,7 +89,8 @@ internal sealed class CapacityCluster
         var demand = _shards[shard].Demand;
         var reads = demand.OpsPerSecond > 0 ? demand.ReadsPerSecond / demand.OpsPerSecond : 0.5;
         return new ShardTraits(
-            _shards[shard].SizeBytes, reads, _state.Costs.Leader(shard), _state.Costs.Follower(shard));
+            _shards[shard].SizeBytes, reads, _state.Cpu.Costs.Of(shard, ReplicaRole.Leader),
+            _state.Cpu.Costs.Of(shard, ReplicaRole.Follower));
     }
 
     /// <summary>Copies that have no vote yet are part of moves under way, which are left out.</summary>

@@ -130,7 +130,8 @@ public sealed class LoadCalibration(int latelySamples = 0)
     {
         if (!_unexplained.TryGetValue(node, out var samples))
             return null;
-        double[] sorted = [.. samples.Skip(samples.Count - newest).Order()];
+        var sorted = samples.ToArray().AsSpan(Math.Max(0, samples.Count - newest));
+        sorted.Sort();
         return sorted[sorted.Length / 2];
     }
 

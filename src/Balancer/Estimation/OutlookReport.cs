@@ -4,83 +4,123 @@ using System.Runtime.InteropServices;
 namespace ShardStore.Balancer;
 
 /// <summary>Turns the planner's curves into what an operator reads: breach times and who causes them.</summary>
-internal static class OutlookReport
+internal sealed class OutlookReport(PlanState state, TriggerRules rules, long nowMs)
 {
-    private static readonly double s_highSigmasMin = Gauss.Sigmas(OverloadOutlook.HighLevelMin);
+    private readonly PlanTimes _times = state.Grid.Times;
+    private readonly double _actSigmas = Gauss.Sigmas(rules.ActQuantile);
+    private readonly double _highSigmas = Gauss.Sigmas(Math.Max(rules.ActQuantile, OverloadOutlook.HighLevelMin));
+    private readonly (double Median, double Spread)[] _loads = new (double, double)[state.Grid.Times.Count];
 
-    public static ImmutableArray<OverloadOutlook> OfAll(PlanState state, RiskRules rules, long nowMs)
+    /// <summary>By node: that of its CPU, with the others in it.</summary>
+    public ImmutableArray<OverloadOutlook> OfAll()
     {
-        var parts = NodeParts.OfAll(state, Array.ConvertAll(state.Curves, curve => WorstStep(curve, rules)));
-        var outlooks = new OverloadOutlook[parts.Length];
+        var outlooks = new OverloadOutlook[state.Nodes.Length];
         for (var node = 0; node < outlooks.Length; node++)
-            outlooks[node] = Of(state, node, rules, nowMs, parts[node]);
+            outlooks[node] = Of(NodeChange.None(node));
+        AddContributions(outlooks);
         return ImmutableCollectionsMarshal.AsImmutableArray(outlooks);
     }
 
-    public static OverloadOutlook Of(PlanState state, int node, RiskRules rules, long nowMs) =>
-        Of(state, node, rules, nowMs, NodeParts.Of(state, node, WorstStep(state.Curves[node], rules)));
-
-    /// <summary>The step whose demand makes the node's load at its worst.</summary>
-    private static int WorstStep(NodeCurve curve, RiskRules rules) =>
-        curve.DemandStep(curve.Risk(rules, CostChange.None).WorstStep);
-
-    private static OverloadOutlook Of(PlanState state, int node, RiskRules rules, long nowMs, NodeParts parts)
+    /// <summary>Of one node as a change would leave it, without what its shards contribute.</summary>
+    public OverloadOutlook Of(NodeChange change) => Of(state.Cpu, change) with
     {
-        var curve = state.Curves[node];
-        var grid = state.Grid;
-        var risk = curve.Risk(rules, CostChange.None);
-        var median = Fractions(curve, grid.Steps, 0, rules.Correlation);
-        var high = Fractions(curve, grid.Steps, Math.Max(rules.ActSigmas, s_highSigmasMin), rules.Correlation);
-        var breaches = BreachesMs(curve, grid, rules, nowMs);
+        Others =
+        [
+            .. state.Resources.Skip(1).Where(curves => double.IsFinite(curves.Capacity(change.Node)))
+                .Select(curves => Of(curves, change)),
+        ],
+    };
+
+    public OverloadOutlook Of(ResourceCurves curves, NodeChange change)
+    {
+        curves.Read(change, _loads);
+        var (probability, actMs) = Crossing(curves.Limit, 1 - rules.ActQuantile);
+        var steps = _loads[_times.FirstStep..];
+        var (peak, excess, peakSpan) = (0.0, 0.0, 0);
+        for (var span = 0; span < _loads.Length; span++)
+        {
+            var (median, spread) = _loads[span];
+            peak = Math.Max(peak, median + (_actSigmas * spread));
+            excess += _times.Seconds(span) * Gauss.MeanExcess(curves.Limit, median, spread);
+            peakSpan = span >= _times.FirstStep && median > _loads[peakSpan].Median + 1e-9 ? span : peakSpan;
+        }
         return new OverloadOutlook
         {
-            Node = state.Nodes[node].Id,
-            Threshold = rules.Threshold,
-            Limit = curve.Limit(rules),
-            CurrentFraction = median[0],
-            StepSeconds = grid.StepSeconds,
-            Median = [.. median.AsSpan(1)],
-            High = [.. high.AsSpan(1)],
-            Probability = risk.Probability,
-            PeakFraction = curve.LikelyPeak(rules, CostChange.None),
-            PeakMs = nowMs + (long)(grid.EndSeconds(risk.WorstStep) * 1000),
-            BreachMsP50 = breaches.Half,
-            BreachMsAct = breaches.Act,
-            UntrustedShare = parts.UntrustedShare,
-            BackgroundCores = curve.BackgroundCores,
-            Contributions = parts.Shards,
+            Node = state.Nodes[change.Node].Id,
+            Resource = curves.Resource,
+            Threshold = curves.Limit,
+            CurrentFraction = _loads[0].Median,
+            StepSeconds = _times.StepSeconds,
+            Median = [.. steps.Select(load => load.Median)],
+            High = [.. steps.Select(load => load.Median + (_highSigmas * load.Spread))],
+            Probability = probability,
+            ExcessSeconds = excess,
+            PeakFraction = actMs is null ? peak : LikelyPeak(Math.Max(peak, curves.Limit)),
+            PeakMs = nowMs + (long)(_times.End(peakSpan) * 1000),
+            BreachMsP50 = probability > 0.5 ? Crossing(curves.Limit, 0.5).AtMs : null,
+            BreachMsAct = actMs,
         };
     }
 
-    private static double[] Fractions(NodeCurve curve, int steps, double sigmas, double correlation)
+    /// <summary>The chance of passing a level within the horizon, and when that of having passed it reaches a given
+    /// one: placed within its span in proportion, null if never.</summary>
+    private (double Probability, long? AtMs) Crossing(double level, double chance)
     {
-        var fractions = new double[steps];
-        for (var i = 0; i < steps; i++)
-            fractions[i] = curve.Fraction(i, sigmas, correlation);
-        return fractions;
+        var crossing = new CrossingChance(level);
+        var (before, atMs) = (0.0, default(long?));
+        for (var span = 0; span < _loads.Length; span++)
+        {
+            var (median, spread) = _loads[span];
+            // Spans within the first step are no new tries.
+            if (span == 0 || span >= _times.FirstStep)
+                crossing.Add(median, spread);
+            var after = Math.Max(before, Math.Max(crossing.Probability, Gauss.TailAbove(level, median, spread)));
+            if (atMs is null && after > chance)
+            {
+                var left = (after - chance) / (after - before);
+                atMs = nowMs + (long)(1000 * (_times.End(span) - (left * _times.Seconds(span))));
+            }
+            before = after;
+        }
+        return (before, atMs);
     }
 
-    /// <summary>When the chance of having passed the threshold reaches one half, and the chance to act on; each placed
-    /// within its step in proportion, null if never.</summary>
-    private static (long? Half, long? Act) BreachesMs(NodeCurve curve, DemandGrid grid, RiskRules rules, long nowMs)
+    /// <summary>The highest level that is passed at some time with the chance that is announced, which is more than
+    /// that quantile of any one step. So a node that is expected to pass its limit has a peak above it.</summary>
+    private double LikelyPeak(double passed)
     {
-        var crossing = new CrossingChance(curve.Limit(rules));
-        (long? Half, long? Act) at = (null, null);
-        for (var i = 0; i < grid.Steps && (at.Half is null || at.Act is null); i++)
-        {
-            var before = crossing.Probability;
-            var median = curve.Fraction(i, 0, rules.Correlation);
-            crossing.Add(median, curve.Fraction(i, 1, rules.Correlation) - median);
-            at = (at.Half ?? Passed(0.5), at.Act ?? Passed(rules.ActChance));
+        for (var step = 0.512; step > 0.001; step /= 2)
+            passed += Crossing(passed + step, 1 - rules.ActQuantile).AtMs is null ? 0 : step;
+        return passed;
+    }
 
-            long? Passed(double chance)
+    /// <summary>Goes from shard to shard: from node to node every look at a forecast would miss the cache.</summary>
+    private void AddContributions(OverloadOutlook[] outlooks)
+    {
+        var parts = outlooks.Select((outlook, node) => (
+            Span: Enumerable.Range(0, _times.Count).First(span => _times.End(span) * 1000 >= outlook.PeakMs - nowMs),
+            Shards: new ShardContribution[state.ShardsOf(node).Length], Count: 0, All: 0.0, Untrusted: 0.0)).ToArray();
+        for (var shard = 0; shard < state.Shards.Length; shard++)
+        {
+            foreach (var (node, _) in state.Replicas(shard))
             {
-                if (crossing.Probability <= chance)
-                    return null;
-                var left = (crossing.Probability - chance) / (crossing.Probability - before);
-                return nowMs + (long)(Math.Max(0, i - left) * grid.StepSeconds * 1000);
+                ref var part = ref parts[node];
+                var cores = state.Cpu.Amount(shard, state.HolderRole(shard, node), part.Span);
+                part.Shards[part.Count++] = new ShardContribution(
+                    state.IdOf(shard), state.Leader(shard) == node, cores);
+                part.All += cores;
+                part.Untrusted += state.Grid.IsTrusted(shard) ? 0 : cores;
             }
         }
-        return at;
+        for (var node = 0; node < outlooks.Length; node++)
+        {
+            var part = parts[node];
+            outlooks[node] = outlooks[node] with
+            {
+                Contributions = ImmutableCollectionsMarshal.AsImmutableArray(part.Shards),
+                UntrustedShare = part.All > 0 ? part.Untrusted / part.All : 0,
+                BackgroundCores = state.Cpu.Background(node),
+            };
+        }
     }
 }

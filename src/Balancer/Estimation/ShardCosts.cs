@@ -1,12 +1,10 @@
+using System.Numerics.Tensors;
+
 namespace ShardStore.Balancer;
 
-/// <summary>Cores per op of every shard, as leader and as follower: the cost model at the shard's own mix of reads and
-/// writes, corrected by CPU that was attributed to it, and scaled so that all shards together do not exceed what their
-/// nodes measured. The scale only goes down: what is measured beyond the model belongs to no shard.</summary>
+/// <summary>What every shard takes of one resource, as leader and as follower.</summary>
 internal sealed class ShardCosts
 {
-    private const double ScaleMin = 0.02;
-
     /// <summary>Attribution may correct the model by that factor either way; beyond it the sample is taken for a
     /// glitch.</summary>
     private const double AttributionFactorMax = 20;
@@ -16,29 +14,38 @@ internal sealed class ShardCosts
     private readonly double[] _leader;
     private readonly double[] _follower;
 
-    public ShardCosts(ShardLoad[] shards, CostModel model)
+    private ShardCosts(ShardLoad[] shards, Func<ShardLoad, (double Leader, double Follower)> price)
     {
-        _leader = new double[shards.Length];
-        _follower = new double[shards.Length];
+        (_leader, _follower) = (new double[shards.Length], new double[shards.Length]);
         for (var i = 0; i < shards.Length; i++)
-            (_leader[i], _follower[i]) = CoresPerOp(shards[i].Demand, shards[i].AttributedCpuCores, model);
+            (_leader[i], _follower[i]) = price(shards[i]);
     }
 
-    public double Leader(int shard) => _leader[shard];
-    public double Follower(int shard) => _follower[shard];
+    /// <summary>Cores per op: the cost model at the shard's own mix of reads and writes, corrected by CPU that was
+    /// attributed to it.</summary>
+    public static ShardCosts OfCpu(ShardLoad[] shards, CostModel model) =>
+        new(shards, shard => CoresPerOp(shard.Demand, shard.AttributedCpuCores, model));
 
-    /// <summary>False, and no change, where the nodes measured as much as the costs explain.</summary>
-    public bool TryScaleTo(double measuredCores, double modelledCores)
+    /// <summary>Bytes of an op, or those of a replica where the resource is filled.</summary>
+    public static ShardCosts OfBytes(ShardLoad[] shards, Resource resource) => new(shards, shard =>
     {
-        if (modelledCores <= 0 || measuredCores >= modelledCores)
-            return false;
-        var scale = Math.Max(ScaleMin, measuredCores / modelledCores);
-        for (var i = 0; i < _leader.Length; i++)
+        var ops = Math.Max(1, shard.Demand.OpsPerSecond);
+        var (served, written) = (shard.Demand.BytesPerSecond / ops, shard.WrittenBytesPerSecond / ops);
+        return resource switch
         {
-            _leader[i] *= scale;
-            _follower[i] *= scale;
-        }
-        return true;
+            Resource.Network => (served + ((shard.Replicas.Length - 1) * written), written),
+            Resource.DiskWrites => (written, written),
+            _ => (shard.SizeBytes, shard.SizeBytes),
+        };
+    });
+
+    public double Of(int shard, ReplicaRole role) =>
+        role == ReplicaRole.Leader ? _leader[shard] : role == ReplicaRole.Follower ? _follower[shard] : 0;
+
+    public void Scale(double factor)
+    {
+        TensorPrimitives.Multiply(_leader, factor, _leader);
+        TensorPrimitives.Multiply(_follower, factor, _follower);
     }
 
     /// <summary>Of one shard, before any scaling.</summary>

@@ -5,11 +5,11 @@ namespace ShardStore.Balancer.Learning;
 /// <summary>Says in a sentence or two what an agent chose, why, and who has the say.</summary>
 internal static class ChoiceText
 {
-    public static string Of(LearnedAgent agent, ArmChoice choice, KnobHand hand, BalancingPolicy policy)
+    public static string Of(LearnedAgent agent, ArmChoice choice, KnobHand hand)
     {
         var arm = KnobArm.All.First(arm => arm.Name == agent.Arms[choice.Arm]);
         var text = $"The agent {arm.Deed}"
-            + (choice.Arm == 0 ? "" : $" ({Knobs(policy, arm.Knobs.Apply(policy))})") + Reason(choice);
+            + (choice.Arm == 0 ? "" : $" ({Knobs(arm.Knobs)})") + Reason(choice);
         return hand switch
         {
             KnobHand.OwnForComparison => text + " For an hour the policy's own values are in force, to compare with.",
@@ -33,10 +33,8 @@ internal static class ChoiceText
             : ": it was worth most elsewhere, and in this cluster's last days nothing else was clearly better.";
     }
 
-    /// <summary>What differs, as policies name it.</summary>
-    private static string Knobs(BalancingPolicy own, BalancingPolicy tuned) => string.Join(", ",
-        PolicyChecks.Numbers.Where(range => range.Read(own) != range.Read(tuned)).Select(range =>
-            $"{range.Path.Split('.')[^1]} {Number(range.Read(own))} → {Number(range.Read(tuned))}"));
+    private static string Knobs(TuningKnobs knobs) => $"price of waiting × {Number(knobs.WaitingFactor)}, spread × "
+        + $"{Number(knobs.SpreadFactor)}, sight × {Number(knobs.SightFactor)}";
 
     private static string Number(double value) => value.ToString("0.###", CultureInfo.InvariantCulture);
 

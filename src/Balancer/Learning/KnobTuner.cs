@@ -145,7 +145,7 @@ public sealed class KnobTuner : ILaneKnobs
     private void Take(ArmChoice choice)
     {
         Choice = choice;
-        Explanation = ChoiceText.Of(_agent, choice, Hand, _policy);
+        Explanation = ChoiceText.Of(_agent, choice, Hand);
     }
 
     /// <summary>Whether so much time has gone by since then, or there was no then.</summary>

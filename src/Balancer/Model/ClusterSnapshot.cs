@@ -25,4 +25,13 @@ public sealed record ClusterSnapshot
 
     /// <summary>Bytes on the wire for each byte of shard, after compression, as lately observed. 1 = no gain.</summary>
     public double WireRatio { get; init; } = 1.0;
+
+    /// <summary>Time until the next decision: what can wait for it does.</summary>
+    public double DecisionSeconds { get; init; } = 10;
+
+    /// <summary>From a measurement until what is decided on it takes effect.</summary>
+    public double DelaySeconds { get; init; }
+
+    /// <summary>Nearest first; none: forecasts are taken at their word.</summary>
+    public ImmutableArray<DemandCorrection> Corrections { get; init; } = [];
 }

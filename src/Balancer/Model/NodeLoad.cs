@@ -17,7 +17,19 @@ public readonly record struct ResourceFractions(double Cpu, double Memory, doubl
 
 /// <summary>Use in absolute units: cores, bytes, bytes, bytes a second.</summary>
 public readonly record struct ResourceAmounts(
-    double CpuCores, double MemoryBytes, double DiskBytes, double NetworkBytesPerSecond);
+    double CpuCores, double MemoryBytes, double DiskBytes, double NetworkBytesPerSecond)
+{
+    public double DiskWriteBytesPerSecond { get; init; }
+
+    public double this[Resource resource] => resource switch
+    {
+        Resource.Cpu => CpuCores,
+        Resource.Memory => MemoryBytes,
+        Resource.DiskSpace => DiskBytes,
+        Resource.DiskWrites => DiskWriteBytesPerSecond,
+        _ => NetworkBytesPerSecond,
+    };
+}
 
 /// <summary>What one node reports, as of the snapshot.</summary>
 public sealed record NodeLoad
@@ -32,6 +44,12 @@ public sealed record NodeLoad
     public string Zone { get; init; } = "";
     public ResourceFractions Utilization { get; init; }
     public ResourceAmounts Used { get; init; }
+
+    /// <summary>What it has beside <see cref="CapacityCores"/>; 0: no limit is known, and none is planned.</summary>
+    public ResourceAmounts Capacity { get; init; }
+
+    /// <summary>What its used memory and disk space are expected to grow by each second.</summary>
+    public ResourceAmounts Growth { get; init; }
 
     /// <summary>Cores that no shard explains, where <see cref="LoadCalibration"/> knows them; may be negative where the
     /// shards' costs explain too much. The planner takes it while the node settles after a move; else, and where it is

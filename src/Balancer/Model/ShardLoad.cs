@@ -11,6 +11,9 @@ public readonly record struct ShardDemand(double ReadsPerSecond, double WritesPe
     public double OpsPerSecond => ReadsPerSecond + WritesPerSecond;
 }
 
+/// <summary>How far demand is above that of the last decision, and above the mean of the last few.</summary>
+public readonly record struct DemandDrift(double SinceLast, double SinceMean);
+
 /// <summary>What is known of one shard, as of the snapshot.</summary>
 public sealed record ShardLoad
 {
@@ -32,4 +35,12 @@ public sealed record ShardLoad
 
     /// <summary>Demand to come, in ops/s (reads and writes together); null where no series exists yet.</summary>
     public QuantileForecast? Forecast { get; init; }
+
+    /// <summary>Of <see cref="ShardDemand.BytesPerSecond"/>, what every replica receives and stores.</summary>
+    public double WrittenBytesPerSecond { get; init; }
+
+    /// <summary>Where <see cref="DemandCalibration"/> knows it. Unit: ops/s.</summary>
+    public DemandDrift Drift { get; init; }
+
+    internal double PresentOps => LatelyOpsPerSecond ?? Demand.OpsPerSecond;
 }

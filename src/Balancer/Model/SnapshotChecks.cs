@@ -7,6 +7,8 @@ internal static class SnapshotChecks
     public static void Check(ClusterSnapshot snapshot)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
+        if (!(snapshot.DecisionSeconds >= 0.001))
+            throw Refuse($"{snapshot.DecisionSeconds} s between decisions are not allowed; 0.001 or more are");
         var nodes = new NodeIndex(snapshot.Nodes.AsSpan());
         foreach (var node in snapshot.Nodes)
         {

@@ -1,132 +1,158 @@
-using ShardStore.Balancer.Simulation;
-
 namespace ShardStore.Balancer;
 
-/// <summary>Looks at every action that takes load off a node with harm to come, and finds the one that is worth most.
-/// </summary>
-internal sealed class ActionSearch
+/// <summary>Looks at the actions of one kind that take load off a node, for the one that is worth most.</summary>
+/// <param name="round">Whose hard rules hold.</param>
+/// <param name="source">The node.</param>
+/// <param name="starts">First and last span at whose end an action may start.</param>
+internal sealed class ActionSearch(Round round, int source, (int First, int Last) starts)
 {
-    /// <summary>Points until the end of the second span below which a node is not looked at.</summary>
-    private const double HarmMin = 0.05;
+    /// <summary>Of the nodes that may take a replica, so many of the emptiest are tried.</summary>
+    private const int TargetsMax = 8;
 
-    /// <summary>Of the nodes that may take a shard, so many of the emptiest are tried.</summary>
-    private const int TargetsMax = 16;
+    /// <summary>The same with those that may not: zones leave a third of the nodes, or fewer.</summary>
+    private const int TargetsSeenMax = 2048;
 
-    private readonly Round _round;
-    private readonly PlanState _state;
-    private readonly LoadPlan _plan;
-    private readonly ActionWorth _worth;
-    private readonly ulong[] _ties;
+    /// <summary>Leaderships that are offered in a swap, those that relieve most. With more, single ones are small.
+    /// </summary>
+    private const int SwappedMax = 8;
+
+    /// <summary>What was proposed before stays unless another action is worth so many times as much: a list that
+    /// changes with every sample cannot be approved.</summary>
+    private const double KeptFactor = 4.0 / 3;
+
+    private readonly PlanState _state = round.State;
     private PlannedAction? _best;
+    private double _rank;
 
-    public ActionSearch(Round round, LoadPlan plan, double waiting)
+    /// <summary>Null where nothing is worth its cost.</summary>
+    public PlannedAction? Find(MoveKind kind, bool maySwap)
     {
-        (_round, _state, _plan) = (round, round.State, plan);
-        _worth = new ActionWorth(round, plan, waiting);
-        _ties = Array.ConvertAll(_state.Nodes, node => SeededDraw.Mix(round.Seed ^ (ulong)node.Id.Value));
-        for (var node = 0; node < _state.Nodes.Length; node++)
-            _worth.Weigh(node);
-    }
-
-    /// <summary>Leaderships cost next to nothing: bytes are only sent where none of them is worth passing on.</summary>
-    public PlannedAction? FindBest() => Best(MoveKind.LeaderTransfer) ?? Best(MoveKind.ReplicaMove);
-
-    /// <summary>Counts an action as done.</summary>
-    public void Take(PlannedAction action)
-    {
-        var (source, target) = action.Changes(_state);
-        _plan.Apply(source);
-        _plan.Apply(target);
-        _round.AddProposed(action.Away, startsNow: true);
-        if (action.Back is { } back)
-            _round.AddProposed(back, startsNow: true);
-        _worth.Weigh(source.Node);
-        _worth.Weigh(target.Node);
-    }
-
-    private PlannedAction? Best(MoveKind kind)
-    {
-        _best = null;
-        for (var node = 0; node < _state.Nodes.Length; node++)
+        var offers = Offers(kind);
+        foreach (var offer in offers)
         {
-            if (_worth.HarmOf(node, 2) > HarmMin && _worth.HarmOf(node, int.MaxValue) > _worth.Least
-                && _state.Traits.State(node) != NodeState.Down)
-            {
-                Search(node, kind);
-            }
+            if (offer.Worth <= 0)
+                round.Refusals?.Add(offer.Away, RejectionReason.NoGain);
+            else if (offer.Worth <= _rank && !round.HasKept(offer.Away.Shard))
+                round.Refusals?.Add(offer.Away, RejectionReason.LessUseful);
+            else
+                TryTargets(offer.Away);
+        }
+        var isCopy = kind == MoveKind.ReplicaMove;
+        if (!maySwap || !round.MayTransfer(isCopy ? 1 : 2) || (isCopy && _best is not null))
+            return _best;
+        foreach (var offer in (isCopy ? Offers(MoveKind.LeaderTransfer) : offers).Take(SwappedMax))
+        {
+            if (offer.Worth - round.Worth.TransferRent > _rank || round.HasKept(offer.Away.Shard))
+                TrySwaps(offer.Away, kind);
         }
         return _best;
     }
 
-    private void Search(int source, MoveKind kind)
+    /// <summary>What may leave, its target still open; what would relieve most comes first.</summary>
+    public List<PlannedAction> Offers(MoveKind kind)
     {
+        var offers = new List<PlannedAction>();
         foreach (var shard in _state.ShardsOf(source))
         {
             var away = new MoveCandidate(shard, source, PlanState.NoNode, kind);
-            if (MoveFilters.CheckShard(_round, shard, source) != RejectionReason.None)
-                continue;
-            if (kind == MoveKind.ReplicaMove)
-                TryMoves(away);
-            else if (_state.Leader(shard) == source)
-                TryTransfers(away);
+            if ((kind == MoveKind.ReplicaMove || _state.Leader(shard) == source) && Allows(away, round.Rest(away)))
+                offers.Add(round.Worth.Of(new PlannedAction(away), starts));
         }
+        offers.Sort((a, b) => (b.Worth, a.Away.Shard).CompareTo((a.Worth, b.Away.Shard)));
+        return offers;
     }
 
-    private void TryTransfers(MoveCandidate away)
+    /// <summary>The move to each node that may take it, emptiest first.</summary>
+    public IEnumerable<MoveCandidate> Targets(MoveCandidate away, bool isOrder = false)
     {
-        var check = new PlacementCheck(_round, away) { IsReturn = true };
-        foreach (var (target, _) in _state.Replicas(away.Shard))
+        var check = new PlacementCheck(round, away, isOrder);
+        var isCopy = away.Kind == MoveKind.ReplicaMove;
+        var targets = isCopy ? round.Emptiest : round.Holders(away.Shard);
+        for (int i = 0, tried = 0; i < targets.Length && (isOrder || i < TargetsSeenMax) && tried < TargetsMax; i++)
         {
-            if (target == away.From || check.Of(target) != RejectionReason.None)
-                continue;
-            var move = away with { To = target };
-            Try(new PlannedAction(move, null, 0));
-            if (_round.LeaderTransfers + 2 <= _round.Policy.Limits.LeaderTransfersMax)
-                TrySwaps(move);
-        }
-    }
-
-    private void TrySwaps(MoveCandidate away)
-    {
-        foreach (var other in _state.ShardsOf(away.From))
-        {
-            if (_state.Leader(other) != away.To
-                || MoveFilters.CheckShard(_round, other, away.To) != RejectionReason.None)
+            var move = away with { To = targets[i] };
+            // A holder is no target for a replica: not worth a reason.
+            if (move.To != source && !(isCopy && _state.Holds(move.To, move.Shard)) && Allows(move, check.Of(move.To)))
             {
-                continue;
+                tried++;
+                yield return move;
             }
-            var back = new MoveCandidate(other, away.To, away.From, MoveKind.LeaderTransfer);
-            if (new PlacementCheck(_round, back) { IsReturn = true }.Of(away.From) == RejectionReason.None)
-                Try(new PlannedAction(away, back, 0));
         }
     }
 
-    private void TryMoves(MoveCandidate away)
+    private void TryTargets(MoveCandidate away)
     {
-        var check = new PlacementCheck(_round, away) { IsReturn = true };
-        var tried = 0;
-        foreach (var target in _round.Targets.At(_state.Grid.Steps - 1))
+        foreach (var move in Targets(away))
         {
-            if (target == away.From || check.Of(target) != RejectionReason.None)
-                continue;
-            Try(new PlannedAction(away with { To = target }, null, 0));
-            if (++tried == TargetsMax)
-                return;
+            var reason = Try(new PlannedAction(move));
+            round.Refusals?.Add(move, reason);
         }
     }
 
-    private void Try(PlannedAction action)
+    private void TrySwaps(MoveCandidate offer, MoveKind backKind)
     {
-        action = action with { Worth = _worth.Of(action) };
-        if (action.Worth > 0 && (_best is not { } best || BestFirst(action, best) < 0))
-            _best = action;
+        foreach (var away in Targets(offer))
+        {
+            foreach (var shard in _state.ShardsOf(away.To))
+            {
+                var back = new MoveCandidate(shard, away.To, source, backKind);
+                if (_state.Leader(shard) == away.To && round.Rest(back) == RejectionReason.None
+                    && new PlacementCheck(round, back).Of(source) == RejectionReason.None)
+                {
+                    Try(new PlannedAction(away, back));
+                }
+            }
+        }
     }
 
-    private int BestFirst(PlannedAction a, PlannedAction b)
+    /// <returns>What speaks against it, should another be taken.</returns>
+    private RejectionReason Try(PlannedAction action)
     {
-        var order = b.Worth.CompareTo(a.Worth);
-        order = order != 0 ? order : a.Away.Shard.CompareTo(b.Away.Shard);
-        order = order != 0 ? order : _ties[a.Away.To].CompareTo(_ties[b.Away.To]);
-        return order != 0 ? order : (a.Back?.Shard ?? -1).CompareTo(b.Back?.Shard ?? -1);
+        var isDue = starts.Last > 0 || round.Worth.IsDue(action);
+        // What is not due is only weighed to tell why.
+        if (isDue || (round.Refusals is not null && action.Back is null))
+            action = round.Worth.Of(action, starts);
+        if (action.Worth <= 0)
+            return RejectionReason.TargetWouldBreach;
+        if (!isDue)
+            return RejectionReason.NotLikelyYet;
+        var rank = !round.IsKept(action, out var isApproved) ? action.Worth
+            : isApproved ? double.PositiveInfinity
+            : KeptFactor * action.Worth;
+        if (rank <= _rank)
+            return RejectionReason.LessUseful;
+        if (Drowns(action))
+            return RejectionReason.TargetWouldBreach;
+        (_best, _rank) = (action, rank);
+        return RejectionReason.LessUseful;
+    }
+
+    /// <summary>Points could be saved by heaping all overload on one node. Its clients would not agree: when an action
+    /// takes effect, it has filled no node beyond both a limit and what the other one had.</summary>
+    private bool Drowns(PlannedAction action)
+    {
+        var times = _state.Grid.Times;
+        var span = times.After(times.End(action.Start) + TransferCosts.Of(round, action.Slower).Seconds);
+        Span<(double Median, double Spread)> loads = stackalloc (double, double)[span + 1];
+        foreach (var curves in _state.Resources)
+        {
+            var (from, to) = (curves.Median(source, span), curves.Median(action.Away.To, span));
+            curves.Read(action.AtSource(_state), loads);
+            var left = loads[span].Median;
+            curves.Read(action.AtTarget(_state), loads);
+            if (left > Math.Max(curves.Limit, from) + 1e-9
+                || loads[span].Median > Math.Max(curves.Limit, Math.Max(from, to)) + 1e-9)
+            {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private bool Allows(MoveCandidate move, RejectionReason reason)
+    {
+        if (reason != RejectionReason.None)
+            round.Refusals?.Add(move, reason);
+        return reason == RejectionReason.None;
     }
 }

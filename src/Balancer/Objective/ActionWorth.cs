@@ -1,121 +1,191 @@
+using System.Numerics.Tensors;
 using ShardStore.Balancer.Learning;
 
 namespace ShardStore.Balancer;
 
 /// <summary>
-/// What an action is worth now. Leaving it to the next decision costs the harm that it would have prevented until then.
-/// It saves the action's own cost where that proves needless: so often the action is less worth than it costs in
-/// equally likely futures, as far as the next decision knows which of them comes.
+/// What an action is worth, and when it is best begun. It saves harm at its source and adds some at its target. Its own
+/// cost counts as a rent from its start on: that is the price of acting before one must, since waiting may show it to
+/// be needless. The farther a second is away the less it counts, since later decisions will know more of it. So an
+/// action starts when it saves more than its rent, and a copy sooner where sending it later would hurt. The constants
+/// were chosen on simulated clusters.
 /// </summary>
-/// <param name="round">Whose policy and placement count.</param>
-/// <param name="plan">The loads to come.</param>
-/// <param name="waiting">Part of what is uncertain now that the next decision will know.</param>
-internal sealed class ActionWorth(Round round, LoadPlan plan, double waiting)
+internal sealed class ActionWorth
 {
-    /// <summary>Futures that are as likely as each other, in sigmas of an error that lasts.</summary>
-    private static readonly double[] s_futures = [-1.28, -0.52, 0, 0.52, 1.28];
+    /// <summary>An action must save its cost within so long.</summary>
+    private const double PaybackSeconds = 120;
 
-    /// <summary>What sending and receiving take: a quarter of a core at 100 MB/s. Unit: CPU seconds a byte, at each
-    /// end.</summary>
+    /// <summary>What is that far ahead counts 1/e, where the horizon is an hour or more. A leadership can pass again at
+    /// any time; a copy is there to stay.</summary>
+    private const double TransferSightSeconds = 200;
+    private const double CopySightSeconds = 1200;
+
+    /// <summary>Payback and sight of a copy are longer by so many times what it takes.</summary>
+    private const double PerCopySecond = 3.5;
+
+    /// <summary>Joining and leaving a group, whatever the size.</summary>
+    private const double CopyPoints = 2;
+
+    /// <summary>A gain that lasts through the horizon will outlast it, and counts so many times more.</summary>
+    private const double LastingFactor = 3;
+
+    /// <summary>A copy that is left for later is given so many times its time: others may be before it then.</summary>
+    private const double LaterFactor = 2;
+
+    /// <summary>What sending and receiving take: a quarter of a core at 100 MB/s. Unit: CPU seconds a byte.</summary>
     private const double CpuSecondsPerByte = 2.5e-9;
 
-    /// <summary>Weight of later harm between actions that are worth about the same now.</summary>
-    private const double Later = 0.02;
+    /// <summary>Share by which the price of a shard's ops may be too low.</summary>
+    private const double PriceDoubt = 0.1;
 
-    private readonly double _effort = ObjectiveParts.WeightsOf(round.Policy.Weights).Effort;
+    /// <summary>A policy that minds no cost would pass leaderships round for nothing.</summary>
+    private const double EffortMin = 0.1;
 
-    /// <summary>Of all spans, by node.</summary>
-    private readonly double[] _harm = new double[plan.Spans * round.State.Nodes.Length];
+    private readonly Round _round;
+    private readonly PlanTimes _times;
+    private readonly double _effort;
+    private readonly double _sightFactor;
 
-    /// <summary>Points of a leader transfer alone: less harm is not worth a look.</summary>
-    public double Least => _effort * ObjectiveParts.PointsPerTransfer;
+    // Weight of all that comes after each span; the last one holds for all that follows.
+    private readonly double[] _afterTransfer;
+    private readonly double[] _afterCopy;
 
-    /// <summary>Harm of a node that is expected until the end of some spans.</summary>
-    public double HarmOf(int node, int spans)
+    // Points a second, by span: what the action saves once it is done, and while its bytes are under way.
+    private readonly double[] _gains;
+    private readonly double[] _sending;
+    private double _copySight;
+
+    public ActionWorth(Round round)
+    {
+        var policy = round.Policy;
+        (_round, _times) = (round, round.State.Grid.Times);
+        _effort = Math.Max(EffortMin, ObjectiveParts.WeightsOf(policy.Weights).Effort) * policy.Tuning.WaitingFactor;
+        _sightFactor = policy.Tuning.SightFactor * Math.Min(1, policy.Triggers.HorizonMinutes / 60);
+        (_afterTransfer, _afterCopy) = (new double[_times.Count], new double[_times.Count]);
+        (_gains, _sending) = (new double[_times.Count], new double[_times.Count]);
+        Fade(_afterTransfer, (_sightFactor * TransferSightSeconds) + _times.End(1));
+        TransferRent = _effort * ObjectiveParts.PointsPerTransfer / PaybackSeconds;
+    }
+
+    /// <summary>Unit: points a second.</summary>
+    public double TransferRent { get; }
+
+    /// <summary>What a node is expected to cost, in the unit of <see cref="PlannedAction.Worth"/>.</summary>
+    public double HarmOf(int node) => Mean(_round.Harm.Of(node));
+
+    /// <summary>What a change saves one node, whatever it costs.</summary>
+    public double GainOf(NodeChange change)
+    {
+        Array.Clear(_gains);
+        _round.Harm.AddGains(change, _gains);
+        return Mean(_gains);
+    }
+
+    /// <summary>Whether leaving leaderships where they are until the next decision costs more than the rent.</summary>
+    public bool IsDue(in PlannedAction action)
+    {
+        Span<double> gains = [0, -action.Moves * TransferRent];
+        _round.Harm.AddGains(action.AtSource(_round.State), gains);
+        if (gains[1] > 0)
+            _round.Harm.AddGains(action.AtTarget(_round.State), gains);
+        return gains[1] > 0;
+    }
+
+    /// <summary>The action with its best start between two spans. Without a target it is worth what no target can
+    /// surpass.</summary>
+    public PlannedAction Of(in PlannedAction action, (int First, int Last) starts)
+    {
+        var (state, harm, hasTarget) = (_round.State, _round.Harm, action.Away.To != PlanState.NoNode);
+        Array.Clear(_gains);
+        Array.Clear(_sending);
+        harm.AddGains(action.AtSource(state), _gains);
+        if (hasTarget)
+            harm.AddGains(action.AtTarget(state), _gains, HiddenCores(action));
+        var rent = action.Moves * TransferRent;
+        if (action.Slower.Kind == MoveKind.LeaderTransfer)
+            return Best(action, starts, rent, seconds: 0);
+        var cost = TransferCosts.Of(_round, action.Slower);
+        if (double.IsInfinity(cost.Seconds) || TensorPrimitives.Max<double>(_gains) <= 0)
+            return action;
+        if (hasTarget)
+        {
+            var cores = CpuSecondsPerByte * cost.WireBytes / Math.Max(cost.Seconds, _round.Snapshot.DecisionSeconds);
+            harm.AddGains(NodeChange.None(action.Away.From), _sending, cores);
+            harm.AddGains(NodeChange.None(action.Away.To), _sending, cores);
+        }
+        TensorPrimitives.Add(_gains, LastingFactor * LastingGain(), _gains);
+        var sight = (_sightFactor * CopySightSeconds) + (PerCopySecond * cost.Seconds);
+        if (sight != _copySight)
+            Fade(_afterCopy, _copySight = sight);
+        rent += _effort * (CopyPoints + ObjectiveParts.EffortOf(cost.WireBytes, 0, 0))
+            / (PaybackSeconds + (PerCopySecond * cost.Seconds));
+        return Best(action, starts, rent, cost.Seconds);
+    }
+
+    private PlannedAction Best(in PlannedAction action, (int First, int Last) starts, double rent, double seconds)
+    {
+        var (after, left) = seconds > 0 ? (_afterCopy, Math.Exp(-seconds / _copySight)) : (_afterTransfer, 1);
+        var last = _times.Count - 1;
+        // Each holds the weighted sum of its span and all after it.
+        Span<double> gains = stackalloc double[last + 2];
+        Span<double> sending = stackalloc double[last + 2];
+        for (var span = last; span > 0; span--)
+        {
+            gains[span] = gains[span + 1] + (_gains[span] * (after[span - 1] - after[span]));
+            sending[span] = sending[span + 1] + (_sending[span] * (after[span - 1] - after[span]));
+        }
+        var best = (Worth: double.NegativeInfinity, Start: 0);
+        for (int start = starts.First, end = 1; start <= Math.Min(starts.Last, last - 1); start++)
+        {
+            if (start == 1 && seconds > 0)
+                (seconds, left) = (LaterFactor * seconds, Math.Pow(left, LaterFactor));
+            while (end < last && _times.End(end) <= _times.End(start) + seconds)
+                end++;
+            // Weight of what is left of the span in which it ends.
+            var rest = (after[start] * left) - after[end];
+            var worth = gains[end + 1] + (rest * _gains[end]) - (rent * after[start])
+                + sending[start + 1] - sending[end + 1] - (rest * _sending[end]);
+            if (worth > best.Worth)
+                best = (worth, start);
+        }
+        return action with { Worth = best.Worth, Start = best.Start };
+    }
+
+    /// <summary>What no shard explains at the source may be an error of this shard's price, and go with it. Else one
+    /// that nearly fills a node would go from each to the next.</summary>
+    private double HiddenCores(in PlannedAction action)
+    {
+        var (cpu, change, grid) = (_round.State.Cpu, action.AtTarget(_round.State), _round.State.Grid);
+        var comes = cpu.Price(change.First).Linear * grid.Median(action.Away.Shard)[0];
+        if (action.Back is { } back)
+            comes += cpu.Price(change.Second).Linear * grid.Median(back.Shard)[0];
+        var unexplained = cpu.Background(action.Away.From) - cpu.Background(change.Node);
+        return Math.Max(0, Math.Min(PriceDoubt * comes, unexplained));
+    }
+
+    /// <summary>The mean gain in the worst third of the spans.</summary>
+    private double LastingGain()
+    {
+        var (least, each) = (double.PositiveInfinity, (_gains.Length + 1) / 3);
+        for (var first = 1; first < _gains.Length; first += each)
+        {
+            var third = _gains.AsSpan(first, Math.Min(each, _gains.Length - first));
+            least = Math.Min(least, TensorPrimitives.Sum<double>(third) / third.Length);
+        }
+        return Math.Max(0, least);
+    }
+
+    private void Fade(double[] after, double sightSeconds)
+    {
+        for (var span = 0; span < after.Length - 1; span++)
+            after[span] = Math.Exp(-_times.End(span) / sightSeconds);
+    }
+
+    private double Mean(ReadOnlySpan<double> rates)
     {
         var sum = 0.0;
-        for (var k = 0; k < Math.Min(spans, plan.Spans); k++)
-            sum += _harm[(node * plan.Spans) + k];
+        for (var span = 1; span < rates.Length; span++)
+            sum += rates[span] * (_afterTransfer[span - 1] - _afterTransfer[span]);
         return sum;
     }
-
-    /// <summary>To be called at first, and for nodes that have changed.</summary>
-    public void Weigh(int node)
-    {
-        for (var k = 0; k < plan.Spans; k++)
-            _harm[(node * plan.Spans) + k] = plan.Harm(NodeChange.None(node), k);
-    }
-
-    /// <summary>Points that doing it now saves against leaving it to the next decision; 0 or less: it is
-    /// left.</summary>
-    public double Of(PlannedAction action)
-    {
-        var transfer = TransferCosts.Of(round, action.Away);
-        var transfers = action.Away.Kind == MoveKind.ReplicaMove ? 0 : action.Back is null ? 1 : 2;
-        var cost = _effort * ObjectiveParts.EffortOf(transfer.WireBytes, transfers, 0);
-        if (FirstServed(transfer.Seconds) is not { } first)
-            return 0;
-        var (source, target) = action.Changes(round.State);
-        if (transfer.WireBytes > 0)
-            cost += WhileSending(source.Node, transfer, first) + WhileSending(target.Node, transfer, first);
-        var served = Gain(source, first) + Gain(target, first);
-        // Waiting loses one decision's time of that span, and not the whole of it.
-        var missed = served * Math.Min(1, plan.Seconds(0) / plan.Seconds(first));
-        var later = served - missed;
-        var end = transfer.WireBytes > 0 ? plan.Spans : plan.NearSpans;
-        for (var k = first + 1; k < end; k++)
-            later += Gain(source, k) + Gain(target, k);
-        if (missed <= 0 || missed + later <= cost)
-            return 0;
-        var worth = missed - (waiting * Wasted((source, target), (first, end), cost));
-        return worth <= 0 ? 0 : worth + (Later * Math.Max(0, later - cost));
-    }
-
-    /// <summary>The first span of which more than half is left when the action is over; null: none is.</summary>
-    private int? FirstServed(double seconds)
-    {
-        for (var k = 0; k < plan.Spans; k++)
-        {
-            if (seconds <= 0.5 * plan.Seconds(k))
-                return k;
-            seconds -= plan.Seconds(k);
-        }
-        return null;
-    }
-
-    /// <summary>Harm of what sending takes of a node, whenever that is.</summary>
-    private double WhileSending(int node, TransferCost transfer, int first)
-    {
-        var (spans, seconds, harm) = (Math.Max(1, first), 0.0, 0.0);
-        for (var k = 0; k < spans; k++)
-            seconds += plan.Seconds(k);
-        var busy = NodeChange.None(node) with
-        {
-            BusyCores = CpuSecondsPerByte * transfer.WireBytes / Math.Max(seconds, transfer.Seconds),
-            BusySpans = spans,
-        };
-        for (var k = 0; k < spans; k++)
-            harm -= Gain(busy, k);
-        return harm;
-    }
-
-    private double Wasted(
-        (NodeChange Source, NodeChange Target) change, (int First, int End) spans, double cost)
-    {
-        var wasted = 0.0;
-        foreach (var sigmas in s_futures)
-        {
-            var relief = 0.0;
-            for (var k = spans.First + 1; k < spans.End && relief < cost; k++)
-                relief += GainIf(change.Source, k, sigmas) + GainIf(change.Target, k, sigmas);
-            wasted += Math.Max(0, cost - relief) / s_futures.Length;
-        }
-        return wasted;
-    }
-
-    private double Gain(NodeChange change, int span) =>
-        _harm[(change.Node * plan.Spans) + span] - plan.Harm(change, span);
-
-    private double GainIf(NodeChange change, int span, double sigmas) =>
-        plan.HarmIf(NodeChange.None(change.Node), span, sigmas) - plan.HarmIf(change, span, sigmas);
 }

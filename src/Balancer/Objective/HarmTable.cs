@@ -1,91 +1,58 @@
-using System.Collections.Concurrent;
 using ShardStore.Balancer.Learning;
 using ShardStore.Balancer.Simulation;
 
 namespace ShardStore.Balancer;
 
-/// <summary>Expected harm of one node in a second, by the mean and the spread of its load, both shares of capacity: how
-/// long and how far it is over the threshold, and which share of its requests is slow. Worked out once for a threshold,
-/// since a search asks millions of times.</summary>
-internal sealed class HarmTable
+/// <summary>What a second of an uncertain load is expected to cost, by its median and spread in fractions of capacity.
+/// From tables, since a search asks millions of times.</summary>
+internal static class HarmTable
 {
-    private const double Cell = 0.005;
-    private const int Means = 401;
-    private const double MeanMax = (Means - 1) * Cell;
-    private const int Spreads = 81;
+    /// <summary>Points a second for each whole node of load above the limit, beside the one for being over it. Without
+    /// depth it would pay to drown one node so that another stays just below.</summary>
+    private const double PerExcess = 8;
 
     /// <summary>Errors have heavier tails than one normal variable: so many come from a wider one.</summary>
     private const double WidePart = 0.15;
     private const double WideSigmas = 1.9;
     private const double NarrowSigmas = 0.75;
 
-    /// <summary>A cluster has one policy, a study of policies some.</summary>
-    private const int KeptMax = 16;
+    private const double SpreadMin = 0.001;
+    private const int SigmasMax = 16;
+    private const int PerSigma = 32;
+    private const int PerLoad = 512;
 
-    private static readonly ConcurrentDictionary<double, HarmTable> s_kept = new();
+    private static readonly (double Chance, double Excess)[] s_over =
+    [
+        .. Enumerable.Range(0, (2 * SigmasMax * PerSigma) + 2).Select(i => ((double)i / PerSigma) - SigmasMax)
+            .Select(z => (
+                double.Lerp(Gauss.TailAbove(0, z, NarrowSigmas), Gauss.TailAbove(0, z, WideSigmas), WidePart),
+                double.Lerp(Gauss.MeanExcess(0, z, NarrowSigmas), Gauss.MeanExcess(0, z, WideSigmas), WidePart))),
+    ];
 
-    /// <summary>Points a second for each unit of load above the threshold: one for a twentieth of a node. There is no
-    /// jump at the threshold, or it would pay to drown one node so that another stays just below.</summary>
-    private const double PerExcess = 20;
+    private static readonly double[] s_slow =
+    [
+        .. Enumerable.Range(0, PerLoad + 2).Select(
+            i => Math.Exp(-ObjectiveParts.SlowMs / LatencyTail.IdleMs * Math.Max(0, 1 - ((double)i / PerLoad)))),
+    ];
 
-    private readonly double _threshold;
-    private readonly float[] _over = new float[Means * Spreads];
-    private readonly float[] _slow = new float[Means * Spreads];
-
-    private HarmTable(double threshold)
+    /// <summary>Points for being over the limit, and for how far.</summary>
+    public static double Overload(double beyond, double spread)
     {
-        _threshold = threshold;
-        for (var s = 0; s < Spreads; s++)
-        {
-            for (var m = 0; m < Means; m++)
-            {
-                var (mean, sigma) = (m * Cell, Math.Max(s, 0.5) * Cell);
-                var at = (s * Means) + m;
-                _over[at] = (float)(((1 - WidePart) * Overload(mean, NarrowSigmas * sigma))
-                    + (WidePart * Overload(mean, WideSigmas * sigma)));
-                _slow[at] = (float)SlowShare(mean, sigma);
-            }
-        }
+        spread = double.MaxNative(spread, SpreadMin);
+        var at = ((beyond / spread) + SigmasMax) * PerSigma;
+        if (at <= 0)
+            return 0;
+        if (at >= 2 * SigmasMax * PerSigma)
+            return 1 + (PerExcess * beyond);
+        var (low, high, part) = (s_over[(int)at], s_over[(int)at + 1], at - (int)at);
+        return double.Lerp(low.Chance, high.Chance, part)
+            + (PerExcess * spread * double.Lerp(low.Excess, high.Excess, part));
     }
 
-    public static HarmTable Of(double threshold)
+    /// <summary>Share of a node's requests that are slow, as <see cref="LatencyTail"/> has it.</summary>
+    public static double Slow(double median)
     {
-        if (s_kept.TryGetValue(threshold, out var known))
-            return known;
-        if (s_kept.Count >= KeptMax)
-            s_kept.Clear();
-        return s_kept[threshold] = new HarmTable(threshold);
-    }
-
-    /// <summary>Expected points of overload in a second.</summary>
-    public double Over(double mean, double spread) =>
-        At(_over, mean, spread) + (PerExcess * Math.Max(0, mean - MeanMax));
-
-    /// <summary>Expected share of requests that take longer than an objective allows.</summary>
-    public double Slow(double mean, double spread) => At(_slow, mean, spread);
-
-    private double Overload(double mean, double sigma) => PerExcess * Gauss.MeanExcess(_threshold, mean, sigma);
-
-    private static double SlowShare(double mean, double sigma)
-    {
-        double slow = 0, all = 0;
-        for (var z = -3.0; z <= 3; z += 0.25)
-        {
-            var (weight, load) = (Gauss.Density(z), mean + (z * sigma));
-            all += weight;
-            slow += weight * (load >= 1 ? 1 : LatencyTail.ShareSlower(ObjectiveParts.SlowMs, load, waitMs: 0));
-        }
-        return slow / all;
-    }
-
-    private static double At(float[] table, double mean, double spread)
-    {
-        var m = Math.Clamp(mean / Cell, 0, Means - 1.001);
-        var s = Math.Clamp(spread / Cell, 0, Spreads - 1.001);
-        var (i, j) = ((int)m, (int)s);
-        var (x, y) = (m - i, s - j);
-        var at = (j * Means) + i;
-        return ((1 - y) * (((1 - x) * table[at]) + (x * table[at + 1])))
-            + (y * (((1 - x) * table[at + Means]) + (x * table[at + Means + 1])));
+        var at = double.MinNative(1, median) * PerLoad;
+        return double.Lerp(s_slow[(int)at], s_slow[(int)at + 1], at - (int)at);
     }
 }

@@ -1,19 +1,27 @@
 namespace ShardStore.Balancer;
 
-/// <summary>What may be done at once: one move, or two that change places.</summary>
+/// <summary>What may be done at once: one move, or two leaderships that change places.</summary>
 /// <param name="Away">Relieves its source.</param>
-/// <param name="Back">Comes to that node in return; null: nothing does.</param>
-/// <param name="Worth">Points that doing it now saves against leaving it to the next decision.</param>
-internal readonly record struct PlannedAction(MoveCandidate Away, MoveCandidate? Back, double Worth)
+/// <param name="Back">Comes to that node in return, with its bytes where it has none; null: nothing does.</param>
+internal readonly record struct PlannedAction(MoveCandidate Away, MoveCandidate? Back = null)
 {
-    /// <summary>What changes at the two nodes: first at the one that is relieved.</summary>
-    public (NodeChange Source, NodeChange Target) Changes(PlanState state)
-    {
-        var leads = state.Leader(Away.Shard) == Away.From ? 1 : 0;
-        var source = new NodeChange(Away.From, state.SourceChange(Away), -leads);
-        var target = new NodeChange(Away.To, state.TargetChange(Away), leads);
-        return Back is not { } back ? (source, target) : (
-            source with { Second = state.TargetChange(back), LeadsSecond = 1 },
-            target with { Second = state.SourceChange(back), LeadsSecond = -1 });
-    }
+    /// <summary>What it saves beyond its cost. Unit: points a second, the near future counting most.</summary>
+    public double Worth { get; init; }
+
+    /// <summary>It starts at the end of this span; 0: now.</summary>
+    public int Start { get; init; }
+
+    public int Moves => Back is null ? 1 : 2;
+
+    /// <summary>The half that takes longer, by which the whole is timed.</summary>
+    public MoveCandidate Slower => Back is { Kind: MoveKind.ReplicaMove } back ? back : Away;
+
+    /// <summary>What makes it the same action in another round, whatever has to be sent by then.</summary>
+    public (MoveCandidate Away, int Back) Key => (Away, Back?.Shard ?? -1);
+
+    public NodeChange AtSource(PlanState state) =>
+        new(Away.From, state.AtSource(Away), Back is { } back ? state.AtTarget(back) : RoleChange.None);
+
+    public NodeChange AtTarget(PlanState state) =>
+        new(Away.To, state.AtTarget(Away), Back is { } back ? state.AtSource(back) : RoleChange.None);
 }

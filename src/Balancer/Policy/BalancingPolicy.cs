@@ -60,4 +60,10 @@ public sealed record BalancingPolicy
 
     /// <summary>What operators know of loads to come. Of tags, a node makes shards before it forecasts.</summary>
     public ImmutableArray<UsageProfile> Profiles { get; init; } = [];
+
+    /// <summary>As the agent has turned them; no part of the document.</summary>
+    [JsonIgnore]
+    public TuningKnobs Tuning { get => field ?? TuningKnobs.Neutral; init; } = TuningKnobs.Neutral;
+
+    internal bool IsQuiet(long unixMs) => QuietHours.Any(window => window.Holds((int)(unixMs / 60_000 % (24 * 60))));
 }

@@ -30,24 +30,8 @@ public sealed record MoveLimits
     /// does not show it. Unit: seconds. Default 20. Range 0–3600.</summary>
     public double SettleSeconds { get; init; } = 20;
 
-    /// <summary>Largest share of the gap between source and target that one move may carry. Default 0.5: the source
-    /// stays the busier one, so the next round has no reason to move it back. More only where the source is all but
-    /// certain to be over its threshold, and the move takes away half of what both nodes are expected to be over theirs
-    /// and a tenth of what it carries from the fuller one, or the target gives away small shards for a large one. Range
-    /// 0.05–0.5.</summary>
-    public double GapFractionMax { get; init; } = 0.5;
-
-    /// <summary>Smallest load worth a leader transfer, as a fraction of the source. Default 0.005. Range 0–1.</summary>
-    public double LeaderFloor { get; init; } = 0.005;
-
-    /// <summary>Smallest load worth a replica move, as a fraction of the source. Default 0.005. Range 0–1.</summary>
-    public double ReplicaFloor { get; init; } = 0.005;
-
-    /// <summary>From this share of its node's load on, one shard is the load. Default 0.95. Range 0.5–1.</summary>
-    public double ConcentrationMax { get; init; } = 0.95;
-
-    /// <summary>Disk and memory fraction that a target may not pass with the shard on it. Default 0.85. Range 0.1–1.
-    /// </summary>
+    /// <summary>Fraction of its disk or memory that no node should pass, and that no move fills. Default 0.85. Range
+    /// 0.1–1.</summary>
     public double TargetFillMax { get; init; } = 0.85;
 
     /// <summary>A row is void after that many seconds unless started. Default 60. Range 1–3600.</summary>
@@ -55,4 +39,10 @@ public sealed record MoveLimits
 
     /// <summary>Most rows in one list. Default 32. Range 1–1000.</summary>
     public int RowsMax { get; init; } = 32;
+
+    // Without effect. Stored documents have them, and programs that read one expect them.
+    public double GapFractionMax { get; init; } = 0.5;
+    public double LeaderFloor { get; init; } = 0.005;
+    public double ReplicaFloor { get; init; } = 0.005;
+    public double ConcentrationMax { get; init; } = 0.95;
 }

@@ -13,21 +13,10 @@ public static class PolicyChecks
         new("$.weights.performance", 0, 10, "", p => p.Weights.Performance),
         new("$.weights.cost", 0, 10, "", p => p.Weights.Cost),
         new("$.triggers.threshold", 0.1, 1, "fraction of capacity", p => p.Triggers.Threshold),
-        new("$.triggers.reserve", 0, 0.5, "fraction of the threshold", p => p.Triggers.Reserve),
-        new("$.triggers.headroom", 0, 0.5, "fraction of the threshold", p => p.Triggers.Headroom),
-        new("$.triggers.clearance", 0, 0.5, "fraction of the threshold", p => p.Triggers.Clearance),
         new("$.triggers.horizonMinutes", 0.1, 1440, "minutes", p => p.Triggers.HorizonMinutes),
-        new("$.triggers.alarmMinutes", 0.1, 1440, "minutes", p => p.Triggers.AlarmMinutes),
-        new("$.triggers.holdMinutes", 0, 1440, "minutes", p => p.Triggers.HoldMinutes),
         new("$.triggers.actQuantile", 0.5, 0.99, "quantile", p => p.Triggers.ActQuantile),
         new("$.triggers.trustQuantile", 0.5, 0.999, "quantile", p => p.Triggers.TrustQuantile),
-        new("$.triggers.errorCorrelation", 0, 1, "", p => p.Triggers.ErrorCorrelation),
-        new("$.triggers.marginSeconds", 0, 3600, "seconds", p => p.Triggers.MarginSeconds),
-        new("$.triggers.atOnceChance", 0, 1, "probability", p => p.Triggers.AtOnceChance),
-        new("$.triggers.replicaChance", 0, 1, "probability", p => p.Triggers.ReplicaChance),
-        new("$.triggers.urgencyMin", 0, 100, "points", p => p.Triggers.UrgencyMin),
         new("$.triggers.agreeingSamples", 1, 60, "samples", p => p.Triggers.AgreeingSamples),
-        new("$.triggers.meanTolerance", 0, 1, "fraction", p => p.Triggers.MeanTolerance),
         new("$.limits.replicaMovesMax", 1, 1000, "moves", p => p.Limits.ReplicaMovesMax),
         new("$.limits.replicaMovesPerNodeMax", 1, 100, "moves", p => p.Limits.ReplicaMovesPerNodeMax),
         new("$.limits.leaderTransfersMax", 1, 1000, "transfers", p => p.Limits.LeaderTransfersMax),
@@ -36,14 +25,34 @@ public static class PolicyChecks
         new("$.limits.leaderCooldownSeconds", 0, 86_400, "seconds", p => p.Limits.LeaderCooldownSeconds),
         new("$.limits.reversalCooldowns", 1, 100, "cool-downs", p => p.Limits.ReversalCooldowns),
         new("$.limits.settleSeconds", 0, 3600, "seconds", p => p.Limits.SettleSeconds),
-        new("$.limits.gapFractionMax", 0.05, 0.5, "fraction of the gap", p => p.Limits.GapFractionMax),
-        new("$.limits.leaderFloor", 0, 1, "fraction of the source", p => p.Limits.LeaderFloor),
-        new("$.limits.replicaFloor", 0, 1, "fraction of the source", p => p.Limits.ReplicaFloor),
-        new("$.limits.concentrationMax", 0.5, 1, "fraction of the node", p => p.Limits.ConcentrationMax),
         new("$.limits.targetFillMax", 0.1, 1, "fraction", p => p.Limits.TargetFillMax),
         new("$.limits.expirySeconds", 1, 3600, "seconds", p => p.Limits.ExpirySeconds),
         new("$.limits.rowsMax", 1, 1000, "rows", p => p.Limits.RowsMax),
     ];
+
+    /// <summary>Fields that are read, checked and written back, and change nothing.</summary>
+    public static readonly IReadOnlyList<NumberRange> Retired =
+    [
+        new("$.triggers.reserve", 0, 0.5, "fraction of the threshold", p => p.Triggers.Reserve),
+        new("$.triggers.headroom", 0, 0.5, "fraction of the threshold", p => p.Triggers.Headroom),
+        new("$.triggers.clearance", 0, 0.5, "fraction of the threshold", p => p.Triggers.Clearance),
+        new("$.triggers.alarmMinutes", 0.1, 1440, "minutes", p => p.Triggers.AlarmMinutes),
+        new("$.triggers.holdMinutes", 0, 1440, "minutes", p => p.Triggers.HoldMinutes),
+        new("$.triggers.errorCorrelation", 0, 1, "", p => p.Triggers.ErrorCorrelation),
+        new("$.triggers.marginSeconds", 0, 3600, "seconds", p => p.Triggers.MarginSeconds),
+        new("$.triggers.atOnceChance", 0, 1, "probability", p => p.Triggers.AtOnceChance),
+        new("$.triggers.replicaChance", 0, 1, "probability", p => p.Triggers.ReplicaChance),
+        new("$.triggers.urgencyMin", 0, 100, "points", p => p.Triggers.UrgencyMin),
+        new("$.triggers.meanTolerance", 0, 1, "fraction", p => p.Triggers.MeanTolerance),
+        new("$.limits.gapFractionMax", 0.05, 0.5, "fraction of the gap", p => p.Limits.GapFractionMax),
+        new("$.limits.leaderFloor", 0, 1, "fraction of the source", p => p.Limits.LeaderFloor),
+        new("$.limits.replicaFloor", 0, 1, "fraction of the source", p => p.Limits.ReplicaFloor),
+        new("$.limits.concentrationMax", 0.5, 1, "fraction of the node", p => p.Limits.ConcentrationMax),
+    ];
+
+    /// <summary>Paths of the retired fields to which a policy gives a value of its own.</summary>
+    public static IEnumerable<string> WithoutEffect(BalancingPolicy policy) => Retired
+        .Where(range => range.Read(policy) != range.Read(PolicyPresets.Of(policy.Preset))).Select(range => range.Path);
 
     /// <summary>Throws <see cref="PolicyException"/> on the first field that is out of its range.</summary>
     public static void Check(BalancingPolicy policy)
@@ -62,13 +71,13 @@ public static class PolicyChecks
         }
         if (policy.Preset is { } preset)
             PolicyPresets.Of(preset);
-        foreach (var range in Numbers)
+        foreach (var range in Numbers.Concat(Retired))
             CheckRange(range, range.Read(policy));
         if (policy.Triggers.TrustQuantile < policy.Triggers.ActQuantile)
         {
             throw new PolicyException("$.triggers.trustQuantile",
-                $"{policy.Triggers.TrustQuantile} is below actQuantile {policy.Triggers.ActQuantile}; a target must "
-                + "be judged at least as strictly as a source");
+                $"{policy.Triggers.TrustQuantile} is below actQuantile {policy.Triggers.ActQuantile}; that or more "
+                + "is allowed");
         }
         CheckLists(policy);
     }

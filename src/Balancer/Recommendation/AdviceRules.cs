@@ -3,48 +3,43 @@ namespace ShardStore.Balancer;
 /// <summary>What to tell an operator where moving does not help, or not in time.</summary>
 internal static class AdviceRules
 {
-    public static Advice ForStuck(Round round, int node, NodeRisk risk)
+    /// <summary>From this share of its node's load on, one shard is the load.</summary>
+    private const double OneShardShare = 0.95;
+
+    /// <summary>None where the rows, or waiting, will do.</summary>
+    /// <param name="round">With all rows counted as done.</param>
+    /// <param name="node">One that was expected to pass a limit.</param>
+    /// <param name="before">Its outlook without the rows.</param>
+    /// <param name="rows">Of the round.</param>
+    public static IEnumerable<Advice> For(
+        Round round, int node, OverloadOutlook before, IEnumerable<Recommendation> rows)
     {
-        var (shard, cores) = Biggest(round.State, node, risk.PeakStep);
-        var fraction = round.State.Curves[node].Fraction(risk.PeakStep, 0, 0);
-        var share = cores / Math.Max(1e-9, fraction * round.State.Nodes[node].CapacityCores);
-        var roomMax = round.State.Nodes.Where(other => other.State == NodeState.Active)
-            .Select(other => other.CapacityCores * round.Rules.Threshold).DefaultIfEmpty(0).Max();
-        var isOneShard = shard >= 0 && (share >= round.Policy.Limits.ConcentrationMax || cores > roomMax);
-        return Write(round, isOneShard ? AdviceKind.SpreadShard : AdviceKind.AddCapacity, node, risk);
+        var own = rows.Where(row => row.From == before.Node && !row.IsReturn).ToList();
+        var left = round.Outlooks.Of(NodeChange.None(node)).Worst;
+        // A mere chance is no reason to send anyone shopping.
+        if (left.Median.Max() > left.Threshold && !round.Refusals!.MayWait(node))
+            yield return Write(round.State, node, left, AdviceKind.AddCapacity);
+        if (own.Count > 0 && own.TrueForAll(row => !row.EndsInTime) && round.Policy.Mode != BalancerMode.Reactive)
+            yield return Write(round.State, node, before, AdviceKind.Throttle);
     }
 
-    public static Advice ForLate(Round round, int node, NodeRisk risk) =>
-        Write(round, AdviceKind.Throttle, node, risk);
-
-    private static Advice Write(Round round, AdviceKind kind, int node, NodeRisk risk)
+    private static Advice Write(PlanState state, int node, OverloadOutlook outlook, AdviceKind kind)
     {
-        var state = round.State;
-        var (shard, _) = Biggest(state, node, risk.PeakStep);
-        ShardId? named = kind == AdviceKind.SpreadShard ? state.Shards[shard].Id : null;
-        var excess = ExcessOps(round, node, shard);
-        var id = state.Nodes[node].Id;
-        return new Advice(kind, id, named, excess, Explanations.ForAdvice(kind, id, named, excess));
-    }
-
-    /// <summary>Ops/s too many at the peak, at the price of the node's biggest shard.</summary>
-    private static double ExcessOps(Round round, int node, int shard)
-    {
-        var price = shard < 0 ? 0 : round.State.CoresPerOp(shard, node);
-        var peak = round.State.Curves[node].LikelyPeak(round.Rules, CostChange.None);
-        var cores = (peak - round.Rules.Threshold) * round.State.Nodes[node].CapacityCores;
-        return price > 0 ? Math.Max(0, cores) / price : 0;
-    }
-
-    private static (int Shard, double Cores) Biggest(PlanState state, int node, int step)
-    {
-        var best = (Shard: -1, Cores: 0.0);
-        foreach (var shard in state.ShardsOf(node))
-        {
-            var cores = state.HolderCoresPerOp(shard, node) * state.Grid.Median(shard)[step];
-            if (cores > best.Cores || (cores == best.Cores && shard < best.Shard))
-                best = (shard, cores);
-        }
-        return best;
+        var curves = state.Resources.First(curves => curves.Resource == outlook.Resource);
+        var span = Enumerable.Range(0, state.Grid.Times.Count).MaxBy(span => curves.Median(node, span));
+        var (amount, shard) = state.ShardsOf(node).ToArray()
+            .Select(shard => (curves.Amount(shard, state.HolderRole(shard, node), span), shard)).DefaultIfEmpty().Max();
+        if (curves.IsFilled || amount <= 0)
+            return new Advice(kind, outlook.Node, null, 0, Explanations.ForAdvice(kind, outlook, null, 0));
+        var fitsAnywhere = Enumerable.Range(0, state.Nodes.Length).Any(
+            other => state.Traits.State(other) == NodeState.Active && amount <= curves.Capacity(other) * curves.Limit);
+        var isTheLoad = amount >= OneShardShare * curves.Median(node, span) * curves.Capacity(node) || !fitsAnywhere;
+        kind = kind == AdviceKind.AddCapacity && isTheLoad ? AdviceKind.SpreadShard : kind;
+        ShardId? named = kind == AdviceKind.SpreadShard ? state.IdOf(shard) : null;
+        // At the price of the node's biggest shard.
+        var excessOps = Math.Max(0, outlook.PeakFraction - curves.Limit) * curves.Capacity(node)
+            / curves.Costs.Of(shard, state.HolderRole(shard, node));
+        return new Advice(
+            kind, outlook.Node, named, excessOps, Explanations.ForAdvice(kind, outlook, named, excessOps));
     }
 }

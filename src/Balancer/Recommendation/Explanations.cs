@@ -5,27 +5,24 @@ namespace ShardStore.Balancer;
 /// <summary>The sentences of a decision. Numbers are written for people: whole percent, whole minutes.</summary>
 internal static class Explanations
 {
-    /// <param name="round">Whose rules the node is judged by.</param>
-    /// <param name="outlook">Of the node.</param>
-    /// <param name="deed">What is to relieve it.</param>
-    /// <param name="peakAfter">What it is likely to reach then.</param>
-    public static string ForOverload(Round round, OverloadOutlook outlook, string deed, double peakAfter)
+    public static string ForOverload(Round round, PlannedAction action, OverloadOutlook before, OverloadOutlook after)
     {
-        // A chance at the very edge is told from curves summed in another way, and may fall short of it there.
-        var breachMs = outlook.BreachMsAct ?? outlook.PeakMs;
-        var threshold = round.PolicyRules.Threshold;
-        var limit = Percent(outlook.Limit) == Percent(threshold)
-            ? $"{Percent(threshold)} CPU"
-            : $"{Percent(outlook.Limit)} CPU ({Percent(threshold)} less a reserve)";
-        var when = breachMs <= round.NowMs
-            ? $"is over {limit}"
-            : $"is expected to pass {limit} within {Minutes(breachMs - round.NowMs)}{Odds(round.Rules.ActChance)}";
-        return $"Node {outlook.Node} {when}, likely peak {Percent(outlook.PeakFraction)}, probability "
-            + $"{Percent(outlook.Probability)}. {deed} lowers its peak to {Percent(peakAfter)}.";
+        var limit = $"{Percent(before.Threshold)} {before.Resource.Words()}";
+        var when = before.BreachMsAct switch
+        {
+            null => $"comes near {limit}",
+            var ms when ms <= round.NowMs => $"is over {limit}",
+            { } ms => $"is expected to pass {limit} within {Minutes(ms - round.NowMs)}"
+                + Odds(1 - round.Policy.Triggers.ActQuantile),
+        };
+        return $"Node {before.Node} {when}, likely peak {Percent(before.PeakFraction)}, probability "
+            + $"{Percent(before.Probability)}. {Deed(round.State, action)} "
+            + (after.PeakFraction < before.PeakFraction ? "lowers its peak to " : "helps until its peak of ")
+            + $"{Percent(after.PeakFraction)}.";
     }
 
-    public static string ForDrain(Round round, MoveCandidate move) =>
-        $"Node {round.State.Nodes[move.From].Id} is being drained. {Deed(round.State, move)} takes one shard off it.";
+    public static string ForDrain(PlanState state, PlannedAction action) =>
+        $"Node {state.Nodes[action.Away.From].Id} is being drained. {Deed(state, action)} takes one shard off it.";
 
     public static string NothingToDo(Round round, IReadOnlyCollection<OverloadOutlook> outlooks)
     {
@@ -39,16 +36,19 @@ internal static class Explanations
 
     public static string AllDropped(Round round, NodeId node)
     {
-        var common = round.Rejections().OrderByDescending(count => count.Count).Take(3)
+        var common = round.Refusals!.Counts().OrderByDescending(count => count.Count).Take(3)
             .Select(count => $"{count.Reason} ({count.Count})");
         return $"Node {node} should give up load, but no move is proposed: {string.Join(", ", common)}.";
     }
 
-    public static string ForAdvice(AdviceKind kind, NodeId node, ShardId? shard, double excessOps)
+    public static string ForAdvice(AdviceKind kind, OverloadOutlook outlook, ShardId? shard, double excessOps)
     {
-        var excess = excessOps.ToString("F0", CultureInfo.InvariantCulture);
+        var (node, excess) = (outlook.Node, excessOps.ToString("F0", CultureInfo.InvariantCulture));
         return kind switch
         {
+            AdviceKind.Throttle when excessOps <= 0 =>
+                $"No move from node {node} ends before it is short of {outlook.Resource.Words()}.",
+            _ when excessOps <= 0 => $"No move relieves node {node}: give it more {outlook.Resource.Words()}.",
             AdviceKind.SpreadShard => $"Shard {shard} alone overloads node {node} and would overload any other: spread "
                 + $"its keys or its reads, or hold back {excess} ops/s.",
             AdviceKind.Throttle => $"No move from node {node} ends before its overload: hold back {excess} ops/s until "
@@ -57,20 +57,15 @@ internal static class Explanations
         };
     }
 
-    public static string Deed(PlanState state, MoveCandidate move)
+    private static string Deed(PlanState state, PlannedAction action)
     {
-        var (shard, to) = (state.Shards[move.Shard].Id, state.Nodes[move.To].Id);
-        return move.Kind == MoveKind.LeaderTransfer
+        var (shard, to) = (state.IdOf(action.Away.Shard), state.Nodes[action.Away.To].Id);
+        var deed = action.Away.Kind == MoveKind.LeaderTransfer
             ? $"Passing leadership of shard {shard} to node {to}"
             : $"Moving shard {shard} to node {to}";
-    }
-
-    public static string Deed(PlanState state, SwapCandidate swap)
-    {
-        var (deed, other) = (Deed(state, swap.Away), state.Shards[swap.Back.Shard].Id);
-        return swap.Back.Kind == MoveKind.LeaderTransfer
-            ? $"{deed} for that of the less busy shard {other}"
-            : $"{deed} and moving the less busy shard {other} here";
+        return action.Back is not { } back ? deed
+            : back.Kind == MoveKind.LeaderTransfer ? $"{deed} for that of the less busy shard {state.IdOf(back.Shard)}"
+            : $"{deed} and moving the less busy shard {state.IdOf(back.Shard)} here";
     }
 
     /// <summary>Nothing for an even chance: that is what people expect.</summary>

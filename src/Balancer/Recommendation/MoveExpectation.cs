@@ -1,6 +1,14 @@
+using System.Text.Json.Serialization;
+
 namespace ShardStore.Balancer;
 
-/// <summary>What lies ahead of a node without a move and with it. Peaks are CPU fractions at the acting quantile,
+/// <summary>What comes back in a swap, by the prices of a <see cref="MoveExpectation"/>.</summary>
+/// <param name="Shard">Whose leadership it is.</param>
+/// <param name="SourceSharePerOp">Fraction of the source's capacity that comes with each of its op/s.</param>
+/// <param name="TargetSharePerOp">Fraction of the target's capacity that leaves with each.</param>
+public sealed record ReturnExpectation(ShardId Shard, double SourceSharePerOp, double TargetSharePerOp);
+
+/// <summary>What lies ahead of a node without a move and with it. Peaks are fractions of its capacity,
 /// chances those of passing the threshold, both within the horizon.</summary>
 public readonly record struct NodeExpectation(
     double PeakWithout, double PeakWith, double ChanceWithout, double ChanceWith);
@@ -10,7 +18,11 @@ public readonly record struct NodeExpectation(
 /// larger one leaves, and what is expected is expected of both together.</summary>
 public sealed record MoveExpectation
 {
-    /// <summary>CPU fraction that no node should pass, by the policy of the round.</summary>
+    /// <summary>What the move is to relieve; threshold, peaks and chances are of it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public Resource Resource { get; init; }
+
+    /// <summary>Fraction that no node should pass, by the policy of the round.</summary>
     public double Threshold { get; init; }
 
     /// <summary>When the round was, and as far as it looked. Unix milliseconds.</summary>

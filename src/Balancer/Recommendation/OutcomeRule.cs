@@ -46,6 +46,9 @@ public static class OutcomeRule
     public static MoveOutcome Judge(MoveExpectation expected, OutcomeWindow window, OutcomeMeasures measured)
     {
         var blank = new MoveOutcome(MoveHelp.CannotTellYet) { FromMs = window.FromMs, ToMs = window.ToMs };
+        // The steps tell of CPU alone.
+        if (expected.Resource != Resource.Cpu)
+            return blank with { Help = MoveHelp.CannotTell };
         if (measured.KnownUntilMs < window.ToMs)
             return blank;
         var sums = new OutcomeSums(expected, measured.StepSeconds);

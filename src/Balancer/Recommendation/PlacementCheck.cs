@@ -22,10 +22,6 @@ internal readonly struct PlacementCheck
         _bytes = round.State.Shards[move.Shard].SizeBytes;
     }
 
-    /// <summary>The smaller half of a swap: it may come to a node that sheds load, since more leaves in return.
-    /// </summary>
-    public bool IsReturn { private get; init; }
-
     public RejectionReason Of(int target)
     {
         var reason = CheckSafety(target);
@@ -53,21 +49,8 @@ internal readonly struct PlacementCheck
 
     private RejectionReason CheckTiming(int target)
     {
-        var limits = _round.Policy.Limits;
-        if (!IsReturn && _round.IsShedding(target))
-            return RejectionReason.TargetIsSource;
-        if (_move.Kind == MoveKind.LeaderTransfer)
-        {
-            return _round.LeaderTransfers >= limits.LeaderTransfersMax
-                ? RejectionReason.ClusterMovesAtLimit : RejectionReason.None;
-        }
-        if (_round.ReplicaMovesOf(_move.From) >= limits.ReplicaMovesPerNodeMax
-            || _round.ReplicaMovesOf(target) >= limits.ReplicaMovesPerNodeMax)
-        {
-            return RejectionReason.NodeMovesAtLimit;
-        }
-        if (_round.ReplicaMoves >= limits.ReplicaMovesMax)
-            return RejectionReason.ClusterMovesAtLimit;
+        if (_round.Limit(target, _move.Kind) is not RejectionReason.None and var reason)
+            return reason;
         return double.IsInfinity(TransferCosts.Of(_round, _move with { To = target }).Seconds)
             ? RejectionReason.LinkTooSlow : RejectionReason.None;
     }

@@ -2,6 +2,10 @@ using System.Collections.Immutable;
 
 namespace ShardStore.Balancer;
 
+/// <summary>Client traffic of the shard in the window of the move, by the median forecast: ops in all, and their rate
+/// relative to the shard's mean over the horizon (below 1 is a trough).</summary>
+public readonly record struct ClientImpact(double Ops, double RelativeTraffic);
+
 public enum MoveCause : byte
 {
     /// <summary>The node is expected to pass its threshold within the horizon.</summary>
@@ -12,8 +16,8 @@ public enum MoveCause : byte
     Drain = 3,
 }
 
-/// <summary>What the move buys: the source node's outlook before and after it. Peaks are CPU fractions at the acting
-/// quantile; overload is the expected load above the threshold, in fraction × seconds over the horizon.</summary>
+/// <summary>What the move buys: the source node's outlook before and after it. Peaks are fractions of its
+/// capacity; overload is the expected load above the threshold, in fraction × seconds over the horizon.</summary>
 public readonly record struct MoveGain(
     double ProbabilityBefore, double ProbabilityAfter, double PeakBefore, double PeakAfter,
     double OverloadSecondsAvoided);
@@ -46,11 +50,11 @@ public sealed record Recommendation
     /// for, and it is never after <see cref="BreachMsP50"/>.</summary>
     public long? BreachMsAct { get; init; }
 
-    /// <summary>Latest start that still ends before the breach, less the policy's margin. In the past when the move
-    /// cannot end in time; null for a drain.</summary>
+    /// <summary>Latest start that still ends before the breach. In the past when the move cannot end in time; null for
+    /// a drain, and against a mere chance.</summary>
     public long? DeadlineMs { get; init; }
 
-    /// <summary>When to start: in the trough before the deadline, or at once. Start no row before its time.</summary>
+    /// <summary>When it is best begun. Start no row before its time.</summary>
     public required long ExecuteAtMs { get; init; }
 
     /// <summary>A row not started by then is void: decide again.</summary>

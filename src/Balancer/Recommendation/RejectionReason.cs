@@ -20,23 +20,25 @@ public enum RejectionReason : byte
     CoolingDown = 30,
     WouldReverse = 31,
     SourceSettling = 32,
-    TargetIsSource = 33,
     NodeMovesAtLimit = 34,
     ClusterMovesAtLimit = 35,
     QuietHours = 36,
     LinkTooSlow = 37,
     /// <summary>An operator vetoed moves of the shard for a while.</summary>
     Vetoed = 38,
-    /// <summary>The overload is too much of a mere chance to send bytes for.</summary>
+    /// <summary>It would pay, and can wait for the next decision.</summary>
     NotLikelyYet = 39,
 
     // Would not help.
+    TargetWouldBreach = 53,
+    NoGain = 54,
+    /// <summary>Allowed, but another move does more.</summary>
+    LessUseful = 56,
+
+    // Only in what earlier releases have put on record.
+    TargetIsSource = 33,
     OneShardIsTheLoad = 50,
     BelowFloor = 51,
     GapTooSmall = 52,
-    TargetWouldBreach = 53,
-    NoGain = 54,
     BelowUrgency = 55,
-    /// <summary>Allowed, but another move does more.</summary>
-    LessUseful = 56,
 }

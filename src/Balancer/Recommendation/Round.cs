@@ -1,208 +1,167 @@
-using System.Collections.Immutable;
+using ShardStore.Balancer.Simulation;
 
 namespace ShardStore.Balancer;
-
-/// <summary>What the caller gives beside the snapshot.</summary>
-internal readonly record struct Instant(long NowMs, ulong Seed);
 
 /// <summary>What one call of the planner works with: the imagined cluster, the rules, and what this round has already
 /// decided. Lives for one call on one thread.</summary>
 internal sealed class Round
 {
-    /// <summary>Shards whose refusal is remembered: enough for whoever asks, whatever the size of the cluster.
-    /// </summary>
-    private const int RefusalsMax = 1000;
-
-    private readonly HashSet<int> _movingShards = [];
-    private readonly bool[] _isSource;
-    private readonly bool[] _isShedding;
+    private readonly ulong _seed;
+    private readonly HashSet<int> _moving = [];
+    private readonly HashSet<int> _pinned;
+    private readonly HashSet<ShardId> _vetoed;
     private readonly int[] _replicaMovesOf;
-    private readonly int[] _rejections = new int[byte.MaxValue + 1];
     private readonly Dictionary<(NodeId, NodeId), LinkMeasurement> _links = [];
-    private readonly Dictionary<int, (MoveCandidate Move, RejectionReason Reason)> _refusals = [];
-    private readonly Dictionary<MoveCandidate, bool> _kept = [];
+    private readonly Dictionary<(MoveCandidate Away, int Back), bool> _kept = [];
     private readonly HashSet<int> _keptShards = [];
-    private readonly Dictionary<(int Away, int Back, int From, int To), bool> _keptSwaps = [];
+    private int _leaderTransfers;
+    private int _replicaMoves;
+    private int[]? _emptiest;
 
-    public Round(ClusterSnapshot snapshot, PlanState state, IMoveStrategy strategy, Instant at)
+    public Round(ClusterSnapshot snapshot, long nowMs, ulong seed, PredictiveParts parts, bool isExplained)
     {
-        (Snapshot, State, Strategy, NowMs, Seed) = (snapshot, state, strategy, at.NowMs, at.Seed);
-        PolicyRules = RiskRules.From(snapshot.Policy.Triggers);
-        AlarmRules = strategy.AlarmRules(snapshot.Policy.Triggers);
-        Rules = AlarmRules with
-        {
-            Threshold = (1 - strategy.Clearance(snapshot.Policy.Triggers)) * AlarmRules.Threshold,
-        };
-        (_isSource, _isShedding) = (new bool[state.Nodes.Length], new bool[state.Nodes.Length]);
-        _replicaMovesOf = new int[state.Nodes.Length];
-        History = new MoveHistory(snapshot, state, at.NowMs);
-        Pinned = [.. snapshot.Policy.PinnedShards];
-        Targets = new TargetOrder(state, at.Seed);
-        Room = new DiskRoom(state.Nodes, snapshot.Policy.Limits.TargetFillMax);
-        for (var shard = 0; shard < state.Shards.Length; shard++)
-            ClusterOps += state.PresentOps(shard);
-        Vetoed = [.. snapshot.VetoedShards];
-        foreach (var kept in snapshot.Kept)
-            Keep(kept);
+        SnapshotChecks.Check(snapshot);
+        (Snapshot, State, NowMs, _seed, Parts) = (snapshot, new PlanState(snapshot, nowMs), nowMs, seed, parts);
+        (_pinned, _vetoed) = ([.. Policy.PinnedShards], [.. snapshot.VetoedShards]);
+        _replicaMovesOf = new int[State.Nodes.Length];
+        History = new MoveHistory(snapshot, State, nowMs);
+        Room = new DiskRoom(State.Nodes, Policy.Limits.TargetFillMax);
+        Outlooks = new OutlookReport(State, Policy.Triggers, nowMs);
+        Refusals = isExplained ? new RefusalLog(State) : null;
         foreach (var link in snapshot.Links)
             _links[(link.From, link.To)] = link;
+        foreach (var kept in snapshot.Kept)
+            Keep(kept);
+        foreach (var running in snapshot.InFlight.Sort((a, b) => a.Shard.CompareTo(b.Shard)))
+            AddInFlight(running);
+        Harm = new NodeHarm(State, Policy);
+        Worth = new ActionWorth(this);
     }
 
     public ClusterSnapshot Snapshot { get; }
-    public PlanState State { get; }
-    public IMoveStrategy Strategy { get; }
-    public long NowMs { get; }
-    /// <summary>Decides only between targets that are exactly alike.</summary>
-    public ulong Seed { get; }
-
-    /// <summary>By the policy's threshold itself: what counts as an overload.</summary>
-    public RiskRules PolicyRules { get; }
-
-    /// <summary>The same less what the strategy keeps free: when a node has to give up load.</summary>
-    public RiskRules AlarmRules { get; }
-
-    /// <summary>The same less the strategy's clearance: how far it is relieved, and what moves are judged by.</summary>
-    public RiskRules Rules { get; }
-
-    public MoveHistory History { get; }
-    public TargetOrder Targets { get; }
-    public DiskRoom Room { get; }
-    public HashSet<int> Pinned { get; }
-    public HashSet<ShardId> Vetoed { get; }
     public BalancingPolicy Policy => Snapshot.Policy;
+    public PredictiveParts Parts { get; }
+    public long NowMs { get; }
+    public PlanState State { get; }
+    public NodeHarm Harm { get; }
+    public ActionWorth Worth { get; }
+    public OutlookReport Outlooks { get; }
+    public MoveHistory History { get; }
+    public DiskRoom Room { get; }
 
-    /// <summary>What all clients ask for now.</summary>
-    public double ClusterOps { get; }
+    /// <summary>Null where nobody will ask.</summary>
+    public RefusalLog? Refusals { get; set; }
 
-    public int ReplicaMoves { get; private set; }
-    public int LeaderTransfers { get; private set; }
+    /// <summary>All nodes, by the harm that they are expected to cost.</summary>
+    public int[] Emptiest => _emptiest ??= ByHarm([.. Enumerable.Range(0, State.Nodes.Length)]);
 
-    public bool HasAnyKept => _kept.Count > 0;
+    /// <summary>Those of one shard, in the same order.</summary>
+    public int[] Holders(int shard) => ByHarm(Array.ConvertAll(State.Replicas(shard).ToArray(), held => held.Node));
 
-    /// <summary>Whether any move of the shard was proposed before.</summary>
     public bool HasKept(int shard) => _keptShards.Contains(shard);
 
-    /// <summary>Whether the move was proposed before, and then whether it was approved.</summary>
-    public bool IsKept(MoveCandidate move, out bool isApproved) => _kept.TryGetValue(move, out isApproved);
+    /// <summary>Whether the action was proposed before, and then whether it was approved.</summary>
+    public bool IsKept(PlannedAction action, out bool isApproved) => _kept.TryGetValue(action.Key, out isApproved);
 
-    /// <summary>Whether any swap that takes load off the node was proposed before.</summary>
-    public bool HasKeptSwap(int source) => _keptSwaps.Keys.Any(swap => swap.From == source);
+    public bool IsMoving(int shard) => _moving.Contains(shard);
 
-    /// <inheritdoc cref="IsKept(MoveCandidate, out bool)"/>
-    public bool IsKept(SwapCandidate swap, out bool isApproved) => _keptSwaps.TryGetValue(swap.Key, out isApproved);
+    public bool MayTransfer(int leaderships) => _leaderTransfers + leaderships <= Policy.Limits.LeaderTransfersMax;
 
-    public bool IsMoving(int shard) => _movingShards.Contains(shard);
+    /// <summary>Whether the limits leave room for one more move of a kind to or from a node.</summary>
+    public RejectionReason Limit(int node, MoveKind kind) => kind switch
+    {
+        MoveKind.LeaderTransfer => MayTransfer(1) ? RejectionReason.None : RejectionReason.ClusterMovesAtLimit,
+        _ when _replicaMovesOf[node] >= Policy.Limits.ReplicaMovesPerNodeMax => RejectionReason.NodeMovesAtLimit,
+        _ when _replicaMoves >= Policy.Limits.ReplicaMovesMax => RejectionReason.ClusterMovesAtLimit,
+        _ => RejectionReason.None,
+    };
 
-    /// <summary>Whether a row of this round takes load off the node.</summary>
-    public bool IsSource(int node) => _isSource[node];
+    /// <summary>What keeps a shard where it is, whatever the target. An operator's order waits for no cool-down and no
+    /// veto: they guard against doubt.</summary>
+    public RejectionReason Rest(MoveCandidate move, bool isOrder = false) =>
+        IsMoving(move.Shard) ? RejectionReason.AlreadyMoving
+        : _pinned.Contains(State.IdOf(move.Shard).Value) ? RejectionReason.ShardPinned
+        : isOrder ? (Policy.IsQuiet(NowMs) ? RejectionReason.QuietHours : Limit(move.From, move.Kind))
+        : History.IsCoolingDown(move.Shard) ? RejectionReason.CoolingDown
+        : History.IsSettling(move.From) ? RejectionReason.SourceSettling
+        : _vetoed.Contains(State.IdOf(move.Shard)) ? RejectionReason.Vetoed
+        : Limit(move.From, move.Kind);
 
-    /// <summary>The same, or a move under way does: a node that sheds load must not be given any, in this round or in
-    /// the next.</summary>
-    public bool IsShedding(int node) => _isShedding[node];
-
-    /// <summary>Nothing comes to the node in this round: it is in danger itself, and found no relief.</summary>
-    public void KeepOff(int node) => _isShedding[node] = true;
-
-    /// <summary>Whether the node is in such danger that bytes may be sent for it.</summary>
-    public bool MaySendBytes(int node) =>
-        Strategy.MaySendBytes(State.Curves[node].Risk(PolicyRules, CostChange.None), Policy.Triggers);
-
-    public int ReplicaMovesOf(int node) => _replicaMovesOf[node];
-
-    public LinkMeasurement? Link(MoveCandidate move) => _links.Count > 0
+    public LinkMeasurement? Link(MoveCandidate move) => _links.Count > 0 && move.To != PlanState.NoNode
         && _links.TryGetValue((State.Nodes[move.From].Id, State.Nodes[move.To].Id), out var link) ? link : null;
 
-    /// <summary>Counts a move that is under way: as done in the load, as busy in the limits.</summary>
-    public void AddInFlight(MoveCandidate move)
+    /// <summary>Counts an action as done from its start on. One that starts later holds no place among the running
+    /// ones yet.</summary>
+    public void Take(PlannedAction action, bool startsNow)
     {
-        if (Strategy.CountsInFlight)
-            State.Apply(move);
-        _movingShards.Add(move.Shard);
-        _isShedding[move.From] = true;
-        Occupy(move);
+        Take(action.Away);
+        if (action.Back is { } back)
+            Take(back);
+
+        void Take(MoveCandidate move)
+        {
+            Apply(move, action.Start == 0 ? 0 : action.Start + 1);
+            _moving.Add(move.Shard);
+            if (startsNow)
+                Occupy(move);
+        }
     }
 
-    /// <summary>Counts a row of this round. One that starts later holds no place among the running ones yet.</summary>
-    public void AddProposed(MoveCandidate move, bool startsNow)
+    /// <summary>Takes back a leader transfer that was to start now.</summary>
+    public void Undo(MoveCandidate transfer)
     {
-        _isSource[move.From] = _isShedding[move.From] = true;
-        Count(move, startsNow);
+        Apply(transfer with { From = transfer.To, To = transfer.From }, 0);
+        _moving.Remove(transfer.Shard);
+        _leaderTransfers--;
     }
 
-    /// <summary>The same for both halves of a swap. The node that gives the smaller one sheds nothing: it gains load.
+    private void Apply(MoveCandidate move, int span)
+    {
+        State.Apply(move, span);
+        Harm.Weigh(move.From);
+        Harm.Weigh(move.To);
+        _emptiest = null;
+    }
+
+    /// <summary>As done, so that a round neither repeats it nor sends more to a node that is about to receive some.
     /// </summary>
-    public void AddProposed(SwapCandidate swap, bool startsNow)
+    private void AddInFlight(MoveInFlight running)
     {
-        AddProposed(swap.Away, startsNow);
-        Count(swap.Back, startsNow);
-    }
-
-    public void CountRejection(RejectionReason reason) => _rejections[(byte)reason]++;
-
-    public ImmutableArray<RejectionCount> Rejections()
-    {
-        var counts = ImmutableArray.CreateBuilder<RejectionCount>();
-        for (var i = 0; i < _rejections.Length; i++)
-        {
-            if (_rejections[i] > 0)
-                counts.Add(new RejectionCount((RejectionReason)i, _rejections[i]));
-        }
-        return counts.ToImmutable();
-    }
-
-    /// <summary>Remembers for each shard the refusal that came nearest to allowing it: people ask about the shard, not
-    /// about the rules.</summary>
-    public void NoteRefusal(MoveCandidate move, RejectionReason reason)
-    {
-        var isKnown = _refusals.TryGetValue(move.Shard, out var known);
-        if (isKnown ? reason > known.Reason : _refusals.Count < RefusalsMax)
-            _refusals[move.Shard] = (move, reason);
-    }
-
-    /// <summary>By shard; those that are moved after all left out.</summary>
-    public ImmutableArray<RejectedMove> Refusals() =>
-    [
-        .. _refusals.Where(refusal => !_movingShards.Contains(refusal.Key)).OrderBy(refusal => refusal.Key)
-            .Select(refusal => new RejectedMove(
-                State.Shards[refusal.Key].Id, State.Nodes[refusal.Value.Move.From].Id,
-                refusal.Value.Move.To == PlanState.NoNode ? NodeId.None : State.Nodes[refusal.Value.Move.To].Id,
-                refusal.Value.Move.Kind, refusal.Value.Reason)),
-    ];
-
-    private void Keep(KeptProposal kept)
-    {
-        if (!State.TryShard(kept.Shard, out var shard) || !State.TryNode(kept.From, out var from)
-            || !State.TryNode(kept.To, out var to))
-        {
+        if (State.Find(running.Shard, running.From, running.To, running.Kind) is not { } move)
             return;
-        }
-        if (kept.SwappedFor is { } other)
-        {
-            if (State.TryShard(other, out var back))
-                _keptSwaps[(shard, back, from, to)] = kept.IsApproved;
-            return;
-        }
-        _kept[new MoveCandidate(shard, from, to, kept.Kind)] = kept.IsApproved;
-        _keptShards.Add(shard);
-    }
-
-    private void Count(MoveCandidate move, bool startsNow)
-    {
-        State.Apply(move);
-        _movingShards.Add(move.Shard);
-        if (startsNow)
-            Occupy(move);
+        if (Parts.Has(PredictivePart.InFlight))
+            State.Apply(move);
+        _moving.Add(move.Shard);
+        Occupy(move);
     }
 
     private void Occupy(MoveCandidate move)
     {
         if (move.Kind == MoveKind.LeaderTransfer)
         {
-            LeaderTransfers++;
+            _leaderTransfers++;
             return;
         }
-        ReplicaMoves++;
+        _replicaMoves++;
         _replicaMovesOf[move.From]++;
         _replicaMovesOf[move.To]++;
+    }
+
+    private void Keep(KeptProposal kept)
+    {
+        var back = -1;
+        if (State.Find(kept.Shard, kept.From, kept.To, kept.Kind) is { } move
+            && (kept.SwappedFor is not { } other || State.TryShard(other, out back)))
+        {
+            _kept[(move, back)] = kept.IsApproved;
+            _keptShards.Add(move.Shard);
+        }
+    }
+
+    /// <summary>The seed decides between nodes that are exactly alike.</summary>
+    private int[] ByHarm(int[] nodes)
+    {
+        Array.Sort(Array.ConvertAll(nodes, node => (Worth.HarmOf(node), SeededDraw.Mix(_seed, node))), nodes);
+        return nodes;
     }
 }

@@ -1,124 +1,125 @@
-using System.Collections.Immutable;
-
 namespace ShardStore.Balancer;
 
-/// <summary>Turns a chosen move into the row that people and the migration runner read.</summary>
+/// <summary>Turns a chosen action into the rows that people and the migration runner read, before it counts as done.
+/// </summary>
 internal static class RowBuilder
 {
-    public static Recommendation Build(
-        Round round, MoveCandidate move, NodeRisk risk, ImmutableArray<RejectedMove> alternatives)
+    /// <summary>One row, or the two of a swap: first the one that relieves the node.</summary>
+    public static Recommendation[] Build(Round round, PlannedAction action, bool isOrder)
     {
-        var after = round.State.Curves[move.From].Risk(round.Rules, round.State.SourceChange(move));
-        return Build(round, new Remedy(move, move, Explanations.Deed(round.State, move)), (risk, after)) with
-        {
-            Alternatives = alternatives,
-        };
-    }
-
-    /// <summary>Two rows, the one that relieves the node first.</summary>
-    public static Recommendation[] Build(
-        Round round, ScoredSwap swap, NodeRisk risk, ImmutableArray<RejectedMove> alternatives)
-    {
-        var (state, (away, back)) = (round.State, swap.Swap);
-        var remedy = new Remedy(away, swap.Swap.Slower, Explanations.Deed(state, swap.Swap));
-        var row = Build(round, remedy, (risk, swap.SourceAfter));
-        row = row with
-        {
-            Impact = TroughFinder.ImpactAt(round, away, row.Cost, row.ExecuteAtMs),
-            SwappedFor = state.Shards[back.Shard].Id,
-            Expected = row.Expected.With(round, swap.Swap),
-            Alternatives = alternatives,
-        };
-        var cost = TransferCosts.Of(round, back);
+        var row = Away(round, action, isOrder);
+        if (action.Back is not { } back)
+            return [row];
+        var (cost, returned) = (TransferCosts.Of(round, back), round.State.IdOf(back.Shard));
         return
         [
-            row,
+            row with { SwappedFor = returned },
             row with
             {
-                Shard = state.Shards[back.Shard].Id,
+                Shard = returned,
                 From = row.To,
                 To = row.From,
                 Kind = back.Kind,
                 SwappedFor = row.Shard,
                 Cost = cost,
-                Impact = TroughFinder.ImpactAt(round, back, cost, row.ExecuteAtMs),
-                Expected = row.Expected.At(cost),
+                Impact = ImpactOf(round, back, cost, row.ExecuteAtMs),
+                Expected = row.Expected with { WireBytes = cost.WireBytes, Seconds = cost.Seconds },
                 Alternatives = [],
             },
         ];
     }
 
-    private static Recommendation Build(Round round, Remedy remedy, (NodeRisk Before, NodeRisk After) source)
+    private static Recommendation Away(Round round, PlannedAction action, bool isOrder)
     {
-        var (state, move, risk) = (round.State, remedy.Move, source.Before);
-        var outlook = OutlookReport.Of(state, move.From, round.Rules, round.NowMs);
-        var cost = TransferCosts.Of(round, move);
-        var slowest = TransferCosts.Of(round, remedy.Timed);
-        // A deep overload is as pressing at half the chance. To pass the threshold, that is: the reserve is worth none.
-        var beyond = state.Curves[move.From].Risk(round.PolicyRules, CostChange.None);
-        var pressing = 2 * UrgencyScore.Damage(beyond, round.PolicyRules.Threshold) * beyond.Probability;
-        var schedule = TroughFinder.Find(
-            round, remedy.Timed, slowest,
-            new Breach(outlook.BreachMsAct, pressing > round.Policy.Triggers.AtOnceChance));
-        var isNow = outlook.BreachMsAct <= round.NowMs;
-        return Common(round, move, cost, schedule) with
+        var (state, move) = (round.State, action.Away);
+        var (curves, before, after) = state.Resources
+            .Select(curves => (curves, Before: round.Outlooks.Of(curves, NodeChange.None(move.From)),
+                After: round.Outlooks.Of(curves, action.AtSource(state))))
+            .MaxBy(relief => relief.Before.ExcessSeconds - relief.After.ExcessSeconds);
+        var (cost, slowest) = (TransferCosts.Of(round, move), TransferCosts.Of(round, action.Slower));
+        var breachMs = isOrder ? null : before.BreachMsAct;
+        var deadlineMs = breachMs - (long)(1000 * slowest.Seconds);
+        var startMs = isOrder ? round.NowMs : StartOf(round, action, deadlineMs);
+        var row = new Recommendation
         {
-            Cause = isNow ? MoveCause.Overload : MoveCause.ForecastOverload,
-            BreachMsP50 = outlook.BreachMsP50,
-            BreachMsAct = outlook.BreachMsAct,
-            Urgency = UrgencyScore.Of(round, remedy.Timed, risk, schedule, slowest),
-            Gain = new MoveGain(
-                risk.Probability, source.After.Probability, risk.PeakAct, source.After.PeakAct,
-                risk.Overload - source.After.Overload),
-            Expected = MoveExpectations.Of(round, move, cost, outlook.BreachMsAct),
-            Explanation = Explanations.ForOverload(
-                round, outlook, remedy.Text, PeakAfter(round, outlook, source)),
-        };
-    }
-
-    /// <summary>By the same measure as the peak before: of a node still in danger as much above its acting quantile.
-    /// </summary>
-    private static double PeakAfter(Round round, OverloadOutlook outlook, (NodeRisk Before, NodeRisk After) source) =>
-        source.After.Probability > round.Rules.ActChance
-            ? source.After.PeakAct + Math.Max(0, outlook.PeakFraction - source.Before.PeakAct)
-            : source.After.PeakAct;
-
-    public static Recommendation BuildDrain(Round round, MoveCandidate move)
-    {
-        var cost = TransferCosts.Of(round, move);
-        var schedule = TroughFinder.Find(round, move, cost, Breach.None);
-        return Common(round, move, cost, schedule) with
-        {
-            Cause = MoveCause.Drain,
-            Urgency = UrgencyScore.OfDrain(round, move, schedule, cost),
-            Expected = MoveExpectations.Of(round, move, cost, breachMs: null),
-            Explanation = Explanations.ForDrain(round, move),
-        };
-    }
-
-    private static Recommendation Common(Round round, MoveCandidate move, TransferCost cost, MoveSchedule schedule)
-    {
-        var expiryMs = (long)(round.Policy.Limits.ExpirySeconds * 1000);
-        return new Recommendation
-        {
-            Shard = round.State.Shards[move.Shard].Id,
-            From = round.State.Nodes[move.From].Id,
-            To = round.State.Nodes[move.To].Id,
+            Shard = state.IdOf(move.Shard),
+            From = state.Nodes[move.From].Id,
+            To = state.Nodes[move.To].Id,
             Kind = move.Kind,
-            Cause = MoveCause.Overload,
-            DeadlineMs = schedule.DeadlineMs,
-            ExecuteAtMs = schedule.ExecuteAtMs,
-            ExpiresMs = Math.Max(round.NowMs, schedule.ExecuteAtMs) + expiryMs,
+            Cause = isOrder ? MoveCause.Drain
+                : breachMs <= round.NowMs ? MoveCause.Overload : MoveCause.ForecastOverload,
+            BreachMsP50 = isOrder ? null : before.BreachMsP50,
+            BreachMsAct = breachMs,
+            DeadlineMs = deadlineMs,
+            ExecuteAtMs = startMs,
+            ExpiresMs = startMs + (long)(round.Policy.Limits.ExpirySeconds * 1000),
+            EndsInTime = !(startMs > deadlineMs),
             Urgency = default,
             Cost = cost,
-            Impact = schedule.Impact,
-            EndsInTime = schedule.EndsInTime,
+            Impact = ImpactOf(round, move, cost, startMs),
+            Gain = new MoveGain(
+                before.Probability, after.Probability, before.PeakFraction, after.PeakFraction,
+                before.ExcessSeconds - after.ExcessSeconds),
+            Expected = Expected(round, action, curves, cost) with { BreachMs = breachMs, Source = Of(before, after) },
+            Alternatives = round.Refusals?.Alternatives(move) ?? [],
             PolicyVersion = round.Policy.Version,
-            Strategy = round.Strategy.Name,
-            Explanation = "",
+            Strategy = round.Policy.Mode == BalancerMode.Reactive ? "reactive" : "predictive",
+            Explanation = isOrder
+                ? Explanations.ForDrain(state, action)
+                : Explanations.ForOverload(round, action, before, after),
         };
+        return row with { Urgency = UrgencyScore.Of(round, row, action.Slower, slowest) };
     }
 
-    /// <summary>What relieves a node, by which part of it the whole is timed, and how people are told of it.</summary>
-    private readonly record struct Remedy(MoveCandidate Move, MoveCandidate Timed, string Text);
+    /// <summary>A copy waits for the end of quiet hours if it can: an overload is worse than a disturbed night.
+    /// </summary>
+    private static long StartOf(Round round, PlannedAction action, long? deadlineMs)
+    {
+        var times = round.State.Grid.Times;
+        // Far spans are long: the nearer a start comes, the better it is known.
+        var startMs = Math.Min(
+            round.NowMs + (long)(1000 * times.End(action.Start)),
+            Math.Max(deadlineMs ?? long.MaxValue, round.NowMs + (long)(1000 * times.End(1))));
+        var latestMs = deadlineMs ?? (startMs + 86_400_000);
+        for (var ms = startMs; action.Slower.Kind == MoveKind.ReplicaMove && ms <= latestMs; ms += 60_000)
+        {
+            if (!round.Policy.IsQuiet(ms))
+                return ms;
+        }
+        return deadlineMs is null && action.Slower.Kind == MoveKind.ReplicaMove ? latestMs : startMs;
+    }
+
+    private static MoveExpectation Expected(Round round, PlannedAction action, ResourceCurves curves, TransferCost cost)
+    {
+        var (source, target) = (action.AtSource(round.State), action.AtTarget(round.State));
+        return new MoveExpectation
+        {
+            Resource = curves.Resource,
+            Threshold = curves.Limit,
+            DecidedMs = round.NowMs,
+            HorizonMs = round.NowMs + (long)(round.Policy.Triggers.HorizonMinutes * 60_000),
+            Target = Of(round.Outlooks.Of(curves, NodeChange.None(target.Node)), round.Outlooks.Of(curves, target)),
+            SourceSharePerOp = -Share(source.Node, source.First),
+            TargetSharePerOp = Share(target.Node, target.First),
+            Return = action.Back is not { } back ? null : new ReturnExpectation(
+                round.State.IdOf(back.Shard), Share(source.Node, source.Second), -Share(target.Node, target.Second)),
+            WireBytes = cost.WireBytes,
+            Seconds = cost.Seconds,
+        };
+
+        double Share(int node, RoleChange change) =>
+            round.State.Cpu.Price(change).Linear / round.State.Cpu.Capacity(node);
+    }
+
+    private static NodeExpectation Of(OverloadOutlook without, OverloadOutlook with) =>
+        new(without.PeakFraction, with.PeakFraction, without.Probability, with.Probability);
+
+    private static ClientImpact ImpactOf(Round round, MoveCandidate move, TransferCost cost, long startMs)
+    {
+        var times = round.State.Grid.Times;
+        var median = round.State.Grid.Median(move.Shard);
+        var rate = median[times.After(((startMs - round.NowMs) / 1000.0) + (0.5 * cost.Seconds))];
+        var mean = median[times.FirstStep..].ToArray().Average();
+        return new ClientImpact(rate * cost.Seconds, mean > 0 ? rate / mean : 0);
+    }
 }

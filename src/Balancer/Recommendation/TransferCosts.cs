@@ -1,5 +1,9 @@
 namespace ShardStore.Balancer;
 
+/// <summary>What the move costs on the wire. <paramref name="Seconds"/> is infinite where the shard is written faster
+/// than the link can follow.</summary>
+public readonly record struct TransferCost(double WireBytes, double BytesPerSecond, double Seconds, bool IsMeasured);
+
 /// <summary>Bytes, measured bandwidth and latency → seconds. While a shard is sent it goes on being written, and the
 /// log of that must be sent too: with wire size S, rate B and writes at W the last byte leaves after S ÷ (B − W).
 /// </summary>

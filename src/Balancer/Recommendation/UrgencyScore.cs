@@ -1,8 +1,9 @@
+using ShardStore.Balancer.Learning;
+
 namespace ShardStore.Balancer;
 
-/// <summary>How urgent a move is, in points that add up: risk (probability × damage), the same growing as the slack
-/// runs out, less what the transfer costs and what clients feel. The policy's weights scale the terms; only their
-/// ratios matter.</summary>
+/// <summary>In which order people see rows; it decides nothing. Points that add up: risk (probability × damage), the
+/// same growing as the slack runs out, less what the transfer costs and what clients feel.</summary>
 internal static class UrgencyScore
 {
     private const double RiskPointsMax = 60;
@@ -11,75 +12,32 @@ internal static class UrgencyScore
     private const double ClientPointsMax = 15;
     private const double DrainPoints = 40;
 
-    /// <summary>A shard with a fifth of the cluster's traffic costs all client points.</summary>
-    private const double TrafficShareFactor = 5;
-
     /// <summary>A leader transfer holds requests for a moment; it does not load the nodes for minutes.</summary>
     private const double LeaderTransferFactor = 0.2;
 
-    public static Urgency Of(Round round, MoveCandidate move, NodeRisk risk, MoveSchedule schedule, TransferCost cost)
+    public static Urgency Of(Round round, Recommendation row, MoveCandidate slower, TransferCost cost)
     {
-        var weights = Normalised(round.Policy.Weights);
-        var horizonSeconds = round.Policy.Triggers.HorizonMinutes * 60;
-        var damage = Damage(risk, round.Rules.Threshold);
-        var slackSeconds = ((schedule.DeadlineMs ?? round.NowMs) - round.NowMs) / 1000.0;
-        var pressure = 1 - Math.Clamp(slackSeconds / horizonSeconds, 0, 1);
-        var danger = risk.Probability * damage * weights.Availability;
-        return Total(new Urgency
+        var (overload, latency, effort) = ObjectiveParts.WeightsOf(round.Policy.Weights);
+        var horizonMs = round.Policy.Triggers.HorizonMinutes * 60_000;
+        var (isDrain, isCopy) = (row.Cause == MoveCause.Drain, slower.Kind == MoveKind.ReplicaMove);
+        // Up to just over the threshold half the damage, a full node all of it.
+        var depth = (row.Gain.PeakBefore - row.Expected.Threshold) / Math.Max(0.05, 1 - row.Expected.Threshold);
+        var (chance, damage) = isDrain ? (0, 0) : (row.Gain.ProbabilityBefore, 0.5 + (0.5 * Math.Clamp(depth, 0, 1)));
+        var pressure = 1 - Math.Clamp(((row.DeadlineMs ?? row.ExecuteAtMs) - round.NowMs) / horizonMs, 0, 1);
+        var cpu = round.State.Cpu;
+        var felt = Math.Min(1, cpu.Amount(slower.Shard, ReplicaRole.Leader, 0) / cpu.Capacity(slower.From))
+            * Math.Min(1, row.Impact.RelativeTraffic);
+        var terms = new Urgency
         {
-            OverloadProbability = risk.Probability,
+            OverloadProbability = chance,
             Damage = damage,
-            RiskPoints = RiskPointsMax * danger,
-            SlackPoints = SlackPointsMax * danger * pressure,
-            TransferPoints = TransferPoints(move, cost, horizonSeconds) * weights.Cost,
-            ClientPoints = ClientPoints(round, move, schedule.Impact) * weights.Performance,
-        });
-    }
-
-    public static Urgency OfDrain(Round round, MoveCandidate move, MoveSchedule schedule, TransferCost cost)
-    {
-        var weights = Normalised(round.Policy.Weights);
-        return Total(new Urgency
-        {
-            DrainPoints = DrainPoints,
-            TransferPoints = TransferPoints(move, cost, round.Policy.Triggers.HorizonMinutes * 60) * weights.Cost,
-            ClientPoints = ClientPoints(round, move, schedule.Impact) * weights.Performance,
-        });
-    }
-
-    /// <summary>Up to just over the threshold half the damage, a full node all of it.</summary>
-    public static double Damage(NodeRisk risk, double threshold)
-    {
-        var room = Math.Max(0.05, 1 - threshold);
-        return 0.5 + (0.5 * Math.Clamp((risk.PeakAct - threshold) / room, 0, 1));
-    }
-
-    private static double TransferPoints(MoveCandidate move, TransferCost cost, double horizonSeconds) =>
-        move.Kind == MoveKind.LeaderTransfer ? 0 : -TransferPointsMax * Math.Min(1, cost.Seconds / horizonSeconds);
-
-    private static double ClientPoints(Round round, MoveCandidate move, ClientImpact impact)
-    {
-        var share = round.ClusterOps > 0
-            ? round.State.Shards[move.Shard].Demand.OpsPerSecond / round.ClusterOps : 0;
-        var felt = Math.Min(1, share * TrafficShareFactor) * Math.Min(1, impact.RelativeTraffic);
-        return -ClientPointsMax * felt * (move.Kind == MoveKind.LeaderTransfer ? LeaderTransferFactor : 1);
-    }
-
-    private static ObjectiveWeights Normalised(ObjectiveWeights weights)
-    {
-        var mean = (weights.Availability + weights.Performance + weights.Cost) / 3;
-        return mean <= 0 ? weights : new ObjectiveWeights
-        {
-            Availability = weights.Availability / mean,
-            Performance = weights.Performance / mean,
-            Cost = weights.Cost / mean,
+            DrainPoints = isDrain ? DrainPoints : 0,
+            RiskPoints = RiskPointsMax * overload * chance * damage,
+            SlackPoints = SlackPointsMax * overload * chance * damage * pressure,
+            TransferPoints = isCopy ? -TransferPointsMax * effort * Math.Min(1, 1000 * cost.Seconds / horizonMs) : 0,
+            ClientPoints = -ClientPointsMax * latency * felt * (isCopy ? 1 : LeaderTransferFactor),
         };
+        var sum = terms.DrainPoints + terms.RiskPoints + terms.SlackPoints + terms.TransferPoints + terms.ClientPoints;
+        return terms with { Score = Math.Clamp(sum, 0, 100) };
     }
-
-    private static Urgency Total(Urgency terms) => terms with
-    {
-        Score = Math.Clamp(
-            terms.DrainPoints + terms.RiskPoints + terms.SlackPoints + terms.TransferPoints + terms.ClientPoints,
-            0, 100),
-    };
 }

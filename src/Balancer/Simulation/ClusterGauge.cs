@@ -19,10 +19,14 @@ internal sealed class ClusterGauge(ClusterDesign design, SimulatedPlacement plac
     /// <summary>Memory and disk are no object here: a share that limits nothing.</summary>
     private const double OtherShare = 0.2;
 
+    /// <summary>Costs change slowly, and solving for them takes as long as a decision.</summary>
+    private const int SolveEveryTicks = 10;
+
     private readonly NodeLoads _loads = new(design);
     private readonly CostModelFit _costs = new();
     private readonly LoadCalibration _calibration = new();
     private readonly double[] _seconds = new double[CpuSmoothing.Seconds];
+    private CostModel? _solved;
 
     /// <summary>Learns from a measurement and returns it as the planner takes it.</summary>
     /// <param name="ops">Demand of each shard in the tick that has ended.</param>
@@ -49,7 +53,7 @@ internal sealed class ClusterGauge(ClusterDesign design, SimulatedPlacement plac
             InFlight = moves.Running,
             RecentMoves = moves.Finished,
             Policy = policy,
-            Costs = _costs.Solve(),
+            Costs = _solved = _solved?.Errors is null || tick % SolveEveryTicks == 0 ? _costs.Solve() : _solved,
         };
         _calibration.Observe(snapshot);
         return _calibration.Refine(snapshot with { Nodes = ImmutableCollectionsMarshal.AsImmutableArray(smoothed) });

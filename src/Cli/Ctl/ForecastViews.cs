@@ -53,6 +53,12 @@ internal static class ForecastViews
         var forecast = client.Parse(json, AdminJson.Default.NodeForecastView);
         foreach (var line in Summary(forecast))
             screen.Say(line);
+        foreach (var other in forecast.Resources ?? [])
+        {
+            screen.Say($"{other.Resource}: now {Quantity.Share(other.Current)}, peak {Quantity.Share(other.Peak)}, "
+                + $"limit {Quantity.Share(other.Threshold)}"
+                + (other.BreachUnixMsP50 is { } breachMs ? $", passed by {Quantity.Time(breachMs)}" : ""));
+        }
         var past = PastOf(forecast);
         var top = forecast.High.Append(forecast.Threshold).Append(forecast.Current)
             .Concat(past.Select(row => row.Came)).Max();

@@ -24,6 +24,8 @@ internal static class PolicyViews
         if (check.Changes.Count == 0)
             screen.Say($"nothing: it says what version {check.Version} says");
         Changes(screen, check.Changes);
+        foreach (var path in check.WithoutEffect ?? [])
+            screen.Say($"{path} has no effect: moves follow from the weights, the threshold and the limits");
         foreach (var row in check.Gone)
             screen.Say($"no longer proposed: {Move(row)}");
         foreach (var row in check.New)

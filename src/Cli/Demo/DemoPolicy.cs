@@ -29,8 +29,6 @@ internal static class DemoPolicy
             {
                 Threshold = Threshold,
                 HorizonMinutes = usual.Triggers.HorizonMinutes * pace,
-                HoldMinutes = usual.Triggers.HoldMinutes * pace,
-                MarginSeconds = usual.Triggers.MarginSeconds * pace,
             },
             Limits = usual.Limits with
             {

@@ -58,6 +58,8 @@ public static class NodeOptionsReader
             ControlPlane = values.Get(NodeSettings.ControlPlane),
             Zone = values.Get(NodeSettings.Zone),
             CapacityCores = capacityCores,
+            CapacityDiskMb = values.TryGet(NodeSettings.CapacityDiskMb, out var disk) ? disk : 0,
+            CapacityNetworkMb = values.TryGet(NodeSettings.CapacityNetworkMb, out var network) ? network : 0,
             Loops = Loops(values, capacityCores),
             MemoryMb = Given(values, NodeSettings.MemoryMb) ?? DefaultMemoryMb(),
             ClientMb = values.Get(NodeSettings.ClientMb),

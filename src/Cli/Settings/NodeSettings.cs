@@ -84,6 +84,16 @@ public static class NodeSettings
         with
     { DefaultWords = "all cores of the machine or container" };
 
+    public static readonly Setting<double> CapacityDiskMb = Number("capacity-disk-write-mb", "MiB/s", (0.1, 1_048_576),
+        "What this node's disk can write. The balancer keeps it below the threshold.")
+        with
+    { DefaultWords = "no limit" };
+
+    public static readonly Setting<double> CapacityNetworkMb = Number("capacity-network-mb", "MiB/s", (0.1, 1_048_576),
+        "What its network can carry, in and out together.")
+        with
+    { DefaultWords = "no limit" };
+
     // Nothing stored depends on it: a node may come back with another number.
     public static readonly Setting<int> Loops = Whole("loops", "loops", 0, (1, NodeOptions.LoopsMax),
         "Threads that serve this node's shards, each its own part of them.")
@@ -147,7 +157,8 @@ public static class NodeSettings
     public static IReadOnlyList<Setting> All { get; } =
     [
         Id, Dir, Listen, PeerListen, AdminListen, AdminNames, AnnounceHost, AnnouncePort, AnnounceAdminPort,
-        PeerAnnounceHost, Join, FoundingNodes, Enter, Shards, Replicas, ControlPlane, Zone, CapacityCores, Loops,
+        PeerAnnounceHost, Join, FoundingNodes, Enter, Shards, Replicas, ControlPlane, Zone, CapacityCores,
+        CapacityDiskMb, CapacityNetworkMb, Loops,
         MemoryMb, ClientMb, ClientsMb, ForecastStepSeconds, ForecastSeasonSteps, Balancer, Model, ElectionMs,
         HeartbeatMs, CheckpointMb, DiskReserveMb, ScrubMbPerSecond, AllowRemote, .. TlsSettings.All,
         .. AccessSettings.All, .. SurroundingsSettings.All,

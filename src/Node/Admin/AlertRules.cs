@@ -143,7 +143,7 @@ internal static class AlertRules
     {
         foreach (var outlook in round.Decision.Outlooks)
         {
-            if (OfOutlook(reading, outlook) is { } alert)
+            if (OfOutlook(reading, outlook.Worst) is { } alert)
                 yield return alert;
         }
         foreach (var advice in round.Decision.Advice)
@@ -166,10 +166,10 @@ internal static class AlertRules
         var isOver = outlook.CurrentFraction > outlook.Threshold;
         if (!isOver && outlook.BreachMsAct is null)
             return null;
-        var limit = Words.Percent(outlook.Threshold);
+        var (limit, what) = (Words.Percent(outlook.Threshold), outlook.Resource.Words());
         var text = isOver
-            ? $"{node} uses {Words.Percent(outlook.CurrentFraction)} of its CPU, over {limit}"
-            : $"{node} is expected to pass {limit} of its CPU, with a peak of {Words.Percent(outlook.PeakFraction)}";
+            ? $"{node} uses {Words.Percent(outlook.CurrentFraction)} of its {what}, over {limit}"
+            : $"{node} is expected to pass {limit} of its {what}, with a peak of {Words.Percent(outlook.PeakFraction)}";
         return New(isOver ? "overload" : "overloadForecast", isOver ? Error : Warning, text) with
         {
             Node = node,

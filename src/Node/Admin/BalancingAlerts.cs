@@ -54,7 +54,7 @@ internal static class BalancingAlerts
 
     private static AlertView OfFailures(OutcomeTally tally) => New("movesDoNotHelp",
         $"{tally.Failed} of the last {tally.Judged} moves that were judged did not help: see `ctl outcomes` and `ctl "
-        + "why` of one of them; where targets overload, lower triggers.threshold or raise triggers.reserve, "
+        + "why` of one of them; where targets overload, lower triggers.threshold, "
         + "where sources stay over, add a node, or set execution to approve until it is clear") with
     {
         Value = tally.FailedShare,
@@ -63,8 +63,8 @@ internal static class BalancingAlerts
 
     private static AlertView OfNeedless(OutcomeTally tally) => New("movesNotNeeded",
         $"of the last {tally.Judged} moves that were judged {tally.Helped + tally.Failed} were needed, where their "
-        + $"forecasts promised {Number(tally.NeededPromised)}: overloads are called that do not come; lower "
-        + "triggers.actQuantile of the policy, or raise triggers.urgencyMin") with
+        + $"forecasts promised {Number(tally.NeededPromised)}: overloads are called that do not come; raise "
+        + "weights.cost of the policy") with
     {
         Value = tally.Helped + tally.Failed,
         Limit = tally.NeededMin,

@@ -27,4 +27,8 @@ internal static class Words
 
     /// <summary>JSON has no infinity: what never ends counts as this many.</summary>
     public static double Finite(double value) => double.IsFinite(value) ? value : 1e9;
+
+    /// <summary>As the API and the metrics name it.</summary>
+    public static string Of(Balancer.Resource resource) =>
+        resource == Balancer.Resource.DiskSpace ? "disk" : Camel(resource.ToString());
 }

@@ -22,6 +22,7 @@ public sealed class BalancerService(
 
     private readonly CostModelFit _costs = new();
     private readonly LoadCalibration _calibration = new(LatelySeconds);
+    private readonly DemandCalibration _demand = new();
     private readonly EarlyForecasts _early = new(loads);
     private readonly PolicyInForce _policy = new();
     private readonly LearningInForce _learning = new();
@@ -65,6 +66,7 @@ public sealed class BalancerService(
                 VetoedShards = RecommendationKeeper.VetoedShards(view, unixMs),
                 Kept = RecommendationKeeper.Kept(view, unixMs),
             });
+        snapshot = _demand.Refine(snapshot, nowMonotonicMs);
         _learning.Observe(snapshot, views, unixMs);
         var decision = Planner.Decide(snapshot, unixMs, seed: (ulong)view.Map.Epoch);
         var latest = new ControllerRound(unixMs, snapshot, decision, round)

@@ -20,18 +20,31 @@ public sealed class SnapshotBuilder(
     private const int DemandSecondsMin = 2;
 
     /// <summary>What a node's CPU is held against comes from as many seconds as that does; what forecasts are held
-    /// against may take longer.</summary>
+    /// against is the time between two decisions at most.</summary>
     private const int DemandSecondsMax = CpuSmoothing.Over;
-    private const int LatelySecondsMax = 60;
+    private const int LatelySecondsMax = 10;
 
-    /// <summary>Nodes and shards as one second measured them, nothing smoothed: what calibration learns from.
+    /// <summary>A sample takes a second or two to reach the controller, and its decision as long to take effect.
     /// </summary>
-    public ClusterSnapshot OfSecond(MetaView view, CostModel costs, long nowMonotonicMs) => new()
+    private const double DelaySeconds = 3;
+
+    private readonly ResourceWatch _resources = new(telemetry);
+
+    /// <summary>A fifth of a forecast step, from 1 to 10.</summary>
+    public static double DecisionSeconds(int stepSeconds) => Math.Clamp(stepSeconds / 5.0, 1, 10);
+
+    /// <summary>Each second: nodes and shards as it measured them, nothing smoothed. Calibration learns from it.
+    /// </summary>
+    public ClusterSnapshot OfSecond(MetaView view, CostModel costs, long nowMonotonicMs)
     {
-        Nodes = [.. view.Nodes.Select(node => MeasuredOf(node, nowMonotonicMs))],
-        Shards = [.. view.Map.Shards.Select(ShardOf)],
-        Costs = costs,
-    };
+        _resources.Observe(view, nowMonotonicMs);
+        return new ClusterSnapshot
+        {
+            Nodes = [.. view.Nodes.Select(node => MeasuredOf(node, nowMonotonicMs))],
+            Shards = [.. view.Map.Shards.Select(ShardOf)],
+            Costs = costs,
+        };
+    }
 
     public ClusterSnapshot Build(
         MetaView view, IReadOnlyDictionary<int, QuantileForecast> forecasts, BalancingPolicy policy, CostModel costs,
@@ -39,7 +52,8 @@ public sealed class SnapshotBuilder(
     {
         return new ClusterSnapshot
         {
-            Nodes = [.. view.Nodes.Select(node => NodeOf(node, nowMonotonicMs))],
+            Nodes = [.. view.Nodes.Select(
+                node => _resources.Complete(NodeOf(node, nowMonotonicMs), node.Limits, policy.Limits.TargetFillMax))],
             Shards = [.. view.Map.Shards.Select(shard => SmoothedOf(shard, forecasts.GetValueOrDefault(shard.Id)))],
             InFlight = [.. view.Active.Select(move => new MoveInFlight(
                 new ShardId(move.Shard), new NodeId(move.From), new NodeId(move.To), move.Kind, move.StartedMs))],
@@ -49,6 +63,8 @@ public sealed class SnapshotBuilder(
                 Succeeded = move.Stage == MigrationStage.Done,
             })],
             Links = Links(view),
+            DelaySeconds = DelaySeconds,
+            DecisionSeconds = DecisionSeconds(loads.StepSeconds),
             Policy = policy,
             Costs = costs,
         };
@@ -80,7 +96,7 @@ public sealed class SnapshotBuilder(
             State = down ? NodeState.Down : node.Draining ? NodeState.Draining : NodeState.Active,
             IsLeaving = node.Draining,
             Zone = node.Zone,
-            // A node that refuses writes has no room. How large a disk is, and what else lies on it, nobody tells.
+            // A node that refuses writes has no room.
             Utilization = new ResourceFractions(
                 used.CpuShare, Math.Min(1, used.MemoryShare), used.IsDiskLow ? 1 : 0, 0),
             Used = new ResourceAmounts(
@@ -135,6 +151,7 @@ public sealed class SnapshotBuilder(
                 new Balancer.ShardReplica(new NodeId(replica.Node), replica.IsVoter))],
             Leader = new NodeId(shard.LeaderNode),
             SizeBytes = known.SizeBytes,
+            WrittenBytesPerSecond = known.WritesPerSecond > 0 ? known.BytesInPerSecond : 0,
             Demand = new Balancer.ShardDemand(
                 known.ReadsPerSecond, known.WritesPerSecond, known.BytesInPerSecond + known.BytesOutPerSecond),
             AttributedCpuCores = known.ShardId == 0 ? null : known.CpuMicrosPerSecond / 1e6,

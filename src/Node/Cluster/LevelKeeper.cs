@@ -9,6 +9,7 @@ public sealed class LevelKeeper(ReplicaHost host, MetaGroup meta, ControlPlane c
 {
     /// <summary>Longer than a node that has just started takes to report itself.</summary>
     private const long PeriodMicros = 5_000_000;
+    private readonly HashSet<int> _reminded = [];
     private long _nextMicros;
     private int _asked;
 
@@ -21,7 +22,8 @@ public sealed class LevelKeeper(ReplicaHost host, MetaGroup meta, ControlPlane c
         if (isFirst)
             return;
         // One at a time, in turns: one that is down must not keep the others from being asked.
-        var behind = meta.State.Nodes.Values.Where(node => node.Level < CommandLevel.Current).ToArray();
+        var behind = meta.State.Nodes.Values.Where(node => node.Level < CommandLevel.Current || LacksLimits(node))
+            .ToArray();
         if (behind.Length == 0)
             return;
         var node = behind.FirstOrDefault(node => node.Number > _asked) ?? behind[0];
@@ -32,8 +34,15 @@ public sealed class LevelKeeper(ReplicaHost host, MetaGroup meta, ControlPlane c
 
     private void OnAnswer(ControlReply reply)
     {
-        if (!reply.Ok || !meta.State.Nodes.TryGetValue(_asked, out var node) || (int)reply.Index <= node.Level)
+        if (!reply.Ok || !meta.State.Nodes.TryGetValue(_asked, out var node))
             return;
+        if ((int)reply.Index <= node.Level && !LacksLimits(node))
+            return;
+        _reminded.Add(node.Number);
         meta.Propose(new ReportNode(node with { Level = (int)reply.Index }), _ => _nextMicros = 0);
     }
+
+    /// <summary>They were lost in the same way. A node that finds itself reported without them reports anew.</summary>
+    private bool LacksLimits(NodeRecord node) => node.Limits is null && !_reminded.Contains(node.Number)
+        && meta.State.Nodes.GetValueOrDefault(host.Options.Node)?.Limits is not null;
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using ShardStore.Balancer;
 using ShardStore.Node.Migration;
 
@@ -41,10 +42,20 @@ public sealed record NodeRecord(
     /// machine to other nodes, as 127.0.0.1 does between containers; else 0.</summary>
     public int InnerAdminPort { get; init; }
 
+    /// <summary>Null until it has reported them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public NodeLimits? Limits { get; init; }
+
     /// <summary>Where other nodes reach the admin API.</summary>
     public HostPort AdminOfNode() =>
         InnerAdminPort == 0 ? new HostPort(Host, AdminPort) : new HostPort(PeerHost, InnerAdminPort);
 }
+
+/// <summary>What a node has beside its cores. A rate of 0 has no limit.</summary>
+/// <param name="DiskBytes">Of the file system that holds its data directory.</param>
+public sealed record NodeLimits(
+    long DiskBytes, long DiskReserveBytes, long StoreMemoryBytes, double DiskWriteBytesPerSecond,
+    double NetworkBytesPerSecond);
 
 public sealed record ReplicaRecord(ulong ReplicaId, int Node, bool IsVoter, int ReadWeight);
 

@@ -162,7 +162,7 @@ internal sealed class ControllerLoop(ControllerParts parts, NodeSampler sampler,
     {
         if (monotonicMs < _nextRoundMs)
             return false;
-        _nextRoundMs = monotonicMs + Math.Clamp(parts.Loads.StepSeconds * 1000L / 5, 1_000, 10_000) - 500;
+        _nextRoundMs = monotonicMs + (long)(1000 * SnapshotBuilder.DecisionSeconds(parts.Loads.StepSeconds)) - 500;
         return true;
     }
 

@@ -84,6 +84,9 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
         {
             PeerHost = options.PeerAnnounce.Host,
             DiskId = diskId,
+            Limits = new NodeLimits(
+                new DriveInfo(options.Dir).TotalSize, (long)options.DiskReserveMb << 20, (long)options.MemoryMb << 20,
+                options.CapacityDiskMb * (1 << 20), options.CapacityNetworkMb * (1 << 20)),
             TlsPort = options.Tls.Listen is null ? 0 : options.Tls.AnnouncePort,
             IsAdminTls = options.Tls.Admin,
             InnerAdminPort = IsLoopback(options.Announce.Host) && !IsLoopback(options.PeerAnnounce.Host)

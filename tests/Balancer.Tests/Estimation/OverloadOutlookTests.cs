@@ -32,8 +32,9 @@ public class OverloadOutlookTests
                 RuledCluster.Draw(seed, BalancerMode.Predictive), TestCluster.NowMs, 1).Outlooks)
             {
                 var isExpected = outlook.BreachMsAct is not null;
-                var peak = $"seed {seed} node {outlook.Node}: peak {outlook.PeakFraction}, limit {outlook.Limit}";
-                Assert.True(isExpected ? outlook.PeakFraction >= outlook.Limit : outlook.PeakFraction <= outlook.Limit,
+                var peak = $"seed {seed} node {outlook.Node}: peak {outlook.PeakFraction}, limit {outlook.Threshold}";
+                Assert.True(
+                    isExpected ? outlook.PeakFraction >= outlook.Threshold : outlook.PeakFraction <= outlook.Threshold,
                     $"{peak}, probability {outlook.Probability}");
                 (over, below) = isExpected ? (over + 1, below) : (over, below + 1);
             }
@@ -94,7 +95,7 @@ public class OverloadOutlookTests
     /// <summary>Demand is 0.5 now where 0.3 was forecast for the hour.</summary>
     [Theory]
     [InlineData(1, 0.5, 0.5)]
-    [InlineData(0.1, 0.33, 0.34)]
+    [InlineData(0.1, 0.32, 0.33)]
     [InlineData(0, 0.3, 0.31)]
     public void An_error_is_carried_on_as_far_as_errors_have_lasted(double left, double least, double most)
     {
@@ -102,23 +103,6 @@ public class OverloadOutlookTests
             .AddShard(0.5, [1, 2, 3], TestCluster.Flat(0.3, 0.05) with { ErrorLeft = left }).Decide().Outlooks[0];
 
         Assert.InRange(outlook.Median[^1], least - 1e-9, most + 1e-9);
-    }
-
-    /// <summary>Demand is 0.5 now where 0.3 was forecast, in steps of five minutes.</summary>
-    [Theory]
-    [InlineData(0, 0)]
-    [InlineData(20, 4)]
-    [InlineData(60, 12)]
-    public void A_node_is_expected_to_be_asked_for_no_less_than_now_for_a_while(double holdMinutes, int held)
-    {
-        var cluster = new TestCluster().AddNodes(3)
-            .AddShard(0.5, [1, 2, 3], TestCluster.Flat(0.3, 0.05) with { ErrorLeft = 0 });
-        cluster.Policy = BalancingPolicy.Default with { Triggers = new TriggerRules { HoldMinutes = holdMinutes } };
-
-        var outlook = cluster.Decide().Outlooks[0];
-
-        Assert.Equal(held, outlook.Median.Count(fraction => fraction > 0.5 - 1e-9));
-        Assert.All(outlook.Median.Take(held), fraction => Assert.Equal(0.5, fraction, 9));
     }
 
     /// <summary>Of many shards some are always higher by chance than they will be, and as many lower.</summary>

@@ -42,7 +42,7 @@ public class AgentFitTests
         Assert.Equal("roomier", agent.Arms[choice.Arm]);
         // Nearly all that is spent goes; the penalty keeps some.
         Assert.InRange(choice.Estimate.Change, -1, -0.7);
-        Assert.Equal(["own", "roomier", "thorough"], agent.Arms);
+        Assert.Equal(["own", "roomier", "thorough", "patient"], agent.Arms);
         Assert.Equal(0, agent.Estimate(2, agent.Scale.Apply(context), weights).Change, 9);
         // One of three nodes over the threshold for a quarter of an hour, and what is slow.
         Assert.InRange(agent.OwnCost.At(agent.Scale.Apply(context)).Overload, 290, 301);

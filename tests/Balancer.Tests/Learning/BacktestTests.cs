@@ -16,7 +16,7 @@ public class BacktestTests(ITestOutputHelper output)
     [Fact]
     public void What_would_have_cost_less_lately_is_in_force_the_day_after_and_said_to_be()
     {
-        var made = SimulationRuns.Case("bursts", seed: 11, shards: 12);
+        var made = SimulationRuns.Case("bursts", seed: 11, SimulationRuns.Rules with { ShardBytes = 20e9 }, shards: 12);
         var live = made.Clusters[0].Policy with { Learning = LearningMode.Live };
         var tuner = new KnobTuner(new LearnedAgent
         {

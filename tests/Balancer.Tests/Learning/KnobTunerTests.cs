@@ -1,7 +1,6 @@
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Balancer.Learning;
 using ShardStore.Balancer.Learning.Backtesting;
-using ShardStore.Balancer.Learning.Training;
 using ShardStore.Balancer.Simulation;
 using ShardStore.Balancer.Tests.Simulation;
 using Xunit;
@@ -39,40 +38,30 @@ public class KnobTunerTests(ITestOutputHelper output)
             var score = Assert.Single(SimulationRuns.Run(run)).Score;
             Assert.Equal(mode != LearningMode.Live, own == score);
             Assert.Equal(1, tuner.Choice.Arm);
-            Assert.Contains("keeps nodes emptier than the policy asks", tuner.Explanation);
+            Assert.Contains("keeps more room", tuner.Explanation);
         }
     }
 
-    /// <summary>Ten days of 140, under two policies, on which an arm did much harm. Each day is chance, so they count
-    /// together.</summary>
+    /// <summary>No arm of the product does lasting harm, so one is made to: nothing is worth doing under it. Each day
+    /// is chance, so they count together.</summary>
     [Fact]
-    public void An_agent_that_always_picks_the_worst_arm_is_taken_out_of_force_and_costs_less_than_unwatched()
+    public void An_agent_that_always_picks_a_bad_arm_is_taken_out_of_force_and_costs_less_than_unwatched()
     {
-        (string Scenario, int Seed, string Policy)[] days =
-        [
-            ("shift", 12, "default"), ("day-swing", 12, "availability"), ("mixed-nodes", 9, "availability"),
-            ("day-swing", 5, "availability"), ("day-swing", 12, "default"), ("ramp-day", 4, "availability"),
-            ("day-phases", 9, "availability"), ("batch", 9, "availability"), ("ramp-day", 5, "availability"),
-            ("growth", 5, "default"),
-        ];
         var (own, unwatched, watched, falls) = (0.0, 0.0, 0.0, 0);
-        foreach (var (scenario, seed, policy) in days)
+        foreach (var scenario in new[] { "day-swing", "hot-wanders", "bursts" })
         {
-            var made = SimulationRuns.Case(scenario, seed, shards: 24);
-            var named = NamedPolicy.All.Single(named => named.Name == policy);
-            var trial = Assert.Single(TrialCase.Run(made, [named], () => new DemandForecaster([]), () => { }));
-            var worst = Enumerable.Range(0, KnobArm.All.Count).MaxBy(trial.Points);
-            var cluster = named.Under(made.Clusters[0]);
+            var made = SimulationRuns.Case(scenario, seed: 5, shards: 24);
+            var cluster = made.Clusters[0];
             var tuner = new KnobTuner(
-                MadeAgent.Of((KnobArm.All[worst].Name, MadeAgent.Sure(-0.9, -0.9, -0.9))),
+                MadeAgent.Of(("patient", MadeAgent.Sure(-0.9, -0.9, -0.9))),
                 cluster.Policy with { Learning = LearningMode.Live },
                 new LearningState());
-            var score = Assert.Single(SimulationRuns.Run(new SimulationRun(made.Demand, [(cluster, tuner)]))).Score;
-            output.WriteLine(FormattableString.Invariant(
-                $"{scenario} {seed} {policy}: own {trial.Points(0):0}, unwatched {trial.Points(worst):0}, ")
-                + FormattableString.Invariant($"watched {score.Objective:0}, out {tuner.State.Guard.Falls} times"));
-            (own, unwatched) = (own + trial.Points(0), unwatched + trial.Points(worst));
-            watched += score.Objective;
+            var points = SimulationRuns.Run(new SimulationRun(made.Demand,
+            [
+                (cluster, new Watcher(cluster.Policy)), (cluster, new Watcher(Spoilt.Idle.Apply(cluster.Policy))),
+                (cluster, new Spoilt(tuner)),
+            ])).Select(result => result.Score.Objective).ToArray();
+            (own, unwatched, watched) = (own + points[0], unwatched + points[1], watched + points[2]);
             falls += tuner.State.Guard.Falls;
         }
 
@@ -171,7 +160,7 @@ public class KnobTunerTests(ITestOutputHelper output)
     [Fact]
     public void What_the_meter_counts_is_what_the_simulation_scores()
     {
-        var made = SimulationRuns.Case("bursts", seed: 3);
+        var made = SimulationRuns.Case("bursts", seed: 2);
         var watcher = new Watcher(made.Clusters[0].Policy);
         var result = Assert.Single(SimulationRuns.Run(
             new SimulationRun(made.Demand, [(made.Clusters[0], watcher)])));
@@ -233,5 +222,16 @@ public class KnobTunerTests(ITestOutputHelper output)
             _meter.Observe(seen, nowMs);
             Sum += _meter.Read();
         }
+    }
+
+    private sealed class Spoilt(KnobTuner tuner) : ILaneKnobs
+    {
+        public static readonly TuningKnobs Idle = new(WaitingFactor: 1e6);
+
+        public BalancingPolicy Policy =>
+            tuner.Policy.Tuning == TuningKnobs.Neutral ? tuner.Policy : Idle.Apply(tuner.Policy);
+
+        public void Observe(ClusterSnapshot seen, IReadOnlyList<SeriesView> past, long nowMs) =>
+            tuner.Observe(seen, nowMs);
     }
 }

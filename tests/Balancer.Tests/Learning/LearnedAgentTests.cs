@@ -44,8 +44,8 @@ public class LearnedAgentTests
         var choice = agent.Choose(MadeAgent.Context(("uncertainty", 2)), s_even, s_new, current: 0);
         Assert.Equal(1, choice.Arm);
         Assert.Equal("uncertainty", ClusterContext.Figures[choice.Figure].Name);
-        var text = ChoiceText.Of(agent, choice, KnobHand.Agent, BalancingPolicy.Default);
-        Assert.Contains("headroom 0 → 0.07", text);
+        var text = ChoiceText.Of(agent, choice, KnobHand.Agent);
+        Assert.Contains("spread × 1.4", text);
         Assert.Contains("mostly for how wide the forecasts are", text);
     }
 

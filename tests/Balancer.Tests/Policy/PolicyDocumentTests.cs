@@ -68,6 +68,6 @@ public class PolicyDocumentTests
         PolicyChecks.Check(BalancingPolicy.Default);
         var numbers = new[] { typeof(ObjectiveWeights), typeof(TriggerRules), typeof(MoveLimits) }
             .Sum(type => type.GetProperties().Count(property => property.CanWrite));
-        Assert.Equal(numbers, PolicyChecks.Numbers.Count);
+        Assert.Equal(numbers, PolicyChecks.Numbers.Count + PolicyChecks.Retired.Count);
     }
 }

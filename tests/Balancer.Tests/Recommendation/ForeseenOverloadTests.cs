@@ -34,97 +34,17 @@ public class ForeseenOverloadTests
     }
 
     [Theory]
-    [InlineData(60, 1)]
-    [InlineData(45, 1)]
-    [InlineData(15, 0)]
-    public void No_load_is_given_up_for_an_overload_that_is_farther_away_than_an_alarm_may_be(int minutes, int rows)
-    {
-        var cluster = Ramping(3);
-        cluster.Policy = cluster.Policy with
-        {
-            Triggers = cluster.Policy.Triggers with { AlarmMinutes = minutes },
-        };
-        var decision = cluster.Decide();
-        Assert.Equal(rows, decision.Recommendations.Length);
-        Assert.True(decision.Outlooks[0].Probability > 0.9, "people still see it coming");
-    }
-
-    /// <summary>Node 1 is at its threshold and will be over it for certain; no other node holds its shards.</summary>
-    [Fact]
-    public void Whether_bytes_are_worth_sending_is_judged_by_the_whole_horizon()
-    {
-        var cluster = new TestCluster().AddNodes(3);
-        for (var shard = 0; shard < 26; shard++)
-            cluster.AddShard(0.03, [1], TestCluster.Ramp(0.03, 0.034, 0.0001));
-        cluster.Policy = cluster.Policy with
-        {
-            Triggers = cluster.Policy.Triggers with { AlarmMinutes = 5 },
-        };
-        Assert.NotEmpty(cluster.Decide().Recommendations);
-
-        cluster.Policy = cluster.Policy with
-        {
-            Triggers = cluster.Policy.Triggers with { AlarmMinutes = 5, HorizonMinutes = 5 },
-        };
-        Assert.Empty(cluster.Decide().Recommendations);
-    }
-
-    [Theory]
-    [InlineData(0.7, true)]
-    [InlineData(0.48, false)]
-    public void A_leader_transfer_starts_at_once_if_overload_is_expected_and_waits_on_a_mere_chance(
-        double peak, bool isExpected)
+    [InlineData(0.3, false)]
+    [InlineData(0.48, true)]
+    public void A_leader_transfer_is_announced_early_and_starts_when_waiting_would_cost(double now, bool isDue)
     {
         var row = Assert.Single(new TestCluster().AddNodes(3)
-            .AddShard(0.3, [1, 2, 3], TestCluster.Ramp(0.3, peak, 0.05))
+            .AddShard(now, [1, 2, 3], TestCluster.Ramp(now, 0.7, 0.05))
             .AddShard(0.3, [1, 2, 3], TestCluster.Flat(0.3, 0.01)).Decide().Recommendations);
 
         Assert.Equal(MoveKind.LeaderTransfer, row.Kind);
-        Assert.Equal(isExpected, row.ExecuteAtMs == TestCluster.NowMs);
+        Assert.Equal(isDue, row.ExecuteAtMs == TestCluster.NowMs);
         Assert.True(row.ExecuteAtMs <= row.DeadlineMs);
-    }
-
-    [Theory]
-    [InlineData(28, 0, 25)]
-    [InlineData(28, 0.1, 23)]
-    [InlineData(25, 0.1, 25)]
-    public void Only_a_node_that_has_to_give_up_load_is_brought_below_its_threshold_by_the_clearance(
-        int shards, double clearance, int left)
-    {
-        const double cores = 0.03;
-        var cluster = new TestCluster().AddNodes(3);
-        for (var shard = 0; shard < shards; shard++)
-            cluster.AddShard(cores, [1, 2, 3], TestCluster.Flat(cores, 0.0001));
-        cluster.Policy = cluster.Policy with
-        {
-            Triggers = cluster.Policy.Triggers with { Clearance = clearance },
-        };
-        Assert.Equal(shards - left, cluster.Decide().Recommendations.Length);
-    }
-
-    [Theory]
-    [InlineData(25, 0, 25, 25)]
-    [InlineData(25, 0.05, 24, 25)]
-    [InlineData(28, 0.05, 24, 26)]
-    public void Headroom_is_kept_by_leaderships_alone_and_bytes_are_only_sent_against_an_overload(
-        int shards, double headroom, int left, int leftOfSingleCopies)
-    {
-        Assert.Equal(left, Left([1, 2, 3]));
-        Assert.Equal(leftOfSingleCopies, Left([1]));
-
-        int Left(int[] replicas)
-        {
-            const double cores = 0.03;
-            var cluster = new TestCluster().AddNodes(3);
-            for (var shard = 0; shard < shards; shard++)
-                cluster.AddShard(cores, replicas, TestCluster.Flat(cores, 0.0001));
-            cluster.Policy = cluster.Policy with
-            {
-                Triggers = cluster.Policy.Triggers with { Headroom = headroom },
-                Limits = cluster.Policy.Limits with { ReplicaMovesMax = 10, ReplicaMovesPerNodeMax = 10 },
-            };
-            return shards - cluster.Decide().Recommendations.Length;
-        }
     }
 
     /// <summary>Node 1 leads two large shards and nothing else, the others that many small ones each. None has room for
@@ -155,8 +75,6 @@ public class ForeseenOverloadTests
         }
         Assert.Equal(isRoomForAll, rows.Any(row => row.Shard == new ShardId(2) && row.From == new NodeId(1)));
         Assert.Equal(isRoomForAll, load.Values.All(left => left < cluster.Policy.Triggers.Threshold));
-        cluster.Policy = cluster.Policy with { Mode = BalancerMode.Reactive };
-        Assert.Empty(cluster.Decide().Recommendations);
     }
 
     /// <summary>Node 1 leads one shard that takes 0.7, and is at 0.85 with what that does not explain. The others would
@@ -178,9 +96,9 @@ public class ForeseenOverloadTests
     /// </summary>
     [Theory]
     [InlineData(0.85, 0.02, true)]
-    [InlineData(0.85, 0.07, true)]
+    [InlineData(0.85, 0.07, false)]
     [InlineData(0.85, 0.09, false)]
-    public void A_shard_that_nearly_fills_its_node_only_goes_where_a_tenth_of_it_is_gained(
+    public void A_shard_that_nearly_fills_its_node_only_goes_where_a_tenth_more_would_fit(
         double source, double target, bool goes)
     {
         var cluster = new TestCluster().AddNodes(2).AddShard(0.7, [1, 2], TestCluster.Flat(0.7, 0.001));
@@ -315,9 +233,8 @@ public class ForeseenOverloadTests
         var decision = Cluster(0.06).Decide();
 
         Assert.DoesNotContain(decision.Recommendations, row => row.Kind == MoveKind.ReplicaMove);
-        Assert.Contains(decision.Rejections, count => count.Reason == RejectionReason.NotLikelyYet);
         var eager = Cluster(0.06);
-        eager.Policy = eager.Policy with { Triggers = eager.Policy.Triggers with { ReplicaChance = 0.1 } };
+        eager.Policy = PolicyPresets.Of(PolicyPresets.Availability);
         Assert.Contains(eager.Decide().Recommendations, row => row.Kind == MoveKind.ReplicaMove);
     }
 
@@ -338,13 +255,15 @@ public class ForeseenOverloadTests
     }
 
     [Fact]
-    public void A_replica_move_waits_for_the_trough_before_its_deadline()
+    public void A_replica_move_waits_for_the_trough_where_sending_would_overload()
     {
         // Quiet from minute 20 to 35, the peak from minute 50 on.
         static double Load(int step) => step is >= 5 and <= 7 ? 0.1 : step >= 10 ? 0.6 : 0.35;
         var cluster = new TestCluster().AddNodes(4)
             .AddShard(0.35, [1, 2, 3], TestCluster.Curve(Load))
             .AddShard(0.35, [1, 2, 3], TestCluster.Curve(Load))
+            .ChangeShard(1, shard => shard with { SizeBytes = 10_000_000_000 })
+            .ChangeShard(2, shard => shard with { SizeBytes = 10_000_000_000 })
             .AddShard(0.7, [2, 1, 3], TestCluster.Flat(0.7))
             .AddShard(0.7, [3, 1, 2], TestCluster.Flat(0.7));
 

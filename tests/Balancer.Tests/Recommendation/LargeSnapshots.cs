@@ -42,7 +42,7 @@ internal static class LargeSnapshots
             Nodes = [.. cores.Select(Node)],
             Shards = ImmutableArray.Create(all),
             Costs = TestCluster.Costs,
-            Policy = TestCluster.Attentive,
+            Policy = BalancingPolicy.Default,
         };
     }
 

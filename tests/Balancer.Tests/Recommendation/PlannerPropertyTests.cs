@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Nodes;
 using Xunit;
 
 namespace ShardStore.Balancer.Tests;
@@ -50,8 +51,6 @@ public class PlannerPropertyTests
                 Assert.True(shard.Replicas.Any(replica => replica.Node == row.From) && row.From != row.To, why);
                 Assert.True(row.Kind == MoveKind.ReplicaMove || shard.Leader == row.From, why);
                 Assert.True(row.ExecuteAtMs >= TestCluster.NowMs && row.ExpiresMs > row.ExecuteAtMs, why);
-                Assert.True(row.Cause == MoveCause.Drain
-                    || row.Urgency.Score >= snapshot.Policy.Triggers.UrgencyMin, why);
                 Assert.Equal(snapshot.Policy.Version, row.PolicyVersion);
                 if (row.SwappedFor is { } returned)
                     CheckHalf(row, Assert.Single(rows, other => other.Shard == returned), why);
@@ -72,7 +71,7 @@ public class PlannerPropertyTests
 
     /// <summary>Half a minute later the rows that were due run, and the load has not changed.</summary>
     [Theory, MemberData(nameof(Modes))]
-    public void While_its_moves_run_the_planner_proposes_none_of_them_again_and_nothing_against_them(BalancerMode mode)
+    public void While_its_moves_run_the_planner_proposes_none_of_them_again_and_keeps_the_limits(BalancerMode mode)
     {
         var cases = 0;
         for (var seed = 0; seed < Cases; seed++)
@@ -88,7 +87,6 @@ public class PlannerPropertyTests
             {
                 var why = $"{mode}, seed {seed}: {Print(row)} while {string.Join("; ", started.Select(Print))}";
                 Assert.True(started.TrueForAll(other => other.Shard != row.Shard), why);
-                Assert.True(row.IsReturn || started.TrueForAll(other => other.From != row.To), why);
             }
             var again = RuleChecks.Broken(running, Decide(running).Recommendations);
             Assert.True(again.Count == 0, $"{mode}, seed {seed}: {string.Join(", ", again)}");
@@ -96,30 +94,20 @@ public class PlannerPropertyTests
         Assert.True(cases > Cases / 8, $"only {cases} cases had a move to run");
     }
 
-    /// <summary>No limit keeps it from saying all that it has to say in one round.</summary>
     [Theory, MemberData(nameof(Modes))]
-    public void Once_all_its_moves_run_the_planner_has_nothing_to_add(BalancerMode mode)
+    public void Retired_fields_of_a_policy_change_nothing_and_are_named(BalancerMode mode)
     {
-        for (var seed = 0; seed < Cases; seed++)
+        for (var seed = 0; seed < Cases / 4; seed++)
         {
-            var drawn = RuledCluster.Draw(seed, mode);
-            var snapshot = drawn with
-            {
-                Policy = drawn.Policy with
-                {
-                    Limits = drawn.Policy.Limits with
-                    {
-                        ReplicaMovesMax = 1000,
-                        ReplicaMovesPerNodeMax = 100,
-                        LeaderTransfersMax = 1000,
-                        RowsMax = 1000,
-                    },
-                },
-            };
-            var rows = Decide(snapshot).Recommendations;
-            var more = Decide(Running(snapshot, rows)).Recommendations;
-            Assert.True(more.IsEmpty, $"{mode}, seed {seed}: {string.Join("; ", more.Select(Print))} after "
-                + string.Join("; ", rows.Select(Print)));
+            var snapshot = RuledCluster.Draw(seed, mode);
+            var document = JsonNode.Parse(PolicyDocument.Write(snapshot.Policy))!;
+            foreach (var range in PolicyChecks.Retired)
+                document[range.Path.Split('.')[1]]![range.Path.Split('.')[2]] = double.Lerp(range.Min, range.Max, 0.7);
+            var policy = PolicyDocument.Parse(document.ToJsonString());
+
+            Assert.Equal(Print(Decide(snapshot)), Print(Decide(snapshot with { Policy = policy })));
+            Assert.Equal(PolicyChecks.Retired.Select(range => range.Path), PolicyChecks.WithoutEffect(policy));
+            Assert.Empty(PolicyChecks.WithoutEffect(snapshot.Policy));
         }
     }
 

@@ -89,7 +89,11 @@ public class PlannerSizeTests(ITestOutputHelper output)
                 Replicas = [.. shard.Replicas.Select((replica, i) => i == 0 ? replica : InZone(replica, shard, i))],
                 Leader = shard.Replicas[0].Node,
             })],
-            Policy = snapshot.Policy with { Limits = snapshot.Policy.Limits with { LeaderTransfersMax = 1 } },
+            Policy = snapshot.Policy with
+            {
+                Triggers = new TriggerRules { Threshold = 0.45 },
+                Limits = new MoveLimits { LeaderTransfersMax = 1 },
+            },
         };
 
         var moves = Planner.Decide(crowded, LargeSnapshots.NowMs, 1).Recommendations
@@ -107,14 +111,15 @@ public class PlannerSizeTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void The_rows_without_outlooks_are_those_of_the_decision()
+    public void A_simulation_starts_the_rows_of_the_decision_that_are_due()
     {
         for (var seed = 0; seed < 60; seed++)
         {
             var snapshot = RuledCluster.Draw(seed, BalancerMode.Predictive);
             Assert.Equal(
-                Planner.Decide(snapshot, TestCluster.NowMs, 3).Recommendations.Select(row => row.Explanation),
-                Planner.Recommend(snapshot, TestCluster.NowMs, 3, PredictiveParts.All).Select(row => row.Explanation));
+                Planner.Decide(snapshot, TestCluster.NowMs, 3).Recommendations
+                    .Where(row => row.ExecuteAtMs <= TestCluster.NowMs).Select(row => row.Explanation),
+                Planner.Due(snapshot, TestCluster.NowMs, 3, PredictiveParts.All).Select(row => row.Explanation));
         }
     }
 }

@@ -37,7 +37,7 @@ public class RestraintTests
         var decision = cluster.Decide();
 
         Assert.Empty(decision.Recommendations);
-        Assert.Contains(RejectionReason.OneShardIsTheLoad, Reasons(decision));
+        Assert.Contains(RejectionReason.TargetWouldBreach, Reasons(decision));
         var advice = Assert.Single(decision.Advice);
         Assert.Equal((AdviceKind.SpreadShard, new ShardId(1)), (advice.Kind, advice.Shard!.Value));
         Assert.True(advice.ExcessOpsPerSecond > 0);
@@ -56,54 +56,37 @@ public class RestraintTests
         var decision = cluster.Decide();
 
         Assert.Empty(decision.Recommendations);
-        Assert.Contains(RejectionReason.GapTooSmall, Reasons(decision));
+        Assert.Contains(RejectionReason.TargetWouldBreach, Reasons(decision));
         Assert.Contains(decision.Advice, advice => advice.Kind == AdviceKind.AddCapacity);
-        Assert.Contains("GapTooSmall", decision.WhyNothing);
+        Assert.Contains("TargetWouldBreach", decision.WhyNothing);
     }
 
     [Theory]
-    [InlineData(0.1, 0.2, false)]
-    [InlineData(0.1, 0.1, true)]
-    public void A_node_hardly_above_the_mean_of_all_does_not_pass_its_load_around(
-        double above, double tolerance, bool moves)
+    [InlineData(0.004, 1e7, true)]
+    [InlineData(0.004, 1e11, false)]
+    [InlineData(0.0005, 1e7, false)]
+    public void Small_replicas_leave_a_full_node_where_they_save_more_than_they_cost(
+        double small, double bytes, bool moves)
     {
-        const int shards = 40;
-        var policy = BalancingPolicy.Default;
-        var cluster = new TestCluster().AddNodes(5);
-        cluster.Policy = policy with { Triggers = policy.Triggers with { MeanTolerance = tolerance } };
-        for (var node = 1; node <= 5; node++)
+        var cluster = new TestCluster().AddNodes(3).AddShard(0.85, [1], TestCluster.Flat(0.85));
+        for (var shard = 2; shard <= 11; shard++)
         {
-            int[] replicas = [node, (node % 5) + 1, ((node + 1) % 5) + 1];
-            var level = (0.66 + (node == 1 ? above : 0)) / shards;
-            for (var shard = 0; shard < shards; shard++)
-                cluster.AddShard(level, replicas, TestCluster.Flat(level, 0.004));
+            cluster.AddShard(small, [1], TestCluster.Flat(small))
+                .ChangeShard(shard, load => load with { SizeBytes = (long)bytes });
         }
-
-        Assert.Equal(moves, !cluster.Decide().Recommendations.IsEmpty);
-    }
-
-    [Theory]
-    [InlineData(4, 0.008, true)]
-    [InlineData(4, 0.004, false)]
-    [InlineData(1, 0.008, false)]
-    public void Small_replicas_leave_a_full_node_unless_they_are_crumbs_beside_it_or_beside_one_large_shard(
-        int pinned, double small, bool moves)
-    {
-        // Nine tenths full, two thirds of it in shards that have to stay.
-        const double stays = 0.6, goes = 0.3;
-        var cluster = new TestCluster().AddNodes(3);
-        for (var shard = 0; shard < pinned; shard++)
-            cluster.AddShard(stays / pinned, [1], TestCluster.Flat(stays / pinned));
-        for (var shard = 0; shard < goes / small; shard++)
-            cluster.AddShard(small, [1], TestCluster.Flat(small));
-        cluster.Policy = TestCluster.Attentive with { PinnedShards = [.. Enumerable.Range(1, pinned)] };
 
         var decision = cluster.Decide();
 
         Assert.Equal(moves, !decision.Recommendations.IsEmpty);
-        Assert.All(decision.Recommendations, row => Assert.Equal(MoveKind.ReplicaMove, row.Kind));
-        if (small < cluster.Policy.Limits.ReplicaFloor)
-            Assert.Contains(RejectionReason.BelowFloor, Reasons(decision));
+        Assert.Equal(!moves, Reasons(decision).Contains(RejectionReason.NoGain));
+    }
+
+    [Fact]
+    public void A_node_that_is_over_its_threshold_is_not_drowned_to_bring_another_below()
+    {
+        var cluster = new TestCluster().AddNodes(2).AddShard(0.78, [1]).AddShard(0.04, [1, 2]).AddShard(0.95, [2]);
+
+        Assert.Empty(cluster.Decide().Recommendations);
     }
 
     [Fact]

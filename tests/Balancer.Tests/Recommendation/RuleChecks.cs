@@ -10,7 +10,7 @@ internal static class RuleChecks
         RejectionReason.AlreadyMoving, RejectionReason.ShardPinned, RejectionReason.TargetNotActive,
         RejectionReason.TargetHoldsReplica, RejectionReason.TargetIsNoVoter, RejectionReason.QuorumAtRisk,
         RejectionReason.ZoneSpreadLost, RejectionReason.TargetDiskFull, RejectionReason.CoolingDown,
-        RejectionReason.WouldReverse, RejectionReason.SourceSettling, RejectionReason.TargetIsSource,
+        RejectionReason.WouldReverse, RejectionReason.SourceSettling,
         RejectionReason.NodeMovesAtLimit, RejectionReason.ClusterMovesAtLimit, RejectionReason.QuietHours,
         RejectionReason.LinkTooSlow, RejectionReason.Vetoed,
     ];
@@ -124,11 +124,6 @@ internal static class RuleChecks
         var limits = snapshot.Policy.Limits;
         if (rows.Select(row => row.Shard).Distinct().Count() < rows.Count)
             yield return RejectionReason.AlreadyMoving;
-        // What comes back in a swap is less than what leaves: only that may go to a node that sheds.
-        var shifts = rows.Where(row => !row.IsReturn).ToList();
-        var isAgainst = shifts.Any(row => shifts.Any(other => other.From == row.To && other.To == row.From));
-        if (isAgainst || shifts.Any(row => snapshot.InFlight.Any(move => move.From == row.To)))
-            yield return RejectionReason.TargetIsSource;
         var due = rows.Where(row => row.ExecuteAtMs <= TestCluster.NowMs).ToList();
         var running = due.Select(row => (row.Kind, row.From, row.To))
             .Concat(snapshot.InFlight.Select(move => (move.Kind, move.From, move.To))).ToList();

@@ -58,9 +58,6 @@ internal sealed class RuledCluster
                 ReplicaMovesPerNodeMax = _random.Next(1, 3),
                 LeaderTransfersMax = OneOf(1, 2, 8),
                 SettleSeconds = OneOf(0, 20, 300),
-                LeaderFloor = OneOf(0.005, 0.03),
-                ReplicaFloor = OneOf(0.02, 0.08),
-                ConcentrationMax = OneOf(0.5, 0.8, 0.95),
             },
         };
     }

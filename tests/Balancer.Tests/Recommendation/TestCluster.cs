@@ -18,13 +18,7 @@ internal sealed class TestCluster
     private readonly List<NodeLoad> _nodes = [];
     private readonly List<ShardLoad> _shards = [];
 
-    /// <summary>The default one, with an ear for small chances: they show what is done about them.</summary>
-    public static readonly BalancingPolicy Attentive = BalancingPolicy.Default with
-    {
-        Triggers = BalancingPolicy.Default.Triggers with { UrgencyMin = 10 },
-    };
-
-    public BalancingPolicy Policy { get; set; } = Attentive;
+    public BalancingPolicy Policy { get; set; } = BalancingPolicy.Default;
     public List<MoveInFlight> InFlight { get; } = [];
     public List<FinishedMove> Recent { get; } = [];
     public List<LinkMeasurement> Links { get; } = [];

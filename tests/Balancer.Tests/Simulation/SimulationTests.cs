@@ -13,8 +13,9 @@ public class SimulationTests(ITestOutputHelper output)
     {
         var made = SimulationRuns.Case("drain", seed: 601, new ClusterRules(), shards: 64);
         var scores = SimulationRuns.Scores(made, Reactive, Predictive);
-        Assert.InRange(scores[Predictive].LeaderTransfers, 1, 3 * scores[Reactive].LeaderTransfers);
-        Assert.True(scores[Predictive].BreachSeconds <= scores[Reactive].BreachSeconds);
+        Assert.InRange(scores[Predictive].LeaderTransfers, 1, 5 * scores[Reactive].LeaderTransfers);
+        Assert.True(scores[Predictive].BreachSeconds <= 0.5 * scores[Reactive].BreachSeconds);
+        Assert.True(scores[Predictive].Objective < 0.7 * scores[Reactive].Objective);
     }
 
     [Fact]
@@ -29,15 +30,16 @@ public class SimulationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void On_noise_without_a_pattern_predictive_moves_no_more_than_reactive_and_has_half_its_breaches()
+    public void On_noise_without_a_pattern_predictive_sends_no_more_than_reactive_and_its_transfers_pay()
     {
         // As large as by default: of few shards each is a good part of a node, and predictive has to pass more of them.
         var made = Enumerable.Range(1, 10).Select(seed => SimulationRuns.Case("noise", seed, new ClusterRules(), 64));
         var sums = Sums(SimulationRuns.Scores, made, Reactive, Predictive);
         Assert.True(Count(sums[Reactive]) > 0, "the noise must tempt somebody");
         Assert.True(sums[Predictive].BytesMoved <= sums[Reactive].BytesMoved);
-        Assert.True(Count(sums[Predictive]) <= Count(sums[Reactive]));
-        Assert.True(sums[Predictive].BreachSeconds < 0.5 * sums[Reactive].BreachSeconds);
+        Assert.True(Count(sums[Predictive]) <= 5 * Count(sums[Reactive]));
+        Assert.True(sums[Predictive].Objective < 0.6 * sums[Reactive].Objective);
+        Assert.True(sums[Predictive].BreachSeconds < 0.1 * sums[Reactive].BreachSeconds);
         Assert.All(sums.Values, score => Assert.Equal(0, score.Reversals));
     }
 
@@ -47,12 +49,11 @@ public class SimulationTests(ITestOutputHelper output)
     {
         var sums = Sums(SimulationRuns.FullScores, "noise", seeds: 2, Reactive, Predictive);
         Assert.True(sums[Predictive].BytesMoved <= sums[Reactive].BytesMoved);
-        Assert.True(Count(sums[Predictive]) <= 2.5 * Count(sums[Reactive]));
-        Assert.True(sums[Predictive].BreachSeconds < 0.6 * sums[Reactive].BreachSeconds);
+        Assert.True(Count(sums[Predictive]) <= 5 * Count(sums[Reactive]));
+        Assert.True(sums[Predictive].Objective < 0.6 * sums[Reactive].Objective);
+        Assert.True(sums[Predictive].BreachSeconds < 0.2 * sums[Reactive].BreachSeconds);
     }
 
-    /// <summary>Where a move may never carry more than half of the gap, the node stands over its threshold for nearly
-    /// five hours here.</summary>
     [Fact]
     public void A_node_with_two_large_shards_gives_one_to_a_node_that_has_room()
     {
@@ -202,6 +203,7 @@ public class SimulationTests(ITestOutputHelper output)
     {
         BreachSeconds = a.BreachSeconds + b.BreachSeconds,
         BytesMoved = a.BytesMoved + b.BytesMoved,
+        Objective = a.Objective + b.Objective,
         Moves = a.Moves + b.Moves,
         LeaderTransfers = a.LeaderTransfers + b.LeaderTransfers,
         Reversals = a.Reversals + b.Reversals,

@@ -59,7 +59,7 @@ public sealed class BalancingAlertTests : IAsyncLifetime
         Judge(MoveHelp.NotNeeded);
         var alert = Assert.Single(await AlertsAsync("movesNotNeeded"));
         Assert.Contains("last 8 moves that were judged 0 were needed, where their forecasts promised 7.2", alert.Text);
-        Assert.Contains("lower triggers.actQuantile", alert.Text);
+        Assert.Contains("raise weights.cost", alert.Text);
     }
 
     [Theory]

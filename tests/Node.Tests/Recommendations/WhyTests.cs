@@ -30,7 +30,8 @@ public sealed class WhyTests : IAsyncLifetime
         Assert.Contains("proposes to move it from n1 to n2 (recommendation 1), urgency 50", text);
         Assert.Contains("Node 1 is expected to pass 80 % CPU.", text);
         Assert.Contains("It waits for `ctl approve 1`, planned for ", text);
-        Assert.Contains("Weighed and not taken: shard 5 to n3, since it would not help (noGain).", text);
+        Assert.Contains(
+            "Weighed and not taken: shard 5 to n3, since it would save less than it costs (noGain).", text);
         Assert.Contains("Its demand is forecast by ", text);
         Assert.Contains("under policy version 3 (mode predictive, execution approve).", text);
 

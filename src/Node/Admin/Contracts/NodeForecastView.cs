@@ -70,7 +70,14 @@ public sealed record NodeForecastView
 
     /// <summary>Part of the load that rests on shards with too little history.</summary>
     public required double UntrustedShare { get; init; }
+
+    /// <summary>All else that the node has a limit of; null from a release that does not tell.</summary>
+    public IReadOnlyList<ResourceForecastView>? Resources { get; init; }
 }
+
+/// <summary>In shares of what the node has. <paramref name="Resource"/>: memory, disk, diskWrites or network.</summary>
+public sealed record ResourceForecastView(
+    string Resource, double Current, double Peak, double Threshold, long? BreachUnixMsP50);
 
 /// <summary>A shard's part of a node's load.</summary>
 public sealed record ShardPartView(int Shard, bool Leads, double Share);

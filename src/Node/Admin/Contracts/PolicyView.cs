@@ -20,6 +20,9 @@ public sealed record PolicyCheckView
 
     /// <summary>Proposals that it would make instead.</summary>
     public required IReadOnlyList<RecommendationView> New { get; init; }
+
+    /// <summary>Paths of fields that it sets and that change nothing; null from a release that does not tell.</summary>
+    public IReadOnlyList<string>? WithoutEffect { get; init; }
 }
 
 /// <summary>A field by its path and its values as JSON.</summary>

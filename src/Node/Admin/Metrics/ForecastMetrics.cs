@@ -50,6 +50,12 @@ internal static class ForecastMetrics
             if (outlook.BreachMsP50 is { } breachMs)
                 text.Sample(breachMs / 1000.0, ("node", node));
         }
+        text.Gauge("node_forecast_peak_share", "Most that the node is expected to use of a resource that is limited.");
+        foreach (var (node, outlook) in outlooks)
+        {
+            foreach (var one in outlook.Others.Prepend(outlook))
+                text.Sample(one.PeakFraction, ("node", node), ("resource", Words.Of(one.Resource)));
+        }
         WriteTally(text, reading);
     }
 

@@ -48,6 +48,12 @@ internal static class NodeForecastViews
             ],
             BackgroundShare = outlook.BackgroundCores / cores,
             UntrustedShare = outlook.UntrustedShare,
+            Resources =
+            [
+                .. outlook.Others.Select(other => new ResourceForecastView(
+                    Words.Of(other.Resource), other.CurrentFraction, other.PeakFraction, other.Threshold,
+                    other.BreachMsP50)),
+            ],
         };
     }
 }

@@ -16,10 +16,10 @@ internal static class OutlookViews
         if (OfDisks(reading) is { } full)
             return full;
         var outlooks = round.Decision.Outlooks;
-        var late = outlooks.Where(IsEndangered).OrderBy(node => FromMs(node) ?? 0)
+        var late = outlooks.Select(node => node.Worst).Where(IsEndangered).OrderBy(node => FromMs(node) ?? 0)
             .ThenByDescending(node => node.CurrentFraction).ToArray();
         if (late.Length > 0)
-            return OfShortage(reading, round, late);
+            return OfShortage(reading, round, [.. late.Where(node => node.Resource == late[0].Resource)]);
         return outlooks.MaxBy(node => (node.Probability, node.CurrentFraction)) is { } nearest
             ? new OutlookView { State = "clear", Sentence = Clear(reading, round.Snapshot.Policy, nearest) }
             : Unknown("no node has told its load");
@@ -43,18 +43,19 @@ internal static class OutlookViews
             State = "short",
             Node = full.Name,
             Resource = "disk",
-            Sentence = $"{full.Name} is short of disk space and refuses writes; nothing moves by itself for that: free "
-                + "some, or move shards away.",
+            Sentence = $"{full.Name} is short of disk space and refuses writes: free some, or add a node for its "
+                + "shards.",
         };
     }
 
     private static OutlookView OfShortage(ClusterReading reading, ControllerRound round, OverloadOutlook[] late)
     {
         var (first, node, fromMs) = (late[0], reading.NameOf(late[0].Node.Value), FromMs(late[0]));
+        var resource = first.Resource.Words();
         var what = fromMs is { } from
-            ? $"{node} will probably be short of CPU in {Phrases.Duration(Math.Max(1, (from - round.AtMs) / 1000))} "
-                + $"({Chance(first)})"
-            : $"{node} is short of CPU now: it uses {Words.Percent(first.CurrentFraction)}, its limit is "
+            ? $"{node} will probably be short of {resource} in "
+                + $"{Phrases.Duration(Math.Max(1, (from - round.AtMs) / 1000))} ({Chance(first)})"
+            : $"{node} is short of {resource} now: it uses {Words.Percent(first.CurrentFraction)}, its limit is "
                 + Words.Percent(first.Threshold);
         var others = late.Length switch
         {
@@ -66,7 +67,7 @@ internal static class OutlookViews
         {
             State = fromMs is null ? "short" : "expected",
             Node = node,
-            Resource = "cpu",
+            Resource = Words.Of(first.Resource),
             FromUnixMs = fromMs,
             Probability = fromMs is null ? null : first.Probability,
             Sentence = $"{what}{others}; {new ReliefPhrase(reading, round).Of(first.Node.Value)}.",

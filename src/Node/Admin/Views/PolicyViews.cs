@@ -30,15 +30,15 @@ internal static class PolicyViews
     public static PolicyCheckView Check(ClusterReading reading, ControllerRound round, BalancingPolicy proposed)
     {
         var current = round.Snapshot.Policy;
-        var then = Planner.Decide(
-            round.Snapshot with { Policy = proposed with { Version = current.Version + 1 } }, round.AtMs,
-            (ulong)reading.View.Map.Epoch);
+        var policy = proposed with { Version = current.Version + 1, Tuning = current.Tuning };
+        var then = Planner.Decide(round.Snapshot with { Policy = policy }, round.AtMs, (ulong)reading.View.Map.Epoch);
         var now = RecommendationViews.Rows(reading, round);
         var next = RecommendationViews.Rows(reading, round with { Decision = then });
         return new PolicyCheckView
         {
             Version = reading.View.Policy?.Version ?? 0,
             Changes = Changes(current, proposed),
+            WithoutEffect = [.. PolicyChecks.WithoutEffect(proposed)],
             Gone = [.. now.ExceptBy(next.Select(Move), Move)],
             New = [.. next.ExceptBy(now.Select(Move), Move)],
         };

@@ -4,7 +4,7 @@ using ShardStore.Node.Migration;
 
 namespace ShardStore.Node.Admin.Views;
 
-/// <summary>What is being done about a node that is, or will be, short of CPU; or why nothing is.</summary>
+/// <summary>What is being done about a node that is, or will be, short of something; or why nothing is.</summary>
 internal sealed class ReliefPhrase(ClusterReading reading, ControllerRound round)
 {
     /// <summary>The measured load needs that long to show that something has left.</summary>

@@ -61,7 +61,7 @@ internal static class WhyMigration
         var move = RecommendationRules.Relieving(record);
         var due = expected.BreachMs is { } breach ? $", due at {Phrases.Time(breach)}" : "";
         return $"{Basis(record, expected)}: without it {reading.NameOf(move.From)} would peak at "
-            + $"{Words.Percent(source.PeakWithout)} of its CPU (chance of passing "
+            + $"{Words.Percent(source.PeakWithout)} of its {expected.Resource.Words()} (chance of passing "
             + $"{Words.Percent(expected.Threshold)}: {Words.Chance(source.ChanceWithout)}{due}), "
             + $"with it at {Words.Percent(source.PeakWith)} ({Words.Chance(source.ChanceWith)}); "
             + $"{reading.NameOf(move.To)} at {Words.Percent(target.PeakWithout)} without and "

@@ -1,0 +1,113 @@
+using System.Numerics;
+using System.Numerics.Tensors;
+
+namespace ShardStore.Balancer;
+
+/// <summary>What every node is expected to need of one resource, span by span: the sum of its shards' medians over a
+/// background, and two sums from which the spread follows for a correlation ρ of the shards' errors:
+/// σ² = ρ (Σσ)² + (1 − ρ) Σσ². So a shard comes or goes in one addition a span, without visiting the others.</summary>
+/// <param name="resource">Amounts are in its unit.</param>
+/// <param name="grid">The demand that is priced.</param>
+/// <param name="costs">Of an op, or of a whole replica where the resource is filled.</param>
+/// <param name="capacities">By node; infinite where it has no limit.</param>
+/// <param name="limit">Fraction of its capacity that no node should pass.</param>
+internal sealed class ResourceCurves(
+    Resource resource, DemandGrid grid, ShardCosts costs, double[] capacities, double limit)
+{
+    private readonly int _spans = grid.Times.Count;
+    private readonly double[] _backgrounds = new double[capacities.Length];
+
+    // Node after node: its medians, then the sums of sigmas, then those of their squares.
+    private readonly double[] _sums = new double[3 * grid.Times.Count * capacities.Length];
+
+    // In place of a shard's demand, where that does not matter.
+    private readonly double[] _ones = [.. Enumerable.Repeat(1.0, grid.Times.Count)];
+    private readonly double[] _zeros = new double[grid.Times.Count];
+
+    public Resource Resource => resource;
+
+    public ShardCosts Costs => costs;
+
+    public double Limit => limit;
+
+    /// <summary>Whether what is stored takes it, and not what is asked for.</summary>
+    public bool IsFilled { get; } = resource is Resource.Memory or Resource.DiskSpace;
+
+    public double Capacity(int node) => capacities[node];
+
+    /// <summary>Expected fraction of the node's capacity.</summary>
+    public double Median(int node, int span) => Math.Max(0, _sums[(3 * node * _spans) + span]) / capacities[node];
+
+    /// <summary>The highest of all spans.</summary>
+    public double Peak(int node) =>
+        TensorPrimitives.Max<double>(_sums.AsSpan(3 * node * _spans, _spans)) / capacities[node];
+
+    /// <summary>What a replica takes of its node.</summary>
+    public double Amount(int shard, ReplicaRole role, int span) => costs.Of(shard, role) * Demand(shard)[span];
+
+    /// <summary>What no shard explains now; negative where their costs explain too much.</summary>
+    public double Background(int node) => _backgrounds[node];
+
+    public void AddBackground(int node, double amount, double growthPerSecond)
+    {
+        _backgrounds[node] += amount;
+        for (var span = 0; span < _spans; span++)
+            _sums[(3 * node * _spans) + span] += amount + (growthPerSecond * grid.Times.End(span));
+    }
+
+    /// <summary>Counts a change as made from a span on.</summary>
+    public void Apply(int node, RoleChange change, int span)
+    {
+        var (linear, square) = Price(change);
+        var median = Demand(change.Shard);
+        var sigma = Doubt(change.Shard);
+        var medians = _sums.AsSpan(3 * node * _spans, _spans);
+        var sums = _sums.AsSpan(((3 * node) + 1) * _spans, _spans);
+        var squares = _sums.AsSpan(((3 * node) + 2) * _spans, _spans);
+        var i = span;
+        for (; i <= _spans - Vector<double>.Count; i += Vector<double>.Count)
+        {
+            var sigmas = new Vector<double>(sigma[i..]);
+            (new Vector<double>(medians[i..]) + (linear * new Vector<double>(median[i..]))).CopyTo(medians[i..]);
+            (new Vector<double>(sums[i..]) + (linear * sigmas)).CopyTo(sums[i..]);
+            (new Vector<double>(squares[i..]) + (square * sigmas * sigmas)).CopyTo(squares[i..]);
+        }
+        for (; i < _spans; i++)
+        {
+            medians[i] += linear * median[i];
+            sums[i] += linear * sigma[i];
+            squares[i] += square * sigma[i] * sigma[i];
+        }
+    }
+
+    /// <summary>A node's load in the first spans, in fractions of its capacity, as a change would leave it.</summary>
+    public void Read(in NodeChange change, Span<(double Median, double Spread)> loads)
+    {
+        var (a, b) = (Price(change.First), Price(change.Second));
+        ReadOnlySpan<double> medianA = Demand(change.First.Shard), sigmaA = Doubt(change.First.Shard);
+        ReadOnlySpan<double> medianB = Demand(change.Second.Shard), sigmaB = Doubt(change.Second.Shard);
+        var sums = _sums.AsSpan(3 * change.Node * _spans, 3 * _spans);
+        var (share, noise) = (1 / capacities[change.Node], IsFilled ? 0 : grid.Noise);
+        for (var i = 0; i < loads.Length; i++)
+        {
+            var median = double.MaxNative(0, sums[i] + (a.Linear * medianA[i]) + (b.Linear * medianB[i]));
+            var sum = sums[_spans + i] + (a.Linear * sigmaA[i]) + (b.Linear * sigmaB[i]);
+            var squares = sums[(2 * _spans) + i] + (a.Square * sigmaA[i] * sigmaA[i])
+                + (b.Square * sigmaB[i] * sigmaB[i]);
+            var variance = double.Lerp(squares, sum * sum, grid.Correlations[i]) + (noise * median * noise * median);
+            // Sums kept by addition and subtraction may end a hair below zero.
+            loads[i] = (share * median, share * Math.Sqrt(double.MaxNative(0, variance)));
+        }
+    }
+
+    /// <summary>The price afterwards less that before, and the same of their squares.</summary>
+    public (double Linear, double Square) Price(RoleChange change)
+    {
+        var (before, after) = (costs.Of(change.Shard, change.Before), costs.Of(change.Shard, change.After));
+        return (after - before, (after * after) - (before * before));
+    }
+
+    private ReadOnlySpan<double> Demand(int shard) => IsFilled || shard < 0 ? _ones : grid.Median(shard);
+
+    private ReadOnlySpan<double> Doubt(int shard) => IsFilled || shard < 0 ? _zeros : grid.Sigma(shard);
+}

@@ -1,0 +1,79 @@
+using ShardStore.Balancer.Learning;
+
+namespace ShardStore.Balancer;
+
+/// <summary>Points a second that each node is expected to cost under the policy's weights, span by span. Resources add
+/// up, so that one which cannot be helped does not hide another that can.</summary>
+internal sealed class NodeHarm
+{
+    /// <summary>Points a second for each share of memory or disk above its limit. Far more than for a busy node: a peak
+    /// of demand passes by itself, what is stored does not.</summary>
+    private const double PerFill = 1000;
+
+    /// <summary>Part that counts of what is more uncertain later than until the next decision: the rest will be known
+    /// in time.</summary>
+    private const double OpenPart = 0.3;
+
+    /// <summary>Harm that an action adds counts so many times. Loads are only about known, and of many actions between
+    /// two full nodes one always seems to gain a little.</summary>
+    private const double AddedFactor = 1.3;
+
+    private readonly PlanState _state;
+    private readonly int _spans;
+    private readonly double _overload;
+    private readonly double _latency;
+    private readonly double _spread;
+    private readonly double[] _rates;
+    private readonly double[] _after;
+    private readonly (double Median, double Spread)[] _loads;
+
+    public NodeHarm(PlanState state, BalancingPolicy policy)
+    {
+        (_state, _spans, _spread) = (state, state.Grid.Times.Count, policy.Tuning.SpreadFactor);
+        (_overload, _latency, _) = ObjectiveParts.WeightsOf(policy.Weights);
+        // Slowness counts by the share of all requests, of which a node has about its part.
+        _latency /= state.Nodes.Length;
+        _after = new double[_spans];
+        (_rates, _loads) = (new double[_spans * state.Nodes.Length], new (double, double)[_spans]);
+        for (var node = 0; node < state.Nodes.Length; node++)
+            Weigh(node);
+    }
+
+    public ReadOnlySpan<double> Of(int node) => _rates.AsSpan(node * _spans, _spans);
+
+    /// <summary>To be called for a node that has changed.</summary>
+    public void Weigh(int node) => Fill(NodeChange.None(node), _rates.AsSpan(node * _spans, _spans), 0);
+
+    /// <summary>Adds what a change saves its node in each of the first spans.</summary>
+    /// <param name="change">Not made yet.</param>
+    /// <param name="gains">Points a second.</param>
+    /// <param name="cores">What the node is to use beside it.</param>
+    public void AddGains(in NodeChange change, Span<double> gains, double cores = 0)
+    {
+        var before = Of(change.Node);
+        var after = _after.AsSpan(0, gains.Length);
+        Fill(change, after, cores);
+        for (var span = 1; span < gains.Length; span++)
+            gains[span] += (before[span] - after[span]) * (after[span] > before[span] ? AddedFactor : 1);
+    }
+
+    private void Fill(in NodeChange change, Span<double> rates, double cores)
+    {
+        rates.Clear();
+        var loads = _loads.AsSpan(0, rates.Length);
+        foreach (var curves in _state.Resources)
+        {
+            curves.Read(change, loads);
+            var busy = curves.Resource == Resource.Cpu ? cores / curves.Capacity(change.Node) : 0;
+            for (var span = 1; span < rates.Length; span++)
+            {
+                var median = loads[span].Median + busy;
+                var spread = _spread * double.Lerp(loads[1].Spread, loads[span].Spread, OpenPart);
+                rates[span] += curves.IsFilled
+                    ? _overload * PerFill * double.MaxNative(0, median - curves.Limit)
+                    : (_overload * HarmTable.Overload(median - curves.Limit, spread))
+                        + (_latency * HarmTable.Slow(median));
+            }
+        }
+    }
+}

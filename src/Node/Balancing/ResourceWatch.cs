@@ -1,0 +1,88 @@
+using ShardStore.Balancer;
+using ShardStore.Node.Cluster;
+using ShardStore.Node.Telemetry;
+
+namespace ShardStore.Node.Balancing;
+
+/// <summary>What nodes use, have and grow by of all but their CPU. Owned by one caller at a time.</summary>
+internal sealed class ResourceWatch(ClusterTelemetry telemetry)
+{
+    /// <summary>Rates are the median of so many seconds: a checkpoint is over before them.</summary>
+    private const int RateSeconds = 15;
+
+    /// <summary>Growth is the lesser of that in the last two such times: one large write is no trend.</summary>
+    private const long GrowthMs = 30_000;
+
+    private Dictionary<int, Queue<NodeUtilization>> _seconds = [];
+
+    // By shard, not by node: a copy that arrives is no growth.
+    private Dictionary<int, (long Bytes, double PerSecond)> _sizes = [];
+    private Dictionary<int, double> _growth = [];
+    private long _sizedMs;
+
+    /// <summary>Each second.</summary>
+    public void Observe(MetaView view, long nowMonotonicMs)
+    {
+        _seconds = view.Nodes.ToDictionary(node => node.Number, node => _seconds.GetValueOrDefault(node.Number, []));
+        foreach (var (node, seconds) in _seconds)
+        {
+            seconds.Enqueue(telemetry.Node(node)?.Utilization ?? default);
+            if (seconds.Count > RateSeconds)
+                seconds.Dequeue();
+        }
+        if (nowMonotonicMs - _sizedMs >= GrowthMs)
+            MeasureGrowth(view, nowMonotonicMs);
+    }
+
+    /// <param name="load">With what the node's last sample says.</param>
+    /// <param name="limits">Null of a release that does not tell.</param>
+    /// <param name="fillMax">Share of memory that counts as full.</param>
+    public NodeLoad Complete(NodeLoad load, NodeLimits? limits, double fillMax)
+    {
+        if (limits is null || load.State == NodeState.Down || telemetry.Node(load.Id.Value) is not { } known)
+            return load;
+        var (used, growth) = (known.Utilization, _growth.GetValueOrDefault(load.Id.Value));
+        // Of a disk it has what it stores and what is free: no move cures what others have put there.
+        var free = ((1 - used.DiskShare) * (double)limits.DiskBytes) - limits.DiskReserveBytes;
+        var disk = used.StoredBytes + (used.IsDiskLow ? 0 : Math.Max(0, free));
+        var memory = used.MemoryShare > 0 ? used.MemoryBytes / (double)used.MemoryShare : 0;
+        // Beyond their budget stores grow on disk alone.
+        var mayFill = used.MemoryBytes + Math.Max(0, limits.StoreMemoryBytes - used.StoredBytes) > fillMax * memory;
+        return load with
+        {
+            Utilization = load.Utilization with { Disk = disk > 0 ? used.StoredBytes / disk : 1 },
+            Used = load.Used with
+            {
+                DiskBytes = used.StoredBytes,
+                DiskWriteBytesPerSecond = Median(load.Id, second => second.DiskWriteBytesPerSecond),
+                NetworkBytesPerSecond = Median(
+                    load.Id, second => second.NetworkInBytesPerSecond + second.NetworkOutBytesPerSecond),
+            },
+            Capacity = new ResourceAmounts(0, memory, disk, limits.NetworkBytesPerSecond)
+            {
+                DiskWriteBytesPerSecond = limits.DiskWriteBytesPerSecond,
+            },
+            Growth = new ResourceAmounts(0, mayFill ? growth : 0, growth, 0),
+        };
+    }
+
+    private double Median(NodeId node, Func<NodeUtilization, float> rate) =>
+        _seconds.TryGetValue(node.Value, out var seconds)
+            ? seconds.Select(rate).Order().ElementAt(seconds.Count / 2)
+            : 0;
+
+    private void MeasureGrowth(MetaView view, long nowMs)
+    {
+        var (before, seconds) = (_sizes, (nowMs - _sizedMs) / 1000.0);
+        (_sizes, _growth, _sizedMs) = ([], [], nowMs);
+        foreach (var shard in view.Map.Shards)
+        {
+            if (telemetry.Demand(shard.Id)?.Demand.SizeBytes is not { } bytes)
+                continue;
+            var perSecond = before.TryGetValue(shard.Id, out var last) ? Math.Max(0, bytes - last.Bytes) / seconds : 0;
+            _sizes[shard.Id] = (bytes, perSecond);
+            foreach (var replica in shard.Replicas)
+                _growth[replica.Node] = _growth.GetValueOrDefault(replica.Node) + Math.Min(perSecond, last.PerSecond);
+        }
+    }
+}

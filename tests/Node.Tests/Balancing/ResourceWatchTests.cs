@@ -1,0 +1,60 @@
+using ShardStore.Balancer;
+using ShardStore.Node.Balancing;
+using ShardStore.Node.Cluster;
+using ShardStore.Node.Telemetry;
+using ShardStore.Node.Tests.Admin;
+using Xunit;
+
+namespace ShardStore.Node.Tests.Balancing;
+
+/// <summary>Node 1 has a disk of 1 TB that is half full, 8 GB of memory, and a budget of 2 GB for its stores.</summary>
+public class ResourceWatchTests
+{
+    private static readonly NodeLimits s_limits = new(1_000_000_000_000, 3_000_000_000, 2_000_000_000, 5e7, 1e8);
+
+    [Fact]
+    public void A_node_has_of_its_disk_what_it_stores_and_what_is_free_beyond_its_reserve()
+    {
+        var load = Watch(_ => 1_000_000_000);
+
+        Assert.Equal((1e9, 498e9, 8e9), (load.Used.DiskBytes, load.Capacity.DiskBytes, load.Capacity.MemoryBytes));
+    }
+
+    [Fact]
+    public void A_checkpoint_is_no_rate_and_one_large_write_no_growth()
+    {
+        var load = Watch(second => second < 80 ? 0 : 1_000_000_000);
+
+        Assert.Equal((1e6, 0), (load.Used.DiskWriteBytesPerSecond, load.Growth.DiskBytes));
+    }
+
+    [Fact]
+    public void What_keeps_growing_fills_the_disk_and_not_memory_that_stores_may_not_take()
+    {
+        var growth = Watch(second => second * 1_000_000L).Growth;
+
+        Assert.Equal((1e6, 0), (growth.DiskBytes, growth.MemoryBytes));
+    }
+
+    private static NodeLoad Watch(Func<int, long> shardBytes)
+    {
+        var cluster = new TestCluster();
+        var watch = new ResourceWatch(cluster.Telemetry);
+        for (var second = 1; second <= 100; second++)
+        {
+            var nowMs = (cluster.MonotonicMicros / 1000) + (second * 1000);
+            var used = new NodeUtilization(1, (uint)(nowMs / 1000))
+            {
+                StoredBytes = shardBytes(second),
+                DiskShare = 0.5f,
+                MemoryBytes = 1_000_000_000,
+                MemoryShare = 0.125f,
+                DiskWriteBytesPerSecond = second > 95 ? 2e8f : 1e6f,
+            };
+            cluster.Telemetry.Accept(
+                new UtilizationBlock(used, 0, [new(1, 0, 10) { SizeBytes = shardBytes(second) }]), direct: true, nowMs);
+            watch.Observe(cluster.ViewOf(1), nowMs);
+        }
+        return watch.Complete(new NodeLoad { Id = new NodeId(1), CapacityCores = 2 }, s_limits, fillMax: 0.85);
+    }
+}
