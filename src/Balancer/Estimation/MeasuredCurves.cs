@@ -78,17 +78,36 @@ internal sealed class MeasuredCurves(ClusterSnapshot snapshot, PlanState state, 
         // Frames, logs and checkpoints make more bytes than clients send; a shard that leaves frees no more than it is.
         var scale = Math.Min(Ratio(modelled, Used), isFilled ? 1 : 50);
         costs.Scale(scale);
+        if (isFilled && snapshot.Policy.Mode != BalancerMode.Reactive)
+            AddGrowth(curves, scale);
         return Fill(curves, node => Used(_nodes[node]) is > 0 and var used ? used - (scale * modelled[node]) : 0);
 
         double Used(NodeLoad node) =>
             isFilled || !(_settling.Contains(node.Id) || _copying.Contains(node.Id)) ? node.Used[resource] : 0;
     }
 
+    /// <summary>A shard takes its part of a node's growth along when it moves.</summary>
+    private void AddGrowth(ResourceCurves curves, double scale)
+    {
+        var left = Array.ConvertAll(_nodes, node => node.Growth[curves.Resource]);
+        if (!Array.Exists(left, growth => growth > 0))
+            return;
+        for (var shard = 0; shard < state.Shards.Length; shard++)
+        {
+            if (state.Shards[shard] is not { GrowthBytesPerSecond: > 0 and var growth, SizeBytes: > 0 and var size })
+                continue;
+            curves.Grow(shard, growth / size);
+            foreach (var (node, _) in state.Replicas(shard))
+                left[node] -= scale * growth;
+        }
+        for (var node = 0; node < left.Length; node++)
+            curves.AddBackground(node, 0, left[node]);
+    }
+
     private ResourceCurves Fill(ResourceCurves curves, Func<int, double> backgroundOf)
     {
-        var looksAhead = snapshot.Policy.Mode != BalancerMode.Reactive;
         for (var node = 0; node < _nodes.Length; node++)
-            curves.AddBackground(node, backgroundOf(node), looksAhead ? _nodes[node].Growth[curves.Resource] : 0);
+            curves.AddBackground(node, backgroundOf(node), growthPerSecond: 0);
         for (var shard = 0; shard < state.Shards.Length; shard++)
         {
             foreach (var (node, _) in state.Replicas(shard))

@@ -20,7 +20,8 @@ internal sealed class ResourceCurves(
     // Node after node: its medians, then the sums of sigmas, then those of their squares.
     private readonly double[] _sums = new double[3 * grid.Times.Count * capacities.Length];
 
-    // In place of a shard's demand, where that does not matter.
+    // In place of a shard's demand where the resource is filled: its size, in that of now.
+    private readonly Dictionary<int, double[]> _growing = [];
     private readonly double[] _ones = [.. Enumerable.Repeat(1.0, grid.Times.Count)];
     private readonly double[] _zeros = new double[grid.Times.Count];
 
@@ -54,6 +55,10 @@ internal sealed class ResourceCurves(
         for (var span = 0; span < _spans; span++)
             _sums[(3 * node * _spans) + span] += amount + (growthPerSecond * grid.Times.End(span));
     }
+
+    /// <summary>To be told before the shard is counted anywhere.</summary>
+    public void Grow(int shard, double sharePerSecond) =>
+        _growing[shard] = [.. Enumerable.Range(0, _spans).Select(span => 1 + (sharePerSecond * grid.Times.End(span)))];
 
     /// <summary>Counts a change as made from a span on.</summary>
     public void Apply(int node, RoleChange change, int span)
@@ -107,7 +112,8 @@ internal sealed class ResourceCurves(
         return (after - before, (after * after) - (before * before));
     }
 
-    private ReadOnlySpan<double> Demand(int shard) => IsFilled || shard < 0 ? _ones : grid.Median(shard);
+    private ReadOnlySpan<double> Demand(int shard) =>
+        shard < 0 ? _ones : IsFilled ? _growing.GetValueOrDefault(shard, _ones) : grid.Median(shard);
 
     private ReadOnlySpan<double> Doubt(int shard) => IsFilled || shard < 0 ? _zeros : grid.Sigma(shard);
 }

@@ -39,6 +39,9 @@ public sealed record ShardLoad
     /// <summary>Of <see cref="ShardDemand.BytesPerSecond"/>, what every replica receives and stores.</summary>
     public double WrittenBytesPerSecond { get; init; }
 
+    /// <summary>Its part of the <see cref="NodeLoad.Growth"/> of each node that holds it.</summary>
+    public double GrowthBytesPerSecond { get; init; }
+
     /// <summary>Where <see cref="DemandCalibration"/> knows it. Unit: ops/s.</summary>
     public DemandDrift Drift { get; init; }
 

@@ -7,8 +7,8 @@ namespace ShardStore.Node.Balancing;
 /// <summary>What nodes use, have and grow by of all but their CPU. Owned by one caller at a time.</summary>
 internal sealed class ResourceWatch(ClusterTelemetry telemetry)
 {
-    /// <summary>Rates are the median of so many seconds: a checkpoint is over before them.</summary>
-    private const int RateSeconds = 15;
+    /// <summary>Rates are the median of so many seconds, as the CPU is: more would lag behind demand.</summary>
+    private const int RateSeconds = CpuSmoothing.Over;
 
     /// <summary>Growth is the lesser of that in the last two such times: one large write is no trend.</summary>
     private const long GrowthMs = 30_000;
@@ -16,8 +16,8 @@ internal sealed class ResourceWatch(ClusterTelemetry telemetry)
     private Dictionary<int, Queue<NodeUtilization>> _seconds = [];
 
     // By shard, not by node: a copy that arrives is no growth.
-    private Dictionary<int, (long Bytes, double PerSecond)> _sizes = [];
-    private Dictionary<int, double> _growth = [];
+    private Dictionary<int, (long Bytes, double PerSecond, double Lasting)> _sizes = [];
+    private readonly Dictionary<int, double> _growth = [];
     private long _sizedMs;
 
     /// <summary>Each second.</summary>
@@ -32,7 +32,16 @@ internal sealed class ResourceWatch(ClusterTelemetry telemetry)
         }
         if (nowMonotonicMs - _sizedMs >= GrowthMs)
             MeasureGrowth(view, nowMonotonicMs);
+        _growth.Clear();
+        foreach (var shard in view.Map.Shards)
+        {
+            foreach (var replica in shard.Replicas)
+                _growth[replica.Node] = _growth.GetValueOrDefault(replica.Node) + GrowthOf(shard.Id);
+        }
     }
+
+    /// <summary>Unit: bytes/s.</summary>
+    public double GrowthOf(int shard) => _sizes.GetValueOrDefault(shard).Lasting;
 
     /// <param name="load">With what the node's last sample says.</param>
     /// <param name="limits">Null of a release that does not tell.</param>
@@ -74,15 +83,13 @@ internal sealed class ResourceWatch(ClusterTelemetry telemetry)
     private void MeasureGrowth(MetaView view, long nowMs)
     {
         var (before, seconds) = (_sizes, (nowMs - _sizedMs) / 1000.0);
-        (_sizes, _growth, _sizedMs) = ([], [], nowMs);
+        (_sizes, _sizedMs) = ([], nowMs);
         foreach (var shard in view.Map.Shards)
         {
             if (telemetry.Demand(shard.Id)?.Demand.SizeBytes is not { } bytes)
                 continue;
             var perSecond = before.TryGetValue(shard.Id, out var last) ? Math.Max(0, bytes - last.Bytes) / seconds : 0;
-            _sizes[shard.Id] = (bytes, perSecond);
-            foreach (var replica in shard.Replicas)
-                _growth[replica.Node] = _growth.GetValueOrDefault(replica.Node) + Math.Min(perSecond, last.PerSecond);
+            _sizes[shard.Id] = (bytes, perSecond, Math.Min(perSecond, last.PerSecond));
         }
     }
 }

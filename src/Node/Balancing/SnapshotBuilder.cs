@@ -118,10 +118,15 @@ public sealed class SnapshotBuilder(
         var (now, lately) = (MeanOver(DemandSecondsMax), MeanOver(LatelySecondsMax));
         var (reads, writes) = (
             Mean(shard.Id, LoadMetric.ReadsPerSecond, now), Mean(shard.Id, LoadMetric.WritesPerSecond, now));
+        // An op keeps the bytes that it had in the last second.
+        var factor = measured.Demand.OpsPerSecond > 0 ? (reads + writes) / measured.Demand.OpsPerSecond ?? 1 : 1;
         return measured with
         {
+            WrittenBytesPerSecond = factor * measured.WrittenBytesPerSecond,
+            GrowthBytesPerSecond = _resources.GrowthOf(shard.Id),
             Demand = measured.Demand with
             {
+                BytesPerSecond = factor * measured.Demand.BytesPerSecond,
                 ReadsPerSecond = reads ?? measured.Demand.ReadsPerSecond,
                 WritesPerSecond = writes ?? measured.Demand.WritesPerSecond,
             },

@@ -45,6 +45,18 @@ public class ScarceResourceTests
     }
 
     [Fact]
+    public void The_shard_that_grows_goes_and_takes_its_growth_along()
+    {
+        const double perSecond = 5e6;
+        var row = Assert.Single(Using(Resource.DiskSpace, 0.6)
+            .ChangeNode(1, node => node with { Growth = Only(Resource.DiskSpace, perSecond) })
+            .ChangeShard(4, shard => shard with { GrowthBytesPerSecond = perSecond }).Decide().Recommendations);
+
+        Assert.Equal(new ShardId(4), row.Shard);
+        Assert.Equal(0.5, row.Gain.PeakAfter, 1e-6);
+    }
+
+    [Fact]
     public void Load_goes_to_no_node_whose_network_it_would_fill()
     {
         var cluster = new TestCluster().AddNodes(3).AddShard(0.45, [1, 2, 3]).AddShard(0.45, [1, 2, 3])

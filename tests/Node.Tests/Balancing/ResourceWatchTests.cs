@@ -49,7 +49,7 @@ public class ResourceWatchTests
                 DiskShare = 0.5f,
                 MemoryBytes = 1_000_000_000,
                 MemoryShare = 0.125f,
-                DiskWriteBytesPerSecond = second > 95 ? 2e8f : 1e6f,
+                DiskWriteBytesPerSecond = second > 98 ? 2e8f : 1e6f,
             };
             cluster.Telemetry.Accept(
                 new UtilizationBlock(used, 0, [new(1, 0, 10) { SizeBytes = shardBytes(second) }]), direct: true, nowMs);
