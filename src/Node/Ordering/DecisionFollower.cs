@@ -60,7 +60,7 @@ internal sealed class DecisionFollower(
                 : new DecisionFrame(DecisionKind.After, commands.Position, default));
             await question.WriteAsync(output, silence.Token);
             var wantsCopy = question.Kind == DecisionKind.CopyOf;
-            while (IsNeeded() && IsDamaged() == wantsCopy && (Leader == 0 || Leader == node || wantsCopy))
+            while (IsNeeded() && IsDamaged() == wantsCopy && (wantsCopy || !KnowsBetterThan(node)))
             {
                 silence.CancelAfter(s_silenceMax);
                 var said = await DecisionFrame.ReadAsync(input, silence.Token);
@@ -82,11 +82,14 @@ internal sealed class DecisionFollower(
             or StorageCorruptException)
         {
             // That node is away, has no vote, or sent what is damaged: the next one may do better.
-            Interlocked.CompareExchange(ref _leader, 0, node);
+            Volatile.Write(ref _leader, 0);
             host.Post(replacement.GiveUp);
             return false;
         }
     }
+
+    /// <summary>A leader that has just been removed is still named by the voters, and cannot be asked.</summary>
+    private bool KnowsBetterThan(int node) => Leader != node && Others().Contains(Leader);
 
     private async Task TakeAsync(DecisionFrame said, CancellationToken token)
     {

@@ -1,6 +1,6 @@
 namespace ShardStore.Node.Tests.Ordering;
 
-/// <summary>Keeps all cores busy for a minute or more, and so runs only when it is asked for.</summary>
+/// <summary>Takes seconds or minutes, and so runs only when it is asked for.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class LongFactAttribute : FactAttribute
 {

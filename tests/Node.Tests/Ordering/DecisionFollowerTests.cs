@@ -1,0 +1,59 @@
+using ShardStore.Node.Cluster;
+using ShardStore.Node.Ordering;
+using ShardStore.Node.Transport;
+
+namespace ShardStore.Node.Tests.Ordering;
+
+/// <summary>A node without a vote, and a voter that says what the test wants.</summary>
+public sealed class DecisionFollowerTests
+{
+    private const int Removed = 7;
+    private const int Voter = 2;
+
+    [LongFact]
+    public async Task A_node_that_is_told_of_a_leader_that_was_removed_goes_on_listening()
+    {
+        await using var nodes = await OrderedNodes.StartAsync(founders: 3, others: 0);
+        var opened = new TaskCompletionSource<PeerStream>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var streams = StreamsTo(stream => opened.TrySetResult(stream));
+        var follower = await OrderedNodes.ReadAsync(nodes[1], _ =>
+        {
+            var host = nodes[1].Core.Hosts.First;
+            var group = host.Group(ClusterFounding.MetaGroup)!;
+            var commands = new DecidedCommands(group, (OrderedMachine)group.Machine, []);
+            return new DecisionFollower(host, commands, new StateReplacement(host, group, commands), streams)
+            {
+                IsNeeded = () => true,
+                IsDamaged = () => false,
+                Others = () => [Voter],
+            };
+        });
+        using var stop = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        var following = follower.RunAsync(stop.Token);
+        var voter = (await opened.Task.WaitAsync(stop.Token)).Transport.Output.AsStream();
+        foreach (var leader in new[] { Removed, Voter })
+        {
+            await new DecisionFrame(DecisionKind.Reached, 0, BitConverter.GetBytes(leader))
+                .WriteAsync(voter, stop.Token);
+            await OrderedNodes.UntilAsync(() => follower.Leader == leader, () => $"it follows {follower.Leader}");
+        }
+        await stop.CancelAsync();
+        await following;
+    }
+
+    private static PeerStreams StreamsTo(Action<PeerStream> voter)
+    {
+        var ends = new PeerStreams[2];
+        for (var end = 0; end < ends.Length; end++)
+        {
+            var from = end + 1;
+            ends[end] = new PeerStreams((to, bytes) =>
+            {
+                ends[to - 1].OnBytes(from, bytes);
+                return true;
+            });
+        }
+        ends[Voter - 1].Serve(PeerService.Decisions, voter);
+        return ends[0];
+    }
+}
