@@ -20,6 +20,9 @@ internal sealed class DecisionFollower(
 
     /// <summary>Of a voter that says nothing: it tells every half second that there is nothing new.</summary>
     private static readonly TimeSpan s_silenceMax = TimeSpan.FromSeconds(3);
+
+    /// <summary>Longer, since a copy that is given up begins anew.</summary>
+    private static readonly TimeSpan s_chunkWaitMax = TimeSpan.FromSeconds(30);
     private int _leader;
 
     /// <summary>Whom the voters follow, as last heard; 0 while nobody tells.</summary>
@@ -106,10 +109,14 @@ internal sealed class DecisionFollower(
         var (directory, generation) = await AskAsync(() => replacement.Next);
         // Left by a copy that did not get through.
         host.Stores.Delete(directory);
+        using (var silence = CancellationTokenSource.CreateLinkedTokenSource(stop))
         using (var receiver = host.Stores.Receive(directory))
         {
             for (var number = 0; number < chunks; number++)
-                receiver.WriteChunk(number, (await DecisionFrame.ReadAsync(input, stop)).Bytes.Span);
+            {
+                silence.CancelAfter(s_chunkWaitMax);
+                receiver.WriteChunk(number, (await DecisionFrame.ReadAsync(input, silence.Token)).Bytes.Span);
+            }
             receiver.Complete();
         }
         var store = host.Stores.Open(directory, out var state);
