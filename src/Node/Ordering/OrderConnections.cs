@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
@@ -10,12 +11,27 @@ internal sealed class OrderConnections(PeerStreams streams, int self)
     : IConnectionFactory, IConnectionListenerFactory, IConnectionListener
 {
     private readonly Channel<ConnectionContext> _accepted = Channel.CreateUnbounded<ConnectionContext>();
+    private readonly ConcurrentDictionary<int, PeerStream> _opened = new();
 
     public EndPoint EndPoint { get; } = OrderMembers.EndPointOf(self);
 
     public ValueTask<ConnectionContext> ConnectAsync(
-        EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        new(streams.Open(OrderMembers.NodeOf(endpoint), PeerService.Order));
+        EndPoint endpoint, CancellationToken cancellationToken = default)
+    {
+        var node = OrderMembers.NodeOf(endpoint);
+        return new(_opened[node] = streams.Open(node, PeerService.Order));
+    }
+
+    /// <summary>Fails the requests that have waited so long, if another voter has answered: of three, that one makes a
+    /// majority with this node.</summary>
+    public void GiveUpOnSilent(long waitedMsMax)
+    {
+        var open = _opened.Values.Where(stream => !stream.ConnectionClosed.IsCancellationRequested);
+        if (open.All(stream => stream.UnansweredMs is not null))
+            return;
+        foreach (var silent in open.Where(stream => stream.UnansweredMs > waitedMsMax))
+            silent.Abort();
+    }
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {

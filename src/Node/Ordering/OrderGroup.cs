@@ -30,6 +30,7 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
 
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentDictionary<int, long> _failedAtMs = new();
+    private readonly OrderConnections _connections = new(settings.Streams, self);
     private RaftCluster? _cluster;
     private int[]? _recovered;
     private Task _running = Task.CompletedTask;
@@ -156,10 +157,8 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
         await besides;
     }
 
-    private RaftCluster.CustomTransportConfiguration ConfigurationOf(OrderMembers members)
-    {
-        var connections = new OrderConnections(settings.Streams, self);
-        return new RaftCluster.CustomTransportConfiguration(connections.EndPoint, connections, connections)
+    private RaftCluster.CustomTransportConfiguration ConfigurationOf(OrderMembers members) =>
+        new(_connections.EndPoint, _connections, _connections)
         {
             ConfigurationStorage = members,
             ColdStart = false,
@@ -168,7 +167,6 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
             HeartbeatThreshold = (double)settings.HeartbeatMs / settings.ElectionMs,
             RequestTimeout = TimeSpan.FromMilliseconds(2 * settings.ElectionMs),
         };
-    }
 
     /// <summary>The first of the founding nodes vote from the beginning; all work out the same ones.</summary>
     private async Task FoundAsync(OrderMembers members)
@@ -204,12 +202,25 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
     {
         try
         {
-            await await Task.WhenAny(FollowLeadershipAsync(cluster), WatchAsync(log));
+            await await Task.WhenAny(FollowLeadershipAsync(cluster), WatchAsync(log), HurryElectionsAsync());
         }
         catch (Exception failed) when (failed.GetBaseException() is IOException reason)
         {
             // Nobody knows what is on the disk now: the node must not vote or answer any more.
             throw new FatalStorageException("write", settings.Directory, 0, reason);
+        }
+    }
+
+    /// <summary>DotNext counts votes only when every voter has answered or failed, and gives an election up before a
+    /// request times out: beside a voter that is connected and silent, nobody would ever win. Shorter requests would
+    /// not do, since a leader needs long ones for slow disks.</summary>
+    private async Task HurryElectionsAsync()
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(settings.ElectionMs / 8.0));
+        while (await timer.WaitForNextTickAsync(_stop.Token))
+        {
+            if (Leader != self)
+                _connections.GiveUpOnSilent(settings.ElectionMs / 4);
         }
     }
 

@@ -30,6 +30,7 @@ public sealed class PeerStream : ConnectionContext
     private readonly CancellationTokenSource _closed = new();
     private long _room = WindowBytes;
     private long _unread;
+    private long _askedAtMs;
     private int _isOver;
 
     internal PeerStream(PeerStreams streams, PeerStreams.Key key)
@@ -41,6 +42,10 @@ public sealed class PeerStream : ConnectionContext
     }
 
     public int Node => _key.Node;
+
+    /// <summary>For how long nothing has come back for what was sent; null: the other node spoke last.</summary>
+    public long? UnansweredMs =>
+        Volatile.Read(ref _askedAtMs) is not 0 and var atMs ? Environment.TickCount64 - atMs : null;
 
     public override string ConnectionId { get; set; }
     public override IFeatureCollection Features { get; } = new FeatureCollection();
@@ -70,6 +75,7 @@ public sealed class PeerStream : ConnectionContext
             case PeerStreams.Kind.Bytes:
                 if (Interlocked.Add(ref _unread, body.Length) > WindowBytes)
                     throw new PeerProtocolException($"more than {WindowBytes} bytes of a stream are on the way");
+                Volatile.Write(ref _askedAtMs, 0);
                 _arrived.Writer.TryWrite(body.ToArray());
                 break;
             case PeerStreams.Kind.Taken when body.Length == sizeof(int):
@@ -102,6 +108,7 @@ public sealed class PeerStream : ConnectionContext
                         await _hasRoom.WaitAsync(_closed.Token).ConfigureAwait(false);
                     var part = rest.Slice(0, Math.Min(Math.Min(room, PartBytesMax), rest.Length));
                     Interlocked.Add(ref _room, -part.Length);
+                    Interlocked.CompareExchange(ref _askedAtMs, Environment.TickCount64, 0);
                     if (!_streams.Send(_key, PeerStreams.Kind.Bytes, System.Buffers.BuffersExtensions.ToArray(part)))
                         throw new ConnectionAbortedException($"node {Node} cannot be reached");
                     rest = rest.Slice(part.End);

@@ -32,6 +32,18 @@ public sealed class OrderGroupTests
         Assert.Equal(["before", "after"], old.Applied);
     }
 
+    [LongFact]
+    public async Task A_leader_that_stays_connected_and_says_nothing_is_followed_by_another_one()
+    {
+        await using var trial = new OrderTrial(founders: 3);
+        var old = await trial.LeaderAsync();
+        await old.DecideAsync("before");
+        trial.Silent = old.Node;
+        await (await trial.LeaderAsync(butNot: old.Node)).DecideAsync("after");
+        trial.Silent = 0;
+        await EqualAsync(trial, 2);
+    }
+
     [Fact]
     public async Task A_voter_is_replaced_and_the_new_one_has_everything_also_what_crosses_from_file_to_file()
     {

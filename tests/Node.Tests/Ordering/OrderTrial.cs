@@ -27,6 +27,9 @@ internal sealed class OrderTrial : IAsyncDisposable
 
     public Member this[int node] => _members[node];
 
+    /// <summary>Stays connected, and neither hears nor says anything, as a process that is paused; 0: none.</summary>
+    public int Silent { get; set; }
+
     public IEnumerable<int> Nodes => _members.Keys.Order();
 
     public void Start(int node)
@@ -92,7 +95,7 @@ internal sealed class OrderTrial : IAsyncDisposable
     {
         if (_cut.GetValueOrDefault((from, to)) || !_members.ContainsKey(to))
             return false;
-        return _lines.GetOrAdd((from, to), Connect).Writer.TryWrite(bytes.ToArray());
+        return from == Silent || to == Silent || _lines.GetOrAdd((from, to), Connect).Writer.TryWrite(bytes.ToArray());
     }
 
     private Channel<byte[]> Connect((int From, int To) line)
