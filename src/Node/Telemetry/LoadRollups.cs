@@ -24,6 +24,7 @@ public sealed class LoadRollups
     // Hashed, since a history that is read back looks up millions of times; what depends on order sorts (Ordered).
     private readonly Dictionary<SeriesKey, RollupRing[]> _series = [];
     private readonly Dictionary<SeriesKey, int> _pastChanges = [];
+    private readonly Dictionary<(SeriesKind, LoadMetric, int Level), (int[] Ids, RollupRing?[] Rings)> _lastRows = [];
     private readonly long[] _publishedEnd;
     private readonly long[] _newestEnd;
     private readonly long[] _droppedAt;
@@ -188,6 +189,7 @@ public sealed class LoadRollups
     /// <summary>A shard or node that is gone for good.</summary>
     public void Forget(SeriesKind kind, int id)
     {
+        _lastRows.Clear();
         foreach (var key in _series.Keys.Where(key => key.Kind == kind && key.Id == id).ToArray())
         {
             _series.Remove(key);
@@ -248,18 +250,30 @@ public sealed class LoadRollups
             rings[level].DropBefore(end - Levels[level].BucketsMax);
     }
 
+    /// <summary>Step after step names the same series, and to look them up costs more than to add to them.</summary>
+    private RollupRing?[] RowsOf(LoadBlock block, int level)
+    {
+        var key = (block.Kind, block.Metric, level);
+        if (_lastRows.TryGetValue(key, out var last) && last.Ids.AsSpan().SequenceEqual(block.Ids))
+            return last.Rings;
+        var rings = Array.ConvertAll(block.Ids, id => RingsOf(new SeriesKey(block.Kind, id, block.Metric))?[level]);
+        _lastRows[key] = (block.Ids, rings);
+        return rings;
+    }
+
     private void Merge(LoadBlock block, int level)
     {
+        var rings = RowsOf(block, level);
+        // A row may be longer than its ring: its newest buckets are what counts.
+        var from = Math.Max(0, block.Buckets - Levels[level].BucketsMax);
         for (var i = 0; i < block.Ids.Length; i++)
         {
             var key = new SeriesKey(block.Kind, block.Ids[i], block.Metric);
-            if (RingsOf(key) is not { } rings)
+            if (rings[i] is not { } ring)
                 continue;
-            var ring = rings[level];
             var row = block.Row(i);
             var isChanged = false;
-            // A row may be longer than this ring: its newest buckets are what counts.
-            for (var at = Math.Max(0, row.Length - Levels[level].BucketsMax); at < row.Length; at++)
+            for (var at = from; at < row.Length; at++)
             {
                 if (!row[at].IsNone)
                     isChanged |= ring.Put(block.FirstBucket + at, row[at]);

@@ -1,11 +1,13 @@
 namespace ShardStore.Node.Telemetry;
 
-/// <summary>Means of one series at one resolution: the newest buckets, in order. Grows by doubling up to its bound,
-/// then forgets the oldest.</summary>
+/// <summary>Means of one series at one resolution: the newest buckets, in order. Grows up to its bound, then forgets
+/// the oldest. It grows by pages, since all series grow in the same step: to copy them would hold up a loop.</summary>
 internal sealed class RollupRing(int bucketsMax)
 {
-    private LoadCode[] _values = [];
-    private int _start;
+    private const int PageBuckets = 256;
+
+    /// <summary>A bucket's place is its number modulo the bound. Places of no bucket that is held are empty.</summary>
+    private LoadCode[]?[]? _pages;
     private long _openBucket = long.MinValue;
     private double _openSum;
     private int _openCount;
@@ -46,88 +48,47 @@ internal sealed class RollupRing(int bucketsMax)
     /// <summary>Sets a closed bucket. False for one that is known, or too old to be held: it stays as it is.</summary>
     public bool Put(long bucket, LoadCode value)
     {
+        DropBefore(bucket + 1 - bucketsMax);
         if (Count == 0)
             FirstBucket = bucket;
-        if (bucket < FirstBucket)
-            return TryPrepend(bucket, value);
-        while (bucket >= EndBucket)
-        {
-            // A gap longer than the ring leaves nothing of the old values.
-            if (bucket - EndBucket >= bucketsMax)
-                Restart(bucket);
-            Append(LoadCode.None);
-        }
-        ref var slot = ref _values[Place(bucket)];
-        if (!slot.IsNone)
+        // History arrives after the first fresh samples when a controller takes over.
+        var (first, end) = (Math.Min(FirstBucket, bucket), Math.Max(EndBucket, bucket + 1));
+        if (end - first > bucketsMax)
             return false;
-        slot = value;
+        (FirstBucket, Count) = (first, (int)(end - first));
+        var (page, at) = Place(bucket);
+        _pages ??= new LoadCode[(bucketsMax + PageBuckets - 1) / PageBuckets][];
+        var codes = _pages[page] ??= new LoadCode[Math.Min(PageBuckets, bucketsMax - (page * PageBuckets))];
+        if (!codes[at].IsNone)
+            return false;
+        codes[at] = value;
         return true;
     }
 
-    public LoadCode At(long bucket) =>
-        bucket < FirstBucket || bucket >= EndBucket ? LoadCode.None : _values[Place(bucket)];
+    public LoadCode At(long bucket)
+    {
+        if (bucket < FirstBucket || bucket >= EndBucket)
+            return LoadCode.None;
+        var (page, at) = Place(bucket);
+        return _pages![page]?[at] ?? LoadCode.None;
+    }
 
     /// <summary>Lets go of buckets that are too old, and of their memory: a series that ended would stay for ever.
     /// </summary>
     public void DropBefore(long bucket)
     {
-        if (Count == 0 || bucket <= FirstBucket)
-            return;
-        var dropped = (int)Math.Min(bucket - FirstBucket, Count);
-        _start = (_start + dropped) % _values.Length;
-        Count -= dropped;
-        FirstBucket += dropped;
-        if (Count <= _values.Length / 2)
-            Resize(Count);
-    }
-
-    private int Place(long bucket) => (int)((_start + (bucket - FirstBucket)) % _values.Length);
-
-    private void Restart(long bucket)
-    {
-        FirstBucket = bucket;
-        Count = 0;
-        _start = 0;
-    }
-
-    private void Append(LoadCode value)
-    {
-        if (Count == bucketsMax)
+        if (bucket >= EndBucket)
+            (_pages, Count) = (null, 0);
+        for (; Count > 0 && FirstBucket < bucket; FirstBucket++, Count--)
         {
-            FirstBucket++;
-            _start = (_start + 1) % _values.Length;
-            Count--;
+            var (page, at) = Place(FirstBucket);
+            if (_pages![page] is not { } codes)
+                continue;
+            codes[at] = LoadCode.None;
+            if (at == codes.Length - 1 && Array.TrueForAll(codes, static code => code.IsNone))
+                _pages[page] = null;
         }
-        if (Count == _values.Length)
-            Resize(Math.Min(bucketsMax, Math.Max(8, Count * 2)));
-        Count++;
-        _values[Place(EndBucket - 1)] = value;
     }
 
-    /// <summary>History arrives after the first fresh samples when a controller takes over: make room before them.
-    /// </summary>
-    private bool TryPrepend(long bucket, LoadCode value)
-    {
-        var missing = FirstBucket - bucket;
-        if (missing + Count > bucketsMax)
-            return false;
-        var grown = new LoadCode[Math.Max(8, (int)(missing + Count))];
-        for (var i = 0; i < Count; i++)
-            grown[missing + i] = At(FirstBucket + i);
-        grown[0] = value;
-        Count += (int)missing;
-        _values = grown;
-        _start = 0;
-        FirstBucket = bucket;
-        return true;
-    }
-
-    private void Resize(int capacity)
-    {
-        var resized = new LoadCode[capacity];
-        for (var i = 0; i < Count; i++)
-            resized[i] = At(FirstBucket + i);
-        _values = resized;
-        _start = 0;
-    }
+    private (int Page, int At) Place(long bucket) => Math.DivRem((int)(bucket % bucketsMax), PageBuckets);
 }
