@@ -12,6 +12,9 @@ public sealed class LoadKeeper(int stepSeconds)
 
     public int StepSeconds { get; } = stepSeconds;
 
+    /// <summary>The history of a snapshot is being merged: it has a gap that nobody should forecast from.</summary>
+    public bool IsCatchingUp { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Steps of the forecasts that are kept.</summary>
     public int StepsKept => _rollups.Levels.First(level => level.WidthSeconds == StepSeconds).BucketsMax;
 

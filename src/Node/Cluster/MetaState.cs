@@ -62,7 +62,7 @@ public sealed class MetaState
 
     /// <summary>Batches of load history, oldest first: number and when nobody needs them any more, in unix seconds.
     /// The bytes are in the store only (<see cref="ReadHistory"/>): every node has them in its rings already.</summary>
-    public SortedDictionary<long, long> History { get; } = [];
+    public SortedList<long, long> History { get; } = [];
 
     public IEnumerable<MigrationRecord> ActiveMigrations => Migrations.Values.Where(migration => !migration.IsOver);
 
@@ -184,26 +184,26 @@ public sealed class MetaState
     /// <summary>Adds a batch and drops those that are over at <paramref name="nowMs"/>, or too many.</summary>
     public void AddHistory(IKeyValueStore store, ulong index, byte[] batch, (long ExpiresUnixSeconds, long NowMs) times)
     {
-        var number = History.Count == 0 ? 1 : History.Last().Key + 1;
+        var number = History.Count == 0 ? 1 : History.Keys[^1] + 1;
         History[number] = times.ExpiresUnixSeconds;
         store.Put(KeySpace.User, HistoryKey(number), batch, 0, index);
-        var over = History.Where(known => known.Value <= times.NowMs / 1000).Select(known => known.Key);
-        foreach (var old in over.Concat(History.Keys.Take(History.Count - HistoryBatchesMax)).Distinct().ToArray())
+        var tooMany = History.Count - HistoryBatchesMax;
+        for (var at = History.Count - 1; at >= 0; at--)
         {
-            History.Remove(old);
-            store.Delete(KeySpace.User, HistoryKey(old), index);
+            if (at >= tooMany && History.GetValueAtIndex(at) > times.NowMs / 1000)
+                continue;
+            store.Delete(KeySpace.User, HistoryKey(History.GetKeyAtIndex(at)), index);
+            History.RemoveAt(at);
         }
     }
 
-    /// <summary>The batches' bytes, oldest first.</summary>
+    /// <summary>The bytes of the batches that there are now, oldest first, without those that go meanwhile.</summary>
     public IEnumerable<byte[]> ReadHistory(IKeyValueStore store)
     {
         var record = new RecordBuffer();
-        foreach (var number in History.Keys)
-        {
-            if (store.TryRead(KeySpace.User, HistoryKey(number), record))
-                yield return record.Value.ToArray();
-        }
+        return History.Keys.ToArray()
+            .Where(number => store.TryRead(KeySpace.User, HistoryKey(number), record))
+            .Select(_ => record.Value.ToArray());
     }
 
     /// <summary>The routing view of this state.</summary>

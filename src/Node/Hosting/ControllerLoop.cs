@@ -160,7 +160,7 @@ internal sealed class ControllerLoop(ControllerParts parts, NodeSampler sampler,
     /// <summary>Whether the next round is due; then the one after it waits for a fifth of a step.</summary>
     private bool IsTime(long monotonicMs)
     {
-        if (monotonicMs < _nextRoundMs)
+        if (monotonicMs < _nextRoundMs || parts.Loads.IsCatchingUp)
             return false;
         _nextRoundMs = monotonicMs + Math.Clamp(parts.Loads.StepSeconds * 1000L / 5, 1_000, 10_000) - 500;
         return true;

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Migration;
+using ShardStore.Node.Replication;
 using ShardStore.Node.Telemetry;
 using ShardStore.Raft;
 
@@ -23,7 +24,7 @@ internal sealed class NodeWiring(NodeRuntime node, ILogger logger, Func<bool> is
         var startedMs = node.Clock.MonotonicMicros / 1000;
         Core.Routing.IsSilent = other => node.Telemetry.SilentMs(other, node.Clock.MonotonicMicros / 1000, startedMs)
             > SnapshotBuilder.DownAfterMs;
-        Core.Meta.Machine.Changed += OnMetaChanged;
+        ConnectHistory(Core.Hosts.First);
         Core.Migrations.Clients = new ClientLoad
         {
             MsP99 = other => node.Telemetry.Node(other)?.Utilization.RequestMicrosP99 / 1000.0,
@@ -60,14 +61,11 @@ internal sealed class NodeWiring(NodeRuntime node, ILogger logger, Func<bool> is
         loop.Scrub.RepairedDamage += what => ControllerLog.DamageRepaired(logger, what);
     }
 
-    private void OnMetaChanged(MetaCommand? command)
+    private void ConnectHistory(ReplicaHost first)
     {
-        if (command is AppendHistory history)
-            node.Loads.TryMerge(history.Batch, out _, history.IsImport);
-        if (command is not null)
-            return;
-        // A snapshot brought everything at once; merging what is known already changes nothing.
-        foreach (var batch in Core.Meta.Machine.ReadHistory())
-            node.Loads.TryMerge(batch, out _);
+        var intake = new HistoryIntake(Core.Meta.Machine, node.Loads, node.Clock);
+        Core.Meta.Machine.Changed += intake.OnChanged;
+        intake.MetDamage += damage => first.Damage.Report(first.Group(ClusterFounding.MetaGroup)!, damage);
+        first.Ticked += _ => intake.Tick();
     }
 }
