@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -17,11 +18,15 @@ internal sealed class OrderedNodes : IAsyncDisposable
     private readonly int _founders;
     private readonly ControlPlaneKind _kind;
     private readonly SortedDictionary<int, NodeRuntime> _running = [];
+    private readonly ConcurrentQueue<string> _failures = new();
 
     private OrderedNodes(int founders, int others, ControlPlaneKind kind) =>
         (_founders, _ports, _kind) = (founders, FreePorts(3 * (founders + others)), kind);
 
     public IEnumerable<NodeRuntime> Running => _running.Values;
+
+    /// <summary>Of all nodes, from their first turn on.</summary>
+    public ConcurrentQueue<(long CpuMicros, string Where)> SlowTurns { get; } = new();
 
     /// <summary>By number, which for those that enter is the order in which they do.</summary>
     public NodeRuntime this[int node] => _running[node];
@@ -56,7 +61,10 @@ internal sealed class OrderedNodes : IAsyncDisposable
 
     public Task WaitReadyAsync() => UntilAsync(
         () => Running.All(node => node.IsReady()) && Running.Any(node => node.Core.Meta.IsLeader),
-        () => string.Join(", ", Running.Select(node => $"{node.Options.Id} ready: {node.IsReady()}")));
+        () => string.Join(", ", Running.Select(node => $"{node.Options.Id} ready: {node.IsReady()}")) + Failures);
+
+    /// <summary>What nodes would have ended with, a line each.</summary>
+    public string Failures => string.Concat(_failures.Select(failure => $"\n{failure}"));
 
     /// <summary>Makes many changes, a few at a time.</summary>
     public async Task ChangeAsync(int changes, Func<int, MetaCommand> command)
@@ -68,7 +76,8 @@ internal sealed class OrderedNodes : IAsyncDisposable
             for (int number; (number = Interlocked.Increment(ref next)) < changes;)
             {
                 var done = new TaskCompletionSource<MetaResult>(TaskCreationOptions.RunContinuationsAsynchronously);
-                leader.Core.Hosts.First.Post(() => leader.Core.Meta.Propose(command(number), done.SetResult));
+                var change = command(number);
+                leader.Core.Hosts.First.Post(() => leader.Core.Meta.Propose(change, done.SetResult));
                 Assert.Equal(MetaResult.Success with { Id = (await done.Task).Id }, await done.Task);
             }
         }));
@@ -83,7 +92,8 @@ internal sealed class OrderedNodes : IAsyncDisposable
         var deadline = Environment.TickCount64 + (long)s_patience.TotalMilliseconds;
         while (!isSo())
         {
-            Assert.True(Environment.TickCount64 < deadline, otherwise());
+            if (Environment.TickCount64 >= deadline)
+                Assert.Fail(otherwise());
             await Task.Delay(20);
         }
     }
@@ -94,12 +104,21 @@ internal sealed class OrderedNodes : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private Task<NodeRuntime> OpenAsync(int node) => NodeRuntime.StartAsync(
+    private async Task<NodeRuntime> OpenAsync(int node)
+    {
+        var runtime = await PrepareAsync(node);
+        Assert.Equal(node, runtime.Identity.Number);
+        runtime.Loops.SlowTurn += (watch, micros) => SlowTurns.Enqueue((micros, $"on n{node}, {watch.SlowestPart}"));
+        runtime.Run();
+        return runtime;
+    }
+
+    private Task<NodeRuntime> PrepareAsync(int node) => NodeRuntime.PrepareAsync(
         OptionsOf(node), new NodeEnvironment
         {
             Loggers = NullLoggerFactory.Instance,
             // One that was removed is told so, and stopped by the test.
-            OnFatal = static (_, _) => { },
+            OnFatal = (_, failure) => _failures.Enqueue($"n{node}: {failure}"),
         });
 
     private NodeOptions OptionsOf(int node) => new()
@@ -137,7 +156,8 @@ internal sealed class OrderedNodes : IAsyncDisposable
         var taken = Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToArray();
         foreach (var port in taken)
             port.Start();
-        int[] ports = [.. taken.Select(port => ((IPEndPoint)port.LocalEndpoint).Port)];
+        // Founders are numbered in the order of their addresses.
+        int[] ports = [.. taken.Select(port => ((IPEndPoint)port.LocalEndpoint).Port).Order()];
         foreach (var port in taken)
             port.Dispose();
         return ports;

@@ -16,6 +16,8 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
     /// <summary>A turn that computes for longer holds up shards.</summary>
     private const long StallMicros = 500_000;
 
+    private readonly long _nowSeconds = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+
     [LongTheory]
     [InlineData(ControlPlaneKind.Builtin)]
     [InlineData(ControlPlaneKind.DotNext)]
@@ -26,9 +28,6 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
         await nodes.ChangeAsync(Steps, step => new AppendHistory(BatchOf(step)));
         output.WriteLine($"{kind}: {Steps} steps of {ShardsOnRecord} shards, {BatchOf(0).Length} bytes each, in "
             + $"{Environment.TickCount64 - began} ms");
-        var longest = 0L;
-        foreach (var node in nodes.Running)
-            node.Loops.SlowTurn += (_, cpuMicros) => Interlocked.Exchange(ref longest, Math.Max(longest, cpuMicros));
         began = Environment.TickCount64;
         await nodes.StartAsync(Nodes + 1);
         output.WriteLine($"{kind}: a node entered in {Environment.TickCount64 - began} ms");
@@ -38,10 +37,17 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
             await ReplaceAsync(nodes, node);
             output.WriteLine($"{kind}: n{node} left in {Environment.TickCount64 - began} ms");
         }
-        output.WriteLine($"{kind}: the longest turn took {longest / 1000} ms of CPU");
+        var (longest, where) = nodes.SlowTurns.DefaultIfEmpty().Max();
+        output.WriteLine($"{kind}: {nodes.SlowTurns.Count} slow turns, at most {longest / 1000} ms of CPU {where}");
+        var last = new SeriesKey(SeriesKind.Shard, ShardsOnRecord, LoadMetric.CpuMicrosPerSecond);
         foreach (var node in nodes.Running)
-            Assert.Equal(Steps, await OrderedNodes.ReadAsync(node, meta => meta.Machine.ReadHistory().Count()));
-        Assert.True(longest < StallMicros, $"a turn took {longest / 1000} ms");
+        {
+            Assert.Equal(Steps, await OrderedNodes.ReadAsync(node, meta => meta.Machine.ReadHistory().Count(IsOurs)));
+            await OrderedNodes.UntilAsync(() => !node.Loads.IsCatchingUp, () => $"{node.Options.Id} lacks history");
+            // The oldest steps have become too old meanwhile.
+            Assert.InRange(node.Loads.Series(last, StepSeconds).Values.Count(float.IsFinite), Steps - 3, Steps);
+        }
+        Assert.True(longest < StallMicros, $"a turn took {longest / 1000} ms {where}");
     }
 
     /// <summary>Drained, removed and stopped, and somebody else votes in its place.</summary>
@@ -49,8 +55,10 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
     {
         await nodes.ChangeAsync(1, _ => new SetDraining(node, true));
         await OrderedNodes.UntilAsync(
-            () => nodes.Leader.Core.Routing.Map.Shards.All(shard => shard.Replicas.All(copy => copy.Node != node)),
-            () => $"n{node} still holds copies");
+            () => nodes.Running.All(any => any.Core.Routing.Map.Shards.All(
+                shard => shard.Replicas.All(copy => copy.Node != node))),
+            () => $"n{node} still holds copies; moves: "
+                + string.Join('\n', nodes.Leader.Core.Meta.State.Migrations.Values) + nodes.Failures);
         await nodes.ChangeAsync(1, _ => new RemoveNode(node));
         await nodes.StopAsync(node);
         await nodes.WaitReadyAsync();
@@ -58,20 +66,22 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
         await OrderedNodes.UntilAsync(
             () =>
             {
-                var members = nodes.Leader.Core.Meta.Consensus.Members;
-                voters = [.. members.Voters];
-                return !voters.Contains(node) && voters.Length == nodes.Leader.Core.Meta.Consensus.VotersMax;
+                var leader = nodes.Running.Select(any => any.Core.Meta.Consensus).FirstOrDefault(any => any.IsLeader);
+                voters = [.. leader?.Members.Voters ?? []];
+                return !voters.Contains(node) && voters.Length == leader?.VotersMax;
             },
-            () => $"voters are {string.Join(", ", voters)}");
+            () => $"voters are {string.Join(", ", voters)}{nodes.Failures}");
     }
 
+    /// <summary>The controller adds a batch each minute, of the few shards that really run.</summary>
+    private static bool IsOurs(byte[] batch) => batch.Length > ShardsOnRecord * LoadMeasure.OfShards.Count;
+
     /// <summary>As a controller writes it: each measure of each shard in one step.</summary>
-    private static byte[] BatchOf(int step)
+    private byte[] BatchOf(int step)
     {
         var bytes = new ArrayBufferWriter<byte>();
         var writer = new LoadBatchWriter(bytes);
-        var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
-        writer.Head(now + (20 * 86_400));
+        writer.Head(_nowSeconds + (20 * 86_400));
         int[] ids = [.. Enumerable.Range(1, ShardsOnRecord)];
         foreach (var measure in LoadMeasure.OfShards)
         {
@@ -80,7 +90,7 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
                 Kind = SeriesKind.Shard,
                 Metric = measure.Whole,
                 WidthSeconds = StepSeconds,
-                FirstBucket = (now / StepSeconds) - Steps + step,
+                FirstBucket = (_nowSeconds / StepSeconds) - Steps + step,
                 Buckets = 1,
                 Ids = ids,
                 Codes = [.. ids.Select(id => LoadCode.Of((id * 37 % 1_000) + step))],
