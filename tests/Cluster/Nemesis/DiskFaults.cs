@@ -17,10 +17,25 @@ internal static class DiskFaults
         new("failed-fsync", FailSyncAsync, StartAgainAsync) { HoldMs = (0, 200) },
     ];
 
+    /// <summary>No write and no sync ends for as long as it lasts.</summary>
+    public static Fault Hung { get; } = new("hung-disk", FreezeAsync, ThawAsync);
+
+    private static async Task FreezeAsync(Scene scene)
+    {
+        scene.Targets = [await scene.LeaderAsync()];
+        await scene.Cluster.Disks[scene.Target].FreezeAsync();
+    }
+
+    private static async Task<bool> ThawAsync(Scene scene)
+    {
+        await scene.Cluster.Disks[scene.Target].ThawAsync();
+        return true;
+    }
+
     /// <summary>Freezes the disk of the busiest node for most of the time: each sync waits for the next thaw.</summary>
     private static async Task SlowAsync(Scene scene)
     {
-        var disk = scene.Cluster.Disks[await scene.Cluster.BusiestAsync()];
+        var disk = scene.Cluster.Disks[await scene.LeaderAsync()];
         var length = TimeSpan.FromMilliseconds(scene.Random.Next(1_500, 3_500));
         var began = Stopwatch.GetTimestamp();
         while (Stopwatch.GetElapsedTime(began) < length)
@@ -35,7 +50,7 @@ internal static class DiskFaults
     /// <summary>To the last byte, or so far that the node keeps what is left.</summary>
     private static async Task FillAsync(Scene scene)
     {
-        scene.Targets = [await scene.Cluster.BusiestAsync()];
+        scene.Targets = [await scene.LeaderAsync()];
         var disk = scene.Cluster.Disks[scene.Target];
         await disk.FillAsync(leaveBytes: scene.Random.Next(2) == 0 ? 0 : 150L << 20);
     }

@@ -24,7 +24,7 @@ internal static class NetworkFaults
 
     private static async Task PartOneAsync(Scene scene)
     {
-        var alone = await scene.Cluster.BusiestAsync();
+        var alone = await scene.LeaderAsync();
         scene.Targets = [.. scene.Cluster.Hosts];
         scene.Cluster.Lan.Block(alone, scene.OthersThan(alone));
         foreach (var other in scene.OthersThan(alone))
@@ -47,14 +47,14 @@ internal static class NetworkFaults
 
     private static async Task DeafAsync(Scene scene)
     {
-        var deaf = await scene.Cluster.BusiestAsync();
+        var deaf = await scene.LeaderAsync();
         scene.Targets = [deaf];
         scene.Cluster.Lan.Block(deaf, scene.OthersThan(deaf));
     }
 
     private static async Task MuteAsync(Scene scene)
     {
-        var mute = await scene.Cluster.BusiestAsync();
+        var mute = await scene.LeaderAsync();
         scene.Targets = [.. scene.OthersThan(mute)];
         foreach (var other in scene.Targets)
             scene.Cluster.Lan.Block(other, [mute]);

@@ -12,7 +12,7 @@ internal static class ProcessFaults
     ];
 
     private static async Task KillLeaderAsync(Scene scene) =>
-        await KillAsync(scene, [await scene.Cluster.BusiestAsync()]);
+        await KillAsync(scene, [await scene.LeaderAsync()]);
 
     private static async Task KillAsync(Scene scene, int[] hosts)
     {
@@ -30,7 +30,7 @@ internal static class ProcessFaults
 
     private static async Task PauseAsync(Scene scene)
     {
-        scene.Targets = [scene.Random.Next(2) == 0 ? await scene.Cluster.BusiestAsync() : scene.AnyHost()];
+        scene.Targets = [scene.Random.Next(2) == 0 ? await scene.LeaderAsync() : scene.AnyHost()];
         scene.Cluster[scene.Target].Pause();
     }
 

@@ -20,7 +20,12 @@ internal sealed class Scene(NemesisCluster cluster, Random random)
 
     public int Target => Targets[0];
 
-    public int AnyHost() => random.Next(cluster.Count);
+    /// <summary>Whom a fault of one host meets; null: the fault chooses.</summary>
+    public int? Victim { get; init; }
+
+    public int AnyHost() => Victim ?? random.Next(cluster.Count);
+
+    public async Task<int> LeaderAsync() => Victim ?? await cluster.BusiestAsync();
 
     public IEnumerable<int> OthersThan(int host) => cluster.Hosts.Where(other => other != host);
 }
