@@ -20,6 +20,9 @@ internal sealed class DecisionFollower(
 
     /// <summary>Of a voter that says nothing: it tells every half second that there is nothing new.</summary>
     private static readonly TimeSpan s_silenceMax = TimeSpan.FromSeconds(3);
+
+    /// <summary>Longer, since a copy that is given up begins anew.</summary>
+    private static readonly TimeSpan s_chunkWaitMax = TimeSpan.FromSeconds(30);
     private int _leader;
 
     /// <summary>Whom the voters follow, as last heard; 0 while nobody tells.</summary>
@@ -60,7 +63,7 @@ internal sealed class DecisionFollower(
                 : new DecisionFrame(DecisionKind.After, commands.Position, default));
             await question.WriteAsync(output, silence.Token);
             var wantsCopy = question.Kind == DecisionKind.CopyOf;
-            while (IsNeeded() && IsDamaged() == wantsCopy && (Leader == 0 || Leader == node || wantsCopy))
+            while (IsNeeded() && IsDamaged() == wantsCopy && (wantsCopy || !KnowsBetterThan(node)))
             {
                 silence.CancelAfter(s_silenceMax);
                 var said = await DecisionFrame.ReadAsync(input, silence.Token);
@@ -82,11 +85,14 @@ internal sealed class DecisionFollower(
             or StorageCorruptException)
         {
             // That node is away, has no vote, or sent what is damaged: the next one may do better.
-            Interlocked.CompareExchange(ref _leader, 0, node);
+            Volatile.Write(ref _leader, 0);
             host.Post(replacement.GiveUp);
             return false;
         }
     }
+
+    /// <summary>A leader that has just been removed is still named by the voters, and cannot be asked.</summary>
+    private bool KnowsBetterThan(int node) => Leader != node && Others().Contains(Leader);
 
     private async Task TakeAsync(DecisionFrame said, CancellationToken token)
     {
@@ -103,10 +109,14 @@ internal sealed class DecisionFollower(
         var (directory, generation) = await AskAsync(() => replacement.Next);
         // Left by a copy that did not get through.
         host.Stores.Delete(directory);
+        using (var silence = CancellationTokenSource.CreateLinkedTokenSource(stop))
         using (var receiver = host.Stores.Receive(directory))
         {
             for (var number = 0; number < chunks; number++)
-                receiver.WriteChunk(number, (await DecisionFrame.ReadAsync(input, stop)).Bytes.Span);
+            {
+                silence.CancelAfter(s_chunkWaitMax);
+                receiver.WriteChunk(number, (await DecisionFrame.ReadAsync(input, silence.Token)).Bytes.Span);
+            }
             receiver.Complete();
         }
         var store = host.Stores.Open(directory, out var state);
