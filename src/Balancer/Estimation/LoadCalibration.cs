@@ -79,6 +79,7 @@ public sealed class LoadCalibration(int latelySamples = 0)
                 {
                     BackgroundCores = backgrounds[i] ?? 0,
                     LatelyUnexplainedCores = latelySamples > 0 ? MedianOf(node.Id, latelySamples) : null,
+                    NoiseCores = latelySamples > 0 ? NoiseOf(node.Id) : 0,
                 })]
                 : snapshot.Nodes,
             Shards = Priced(snapshot.Shards, isKnown ? Scale : 1),
@@ -125,6 +126,12 @@ public sealed class LoadCalibration(int latelySamples = 0)
     private double? Background(NodeId node) =>
         _unexplained.TryGetValue(node, out var samples) && samples.Count >= BackgroundSamplesMin
             ? MedianOf(node, BackgroundSamples) : null;
+
+    /// <summary>By the median change: a checkpoint, or a price that drifts, is no noise. Of normal noise that is 0.95
+    /// of its sigma.</summary>
+    private double NoiseOf(NodeId node) => _unexplained.TryGetValue(node, out var samples) && samples.Count > 2
+        ? samples.Zip(samples.Skip(1), (a, b) => Math.Abs(b - a)).Order().ElementAt((samples.Count - 1) / 2)
+        : 0;
 
     private double? MedianOf(NodeId node, int newest)
     {

@@ -39,7 +39,10 @@ internal sealed class MeasuredCurves(ClusterSnapshot snapshot, PlanState state, 
         var costs = ShardCosts.OfCpu(state.Shards, snapshot.Costs);
         var curves = new ResourceCurves(
             Resource.Cpu, state.Grid, costs, Array.ConvertAll(_nodes, node => node.CapacityCores),
-            snapshot.Policy.Triggers.Threshold);
+            snapshot.Policy.Triggers.Threshold)
+        {
+            Noise = Array.ConvertAll(_nodes, node => node.NoiseCores),
+        };
         var modelled = Modelled(curves);
         // Known over many seconds: then the costs have been brought into line with it too.
         var isKnown = Array.TrueForAll(_nodes, node => node.BackgroundCores is not null);

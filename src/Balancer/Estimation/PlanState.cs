@@ -17,7 +17,7 @@ internal sealed class PlanState
         if (snapshot.Policy.Mode == BalancerMode.Reactive)
         {
             Nodes = Array.ConvertAll(
-                Nodes, node => node with { BackgroundCores = null, LatelyUnexplainedCores = null });
+                Nodes, node => node with { BackgroundCores = null, LatelyUnexplainedCores = null, NoiseCores = 0 });
         }
         _nodeIndex = new NodeIndex(Nodes);
         for (var i = 0; i < Nodes.Length; i++)

@@ -31,6 +31,9 @@ internal sealed class ResourceCurves(
 
     public double Limit => limit;
 
+    /// <summary>By node: the sigma of what it was measured to use whatever the demand.</summary>
+    public double[] Noise { get; init; } = new double[capacities.Length];
+
     /// <summary>Whether what is stored takes it, and not what is asked for.</summary>
     public bool IsFilled { get; } = resource is Resource.Memory or Resource.DiskSpace;
 
@@ -92,14 +95,15 @@ internal sealed class ResourceCurves(
         ReadOnlySpan<double> medianA = Demand(change.First.Shard), sigmaA = Doubt(change.First.Shard);
         ReadOnlySpan<double> medianB = Demand(change.Second.Shard), sigmaB = Doubt(change.Second.Shard);
         var sums = _sums.AsSpan(3 * change.Node * _spans, 3 * _spans);
-        var (share, noise) = (1 / capacities[change.Node], IsFilled ? 0 : grid.Noise);
+        var (share, noiseShare) = (1 / capacities[change.Node], IsFilled ? 0 : grid.Noise);
         for (var i = 0; i < loads.Length; i++)
         {
             var median = double.MaxNative(0, sums[i] + (a.Linear * medianA[i]) + (b.Linear * medianB[i]));
             var sum = sums[_spans + i] + (a.Linear * sigmaA[i]) + (b.Linear * sigmaB[i]);
             var squares = sums[(2 * _spans) + i] + (a.Square * sigmaA[i] * sigmaA[i])
                 + (b.Square * sigmaB[i] * sigmaB[i]);
-            var variance = double.Lerp(squares, sum * sum, grid.Correlations[i]) + (noise * median * noise * median);
+            var noise = double.MaxNative(noiseShare * median, Noise[change.Node]);
+            var variance = double.Lerp(squares, sum * sum, grid.Correlations[i]) + (noise * noise);
             // Sums kept by addition and subtraction may end a hair below zero.
             loads[i] = (share * median, share * Math.Sqrt(double.MaxNative(0, variance)));
         }

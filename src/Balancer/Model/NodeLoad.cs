@@ -61,6 +61,9 @@ public sealed record NodeLoad
     /// the demand of now.</summary>
     public double? LatelyUnexplainedCores { get; init; }
 
+    /// <summary>Sigma by which that changes from second to second; 0 where it is not known.</summary>
+    public double NoiseCores { get; init; }
+
     /// <summary>CPU fractions of the last samples, oldest first, each already smoothed by the sampler. A reactive
     /// decision asks that all of them agree. Give twice the policy's agreeing
     /// samples. Empty where the node has just joined.</summary>

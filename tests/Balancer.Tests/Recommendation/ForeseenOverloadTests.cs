@@ -135,6 +135,22 @@ public class ForeseenOverloadTests
         Assert.Equal(rows.Length, rows.Select(row => row.To).Distinct().Count());
     }
 
+    [Theory]
+    [InlineData(0.002, false)]
+    [InlineData(0.04, true)]
+    public void A_node_whose_CPU_jitters_keeps_more_room(double jitter, bool moves)
+    {
+        var cluster = new TestCluster().AddNodes(2).AddShard(0.3, [1, 2], TestCluster.Flat(0.3))
+            .AddShard(0.3, [1, 2], TestCluster.Flat(0.3)).AddShard(0.1, [2, 1], TestCluster.Flat(0.1));
+        var calibration = new LoadCalibration(latelySamples: 7);
+        for (var second = 0; second < 30; second++)
+            calibration.Observe(Full(cluster, 1, 0.73 + (jitter * ((second % 3) - 1))).Snapshot());
+
+        var decision = Planner.Decide(calibration.Refine(cluster.Snapshot()), TestCluster.NowMs, 1);
+
+        Assert.Equal(moves, !decision.Recommendations.IsEmpty);
+    }
+
     [Fact]
     public void The_urgency_terms_add_up_to_the_score()
     {
