@@ -1,7 +1,8 @@
 namespace ShardStore.Balancer;
 
 /// <summary>Named starting points: a document says <c>"preset":"cost"</c> and then only what it wants otherwise. They
-/// move weights and knobs within what <see cref="PolicyChecks"/> allows; the defaults lie between them.</summary>
+/// move weights and knobs within what <see cref="PolicyChecks"/> allows; the defaults lie between them. Their retired
+/// fields stay, so that a document which spells them out is the preset still.</summary>
 public static class PolicyPresets
 {
     /// <summary>Fewer moves and fewer bytes: nodes run fuller, and only a likely overload is worth a move.</summary>

@@ -112,8 +112,8 @@ public sealed class ApprovalTests(ITestOutputHelper output) : IDisposable
             format = 1,
             mode = "reactive",
             execution,
-            triggers = new { threshold = Threshold, horizonMinutes = 0.5, urgencyMin = 0, meanTolerance = 0 },
-            limits = new { settleSeconds = 0, leaderFloor = 0 },
+            triggers = new { threshold = Threshold, horizonMinutes = 0.5 },
+            limits = new { settleSeconds = 0 },
         }));
         await Ctl.RunAsync(port, "policy", "set", file);
     }
