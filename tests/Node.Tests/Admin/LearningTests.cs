@@ -53,7 +53,10 @@ public sealed class LearningTests : IAsyncLifetime
         Assert.Equal("live", view.Mode);
         Assert.Equal("ownForComparison", view.Choices[0].InForce);
         Assert.Equal("agent", view.Choices[^1].InForce);
-        Assert.True(view.AgentIntervals > 0);
+        // Hours in which it finds nothing better than the policy's own values are not counted as its own.
+        Assert.Equal(
+            view.Choices.SkipLast(1).Any(choice => choice is { InForce: "agent", Arm: not "own" }),
+            view.AgentIntervals > 0);
         var arm = KnobArm.All.Single(arm => arm.Name == view.Choices[^1].Arm);
         var own = PolicyDocument.Parse(_cluster.State.Policy!.Json) with { Version = 1 };
         Assert.Equal(
