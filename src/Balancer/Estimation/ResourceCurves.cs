@@ -42,6 +42,13 @@ internal sealed class ResourceCurves(
     /// <summary>Expected fraction of the node's capacity.</summary>
     public double Median(int node, int span) => Math.Max(0, _sums[(3 * node * _spans) + span]) / capacities[node];
 
+    /// <summary>Of that fraction, by what forecasts leave open.</summary>
+    public double DemandVariance(int node, int span)
+    {
+        var (sum, squares) = (_sums[(((3 * node) + 1) * _spans) + span], _sums[(((3 * node) + 2) * _spans) + span]);
+        return double.Lerp(squares, sum * sum, grid.Correlations[span]) / (capacities[node] * capacities[node]);
+    }
+
     /// <summary>The highest of all spans.</summary>
     public double Peak(int node) =>
         TensorPrimitives.Max<double>(_sums.AsSpan(3 * node * _spans, _spans)) / capacities[node];

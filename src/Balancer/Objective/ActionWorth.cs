@@ -29,6 +29,9 @@ internal sealed class ActionWorth
     /// <summary>A gain that lasts through the horizon will outlast it, and counts so many times more.</summary>
     private const double LastingFactor = 3;
 
+    /// <summary>Spread of the source's load, as a share of its CPU, at which the gain of a copy counts half.</summary>
+    private const double HalvingSpread = 0.25;
+
     /// <summary>A copy that is left for later is given so many times its time: others may be before it then.</summary>
     private const double LaterFactor = 2;
 
@@ -113,6 +116,7 @@ internal sealed class ActionWorth
             harm.AddGains(NodeChange.None(action.Away.From), _sending, cores);
             harm.AddGains(NodeChange.None(action.Away.To), _sending, cores);
         }
+        Doubt(action.Away.From);
         TensorPrimitives.Add(_gains, LastingFactor * LastingGain(), _gains);
         var sight = (_sightFactor * CopySightSeconds) + (PerCopySecond * cost.Seconds);
         if (sight != _copySight)
@@ -161,6 +165,17 @@ internal sealed class ActionWorth
             comes += cpu.Price(change.Second).Linear * grid.Median(back.Shard)[0];
         var unexplained = cpu.Background(action.Away.From) - cpu.Background(change.Node);
         return Math.Max(0, Math.Min(PriceDoubt * comes, unexplained));
+    }
+
+    /// <summary>Bytes cannot be called back: where nobody knows what the node will need, a gain counts for less.
+    /// </summary>
+    private void Doubt(int source)
+    {
+        for (var span = 1; span < _gains.Length; span++)
+        {
+            var doubt = _round.State.Cpu.DemandVariance(source, span) / (HalvingSpread * HalvingSpread);
+            _gains[span] = Math.Min(_gains[span], _gains[span] / (1 + doubt));
+        }
     }
 
     /// <summary>The mean gain in the worst third of the spans.</summary>
