@@ -15,10 +15,7 @@ internal sealed class PlanState
     {
         (Nodes, Shards) = (IdOrder.Sorted(snapshot.Nodes), IdOrder.Sorted(snapshot.Shards));
         if (snapshot.Policy.Mode == BalancerMode.Reactive)
-        {
-            Nodes = Array.ConvertAll(
-                Nodes, node => node with { BackgroundCores = null, LatelyUnexplainedCores = null, NoiseCores = 0 });
-        }
+            Nodes = Array.ConvertAll(Nodes, node => node with { BackgroundCores = null });
         _nodeIndex = new NodeIndex(Nodes);
         for (var i = 0; i < Nodes.Length; i++)
             _nodeIndex.TryAdd(Nodes[i].Id, i);

@@ -14,11 +14,15 @@ internal sealed class MoveHistory
         (_limits, _nowMs) = (snapshot.Policy.Limits, nowMs);
         _lastLeftMs = new long[state.Nodes.Length];
         Array.Fill(_lastLeftMs, long.MinValue);
+        var goesBySamples = snapshot.Policy.Mode == BalancerMode.Reactive;
         foreach (var move in snapshot.RecentMoves)
         {
             // What is known second by second under each second's placement does not show what has left since.
-            if (state.TryNode(move.From, out var from) && state.Nodes[from].LatelyUnexplainedCores is null)
+            if (state.TryNode(move.From, out var from)
+                && (goesBySamples || state.Nodes[from].LatelyUnexplainedCores is null))
+            {
                 _lastLeftMs[from] = Math.Max(_lastLeftMs[from], move.EndedMs);
+            }
             if (!state.TryShard(move.Shard, out var shard))
                 continue;
             if (!_byShard.TryGetValue(shard, out var list))

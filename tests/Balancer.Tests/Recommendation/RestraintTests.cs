@@ -81,6 +81,36 @@ public class RestraintTests
         Assert.Equal(!moves, Reasons(decision).Contains(RejectionReason.NoGain));
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(0.8, false)]
+    public void Bytes_are_not_sent_after_a_load_that_may_be_gone_when_they_arrive(double sigma, bool moves)
+    {
+        var cluster = new TestCluster().AddNodes(2);
+        for (var shard = 1; shard <= 2; shard++)
+        {
+            cluster.AddShard(0.42, [1], TestCluster.Flat(0.42, sigma))
+                .ChangeShard(shard, load => load with { SizeBytes = 20_000_000_000 });
+        }
+
+        Assert.Equal(moves, !cluster.Decide().Recommendations.IsEmpty);
+    }
+
+    [Theory]
+    [InlineData(BalancerMode.Reactive)]
+    [InlineData(BalancerMode.Predictive)]
+    public void A_node_whose_samples_do_not_yet_show_what_it_was_given_takes_no_more(BalancerMode mode)
+    {
+        var cluster = new TestCluster().AddNodes(3).AddShard(0.6, [1, 2]).AddShard(0.3, [1, 2]).AddShard(0.7, [2])
+            .ChangeNode(2, load => load with { Utilization = new ResourceFractions(0.1, 0, 0, 0) })
+            .ChangeNode(3, load => load with { Utilization = new ResourceFractions(0.6, 0, 0, 0) });
+        cluster.Policy = cluster.Policy with { Mode = mode };
+        foreach (var node in new[] { 1, 2, 3 })
+            cluster.ChangeNode(node, load => load with { BackgroundCores = 0, LatelyUnexplainedCores = 0 });
+
+        Assert.Equal(new NodeId(3), Assert.Single(cluster.Decide().Recommendations).To);
+    }
+
     [Fact]
     public void A_node_that_is_over_its_threshold_is_not_drowned_to_bring_another_below()
     {
