@@ -12,14 +12,20 @@ internal sealed class OrderConnections(PeerStreams streams, int self)
 {
     private readonly Channel<ConnectionContext> _accepted = Channel.CreateUnbounded<ConnectionContext>();
     private readonly ConcurrentDictionary<int, PeerStream> _opened = new();
+    private long _answeredAtMs;
 
     public EndPoint EndPoint { get; } = OrderMembers.EndPointOf(self);
+
+    /// <summary>Since any node last answered a request of this one.</summary>
+    public long SilentMs => Environment.TickCount64 - Volatile.Read(ref _answeredAtMs);
 
     public ValueTask<ConnectionContext> ConnectAsync(
         EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         var node = OrderMembers.NodeOf(endpoint);
-        return new(_opened[node] = streams.Open(node, PeerService.Order));
+        var stream = streams.Open(node, PeerService.Order);
+        stream.Heard += () => Volatile.Write(ref _answeredAtMs, Environment.TickCount64);
+        return new(_opened[node] = stream);
     }
 
     /// <summary>Fails the requests that have waited so long, if another voter has answered: of three, that one makes a

@@ -47,12 +47,17 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
     public bool HasNoVote => (_cluster ?? (object?)_recovered) is not null && !IsVoter;
 
     /// <summary>0 while there is none.</summary>
-    public int Leader => Volatile.Read(ref _cluster)?.Leader is { } leader ? OrderMembers.NodeOf(leader.EndPoint) : 0;
+    public int Leader => Volatile.Read(ref _cluster)?.Leader is { } leader && (leader.IsRemote || IsFollowed)
+        ? OrderMembers.NodeOf(leader.EndPoint) : 0;
 
     /// <summary>This node leads, and its state has all that was decided before.</summary>
-    public bool IsLeading => _leadership is { Token.IsCancellationRequested: false };
+    public bool IsLeading => _leadership is { Token.IsCancellationRequested: false } && IsFollowed;
 
     public bool IsChanging => !_changing.IsCompleted;
+
+    /// <summary>With a disk that hangs, DotNext may go on naming this node the leader long after another was elected.
+    /// Nodes without a vote would believe it.</summary>
+    private bool IsFollowed => _connections.SilentMs < 2 * settings.ElectionMs || _cluster?.Members.Count == 1;
 
     /// <param name="beside">Runs as long as this does.</param>
     public void Start(Func<CancellationToken, Task> beside) => _running = RunAsync(beside);

@@ -47,6 +47,9 @@ public sealed class PeerStream : ConnectionContext
     public long? UnansweredMs =>
         Volatile.Read(ref _askedAtMs) is not 0 and var atMs ? Environment.TickCount64 - atMs : null;
 
+    /// <summary>Bytes have arrived. On the thread that reads the connection.</summary>
+    public event Action? Heard;
+
     public override string ConnectionId { get; set; }
     public override IFeatureCollection Features { get; } = new FeatureCollection();
     public override IDictionary<object, object?> Items { get; set; } = new Dictionary<object, object?>();
@@ -76,6 +79,7 @@ public sealed class PeerStream : ConnectionContext
                 if (Interlocked.Add(ref _unread, body.Length) > WindowBytes)
                     throw new PeerProtocolException($"more than {WindowBytes} bytes of a stream are on the way");
                 Volatile.Write(ref _askedAtMs, 0);
+                Heard?.Invoke();
                 _arrived.Writer.TryWrite(body.ToArray());
                 break;
             case PeerStreams.Kind.Taken when body.Length == sizeof(int):
