@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ShardStore.Balancer;
 using ShardStore.Balancer.Learning;
+using ShardStore.Balancer.Learning.Backtesting;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Balancing;
@@ -62,6 +63,18 @@ public sealed class LearningTests : IAsyncLifetime
         Assert.Equal(
             arm.Knobs.Apply(own) with { PinnedShards = [], QuietHours = [], Profiles = [] },
             _cluster.Round!.Snapshot.Policy with { PinnedShards = [], QuietHours = [], Profiles = [] });
+    }
+
+    [Fact]
+    public async Task Live_the_setting_that_the_clusters_own_days_speak_for_is_planned_with()
+    {
+        SetPolicy("live");
+        var arms = KnobArm.All.Skip(1).Select(arm => new ArmBacktest(arm.Name, arm.Name == "patient" ? -0.5 : 0, 0.01));
+        var state = new LearningState { Backtest = new BacktestResult(_cluster.WallMs, 1, OwnPoints: 1, [.. arms]) };
+        _cluster.Apply(new SetLearning(new LearningRecord { Agent = AgentDocument.ShippedDigest, State = state }));
+        LiveThrough(minutes: 33);
+        Assert.True((await ViewAsync()).AgentIntervals > 0);
+        Assert.Equal(2.5, _cluster.Round!.Snapshot.Policy.Tuning.WaitingFactor);
     }
 
     [Fact]
