@@ -116,7 +116,7 @@ internal sealed class ActionWorth
             harm.AddGains(NodeChange.None(action.Away.From), _sending, cores);
             harm.AddGains(NodeChange.None(action.Away.To), _sending, cores);
         }
-        Doubt(action.Away.From);
+        DiscountUncertainGains(action.Away.From);
         TensorPrimitives.Add(_gains, LastingFactor * LastingGain(), _gains);
         var sight = (_sightFactor * CopySightSeconds) + (PerCopySecond * cost.Seconds);
         if (sight != _copySight)
@@ -169,7 +169,7 @@ internal sealed class ActionWorth
 
     /// <summary>Bytes cannot be called back: where nobody knows what the node will need, a gain counts for less.
     /// </summary>
-    private void Doubt(int source)
+    private void DiscountUncertainGains(int source)
     {
         for (var span = 1; span < _gains.Length; span++)
         {
