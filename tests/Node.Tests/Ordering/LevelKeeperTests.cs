@@ -1,3 +1,5 @@
+using ShardStore.Cluster.Tests.Support;
+
 namespace ShardStore.Node.Tests.Ordering;
 
 public sealed class LevelKeeperTests
@@ -6,11 +8,15 @@ public sealed class LevelKeeperTests
     public async Task Limits_that_a_node_dropped_while_it_ran_an_older_release_come_back()
     {
         await using var nodes = await OrderedNodes.StartAsync(founders: 3, others: 0, ControlPlaneKind.Builtin);
-        var known = nodes[1].Core.Meta.State.Nodes;
-        await OrderedNodes.UntilAsync(() => known.GetValueOrDefault(2)?.Limits is not null, () => "n2 never reports");
+        await KnownAsync("n2 never reports");
 
-        await OrderedNodes.ReadAsync(nodes[1], _ => known[2] = known[2] with { Limits = null });
+        await OrderedNodes.ReadAsync(
+            nodes[1], meta => meta.State.Nodes[2] = meta.State.Nodes[2] with { Limits = null });
 
-        await OrderedNodes.UntilAsync(() => known[2].Limits is not null, () => "n1 does not ask for them");
+        await KnownAsync("n1 does not ask for them");
+
+        Task KnownAsync(string otherwise) => Waiting.UntilAsync(
+            () => OrderedNodes.ReadAsync(nodes[1], meta => meta.State.Nodes.GetValueOrDefault(2)?.Limits is not null),
+            TimeSpan.FromSeconds(90), () => otherwise);
     }
 }
