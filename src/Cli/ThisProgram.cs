@@ -29,16 +29,23 @@ internal static partial class ThisProgram
         var isShort = arguments is [] or ["ctl" or ['-', ..], ..];
         if (isShort || Environment.GetEnvironmentVariable(YoungBytesVariable) != null)
             return;
-        _ = SetVariable(YoungBytesVariable, YoungBytes, 0);
         // As it was typed, with what .NET's own program was told, and null for the end.
         string?[] words = [.. File.ReadAllText("/proc/self/cmdline").Split('\0')[..^1], null];
+        // Not by setenv: that may free the list while another thread of the runtime reads it.
+        var room = Marshal.StringToCoTaskMemUTF8($"{YoungBytesVariable}={YoungBytes}");
         // It returns only where that is forbidden: then the program goes on as it is.
-        _ = Execute(Environment.ProcessPath!, words);
+        _ = Execute(Environment.ProcessPath!, words, [.. Variables(), room, 0]);
+        Marshal.FreeCoTaskMem(room);
     }
 
-    [LibraryImport("libc", EntryPoint = "setenv", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int SetVariable(string name, string value, int overwrite);
+    /// <summary>As the C library has them: not every value is text.</summary>
+    private static IEnumerable<nint> Variables()
+    {
+        var list = Marshal.ReadIntPtr(NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), "environ"));
+        for (; Marshal.ReadIntPtr(list) is not 0 and var variable; list += nint.Size)
+            yield return variable;
+    }
 
-    [LibraryImport("libc", EntryPoint = "execv", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Execute(string path, string?[] arguments);
+    [LibraryImport("libc", EntryPoint = "execve", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Execute(string path, string?[] arguments, nint[] variables);
 }
