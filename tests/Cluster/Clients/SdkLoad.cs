@@ -18,8 +18,12 @@ internal sealed class SdkLoad(ShardStoreClient client, string prefix)
     public long Operations => Interlocked.Read(ref _operations);
 
     /// <summary>Runs until told to stop; the calls under way then still end.</summary>
-    public Task RunAsync(CancellationToken stop) =>
-        Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => WorkAsync(worker, stop)));
+    public async Task RunAsync(CancellationToken stop)
+    {
+        var working = Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => WorkAsync(worker, stop)));
+        await working.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await working.WaitAsync(Support.Waiting.EndTimeout, CancellationToken.None);
+    }
 
     private async Task WorkAsync(int worker, CancellationToken stop)
     {

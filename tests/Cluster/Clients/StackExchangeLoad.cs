@@ -1,3 +1,4 @@
+using ShardStore.Cluster.Tests.Support;
 using StackExchange.Redis;
 
 namespace ShardStore.Cluster.Tests.Clients;
@@ -43,14 +44,14 @@ internal sealed class StackExchangeLoad : IClientLoad
     public async Task<LoadReport> StopAsync()
     {
         await _stop.CancelAsync();
-        await _working;
+        await _working.WaitAsync(Waiting.EndTimeout);
         return _tally.Report;
     }
 
     public async ValueTask DisposeAsync()
     {
         await StopAsync();
-        await _redis.DisposeAsync();
+        await _redis.DisposeAsync().AsTask().WaitAsync(Waiting.EndTimeout);
         _stop.Dispose();
     }
 

@@ -34,7 +34,7 @@ internal sealed class ReadLoad : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await _running;
+        await _running.WaitAsync(Support.Waiting.EndTimeout);
         await _client.DisposeAsync();
         _stop.Dispose();
     }

@@ -10,6 +10,11 @@ internal sealed class ToolProcess : IAsyncDisposable
     private const int Sigint = 2;
     private const int Sigcont = 18;
     private const int Sigstop = 19;
+
+    /// <summary>To wait for a process is to wait for the end of its output, which any child of it can keep open.
+    /// </summary>
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(30);
+
     private readonly Process _process;
     private readonly StringBuilder _output = new();
     private readonly StringBuilder _errors = new();
@@ -67,14 +72,14 @@ internal sealed class ToolProcess : IAsyncDisposable
     public void Resume() => _ = Kill(_process.Id, Sigcont);
 
     public Task WaitForLineAsync(string start, TimeSpan timeout) => Waiting.UntilAsync(
-        () =>
+        async () =>
         {
             if (HasLine(start))
                 return true;
             if (!_process.HasExited)
                 return false;
             // Its last lines may still be on their way.
-            _process.WaitForExit();
+            await WaitAsync(EndTimeout);
             return HasLine(start)
                 ? true : throw new InvalidOperationException($"ended before it wrote '{start}':\n{Output}{Errors}");
         },
@@ -100,8 +105,8 @@ internal sealed class ToolProcess : IAsyncDisposable
         AppDomain.CurrentDomain.ProcessExit -= OnTestsEnd;
         if (!_process.HasExited)
         {
-            _process.Kill();
-            await _process.WaitForExitAsync();
+            _process.Kill(entireProcessTree: true);
+            await WaitAsync(EndTimeout);
         }
         _process.Dispose();
     }

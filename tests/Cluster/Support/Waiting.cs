@@ -5,6 +5,9 @@ namespace ShardStore.Cluster.Tests.Support;
 /// <summary>Waits for a condition of another process, which cannot signal us.</summary>
 internal static class Waiting
 {
+    /// <summary>For whatever was told to stop: a test that hangs names no place.</summary>
+    public static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(60);
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Asks until the condition holds. <paramref name="what"/> tells the failure what was seen last.</summary>

@@ -11,6 +11,7 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 {
     private readonly HttpListener _listener = new();
     private readonly ConcurrentDictionary<string, string> _resource = [];
+    private readonly CancellationTokenSource _stop = new();
     private readonly Task _work;
     private volatile HashSet<string> _latest = [];
 
@@ -43,9 +44,12 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        // A listener that stops may overlook a wait that begins in the same moment.
+        await _stop.CancelAsync();
         _listener.Stop();
         await _work;
         _listener.Close();
+        _stop.Dispose();
     }
 
     private async Task TakeAsync()
@@ -55,14 +59,15 @@ internal sealed class OtlpReceiver : IAsyncDisposable
             HttpListenerContext http;
             try
             {
-                http = await _listener.GetContextAsync();
+                http = await _listener.GetContextAsync().WaitAsync(_stop.Token);
             }
-            catch (Exception stopped) when (stopped is HttpListenerException or ObjectDisposedException)
+            catch (Exception stopped) when (_stop.IsCancellationRequested
+                && stopped is OperationCanceledException or HttpListenerException or InvalidOperationException)
             {
                 return;
             }
             using var body = new MemoryStream();
-            await http.Request.InputStream.CopyToAsync(body);
+            await http.Request.InputStream.CopyToAsync(body).WaitAsync(_stop.Token);
             http.Response.StatusCode = Refusals > 0 ? 503 : 200;
             if (Refusals > 0)
                 Refusals--;

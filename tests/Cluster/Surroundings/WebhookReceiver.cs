@@ -11,6 +11,7 @@ internal sealed class WebhookReceiver : IAsyncDisposable
     private const string Path = "/hook/";
     private readonly HttpListener _listener = new();
     private readonly ConcurrentQueue<HeardAlert> _heard = new();
+    private readonly CancellationTokenSource _stop = new();
     private readonly Task _work;
     private int _refusals;
 
@@ -36,9 +37,12 @@ internal sealed class WebhookReceiver : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        // A listener that stops may overlook a wait that begins in the same moment.
+        await _stop.CancelAsync();
         _listener.Stop();
         await _work;
         _listener.Close();
+        _stop.Dispose();
     }
 
     private async Task TakeAsync(string token)
@@ -48,13 +52,14 @@ internal sealed class WebhookReceiver : IAsyncDisposable
             HttpListenerContext http;
             try
             {
-                http = await _listener.GetContextAsync();
+                http = await _listener.GetContextAsync().WaitAsync(_stop.Token);
             }
-            catch (Exception stopped) when (stopped is HttpListenerException or ObjectDisposedException)
+            catch (Exception stopped) when (_stop.IsCancellationRequested
+                && stopped is OperationCanceledException or HttpListenerException or InvalidOperationException)
             {
                 return;
             }
-            using var body = await JsonDocument.ParseAsync(http.Request.InputStream);
+            using var body = await JsonDocument.ParseAsync(http.Request.InputStream).WaitAsync(_stop.Token);
             var isKnown = http.Request.Headers["Authorization"] == $"Bearer {token}";
             http.Response.StatusCode = !isKnown ? 401 : Interlocked.Decrement(ref _refusals) >= 0 ? 503 : 200;
             if (http.Response.StatusCode == 200)

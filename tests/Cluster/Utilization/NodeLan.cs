@@ -154,8 +154,9 @@ internal sealed class NodeLan : IDisposable
         };
         using var process = Process.Start(start)!;
         var errors = process.StandardError.ReadToEndAsync();
-        var output = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        return (process.ExitCode, output + errors.Result);
+        var output = process.StandardOutput.ReadToEndAsync();
+        return process.WaitForExit(Support.Waiting.EndTimeout)
+            ? (process.ExitCode, output.Result + errors.Result)
+            : throw new TimeoutException($"{string.Join(' ', words)} does not end");
     }
 }

@@ -17,7 +17,7 @@ internal sealed class RespClient : IDisposable
     private RespClient(TcpClient tcp)
     {
         _tcp = tcp;
-        _tcp.ReceiveTimeout = (int)Deadline.TotalMilliseconds;
+        _tcp.ReceiveTimeout = _tcp.SendTimeout = (int)Deadline.TotalMilliseconds;
         _stream = new BufferedStream(tcp.GetStream(), 64 * 1024);
     }
 
