@@ -48,6 +48,7 @@ internal sealed class ShardLog : IDisposable
     public long ReadOnlyAddress => _faster.Log.SafeReadOnlyAddress;
     public long HeadAddress => _faster.Log.HeadAddress;
     public LogDevice Device => _device;
+    public byte[][] Pages => LogPages.Of(_faster);
 
     public static ShardLog Create(string directory, ulong generation, LogShape shape)
     {
@@ -227,6 +228,7 @@ internal sealed class ShardLog : IDisposable
         _faster.Dispose();
         _device.Drain();
         _device.Dispose();
+        LogPages.GiveBack(Pages);
     }
 
     /// <summary>FASTER reads this option of every caller, but lets only itself set it.</summary>

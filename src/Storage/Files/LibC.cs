@@ -85,6 +85,19 @@ internal static partial class LibC
     public static void ForgetCached(SafeFileHandle handle, long offset, long length) =>
         _ = PosixFadvise(handle, offset, length, DontNeed);
 
+    /// <summary>Gives the memory of a pinned array back to the system, but for its ends; it reads as zeros then. Advice
+    /// only, as above.</summary>
+    public static unsafe void GiveBack(byte[] pinned)
+    {
+        fixed (byte* first = pinned)
+        {
+            var page = (nuint)Environment.SystemPageSize;
+            var (from, to) = (((nuint)first + page - 1) / page * page, (nuint)(first + pinned.Length) / page * page);
+            if (from < to)
+                _ = Madvise(from, to - from, DontNeed);
+        }
+    }
+
     private static void EndUnlessInterrupted(string call, string path)
     {
         var error = Marshal.GetLastPInvokeError();
@@ -106,6 +119,9 @@ internal static partial class LibC
 
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
     private static partial int PosixFadvise(SafeFileHandle handle, long offset, long length, int advice);
+
+    [LibraryImport("libc", EntryPoint = "madvise")]
+    private static partial int Madvise(nuint address, nuint length, int advice);
 
     [LibraryImport("libc", EntryPoint = "posix_fallocate")]
     private static partial int PosixFallocate(SafeFileHandle handle, long offset, long length);
