@@ -13,6 +13,9 @@ public static class EarlyForecast
 {
     public const string MethodName = "early-trend";
 
+    /// <summary>Shorter steps would tell nothing more, and each is another chance for a load to pass a limit.</summary>
+    private const int StepSeconds = 60;
+
     /// <summary>How much longer a climb lasts, as a share of how long it has lasted. On real loads nothing to a quarter
     /// were equally good; those that people watch climb on.</summary>
     private const double LastsOn = 0.25;
@@ -20,19 +23,21 @@ public static class EarlyForecast
     /// <summary>The mean of so many samples is the level of a load that does not climb.</summary>
     private const int LevelSamples = 6;
 
+    /// <summary>Now is the middle of the first step: on the grid of the clock, a climb would be hidden in the first
+    /// half of each.</summary>
     /// <param name="samples">The newest of the load, evenly spaced, all finite, oldest first; 1 to 256.</param>
     /// <param name="sampleSeconds">Time between two of them.</param>
-    /// <param name="ahead">The steps to forecast.</param>
-    public static QuantileForecast Of(ReadOnlySpan<double> samples, double sampleSeconds, StepsAhead ahead)
+    /// <param name="steps">1 to <see cref="ForecastLevels.StepsMax"/>.</param>
+    public static QuantileForecast Of(ReadOnlySpan<double> samples, double sampleSeconds, int steps)
     {
-        ForecastLevels.CheckSteps(ahead.Steps);
+        ForecastLevels.CheckSteps(steps);
         var climb = LoadClimb.Find(samples);
         var course = climb ?? Level(samples);
-        Span<double> path = stackalloc double[ahead.Steps];
-        Span<double> deviations = stackalloc double[ahead.Steps];
+        Span<double> path = stackalloc double[steps];
+        Span<double> deviations = stackalloc double[steps];
         for (var step = 0; step < path.Length; step++)
         {
-            var distance = ahead.Seconds(step + 1) / sampleSeconds;
+            var distance = step * StepSeconds / sampleSeconds;
             path[step] = course.Level + (course.PerSample * Math.Min(distance, LastsOn * course.Samples));
             // What a load has wandered in the samples it goes on to wander.
             deviations[step] = double.Hypot(
@@ -41,11 +46,14 @@ public static class EarlyForecast
         }
 
         return new QuantileForecast(
-            ahead.StepSeconds, ForecastLevels.All, ErrorBand.Normal(deviations).Around(path, floor: 0), MethodName,
+            StepSeconds, ForecastLevels.All, ErrorBand.Normal(deviations).Around(path, floor: 0), MethodName,
             climb is null ? ForecastState.NotEnoughHistory : ForecastState.Ok,
             climb is null
                 ? $"too little history, and no climb within the last {Whole(samples.Length * sampleSeconds)} s"
-                : $"too little history, but it has been climbing for {Whole(course.Samples * sampleSeconds)} s");
+                : $"too little history, but it has been climbing for {Whole(course.Samples * sampleSeconds)} s")
+        {
+            AgeSeconds = StepSeconds / 2.0,
+        };
     }
 
     private static string Whole(double seconds) => seconds.ToString("0", CultureInfo.InvariantCulture);

@@ -40,8 +40,15 @@ public sealed record SeriesForecast(SeriesId Id, QuantileForecast Forecast, IRea
     /// <summary>Samples that were known.</summary>
     public int HistoryCount { get; init; }
 
-    /// <summary>Grid position of the newest sample known; the first step forecast is the one after it.</summary>
+    /// <summary>Grid position of the newest sample known.</summary>
     public long LastStep { get; init; }
+
+    /// <summary>Of the first step forecast: unless it is set, the one after <see cref="LastStep"/>.</summary>
+    public long StartUnixMs
+    {
+        get => field != 0 ? field : (LastStep + 1) * (long)(Forecast.StepSeconds * 1000);
+        init;
+    }
 
     /// <summary>What was said of the newest samples an hour before (12 steps, or as far as forecasts reach), oldest
     /// first; at most 48.</summary>

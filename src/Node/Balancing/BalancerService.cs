@@ -101,8 +101,7 @@ public sealed class BalancerService(
     }
 
     /// <summary>Time since the last step that the forecast knows.</summary>
-    private static double AgeOf(SeriesForecast shard, long unixMs) =>
-        Math.Max(0, (unixMs / 1000.0) - ((shard.LastStep + 1) * shard.Forecast.StepSeconds));
+    private static double AgeOf(SeriesForecast shard, long unixMs) => Math.Max(0, unixMs - shard.StartUnixMs) / 1000.0;
 
     private (IReadOnlyList<SeriesView> Views, ForecastRound Round) Forecast(MetaView view)
     {

@@ -13,11 +13,6 @@ internal sealed class EarlyForecasts(LoadKeeper loads)
     /// <summary>As many as are kept.</summary>
     private const int SecondsMax = 120;
 
-    /// <summary>Shorter steps would tell nothing more, and each is another chance for a load to pass a limit.</summary>
-    private const int StepSecondsMin = 60;
-
-    private int StepSeconds => Math.Max(loads.StepSeconds, StepSecondsMin);
-
     /// <summary>The round with an answer for each shard of which any load is known, by id.</summary>
     public ForecastRound Complete(ForecastRound round, IReadOnlyCollection<int> shards, int steps, long unixMs)
     {
@@ -25,8 +20,6 @@ internal sealed class EarlyForecasts(LoadKeeper loads)
         if (told.Count == shards.Count)
             return round;
         var histories = round.Series.ToDictionary(series => (int)series.Id.Value, series => series.HistoryCount);
-        var (step, age) = Math.DivRem(unixMs, StepSeconds * 1000L);
-        var ahead = new StepsAhead(StepSeconds, steps, age / 1000.0);
         var series = new List<SeriesForecast>(shards.Count);
         foreach (var shard in shards.Order())
         {
@@ -36,11 +29,11 @@ internal sealed class EarlyForecasts(LoadKeeper loads)
             }
             else if (SamplesOf(shard, unixMs) is { Length: > 0 } samples)
             {
-                var early = EarlyForecast.Of(samples, SampleSeconds, ahead);
+                var early = EarlyForecast.Of(samples, SampleSeconds, steps);
                 series.Add(new SeriesForecast(new SeriesId(shard), early, [])
                 {
                     HistoryCount = histories.GetValueOrDefault(shard),
-                    LastStep = step - 1,
+                    StartUnixMs = unixMs - (long)(early.AgeSeconds * 1000),
                 });
             }
         }

@@ -5,8 +5,6 @@ namespace ShardStore.Balancer.Tests.Forecasting;
 
 public class EarlyForecastTests
 {
-    private static readonly StepsAhead Minutes = new(60, 30, AgeSeconds: 20);
-
     [Fact]
     public void A_climb_goes_on_for_a_while_and_is_ever_less_sure()
     {
@@ -49,12 +47,16 @@ public class EarlyForecastTests
 
     /// <summary>The load of now is what the step under way is held against.</summary>
     [Fact]
-    public void Steps_count_from_the_first_which_is_under_way()
-        => Assert.Equal([0, 250, 550], Enumerable.Range(1, 3).Select(new StepsAhead(300, 3, AgeSeconds: 200).Seconds));
+    public void Now_is_the_middle_of_the_first_step()
+    {
+        var forecast = Of([.. Enumerable.Range(1, FirstMinutes.Count).Select(i => 10.0 * i)]);
+        Assert.Equal(forecast.StepSeconds / 2, forecast.AgeSeconds);
+        Assert.Equal(10.0 * FirstMinutes.Count, forecast.At(1, 0.5), tolerance: 1);
+    }
 
     private static double WidthAt(QuantileForecast forecast, int step)
         => forecast.At(step, 0.9) - forecast.At(step, 0.5);
 
     private static QuantileForecast Of(double[] samples)
-        => EarlyForecast.Of(samples, FirstMinutes.SampleSeconds, Minutes);
+        => EarlyForecast.Of(samples, FirstMinutes.SampleSeconds, steps: 30);
 }

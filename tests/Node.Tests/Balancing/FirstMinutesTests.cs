@@ -32,6 +32,16 @@ public class FirstMinutesTests
         Assert.InRange(first, 30, 140);
     }
 
+    [Theory]
+    [InlineData(10)]
+    [InlineData(300)]
+    public void Where_the_clock_stands_in_a_step_does_not_change_when_a_climb_moves(int stepSeconds)
+    {
+        int[] firsts = [.. Enumerable.Range(0, 6).Select(sixth => FirstMove(
+            stepSeconds, seed: 1, noise: 0.01, second => 0.3 + (0.6 * Math.Min(1, second / 180.0)), 50 * sixth))];
+        Assert.True(firsts.Max() - firsts.Min() <= RoundSeconds && firsts.Max() <= 140, string.Join(' ', firsts));
+    }
+
     [Fact]
     public void Load_that_triples_in_a_minute_does_too() =>
         Assert.InRange(FirstMove(10, 1, noise: 0.05, second => 0.3 + (0.6 * Math.Min(1, second / 60.0))), 20, 48);
@@ -73,9 +83,9 @@ public class FirstMinutesTests
 
     /// <summary>Seconds after the quiet ones at which a move begins; the largest number if none does within the minutes
     /// in which there is no history.</summary>
-    private static int FirstMove(int stepSeconds, int seed, double noise, Func<int, double> share)
+    private static int FirstMove(int stepSeconds, int seed, double noise, Func<int, double> share, int lateSeconds = 0)
     {
-        var cluster = new FirstMinutes(stepSeconds, seed, noise);
+        var cluster = new FirstMinutes(stepSeconds, seed, noise, lateSeconds);
         for (var second = -QuietSeconds; second < 400; second++)
         {
             cluster.Live(share(Math.Max(0, second)));
@@ -92,8 +102,9 @@ public class FirstMinutesTests
         private readonly Random _random;
         private readonly double _noise;
 
-        public FirstMinutes(int stepSeconds, int seed, double noise)
+        public FirstMinutes(int stepSeconds, int seed, double noise, int lateSeconds = 0)
         {
+            _cluster.WallMs += lateSeconds * 1_000;
             (_random, _noise) = (new Random(seed), noise);
             var loads = new LoadKeeper(stepSeconds);
             var snapshots = new SnapshotBuilder(_cluster.Telemetry, loads, new UnconnectedTransport(), selfNode: 1);

@@ -24,7 +24,7 @@ internal static class ForecastViews
             Shard = (int)series.Id.Value,
             Metric = "opsPerSecond",
             StepSeconds = forecast.StepSeconds,
-            StartUnixMs = (series.LastStep + 1) * stepMs,
+            StartUnixMs = series.StartUnixMs,
             Levels = forecast.Levels,
             Values = [.. forecast.Values.Select(Words.Finite).Chunk(forecast.Levels.Length)],
             Method = forecast.Method,
