@@ -10,6 +10,10 @@ internal sealed class NodeHarm
     /// of demand passes by itself, what is stored does not.</summary>
     private const double PerFill = 1000;
 
+    /// <summary>Growth counts so much sooner. A copy from a full node is slow, its room is free only when it has ended,
+    /// and growth is known a minute late; to wait saves nothing, since the shard only gets larger.</summary>
+    private const double FillLeadSeconds = 120;
+
     /// <summary>Part that counts of what is more uncertain later than until the next decision: the rest will be known
     /// in time.</summary>
     private const double OpenPart = 0.3;
@@ -65,9 +69,12 @@ internal sealed class NodeHarm
         {
             curves.Read(change, loads);
             var busy = curves.Resource == Resource.Cpu ? cores / curves.Capacity(change.Node) : 0;
+            var lead = curves.IsFilled
+                ? FillLeadSeconds * double.MaxNative(0, loads[1].Median - loads[0].Median) / _state.Grid.Times.End(1)
+                : 0;
             for (var span = 1; span < rates.Length; span++)
             {
-                var median = loads[span].Median + busy;
+                var median = loads[span].Median + busy + lead;
                 var spread = _spread * double.Lerp(loads[1].Spread, loads[span].Spread, OpenPart);
                 rates[span] += curves.IsFilled
                     ? _overload * PerFill * double.MaxNative(0, median - curves.Limit)

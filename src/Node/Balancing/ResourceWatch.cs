@@ -16,9 +16,8 @@ internal sealed class ResourceWatch(ClusterTelemetry telemetry)
     private Dictionary<int, Queue<NodeUtilization>> _seconds = [];
 
     // By shard, not by node: a copy that arrives is no growth.
-    private Dictionary<int, (long Bytes, double PerSecond, double Lasting)> _sizes = [];
+    private readonly Dictionary<int, (long Bytes, long AtMs, double PerSecond, double Lasting)> _sizes = [];
     private readonly Dictionary<int, double> _growth = [];
-    private long _sizedMs;
 
     /// <summary>Each second.</summary>
     public void Observe(MetaView view, long nowMonotonicMs)
@@ -30,8 +29,7 @@ internal sealed class ResourceWatch(ClusterTelemetry telemetry)
             if (seconds.Count > RateSeconds)
                 seconds.Dequeue();
         }
-        if (nowMonotonicMs - _sizedMs >= GrowthMs)
-            MeasureGrowth(view, nowMonotonicMs);
+        MeasureGrowth(view, nowMonotonicMs);
         _growth.Clear();
         foreach (var shard in view.Map.Shards)
         {
@@ -80,16 +78,21 @@ internal sealed class ResourceWatch(ClusterTelemetry telemetry)
             ? seconds.Select(rate).Order().ElementAt(seconds.Count / 2)
             : 0;
 
+    /// <summary>Each shard from the moment that its size is first heard.</summary>
     private void MeasureGrowth(MetaView view, long nowMs)
     {
-        var (before, seconds) = (_sizes, (nowMs - _sizedMs) / 1000.0);
-        (_sizes, _sizedMs) = ([], nowMs);
         foreach (var shard in view.Map.Shards)
         {
             if (telemetry.Demand(shard.Id)?.Demand.SizeBytes is not { } bytes)
-                continue;
-            var perSecond = before.TryGetValue(shard.Id, out var last) ? Math.Max(0, bytes - last.Bytes) / seconds : 0;
-            _sizes[shard.Id] = (bytes, perSecond, Math.Min(perSecond, last.PerSecond));
+            {
+                _sizes.Remove(shard.Id);
+            }
+            else if (!_sizes.TryAdd(shard.Id, (bytes, nowMs, 0, 0)) && _sizes[shard.Id] is var last
+                && nowMs - last.AtMs >= GrowthMs)
+            {
+                var perSecond = Math.Max(0, bytes - last.Bytes) * 1000.0 / (nowMs - last.AtMs);
+                _sizes[shard.Id] = (bytes, nowMs, perSecond, Math.Min(perSecond, last.PerSecond));
+            }
         }
     }
 }

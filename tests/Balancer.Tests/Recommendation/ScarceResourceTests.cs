@@ -56,6 +56,19 @@ public class ScarceResourceTests
         Assert.Equal(0.5, row.Gain.PeakAfter, 1e-6);
     }
 
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(900, false)]
+    public void A_shard_leaves_a_disk_minutes_before_it_is_full(int fullInSeconds, bool startsNow)
+    {
+        var cluster = Using(Resource.DiskSpace, 0.8).ChangeNode(1, node => node with
+        {
+            Growth = Only(Resource.DiskSpace, 0.05 * node.Capacity.DiskBytes / fullInSeconds),
+        });
+
+        Assert.Equal(startsNow, cluster.Decide().Recommendations.Min(row => row.ExecuteAtMs) <= TestCluster.NowMs);
+    }
+
     [Fact]
     public void Load_goes_to_no_node_whose_network_it_would_fill()
     {

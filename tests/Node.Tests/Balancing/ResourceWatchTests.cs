@@ -36,11 +36,16 @@ public class ResourceWatchTests
         Assert.Equal((1e6, 0), (growth.DiskBytes, growth.MemoryBytes));
     }
 
-    private static NodeLoad Watch(Func<int, long> shardBytes)
+    [Fact]
+    public void Growth_is_known_a_minute_after_a_new_node_has_heard_of_the_shard() =>
+        Assert.Equal(1e6, Watch(second => second * 1_000_000L, seconds: 61).Growth.DiskBytes);
+
+    private static NodeLoad Watch(Func<int, long> shardBytes, int seconds = 100)
     {
         var cluster = new TestCluster();
         var watch = new ResourceWatch(cluster.Telemetry);
-        for (var second = 1; second <= 100; second++)
+        watch.Observe(cluster.ViewOf(1), cluster.MonotonicMicros / 1000);
+        for (var second = 1; second <= seconds; second++)
         {
             var nowMs = (cluster.MonotonicMicros / 1000) + (second * 1000);
             var used = new NodeUtilization(1, (uint)(nowMs / 1000))
