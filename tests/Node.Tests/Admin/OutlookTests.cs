@@ -40,6 +40,16 @@ public sealed class OutlookTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task What_comes_nearest_need_not_be_a_CPU()
+    {
+        _cluster.Decide();
+        _cluster.Foresee(2, cpu => cpu with { Others = [cpu with { Resource = Resource.Network, Probability = 0.4 }] });
+        Assert.StartsWith(
+            "No node is expected to be short of network bandwidth: n2 comes nearest (chance within 60 min: 40 %)",
+            (await OutlookAsync(_leader)).Sentence);
+    }
+
+    [Fact]
     public async Task Before_the_first_decision_and_without_a_controller_nothing_is_known()
     {
         Assert.Equal(

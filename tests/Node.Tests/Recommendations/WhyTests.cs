@@ -65,6 +65,19 @@ public sealed class WhyTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_shard_that_stays_tells_what_its_nodes_are_shortest_of()
+    {
+        Round(Approve);
+        _cluster.Foresee(1, cpu => cpu with
+        {
+            BreachMsAct = null,
+            Probability = 0,
+            Others = [cpu with { Resource = Resource.Network, PeakFraction = 0.75, Probability = 0.3 }],
+        });
+        Assert.Contains("n1 peaks at 75 % of its network bandwidth, chance of passing 80 %: 30", await WhyAsync("1"));
+    }
+
+    [Fact]
     public async Task A_veto_is_told_with_its_end()
     {
         Round(Approve, Row(_cluster, waitMs: MinuteMs));

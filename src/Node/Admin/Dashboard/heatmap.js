@@ -19,7 +19,7 @@ export function demandMap(shards, series, forecasts, moves) {
   let rows = shards.map(shard => ({
     shard,
     past: past.get(shard.id)?.values ?? [],
-    coming: middleOf(coming.get(shard.id)),
+    coming: middleOf(coming.get(shard.id), stepMs),
     moves: moves.filter(move => move.shard === shard.id && move.endedUnixMs >= startMs),
   }));
   const peak = row => Math.max(0, ...row.past, ...row.coming);
@@ -67,9 +67,13 @@ export function pointedAt(canvas, map, event) {
   return { row, text: `Shard ${row.shard.id} on ${row.shard.leader ?? 'no leader'}${when}${moved}` };
 }
 
-function middleOf(forecast) {
+/** In the steps of the map: the forecasts of a cluster's first minutes have their own, and the last one holds. */
+function middleOf(forecast, stepMs) {
   const level = forecast?.levels.indexOf(0.5) ?? -1;
-  return level < 0 ? [] : forecast.values.map(step => step[level]);
+  if (level < 0) return [];
+  const { values, stepSeconds } = forecast;
+  const stepAt = column => Math.min(values.length - 1, Math.floor((column + 0.5) * stepMs / (1000 * stepSeconds)));
+  return values.map((_, column) => values[stepAt(column)][level]);
 }
 
 function placeOf(canvas, map) {

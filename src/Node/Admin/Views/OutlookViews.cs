@@ -15,8 +15,8 @@ internal static class OutlookViews
     {
         if (OfDisks(reading) is { } full)
             return full;
-        var outlooks = round.Decision.Outlooks;
-        var late = outlooks.Select(node => node.Worst).Where(IsEndangered).OrderBy(node => FromMs(node) ?? 0)
+        var outlooks = round.Decision.Outlooks.Select(node => node.Worst).ToArray();
+        var late = outlooks.Where(IsEndangered).OrderBy(node => FromMs(node) ?? 0)
             .ThenByDescending(node => node.CurrentFraction).ToArray();
         if (late.Length > 0)
             return OfShortage(reading, round, [.. late.Where(node => node.Resource == late[0].Resource)]);
@@ -76,10 +76,10 @@ internal static class OutlookViews
 
     private static string Clear(ClusterReading reading, BalancingPolicy policy, OverloadOutlook nearest)
     {
-        var node = reading.NameOf(nearest.Node.Value);
+        var (node, resource) = (reading.NameOf(nearest.Node.Value), nearest.Resource.Words());
         var none = policy.Mode == BalancerMode.Reactive
-            ? $"No node is short of CPU now: {node} uses most, {Words.Percent(nearest.CurrentFraction)}"
-            : $"No node is expected to be short of CPU: {node} comes nearest ({Chance(nearest)})";
+            ? $"No node is short of {resource} now: {node} uses most, {Words.Percent(nearest.CurrentFraction)}"
+            : $"No node is expected to be short of {resource}: {node} comes nearest ({Chance(nearest)})";
         return policy switch
         {
             { Mode: BalancerMode.Off } => $"{none}; the balancer is off.",
