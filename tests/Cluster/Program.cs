@@ -4,14 +4,16 @@ using ShardStore.Cluster.Tests.Forecasts;
 using ShardStore.Cluster.Tests.Foresight;
 using ShardStore.Cluster.Tests.Moves;
 using ShardStore.Cluster.Tests.Nemesis;
+using ShardStore.Cluster.Tests.Ramp;
+using ShardStore.Cluster.Tests.Scarcity;
 using ShardStore.Cluster.Tests.Soak;
 
 namespace ShardStore.Cluster.Tests;
 
 /// <summary>Runs faults against real nodes: <c>--nemesis all --seconds 60</c>, or <c>--failover kill --trials 20</c>;
-/// or none for long, <c>--soak 30</c>; or holds forecasts against what came, <c>--foresight</c>; or one balancer
-/// against the other, <c>--compare</c>. Exit 0 when all was as promised, 1 when something was not, 2 on bad usage.
-/// </summary>
+/// or none for long, <c>--soak 30</c>; or holds forecasts against what came, <c>--foresight</c> and
+/// <c>--ramp 5</c>; or one balancer against the other, <c>--compare</c> and <c>--scarce all</c>. Exit 0 when all was as
+/// promised, 1 when something was not, 2 on bad usage.</summary>
 public static class Program
 {
     public static async Task<int> Main(string[] arguments)
@@ -39,6 +41,16 @@ public static class Program
             var days = new ForesightArguments(parsed.Runs, parsed.Seed, parsed.Trace);
             await using var replays = new ForesightSession(days, parsed.Record, Console.Out);
             return await UntilEndAsync(replays, replays.RunAsync);
+        }
+        if (parsed.Ramps > 0)
+        {
+            await using var ramps = new RampSession(parsed.Ramps, Console.Out);
+            return await UntilEndAsync(ramps, ramps.RunAsync);
+        }
+        if (parsed.Shortages.Count > 0)
+        {
+            await using var scarce = new ScarcitySession(parsed.Shortages, Console.Out);
+            return await UntilEndAsync(scarce, scarce.RunAsync);
         }
         if (parsed.Compare)
         {

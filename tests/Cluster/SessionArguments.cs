@@ -2,6 +2,7 @@ using System.Globalization;
 using ShardStore.Cluster.Tests.Compare;
 using ShardStore.Cluster.Tests.Foresight;
 using ShardStore.Cluster.Tests.Nemesis;
+using ShardStore.Cluster.Tests.Scarcity;
 
 namespace ShardStore.Cluster.Tests;
 
@@ -12,6 +13,8 @@ internal sealed record SessionArguments
     public FailoverKind? Failover { get; init; }
     public int SoakMinutes { get; init; }
     public int MoveMegabytes { get; init; }
+    public int Ramps { get; init; }
+    public IReadOnlyList<Shortage> Shortages { get; init; } = [];
     public bool Foresight { get; init; }
     public bool Compare { get; init; }
     public int Rounds { get; init; } = CompareArguments.RoundsUsual;
@@ -32,6 +35,7 @@ internal sealed record SessionArguments
     private static string Usage =>
         $"allowed are --nemesis all|{string.Join('|', Nemesis.Faults.All.Select(fault => fault.Name))}, "
         + "--failover kill|blackhole|stall|none, --soak MINUTES, --move-speed MB, --foresight, --compare, "
+        + $"--ramp RUNS, --scarce all|{string.Join('|', Shortage.All.Select(shortage => shortage.Name))}, "
         + "--runs N, --rounds N, --trace FILE, --seconds N, --trials N, --seed S, --nodes 3..5, --shards 6..64, "
         + "--capacity-cores 0.1..4, "
         + "--idle-cores 0..4, --request-ms 0..100, "
@@ -53,10 +57,11 @@ internal sealed record SessionArguments
                 (parsed, problem) = Take(parsed, words[i], i + 1 < words.Length ? words[++i] : "");
         }
         if (problem.Length == 0 && parsed.Faults.Count == 0 && parsed.Failover is null && parsed.SoakMinutes == 0
-            && parsed.MoveMegabytes == 0 && !parsed.Foresight && !parsed.Compare)
+            && parsed.MoveMegabytes == 0 && parsed.Ramps == 0 && parsed.Shortages.Count == 0
+            && !parsed.Foresight && !parsed.Compare)
         {
-            problem = "none of --nemesis, --failover, --soak, --move-speed, --foresight and --compare is given; "
-                + Usage;
+            problem = "none of --nemesis, --failover, --soak, --move-speed, --ramp, --scarce, --foresight and "
+                + $"--compare is given; {Usage}";
         }
         return problem.Length == 0;
     }
@@ -77,6 +82,11 @@ internal sealed record SessionArguments
     {
         if (name == "--nemesis")
             return TakeFaults(so, text);
+        if (name == "--scarce")
+        {
+            Shortage[] named = [.. Shortage.All.Where(shortage => text == "all" || text == shortage.Name)];
+            return named.Length > 0 ? (so with { Shortages = named }, "") : (so, $"{name} {text}: {Usage}");
+        }
         if (name == "--trace")
             return File.Exists(text) ? (so with { Trace = text }, "") : (so, $"{name} {text}: does not exist; {Usage}");
         if (name == "--failover")
@@ -102,6 +112,7 @@ internal sealed record SessionArguments
         {
             ("--soak", true) when number > 0 => (so with { SoakMinutes = number }, ""),
             ("--move-speed", true) when number > 0 => (so with { MoveMegabytes = number }, ""),
+            ("--ramp", true) when number > 0 => (so with { Ramps = number }, ""),
             ("--runs", true) when number > 0 => (so with { Runs = number }, ""),
             ("--rounds", true) when number > 0 => (so with { Rounds = number }, ""),
             ("--shards", true) when number is >= 6 and <= 64 => (so with { Shards = number }, ""),

@@ -30,6 +30,8 @@ public sealed class SessionArgumentsTests
     [InlineData("--shards", "5")]
     [InlineData("--nodes", "6")]
     [InlineData("--trace", "/nowhere.csv")]
+    [InlineData("--ramp", "0")]
+    [InlineData("--scarce", "luck")]
     [InlineData("--speed", "3")]
     public void What_is_not_allowed_is_refused_with_its_name_and_value(string name, string value)
     {

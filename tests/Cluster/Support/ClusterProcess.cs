@@ -103,10 +103,10 @@ internal sealed class ClusterProcess : IAsyncDisposable
         "--shards", Text(_shape.Shards), "--replicas", Text(_shape.Replicas),
         "--memory-mb", Text(_shape.MemoryMb), "--capacity-cores", Text(_shape.CapacityCores),
         "--loops", Text(_shape.Loops), "--balancer", _shape.Balancer,
-        "--checkpoint-mb", Text(_shape.CheckpointMb), .. _shape.More,
+        "--checkpoint-mb", Text(_shape.CheckpointMb), .. _shape.More, .. node == 0 ? _shape.OfFirst.Behind : [],
     ];
 
-    public void Start(int node) => _nodes[node] = NodeProcess.Start(ArgumentsOf(node));
+    public void Start(int node) => StartUnder(node, node == 0 ? _shape.OfFirst.Before : []);
 
     /// <summary>Under another program, such as strace.</summary>
     public NodeProcess StartUnder(int node, IEnumerable<string> wrapper) =>

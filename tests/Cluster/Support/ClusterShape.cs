@@ -21,4 +21,7 @@ internal sealed record ClusterShape
 
     /// <summary>More options of `node`.</summary>
     public IReadOnlyList<string> More { get; init; } = [];
+
+    /// <summary>Words before and behind the command line of the first node alone.</summary>
+    public (string[] Before, string[] Behind) OfFirst { get; init; } = ([], []);
 }
