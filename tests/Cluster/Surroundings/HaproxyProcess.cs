@@ -80,7 +80,8 @@ internal sealed class HaproxyProcess : IAsyncDisposable
         }
         await socket.SendAsync(Encoding.ASCII.GetBytes("show stat\n"));
         using var answer = new StreamReader(new NetworkStream(socket));
-        var rows = (await answer.ReadToEndAsync().WaitAsync(Patience)).Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        var rows = (await answer.ReadToEndAsync().WaitAsync(Patience))
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => line.TrimStart('#', ' ').Split(',')).ToArray();
         int Place(string column) => Array.IndexOf(rows[0], column);
         return [.. rows.Skip(1).Where(row => row[Place("svname")].StartsWith("127.", StringComparison.Ordinal))
