@@ -6,6 +6,7 @@ namespace ShardStore.Cluster.Tests.Dashboard;
 /// <summary>An operator decides about proposals by the dashboard, and says why.</summary>
 public sealed class VetoTests
 {
+    private const string Hot = "n1";
     private const string Reason = "<img src=x onerror=\"document.title='run'\"> & <b>not on a Friday</b>";
 
     private const string Policy = """
@@ -18,12 +19,14 @@ public sealed class VetoTests
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
-    /// <summary>One copy of each shard, so that the others have next to nothing to do.</summary>
+    /// <summary>However busy the machine is, reads fill the first node, and the others have room: load that goes from
+    /// one full node to another is no gain.</summary>
     private static readonly ClusterShape Shape = new()
     {
         Shards = 12,
         Replicas = 1,
-        CapacityCores = 0.1,
+        CapacityCores = 8,
+        CapacityCoresOfFirst = 0.1,
         Loops = 1,
         More = ["--forecast-step-seconds", "3"],
     };
@@ -33,13 +36,12 @@ public sealed class VetoTests
     {
         await using var cluster = await ClusterProcess.StartAsync(Shape);
         using var api = new AdminApi(cluster.AdminPorts);
-        var hot = (await api.NodesAsync()).First(node => !node.IsMetaLeader).Name;
-        var led = (await api.ShardsAsync()).Where(shard => shard.Leader == hot).Select(shard => shard.Id);
+        var led = (await api.ShardsAsync()).Where(shard => shard.Leader == Hot).Select(shard => shard.Id);
         await using var load = await ReadLoad.StartAsync(cluster.Endpoints, led, Shape.Shards);
         await api.SetPolicyAsync(Policy);
         await Waiting.UntilAsync(
             async () => (await api.RecommendationsAsync()).Any(row => row.NeedsApproval && row.Id is not null),
-            Patience, () => $"no proposal to take load off {hot}");
+            Patience, () => $"no proposal to take load off {Hot}");
         await using var page = await BrowserPage.OpenAsync(cluster.AdminPorts[0]);
 
         await page.WaitTextAsync("waits for approval");

@@ -17,7 +17,7 @@ internal sealed class Move(AdminApi api, MigrationView begun)
     /// ended without having been seen there: a stage may be shorter than the time between two looks.</summary>
     public async Task<bool> ReachesAsync(string stage)
     {
-        await Waiting.UntilAsync(
+        await Waiting.WatchAsync(
             async () =>
             {
                 await LookAsync();
@@ -29,7 +29,7 @@ internal sealed class Move(AdminApi api, MigrationView begun)
 
     public async Task WaitEndAsync()
     {
-        await Waiting.UntilAsync(
+        await Waiting.WatchAsync(
             async () =>
             {
                 await LookAsync();

@@ -101,7 +101,8 @@ internal sealed class ClusterProcess : IAsyncDisposable
         "--listen", At(Ports[node]), "--peer-listen", At(_peerPorts[node]), "--admin-listen", At(AdminPorts[node]),
         "--join", string.Join(',', _peerPorts.Select(At)),
         "--shards", Text(_shape.Shards), "--replicas", Text(_shape.Replicas),
-        "--memory-mb", Text(_shape.MemoryMb), "--capacity-cores", Text(_shape.CapacityCores),
+        "--memory-mb", Text(_shape.MemoryMb),
+        "--capacity-cores", Text((node == 0 ? _shape.CapacityCoresOfFirst : null) ?? _shape.CapacityCores),
         "--loops", Text(_shape.Loops), "--balancer", _shape.Balancer,
         "--checkpoint-mb", Text(_shape.CheckpointMb), .. _shape.More, .. node == 0 ? _shape.OfFirst.Behind : [],
     ];

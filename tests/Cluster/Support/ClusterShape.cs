@@ -8,6 +8,7 @@ internal sealed record ClusterShape
     public int Replicas { get; init; } = 3;
     public int MemoryMb { get; init; } = 256;
     public double CapacityCores { get; init; } = 1;
+    public double? CapacityCoresOfFirst { get; init; }
 
     /// <summary>More than a node of one core has by itself, so that all that a client does crosses threads.</summary>
     public int Loops { get; init; } = 2;

@@ -11,10 +11,6 @@ internal sealed class ToolProcess : IAsyncDisposable
     private const int Sigcont = 18;
     private const int Sigstop = 19;
 
-    /// <summary>To wait for a process is to wait for the end of its output, which any child of it can keep open.
-    /// </summary>
-    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(30);
-
     private readonly Process _process;
     private readonly StringBuilder _output = new();
     private readonly StringBuilder _errors = new();
@@ -79,7 +75,7 @@ internal sealed class ToolProcess : IAsyncDisposable
             if (!_process.HasExited)
                 return false;
             // Its last lines may still be on their way.
-            await WaitAsync(EndTimeout);
+            await WaitAsync(Waiting.EndTimeout);
             return HasLine(start)
                 ? true : throw new InvalidOperationException($"ended before it wrote '{start}':\n{Output}{Errors}");
         },
@@ -106,7 +102,8 @@ internal sealed class ToolProcess : IAsyncDisposable
         if (!_process.HasExited)
         {
             _process.Kill(entireProcessTree: true);
-            await WaitAsync(EndTimeout);
+            // To wait for a process is to wait for the end of its output, which any child of it can keep open.
+            await WaitAsync(Waiting.EndTimeout);
         }
         _process.Dispose();
     }
