@@ -24,7 +24,7 @@ internal sealed class OrderLog(WriteAheadLog.Options options, IStateMachine mach
         // A sign of life: nothing to write.
         if (entries.RemainingCount == 0)
             return;
-        await using var whole = new WholeEntries<TEntry>(entries);
+        await using var whole = new WholeEntries<TEntry>(entries, token);
         await WaitForRoomAsync(EntryBytesLeast, token).ConfigureAwait(false);
         await AppendAsync(whole, startIndex, skipCommitted, token).ConfigureAwait(false);
         await _flushing.WaitAsync(token).ConfigureAwait(false);

@@ -6,7 +6,11 @@ namespace ShardStore.Node.Ordering;
 
 /// <summary>Entries from a stream, each in one piece of memory: else DotNext copies an entry part by part, and fails
 /// where a part would cross from one file of its log to the next.</summary>
-internal sealed class WholeEntries<TEntry>(ILogEntryProducer<TEntry> entries) : ILogEntryProducer<WholeEntry>
+/// <param name="entries">As they arrive.</param>
+/// <param name="token">Ends the wait for the rest of an entry, during which this node can neither vote nor stop.
+/// </param>
+internal sealed class WholeEntries<TEntry>(ILogEntryProducer<TEntry> entries, CancellationToken token)
+    : ILogEntryProducer<WholeEntry>
     where TEntry : IRaftLogEntry
 {
     public WholeEntry Current { get; private set; }
@@ -18,8 +22,8 @@ internal sealed class WholeEntries<TEntry>(ILogEntryProducer<TEntry> entries) : 
         if (!await entries.MoveNextAsync().ConfigureAwait(false))
             return false;
         var entry = entries.Current;
-        Current = new WholeEntry(
-            await entry.ToByteArrayAsync().ConfigureAwait(false), entry.Term, entry.CommandId, entry.IsConfiguration);
+        var content = await entry.ToByteArrayAsync(token: token).ConfigureAwait(false);
+        Current = new WholeEntry(content, entry.Term, entry.CommandId, entry.IsConfiguration);
         return true;
     }
 

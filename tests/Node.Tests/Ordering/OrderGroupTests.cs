@@ -45,6 +45,19 @@ public sealed class OrderGroupTests
     }
 
     [Fact]
+    public async Task A_leader_that_falls_silent_in_the_middle_of_an_entry_is_followed_by_another_one()
+    {
+        await using var trial = new OrderTrial(founders: 3);
+        var old = await trial.LeaderAsync();
+        await old.DecideAsync("before");
+        trial.SilentAfterBytes = 10_000;
+        var lost = old.DecideAsync(new string('a', 700_000));
+        await (await trial.LeaderAsync(butNot: old.Node)).DecideAsync("after");
+        await Assert.ThrowsAnyAsync<InvalidOperationException>(() => lost);
+        Assert.Equal(old.Node, trial.Silent);
+    }
+
+    [Fact]
     public async Task A_voter_is_replaced_and_the_new_one_has_everything_also_what_crosses_from_file_to_file()
     {
         await using var trial = new OrderTrial(founders: 3, others: 1);

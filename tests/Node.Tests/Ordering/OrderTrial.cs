@@ -30,6 +30,9 @@ internal sealed class OrderTrial : IAsyncDisposable
     /// <summary>Stays connected, and neither hears nor says anything, as a process that is paused; 0: none.</summary>
     public int Silent { get; set; }
 
+    /// <summary>Whoever sends a part that is so large says nothing after it.</summary>
+    public int SilentAfterBytes { get; set; } = int.MaxValue;
+
     public IEnumerable<int> Nodes => _members.Keys.Order();
 
     public void Start(int node)
@@ -95,7 +98,11 @@ internal sealed class OrderTrial : IAsyncDisposable
     {
         if (_cut.GetValueOrDefault((from, to)) || !_members.ContainsKey(to))
             return false;
-        return from == Silent || to == Silent || _lines.GetOrAdd((from, to), Connect).Writer.TryWrite(bytes.ToArray());
+        if (from == Silent || to == Silent)
+            return true;
+        if (bytes.Length >= SilentAfterBytes)
+            Silent = from;
+        return _lines.GetOrAdd((from, to), Connect).Writer.TryWrite(bytes.ToArray());
     }
 
     private Channel<byte[]> Connect((int From, int To) line)
@@ -135,7 +142,7 @@ internal sealed class OrderTrial : IAsyncDisposable
             await Group.ReplicateAsync(System.Text.Encoding.ASCII.GetBytes(command), limit.Token);
         }
 
-        public ValueTask DisposeAsync() => Group.DisposeAsync();
+        public ValueTask DisposeAsync() => new(Group.DisposeAsync().AsTask().WaitAsync(s_patience));
 
         public Task SettleAsync(CancellationToken token) => Task.CompletedTask;
 
