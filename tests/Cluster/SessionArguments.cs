@@ -63,6 +63,8 @@ internal sealed record SessionArguments
             problem = "none of --nemesis, --failover, --soak, --move-speed, --ramp, --scarce, --foresight and "
                 + $"--compare is given; {Usage}";
         }
+        if (problem.Length == 0 && parsed.Record && (parsed.Ramps > 0 || parsed.Shortages.Count > 0))
+            problem = $"--record: --ramp and --scarce only print what they find; {Usage}";
         return problem.Length == 0;
     }
 

@@ -60,6 +60,15 @@ public sealed class SessionArgumentsTests
         Assert.StartsWith("--move-speed 0: ", problem, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("--ramp", "5")]
+    [InlineData("--scarce", "all")]
+    public void What_keeps_no_record_refuses_to(string name, string value)
+    {
+        Assert.False(SessionArguments.TryParse([name, value, "--record"], out _, out var problem));
+        Assert.StartsWith("--record: ", problem, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Nothing_to_do_is_refused()
     {
