@@ -8,10 +8,12 @@ namespace ShardStore.Node.Telemetry;
 public sealed class ProcessReadings(string procDirectory = "/proc/self") : INodeReadings
 {
     private readonly string _ioPath = Path.Combine(procDirectory, "io");
+    private readonly CompilerCpu _compiler = new(procDirectory);
 
     public NodeReading Read()
     {
-        var cpuMicros = (long)Environment.CpuUsage.TotalTime.TotalMicroseconds;
+        // Compiling fills a node that has just started or got new work. It passes by itself, and no move cures it.
+        var cpuMicros = (long)Environment.CpuUsage.TotalTime.TotalMicroseconds - _compiler.ReadMicros();
         var (read, written) = ReadDiskBytes();
         return new NodeReading(SystemClock.NowMicros, cpuMicros, Environment.WorkingSet)
         {
