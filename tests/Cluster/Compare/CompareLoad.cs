@@ -30,6 +30,9 @@ internal sealed class CompareLoad : IDisposable
     /// <summary>Sets every key once, so that reads find something.</summary>
     public Task SeedAsync() => _load.SeedAsync(CancellationToken.None);
 
+    /// <summary>Instead of that, where reads may find nothing.</summary>
+    public Task ConnectAsync() => _load.ConnectAsync(CancellationToken.None);
+
     /// <summary>Sets when the load begins. Before <see cref="RunAsync"/>.</summary>
     public void BeginIn(TimeSpan wait) => _load.BeginIn(wait);
 

@@ -43,7 +43,8 @@ internal sealed class RampCluster : IAsyncDisposable
     public async Task<(long BeganS, long Errors)> BearAsync(DemoLoadPlan plan)
     {
         using var load = new CompareLoad([.. Enumerable.Range(_port, Nodes).Select(port => $"127.0.0.1:{port}")], plan);
-        await load.SeedAsync();
+        // To set all keys first would be an overload of its own, before the ramp.
+        await load.ConnectAsync();
         var nowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         var beganMs = CompareRun.StepAfter(nowMs, stepSeconds: 1);
         load.BeginIn(TimeSpan.FromMilliseconds(beganMs - nowMs));
