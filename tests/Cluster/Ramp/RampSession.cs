@@ -11,7 +11,13 @@ namespace ShardStore.Cluster.Tests.Ramp;
 /// minutes. Does a move begin before that node passes its threshold?</summary>
 internal sealed class RampSession(int runs, TextWriter output) : IAsyncDisposable
 {
-    private const int LevelSeconds = 20;
+    /// <summary>Code that is not optimized yet takes many times the CPU: at first only a part of the demand comes.
+    /// </summary>
+    private const int WarmUpSeconds = 15;
+    private const double WarmUpPart = 0.1;
+
+    /// <summary>Before the climb, with the warm-up.</summary>
+    private const int LevelSeconds = WarmUpSeconds + 20;
     private const int ClimbSeconds = 180;
 
     /// <summary>Shares of a node: of each at first, and of the hot one at the end if nothing moved.</summary>
@@ -71,8 +77,9 @@ internal sealed class RampSession(int runs, TextWriter output) : IAsyncDisposabl
         await using var cluster = _cluster = new RampCluster();
         var leaders = await cluster.LeadersAsync();
         var led = leaders.CountBy(node => node).ToDictionary();
-        double RateOf(int node, double second) =>
-            (double.Lerp(LowShare, HighShare, node == hot ? Climbed(second) : 0) - cost.Idle) / cost.PerOp / led[node];
+        double RateOf(int node, double second) => (second < WarmUpSeconds ? WarmUpPart : 1)
+            * (double.Lerp(LowShare, HighShare, node == hot ? Climbed(second) : 0) - cost.Idle)
+            / cost.PerOp / led[node];
         var (beganS, errors) = await cluster.BearAsync(new DemoLoadPlan(
             leaders.Length, LevelSeconds + ClimbSeconds, (shard, second) => RateOf(leaders[shard - 1], second)));
         var climb = new SecondRange(beganS + LevelSeconds, beganS + LevelSeconds + ClimbSeconds);
