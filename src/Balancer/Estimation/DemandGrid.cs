@@ -38,11 +38,14 @@ internal sealed class DemandGrid
         Correlations = Array.ConvertAll(corrections, correction => correction.Correlation);
         var reader = new ForecastReader(seconds);
         Span<DemandSigns> signs = stackalloc DemandSigns[_spans];
+        bool? isOneGuess = null;
         for (var shard = 0; shard < shards.Length; shard++)
         {
             var load = shards[shard];
             var values = _values.AsSpan(2 * shard * _spans, 2 * _spans);
             _trusted[shard] = looksAhead && reader.TryRead(load, signs);
+            if (_trusted[shard])
+                isOneGuess = isOneGuess != false && load.Forecast!.IsOneGuess;
             values[.._spans].Fill(_trusted[shard] ? load.PresentOps : load.Demand.OpsPerSecond);
             values[_spans..].Clear();
             var drift = reader.IsCertain ? default : load.Drift;
@@ -52,6 +55,7 @@ internal sealed class DemandGrid
                 values[_spans + span] = corrections[span].Spread * signs[span].Doubt;
             }
         }
+        IsOneGuess = isOneGuess == true;
     }
 
     public PlanTimes Times { get; }
@@ -59,6 +63,9 @@ internal sealed class DemandGrid
     /// <summary>Sigma of what a node uses around what its shards' demand makes it, as a share of that; 0 for who takes
     /// a measurement as it is.</summary>
     public double Noise { get; }
+
+    /// <summary>Every forecast that counts is one; see <see cref="QuantileForecast.IsOneGuess"/>.</summary>
+    public bool IsOneGuess { get; }
 
     /// <summary>Of the shards' errors, by span.</summary>
     public double[] Correlations { get; }

@@ -71,8 +71,8 @@ internal sealed class OutlookReport(PlanState state, TriggerRules rules, long no
         for (var span = 0; span < _loads.Length; span++)
         {
             var (median, spread) = _loads[span];
-            // Spans within the first step are no new tries.
-            if (span == 0 || span >= _times.FirstStep)
+            // Spans within the first step are no new tries, nor are the steps of one guess.
+            if (span == 0 || (span >= _times.FirstStep && !state.Grid.IsOneGuess))
                 crossing.Add(median, spread);
             var after = Math.Max(before, Math.Max(crossing.Probability, Gauss.TailAbove(level, median, spread)));
             if (atMs is null && after > chance)

@@ -13,7 +13,7 @@ public static class EarlyForecast
 {
     public const string MethodName = "early-trend";
 
-    /// <summary>Shorter steps would tell nothing more, and each is another chance for a load to pass a limit.</summary>
+    /// <summary>Shorter steps would tell nothing more.</summary>
     private const int StepSeconds = 60;
 
     /// <summary>How much longer a climb lasts, as a share of how long it has lasted. On real loads nothing to a quarter
@@ -53,6 +53,7 @@ public static class EarlyForecast
                 : $"too little history, but it has been climbing for {Whole(course.Samples * sampleSeconds)} s")
         {
             AgeSeconds = StepSeconds / 2.0,
+            IsOneGuess = true,
         };
     }
 

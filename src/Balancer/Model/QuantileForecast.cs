@@ -26,6 +26,9 @@ public sealed record QuantileForecast(
     /// <see cref="ErrorLeftSteps"/> steps later on this series. 0 to 1; 1 where nothing is known.</summary>
     public double ErrorLeft { get; init; } = 1;
 
+    /// <summary>All its steps rest on one guess: a limit that the worst of them stays below, all do.</summary>
+    public bool IsOneGuess { get; init; }
+
     /// <summary>Values of the history it was computed from.</summary>
     public int HistoryCount { get; init; }
 

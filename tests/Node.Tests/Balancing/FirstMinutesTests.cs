@@ -81,6 +81,19 @@ public class FirstMinutesTests
         Assert.InRange(round.Decision.Outlooks.Single(outlook => outlook.Node.Value == 1).Probability, 0.1, 1);
     }
 
+    /// <summary>Real loads fall back about as often as they climb on, however long one looks ahead.</summary>
+    [Fact]
+    public void A_climb_that_may_end_below_the_limit_is_no_certain_overload()
+    {
+        var cluster = new FirstMinutes(stepSeconds: 300, seed: 1, noise: 0.02);
+        for (var second = 0; second < 90; second++)
+            cluster.Live(0.3 + (0.0035 * second));
+        var outlook = cluster.Decide().Decision.Outlooks.Single(outlook => outlook.Node.Value == 1);
+        Assert.InRange(outlook.Probability, 0.1, 0.5);
+        Assert.InRange(outlook.PeakFraction, 0.6, outlook.Threshold);
+        Assert.Null(outlook.BreachMsAct);
+    }
+
     /// <summary>Seconds after the quiet ones at which a move begins; the largest number if none does within the minutes
     /// in which there is no history.</summary>
     private static int FirstMove(int stepSeconds, int seed, double noise, Func<int, double> share, int lateSeconds = 0)
