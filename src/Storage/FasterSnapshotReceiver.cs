@@ -60,7 +60,7 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
     public void Complete()
     {
         if (_manifest is not { } manifest)
-            throw new StorageCorruptException(Name, RandomAccess.GetLength(_head), "a whole manifest");
+            throw new StorageCorruptException(Name, RandomAccess.GetLength(_head), "a complete manifest");
         int chunks = HeadChunks + FasterSnapshotSource.ChunksOf(manifest.LogBytes);
         if (NextChunk != chunks)
             throw new StorageCorruptException(Name, 0, $"{chunks} chunks, got {NextChunk}");
@@ -95,7 +95,7 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
             throw new StorageCorruptException(Name, 0, $"a chunk of snapshot {_snapshot:x8}, not {snapshot:x8}");
         long start = (number - HeadChunks) * (long)ChunkCodec.RawBytesMax;
         if (raw.Length != Math.Min(ChunkCodec.RawBytesMax, _manifest!.LogBytes - start))
-            throw new StorageCorruptException(Name, 0, $"chunk {number} of another length than {raw.Length}");
+            throw new StorageCorruptException(Name, 0, $"a different length for chunk {number}, found {raw.Length}");
         long address = _manifest.FirstByte + start;
         while (!raw.IsEmpty)
         {

@@ -23,7 +23,7 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
     public IKeyValueStore Create(string directory)
     {
         if (Directory.Exists(directory))
-            throw new IOException($"{directory}: a store, or a part of one, exists here already");
+            throw new IOException($"{directory}: already contains a store or part of one");
         CreateWithParents(directory);
         return CreateEmpty(directory, FirstGeneration);
     }
@@ -31,7 +31,7 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
     public IKeyValueStore Open(string directory, out CheckpointState? state)
     {
         if (!Exists(directory))
-            throw new IOException($"{directory}: there is no complete store here");
+            throw new IOException($"{directory}: does not contain a complete store");
         CheckpointManifest? newest = StoreFiles.ReadNewest(directory);
         StoreFiles.DeleteOutdated(directory, newest, current: null);
         state = newest?.State;
@@ -68,7 +68,7 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
     public ISnapshotReceiver Receive(string directory)
     {
         if (Exists(directory))
-            throw new IOException($"{directory}: a complete store exists here already");
+            throw new IOException($"{directory}: already contains a complete store");
         CreateWithParents(directory);
         return new FasterSnapshotReceiver(directory, _options, log => _received[directory] = log);
     }

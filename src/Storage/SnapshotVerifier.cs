@@ -47,7 +47,7 @@ public sealed class SnapshotVerifier(string name)
     public void Complete()
     {
         if (_manifest is not { } manifest)
-            throw new StorageCorruptException(name, _head.WrittenCount, "a whole checkpoint manifest");
+            throw new StorageCorruptException(name, _head.WrittenCount, "a complete checkpoint manifest");
         if (_logBytes != manifest.LogBytes)
             throw new StorageCorruptException(name, 0, $"{manifest.LogBytes} bytes of log, found {_logBytes}");
     }
@@ -71,7 +71,7 @@ public sealed class SnapshotVerifier(string name)
     private void AddLog(CheckpointManifest manifest, ReadOnlySpan<byte> raw)
     {
         if (raw.Length != Math.Min(ChunkCodec.RawBytesMax, manifest.LogBytes - _logBytes))
-            throw new StorageCorruptException(name, _logBytes, $"a chunk of another length than {raw.Length}");
+            throw new StorageCorruptException(name, _logBytes, $"a different chunk length, found {raw.Length}");
         while (!raw.IsEmpty)
         {
             long pageEnd = Math.Min(manifest.LogBytes, (_page + 1L) * manifest.PageBytes);
@@ -90,7 +90,7 @@ public sealed class SnapshotVerifier(string name)
         if (found != manifest.PageCrcs[_page])
         {
             throw new StorageCorruptException(name, (long)_page * manifest.PageBytes,
-                $"a log page of CRC32C {manifest.PageCrcs[_page]:x8}, found {found:x8}");
+                $"a log page with CRC32C {manifest.PageCrcs[_page]:x8}, found {found:x8}");
         }
         _page++;
         _pageCrc = Crc32C.Seed;

@@ -35,15 +35,15 @@ public static class StoreLimits
 
     [DoesNotReturn]
     private static void ThrowSpace(KeySpace space) =>
-        throw new ArgumentOutOfRangeException(nameof(space), $"key space {(byte)space}: allowed are 1 (user) and 2 "
+        throw new ArgumentOutOfRangeException(nameof(space), $"key space {(byte)space}: must be 1 (user) or 2 "
             + "(session)");
 
     [DoesNotReturn]
     private static void ThrowTooLong(string what, int bytes, int bytesMax) =>
-        throw new ArgumentException($"{what} too large: {bytes} bytes, allowed are at most {bytesMax}");
+        throw new ArgumentException($"{what} too large: {bytes} bytes; the limit is {bytesMax}");
 
     [DoesNotReturn]
     private static void ThrowExpiry(long expireAtMs) =>
         throw new ArgumentOutOfRangeException(nameof(expireAtMs),
-            $"expiry {expireAtMs} ms: allowed are 0 (never) and later times");
+            $"expiry {expireAtMs} ms: must be 0 (never) or positive");
 }

@@ -42,12 +42,12 @@ public sealed record StoreOptions
     {
         InRange(name, value, min, max);
         if (!BitOperations.IsPow2(value))
-            throw new ArgumentException($"{name} {value}: allowed are powers of 2 from {min} to {max} bytes");
+            throw new ArgumentException($"{name} {value}: must be a power of 2 from {min} to {max} bytes");
     }
 
     private static void InRange(string name, long value, long min, long max)
     {
         if (value < min || value > max)
-            throw new ArgumentOutOfRangeException(name, $"{name} {value}: allowed are {min} to {max} bytes");
+            throw new ArgumentOutOfRangeException(name, $"{name} {value}: must be {min} to {max} bytes");
     }
 }

@@ -28,7 +28,7 @@ internal sealed class MemoryScrub(IBlobStore blobs, string name) : IScrub
         }
         catch (IOException failure)
         {
-            throw new StorageCorruptException(name, 0, $"readable bytes: {failure.Message}", failure);
+            throw new StorageCorruptException(name, 0, $"a successful read: {failure.Message}", failure);
         }
     }
 }

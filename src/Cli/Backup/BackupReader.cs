@@ -56,7 +56,7 @@ internal sealed class BackupReader(Stream from, string name) : IDisposable
     {
         await FillAsync(_buffer.AsMemory(0, BackupFormat.EndBytes), stop);
         if (!BackupFormat.IsEnd(_buffer.AsSpan(0, BackupFormat.EndBytes), _chunks))
-            throw new StorageCorruptException(name, Position - BackupFormat.EndBytes, "the end mark of a backup");
+            throw new StorageCorruptException(name, Position - BackupFormat.EndBytes, "the end marker of a backup");
         if (await ReadAsync(_buffer.AsMemory(0, 1), stop) > 0)
             throw new StorageCorruptException(name, Position, "the end of the backup, but more bytes follow");
     }
@@ -68,7 +68,7 @@ internal sealed class BackupReader(Stream from, string name) : IDisposable
         {
             var got = await ReadAsync(into, stop);
             if (got == 0)
-                throw new StorageCorruptException(name, Position, $"{into.Length} more bytes, but it ends");
+                throw new StorageCorruptException(name, Position, $"{into.Length} more bytes, but the data ends");
             Position += got;
             into = into[got..];
         }

@@ -55,12 +55,12 @@ internal static class BackupFormat
     public static int ReadPrelude(string name, ReadOnlySpan<byte> prelude)
     {
         if (BinaryPrimitives.ReadUInt32LittleEndian(prelude) != HeadMagic)
-            throw new StorageCorruptException(name, 0, "the head of a shard's backup");
+            throw new StorageCorruptException(name, 0, "the header of a shard backup");
         if (prelude[4] != Version)
             throw new StorageVersionException(name, prelude[4], Version);
         var length = BinaryPrimitives.ReadInt32LittleEndian(prelude[8..]);
         if (length is < FixedBodyBytes or > BodyBytesMax)
-            throw new StorageCorruptException(name, 8, $"a head of {FixedBodyBytes} to {BodyBytesMax} bytes");
+            throw new StorageCorruptException(name, 8, $"a header of {FixedBodyBytes} to {BodyBytesMax} bytes");
         return length + CrcBytes;
     }
 

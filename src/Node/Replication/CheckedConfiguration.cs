@@ -8,6 +8,6 @@ public static class CheckedConfiguration
 {
     public static Configuration Decode(string where, ReadOnlySpan<byte> bytes) =>
         ConfigurationCodec.TryDecode(bytes, out var configuration) is { } problem
-            ? throw new StorageCorruptException(where, 0, $"a membership: {problem}")
+            ? throw new StorageCorruptException(where, 0, $"a valid membership: {problem}")
             : configuration;
 }

@@ -36,7 +36,7 @@ public sealed record ReplicaState(
         if (span[0] != Version)
         {
             throw new StorageCorruptException(
-                $"log, state of group {group}", 0, $"format version {Version}, found {span[0]} (a newer program's?)");
+                $"log, state of group {group}", 0, $"format version {Version}, found {span[0]} (a newer release?)");
         }
         var hardState = new HardState(
             new Term(BinaryPrimitives.ReadUInt64LittleEndian(span[13..])),

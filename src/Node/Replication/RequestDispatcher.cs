@@ -11,7 +11,7 @@ namespace ShardStore.Node.Replication;
 /// </summary>
 public sealed class RequestDispatcher(ReplicaHost host)
 {
-    public const string UnknownOutcome = "SHARDSTORE.UNKNOWN the outcome of this write is not known, it may still be "
+    public const string UnknownOutcome = "SHARDSTORE.UNKNOWN the outcome of this write is unknown and it may still be "
         + "applied; read the key, or retry with SHARDSTORE.ONCE";
     public const string ClusterDown = "CLUSTERDOWN The shard of this slot has no reachable leader";
     private const string Overloaded = "SHARDSTORE.OVERLOADED too many requests are waiting on this node; retry later";

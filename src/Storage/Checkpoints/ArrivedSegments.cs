@@ -69,7 +69,7 @@ internal sealed class ArrivedSegments : IDisposable
     /// <summary>Nothing more comes. Waits for the work under way: the files may go then.</summary>
     public void Dispose()
     {
-        End(new IOException($"{_directory}: was not received to its end"));
+        End(new IOException($"{_directory}: the checkpoint was not received completely"));
         _settling.Wait();
     }
 

@@ -109,7 +109,7 @@ internal sealed record CheckpointManifest
     private static void CheckEnvelope(string file, byte[] bytes)
     {
         if (bytes.Length < sizeof(uint) + 1 + CrcBytes || BitConverter.ToUInt32(bytes) != Magic)
-            throw new StorageCorruptException(file, 0, "a checkpoint manifest's head");
+            throw new StorageCorruptException(file, 0, "the header of a checkpoint manifest");
         uint found = BitConverter.ToUInt32(bytes, bytes.Length - CrcBytes);
         uint expected = Crc32C.Compute(bytes.AsSpan(0, bytes.Length - CrcBytes));
         if (found != expected)

@@ -73,12 +73,12 @@ internal sealed class CheckpointScrub : IScrub
         }
         catch (IOException failure)
         {
-            throw new StorageCorruptException(_manifestPath, 0, $"readable bytes: {failure.Message}", failure);
+            throw new StorageCorruptException(_manifestPath, 0, $"a successful read: {failure.Message}", failure);
         }
         int same = found.AsSpan().CommonPrefixLength(expected);
         return same == expected.Length && same == found.Length
             ? found.Length
-            : throw new StorageCorruptException(_manifestPath, same, "the checkpoint manifest as it was written");
+            : throw new StorageCorruptException(_manifestPath, same, "the manifest's original contents");
     }
 
     private int ReadPage()

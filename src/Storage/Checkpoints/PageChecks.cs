@@ -97,7 +97,7 @@ internal static class PageChecks
             return;
         long address = (manifest.FirstPage + index) * manifest.PageBytes;
         throw new StorageCorruptException(files.PathAt(address), address % manifest.SegmentBytes,
-            $"a log page of CRC32C {manifest.PageCrcs[index]:x8}, found {found:x8}");
+            $"a log page with CRC32C {manifest.PageCrcs[index]:x8}, found {found:x8}");
     }
 
     private static uint CrcOf(SegmentFiles files, CheckpointManifest manifest, int index, byte[] buffer)

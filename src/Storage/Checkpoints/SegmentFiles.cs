@@ -65,7 +65,7 @@ internal sealed class SegmentFiles : IDisposable
         catch (IOException failure)
         {
             throw new StorageCorruptException(
-                PathAt(address), address % _segmentBytes, $"readable bytes: {failure.Message}", failure);
+                PathAt(address), address % _segmentBytes, $"a successful read: {failure.Message}", failure);
         }
     }
 

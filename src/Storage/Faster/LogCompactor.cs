@@ -75,7 +75,7 @@ internal sealed class LogCompactor(ShardLog log, long slackBytes)
             if (found != newest.PageCrcs[index])
             {
                 throw new StorageCorruptException(path, page * pageBytes % newest.SegmentBytes,
-                    $"a log page of CRC32C {newest.PageCrcs[index]:x8}, found {found:x8}");
+                    $"a log page with CRC32C {newest.PageCrcs[index]:x8}, found {found:x8}");
             }
         }
         ArrayPool<byte>.Shared.Return(buffer);
@@ -106,7 +106,7 @@ internal sealed class LogCompactor(ShardLog log, long slackBytes)
             return;
         ReadOnlySpan<byte> stored = walk.GetValue().AsReadOnlySpan();
         if (!RecordHeader.TryRead(storedKey, stored, out _))
-            throw new StorageCorruptException(log.Directory, walk.CurrentAddress, "a record of the announced CRC32C");
+            throw new StorageCorruptException(log.Directory, walk.CurrentAddress, "a record with a valid checksum");
         if (_copy.Length < stored.Length)
             _copy = new byte[Math.Max(stored.Length, _copy.Length * 2)];
         stored.CopyTo(_copy);

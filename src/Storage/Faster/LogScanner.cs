@@ -77,7 +77,7 @@ internal sealed class LogScanner(ShardLog log, ShardRecords records)
             return false;
         return RecordHeader.TryRead(storedKey, walk.GetValue().AsReadOnlySpan(), out header) ? true
             : throw new StorageCorruptException(
-                log.Directory, walk.CurrentAddress, "a record of the announced CRC32C");
+                log.Directory, walk.CurrentAddress, "a record with a valid checksum");
     }
 
     /// <summary>The index is asked for the key: only the newest record of a key has the address it names.</summary>

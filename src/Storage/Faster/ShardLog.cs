@@ -239,7 +239,7 @@ internal sealed class ShardLog : IDisposable
     {
         _device.ThrowIfFailed();
         if (sink.IsDamaged)
-            throw new StorageCorruptException(Directory, sink.Address, "a record of the announced CRC32C");
+            throw new StorageCorruptException(Directory, sink.Address, "a record with a valid checksum");
     }
 
     private Session StartSession() => _faster.For(new KeyValueFunctions()).NewSession<KeyValueFunctions>(
@@ -259,7 +259,7 @@ internal sealed class ShardLog : IDisposable
         _device.ThrowIfFailed();
         _tokens.Take(manifest.Token);
         if (TailAddress != manifest.TailAddress)
-            throw new StorageCorruptException(Directory, TailAddress, $"the log's end at {manifest.TailAddress}");
+            throw new StorageCorruptException(Directory, TailAddress, $"the log to end at {manifest.TailAddress}");
     }
 
     /// <summary>A record is its 8-byte head, key and value, each with a 4-byte length and rounded up to 8: the pad

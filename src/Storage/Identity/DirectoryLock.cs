@@ -45,5 +45,5 @@ public sealed class DirectoryLock : IDisposable
     }
 
     private static IOException InUse(string directory, string path, Exception? inner) =>
-        new($"data directory {directory}: another process uses it (it holds the lock on {path})", inner);
+        new($"data directory {directory}: in use by another process, which has locked {path}", inner);
 }

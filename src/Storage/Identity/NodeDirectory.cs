@@ -155,7 +155,7 @@ public sealed class NodeDirectory : IDisposable
         byte[] bytes = Encoding.UTF8.GetBytes(text);
         if (bytes.Length is 0 or > NodeIdentity.TextBytesMax)
         {
-            throw new ArgumentException($"{what} \"{text}\" of {bytes.Length} bytes: allowed are 1 to "
+            throw new ArgumentException($"{what} \"{text}\" has {bytes.Length} bytes; it must have 1 to "
                 + $"{NodeIdentity.TextBytesMax}");
         }
         writer.Write((byte)bytes.Length);
@@ -166,10 +166,10 @@ public sealed class NodeDirectory : IDisposable
     {
         const int shortestBytes = sizeof(uint) + 1 + sizeof(ulong) + 2 + 2 + sizeof(uint);
         if (bytes.Length < shortestBytes || BitConverter.ToUInt32(bytes) != Magic)
-            throw new StorageCorruptException(file, 0, "a node identity's head was expected");
+            throw new StorageCorruptException(file, 0, "the header of an identity file");
         uint crc = Crc32C.Compute(bytes.AsSpan(0, bytes.Length - sizeof(uint)));
         if (crc != BitConverter.ToUInt32(bytes, bytes.Length - sizeof(uint)))
-            throw new StorageCorruptException(file, bytes.Length - sizeof(uint), $"CRC32C {crc:x8} was expected");
+            throw new StorageCorruptException(file, bytes.Length - sizeof(uint), $"CRC32C {crc:x8}");
         byte version = bytes[4];
         if (version is < VersionWithoutDisk or > Version)
         {

@@ -32,7 +32,7 @@ public sealed class LogBatch
     public void SetState(ulong stream, ReadOnlySpan<byte> state)
     {
         if (state.Length > LogFormat.StateBytesMax)
-            throw new ArgumentException($"state of stream {stream} has {state.Length} bytes, allowed are at most "
+            throw new ArgumentException($"state of stream {stream} has {state.Length} bytes; the limit is "
                 + $"{LogFormat.StateBytesMax}", nameof(state));
         if (_stateBytesUsed + state.Length > _stateBytes.Length)
         {

@@ -52,7 +52,7 @@ internal sealed class LogBatchCheck(LogIndex index)
     {
         if (operation.Position <= outlook.Base || operation.Position > outlook.Last + 1)
             throw new ArgumentException($"stream {operation.Stream}: position {operation.Position} cannot be "
-                + $"appended, allowed are {outlook.Base + 1} to {outlook.Last + 1}");
+                + $"appended; it must be {outlook.Base + 1} to {outlook.Last + 1}");
     }
 
     private bool TryGetTag(List<LogOperation> before, in LogOperation wanted, in Outlook outlook, out ulong tag)

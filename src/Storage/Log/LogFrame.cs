@@ -25,7 +25,7 @@ internal sealed class LogFrame(ulong salt)
     {
         var bytes = recordBytes + LogFormat.BatchHeaderBytes + LogFormat.Alignment;
         if (bytes > LogFormat.BatchBytesMax)
-            throw new ArgumentException($"a batch of {bytes} bytes is too large, allowed are at most "
+            throw new ArgumentException($"a batch of {bytes} bytes is too large; the limit is "
                 + $"{LogFormat.BatchBytesMax}");
         // A rare huge batch must not hold its memory for ever.
         if (_bytes.Length > BytesKept)

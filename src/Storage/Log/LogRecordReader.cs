@@ -15,7 +15,7 @@ internal static class LogRecordReader
         var header = LogRecordCodec.Header(record);
         if (!isWhole || header.Stream != stream || header.Position != position || header.Tag != slot.Tag)
             throw new StorageCorruptException(file.Path, slot.Offset,
-                $"an entry of stream {stream} at position {position} was expected");
+                $"an entry of stream {stream} at position {position}");
         return record.AsMemory(LogFormat.RecordHeaderBytes);
     }
 
@@ -28,7 +28,7 @@ internal static class LogRecordReader
         }
         catch (IOException failure)
         {
-            throw new StorageCorruptException(file.Path, offset, $"readable bytes: {failure.Message}", failure);
+            throw new StorageCorruptException(file.Path, offset, $"a successful read: {failure.Message}", failure);
         }
     }
 }

@@ -60,7 +60,7 @@ internal sealed class LogRecovery(IFileSystem files, string directory, AppendLog
         {
             if (i > 0 && numbers[i] != numbers[i - 1] + 1)
                 throw new StorageCorruptException(PathOf(numbers[i - 1] + 1), 0,
-                    "this segment is missing between others");
+                    "a log segment, but the file is missing");
             OpenSegment(numbers[i], isNewest: i == numbers.Count - 1);
         }
     }
@@ -106,7 +106,7 @@ internal sealed class LogRecovery(IFileSystem files, string directory, AppendLog
         var isEmpty = FirstNonZero(new LogSegmentWindow(file), LogFormat.SegmentHeaderBytes) < 0;
         file.Dispose();
         if (!isNewest || !isEmpty)
-            throw new StorageCorruptException(file.Path, 0, "a segment header was expected");
+            throw new StorageCorruptException(file.Path, 0, "a segment header");
         files.Delete(file.Path);
         files.SyncDirectory(directory);
     }
@@ -116,7 +116,7 @@ internal sealed class LogRecovery(IFileSystem files, string directory, AppendLog
         var (segment, header) = _found[at];
         if (header.FirstSequence != NextSequence || header.Salt != Salt)
             throw new StorageCorruptException(segment.File.Path, 0,
-                $"batch {NextSequence} of log {Salt:x16} was expected, not batch {header.FirstSequence} of log "
+                $"batch {NextSequence} of log {Salt:x16}, found batch {header.FirstSequence} of log "
                 + $"{header.Salt:x16}");
         var window = new LogSegmentWindow(segment.File);
         while (TryReadBatch(window, segment))
@@ -164,7 +164,7 @@ internal sealed class LogRecovery(IFileSystem files, string directory, AppendLog
                 body[offset..], Salt, header.Sequence, out var operation, out var payloadBytes);
             if (!isRecord || !Enum.IsDefined(operation.Type))
                 throw new StorageCorruptException(segment.File.Path, segment.Tail + offset,
-                    $"a record type of version {LogFormat.Version} was expected");
+                    $"a record type of version {LogFormat.Version}");
             if (operation.Type == LogRecordType.State)
             {
                 var state = body.Slice(offset + LogFormat.RecordHeaderBytes, payloadBytes).ToArray();
@@ -180,7 +180,7 @@ internal sealed class LogRecovery(IFileSystem files, string directory, AppendLog
     {
         if (next.FirstSequence != NextSequence)
             throw new StorageCorruptException(segment.File.Path, segment.Tail,
-                $"batch {NextSequence} was expected: the next segment begins with batch {next.FirstSequence}");
+                $"batch {NextSequence}, but the next segment begins with batch {next.FirstSequence}");
     }
 
     private void CheckNothingFollows(LogSegmentWindow window, LogSegment segment)
@@ -193,7 +193,7 @@ internal sealed class LogRecovery(IFileSystem files, string directory, AppendLog
             var head = window.At(offset, LogFormat.BatchHeaderBytes);
             if (LogFormat.TryReadBatchHeader(head, Salt, out var header) && header.Sequence > NextSequence)
                 throw new StorageCorruptException(segment.File.Path, segment.Tail,
-                    $"batch {NextSequence} was expected and was durable: batch {header.Sequence} follows at {offset}");
+                    $"batch {NextSequence}, which was synced because batch {header.Sequence} follows at {offset}");
         }
     }
 
@@ -246,7 +246,7 @@ internal sealed class LogRecovery(IFileSystem files, string directory, AppendLog
             for (var position = stream.BasePosition + 1; position <= stream.Last; position++)
                 if (!stream.Holds(position) || stream[position].Segment is null)
                     throw new StorageCorruptException(directory, 0,
-                        $"an entry of stream {stream.Id} at position {position} was expected");
+                        $"an entry of stream {stream.Id} at position {position}");
         }
     }
 

@@ -72,7 +72,7 @@ internal sealed class LogScrub(AppendLog log, ulong salt) : IScrub
         catch (IOException failure)
         {
             var damage = new StorageCorruptException(
-                segment.File.Path, from, $"readable bytes: {failure.Message}", failure);
+                segment.File.Path, from, $"a successful read: {failure.Message}", failure);
             Leave(segment, damage);
             throw damage;
         }
@@ -132,7 +132,7 @@ internal sealed class LogScrub(AppendLog log, ulong salt) : IScrub
             crc = Crc32C.Compute(_window.At(offset, Math.Min(PieceBytes, recordEnd - offset)), crc);
         return crc == expected
             ? LogFormat.RecordHeaderBytes + payloadBytes
-            : throw Damaged(segment, start, $"a record of CRC32C {expected:x8}, found {crc:x8}");
+            : throw Damaged(segment, start, $"a record with CRC32C {expected:x8}, found {crc:x8}");
     }
 
     private static StorageCorruptException Damaged(LogSegment segment, int offset, string expected) =>

@@ -72,7 +72,7 @@ internal static class ChunkCodec
     private static int CheckFrame(string name, int number, ReadOnlySpan<byte> chunk)
     {
         if (chunk.Length < HeaderBytes || BinaryPrimitives.ReadUInt32LittleEndian(chunk) != Magic)
-            throw new StorageCorruptException(name, 0, "a snapshot chunk's head");
+            throw new StorageCorruptException(name, 0, "the header of a snapshot chunk");
         if (chunk[4] > Version)
             throw new IOException($"{name}: snapshot chunk version {chunk[4]}, this node reads up to {Version}");
         uint crc = BinaryPrimitives.ReadUInt32LittleEndian(chunk[CrcOffset..]);

@@ -61,7 +61,8 @@ public sealed class RestoreInputTests : IDisposable
         var file = await WriteAsync();
         var bytes = await File.ReadAllBytesAsync(file);
         await File.WriteAllBytesAsync(file, bytes[..^7]);
-        await RefusedAsync($"{file}: damaged at offset {bytes.Length - 7}: a file of {bytes.Length} bytes");
+        await RefusedAsync($"{file}: corrupt data at offset {bytes.Length - 7}: "
+            + $"expected a file of {bytes.Length} bytes");
         File.Delete(file);
         await RefusedAsync($"{file}: is missing, but backup.json lists it");
 
@@ -91,7 +92,7 @@ public sealed class RestoreInputTests : IDisposable
         using (var held = BackupFolder.OpenToWrite(_directory))
         {
             var busy = Assert.Throws<IOException>(() => BackupFolder.OpenToWrite(_directory));
-            Assert.Contains("another process uses it", busy.Message);
+            Assert.Contains("in use by another process", busy.Message);
         }
         await File.WriteAllTextAsync(Path.Combine(_directory, "notes.txt"), "mine");
         var refusal = Assert.Throws<BackupException>(() => BackupFolder.OpenToWrite(_directory));

@@ -28,7 +28,7 @@ public sealed class DamageTests(UsedDirectory used) : IClassFixture<UsedDirector
     {
         using var trial = used.Damage();
         DamageTrial.Flip(trial.Log, DamageTrial.UsedBytes(trial.Log) / 2);
-        await trial.AssertRefusedAsync(trial.Log, "damaged at offset");
+        await trial.AssertRefusedAsync(trial.Log, "corrupt data at offset");
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class DamageTests(UsedDirectory used) : IClassFixture<UsedDirector
     {
         using var trial = used.Damage();
         DamageTrial.Flip(trial.Log, 20);
-        await trial.AssertRefusedAsync(trial.Log, "damaged at offset 0");
+        await trial.AssertRefusedAsync(trial.Log, "corrupt data at offset 0");
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class DamageTests(UsedDirectory used) : IClassFixture<UsedDirector
     {
         using var trial = used.Damage();
         DamageTrial.Flip(trial.Pages, 4_096);
-        await trial.AssertRefusedAsync(trial.Pages, "damaged at offset");
+        await trial.AssertRefusedAsync(trial.Pages, "corrupt data at offset");
     }
 
     [Fact]

@@ -45,7 +45,7 @@ public sealed class StartTests(OneNode running)
     {
         using var trial = new NodeTrial();
         var directory = running.Cluster.DirOf(0);
-        (await trial.RunAsync("--dir", directory)).AssertRefused(1, directory, "another process uses it");
+        (await trial.RunAsync("--dir", directory)).AssertRefused(1, directory, "in use by another process");
         await running.AssertServesAsync();
     }
 

@@ -31,7 +31,7 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
             return;
         IsArmed = false;
         OnMet();
-        throw new StorageCorruptException(directory, 0, "a record of the announced CRC32C");
+        throw new StorageCorruptException(directory, 0, "a record with a valid checksum");
     }
 
     private sealed class Reader(FragileStores owner, IStoreReader reader) : IStoreReader

@@ -93,7 +93,7 @@ public sealed class AppendLogCrashTests : IDisposable
             _files.Append(1, position, position, payloadBytes: 100);
         _files.Files.Delete(_files.Segment(1).Path);
         var error = Assert.Throws<StorageCorruptException>(_files.Reopen);
-        Assert.Contains("an entry of stream 1 at position 1 was expected", error.Message);
+        Assert.Contains("expected an entry of stream 1 at position 1", error.Message);
     }
 
     [Fact]

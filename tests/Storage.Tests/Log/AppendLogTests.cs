@@ -165,7 +165,7 @@ public sealed class AppendLogTests : IDisposable
             batch.SetState(1, [1]);
             batch.Append(1, position, 1, 1, default);
         }));
-        Assert.Contains($"stream 1: position {position} cannot be appended, allowed are 4 to 11", error.Message);
+        Assert.Contains($"stream 1: position {position} cannot be appended; it must be 4 to 11", error.Message);
         Assert.Equal(before, LogModel.Describe(Log));
         _files.Append(1, 11, 11);
     }

@@ -56,7 +56,7 @@ public sealed class NodeDirectoryTests : IDisposable
         {
             IOException refused = Assert.Throws<IOException>(() => NodeDirectory.Open(_root.Path));
             Assert.Contains(_root.Path, refused.Message, StringComparison.Ordinal);
-            Assert.Contains("another process uses it", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("in use by another process", refused.Message, StringComparison.Ordinal);
         }
         NodeDirectory.Open(_root.Path).Dispose();
     }

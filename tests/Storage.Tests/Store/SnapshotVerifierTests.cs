@@ -65,7 +65,7 @@ public sealed class SnapshotVerifierTests
             for (int number = 0; number < source.ChunkCount; number++)
                 verifier.Add(Chunk(source, number));
         });
-        Assert.Contains("a log page of CRC32C", damage.Message);
+        Assert.Contains("a log page with CRC32C", damage.Message);
     }
 
     private static List<byte[]> ChunksOf(
