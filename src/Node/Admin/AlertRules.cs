@@ -3,6 +3,7 @@ using ShardStore.Balancer;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Cluster;
+using ShardStore.Node.Events;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Routing;
 
@@ -48,7 +49,7 @@ internal static class AlertRules
                 yield return alert;
         }
         foreach (var stall in Stalls(reading))
-            yield return New("stall", Warning, stall.Text) with { SinceUnixMs = stall.AtMs };
+            yield return New("stall", Warning, EventText.Of(stall, reading.Names)) with { SinceUnixMs = stall.AtMs };
         foreach (var alert in BalancingAlerts.Of(reading, round))
             yield return alert;
         foreach (var alert in round is null ? [] : OfForecast(reading, round))
@@ -57,7 +58,7 @@ internal static class AlertRules
 
     /// <summary>Those of the last minutes: who is woken by one finds it still named.</summary>
     public static IEnumerable<EventRecord> Stalls(ClusterReading reading) => reading.View.Events
-        .Where(happened => happened.Kind == StallWatch.Kind && reading.UnixMs - happened.AtMs < StallShownMs);
+        .Where(happened => happened.Kind == EventKinds.Stall && reading.UnixMs - happened.AtMs < StallShownMs);
 
     private static IEnumerable<AlertView> OfNode(ClusterReading reading, NodeRecord node)
     {

@@ -17,7 +17,10 @@ internal static class PlacementAlerts
     private const long SettledAfterMs = 60_000;
 
     private static readonly string[] s_unsettlingEvents =
-        [MembershipReports.RestartKind, ElectionWatch.EventKind, EventKinds.Node, "founded", "maintenance", "drain"];
+    [
+        EventKinds.Restart, EventKinds.Election, EventKinds.Node, EventKinds.Bootstrap, EventKinds.Maintenance,
+        EventKinds.Drain,
+    ];
 
     public static IEnumerable<AlertView> Of(ClusterReading reading)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardStore.Node.Events;
 
 namespace ShardStore.Node.Cluster;
 
@@ -6,8 +7,6 @@ namespace ShardStore.Node.Cluster;
 /// event. Every node watches, because the failed node may have been the controller.</summary>
 public sealed class ElectionWatch
 {
-    public const string EventKind = "election";
-
     /// <summary>Fewer changes than this are only logged by the nodes that win.</summary>
     private const int ShardsMin = 3;
 
@@ -21,19 +20,20 @@ public sealed class ElectionWatch
     private ImmutableSortedDictionary<int, ShardRecord>? _seen;
     private (long First, long Last) _burstMs;
 
-    /// <summary>Returns the text of the event when a burst of changes has ended, and otherwise null.</summary>
-    public string? Look(MetaState state, long unixMs)
+    /// <summary>Returns the event when a burst of changes has ended, and otherwise null.</summary>
+    public EventFields? Look(MetaState state, long unixMs)
     {
         if (_seen is not null && _seen != state.Shards)
             NoteChanges(_seen, state, unixMs);
         _seen = state.Shards;
         if (_changes.Count == 0 || (unixMs - _burstMs.Last < QuietMs && unixMs - _burstMs.First < BurstMsMax))
             return null;
-        var text = _changes.Count < ShardsMin ? null
-            : $"{_changes.Count} shards elected a new leader; they were led by {Names(state, change => change.From)} "
-                + $"and are now led by {Names(state, change => change.To)}";
+        var data = _changes.Count < ShardsMin ? null : new EventFields(EventTypes.LeadersElected)
+        {
+            Elections = new(Leaders(state, change => change.From), Leaders(state, change => change.To)),
+        };
         _changes.Clear();
-        return text;
+        return data;
     }
 
     private void NoteChanges(ImmutableSortedDictionary<int, ShardRecord> seen, MetaState state, long unixMs)
@@ -52,7 +52,9 @@ public sealed class ElectionWatch
         }
     }
 
-    private string Names(MetaState state, Func<(int From, int To), int> side) => string.Join(
-        ", ", _changes.Values.CountBy(side).OrderBy(node => node.Key).Select(
-            node => $"{state.Nodes.GetValueOrDefault(node.Key)?.Name ?? $"node {node.Key}"} ({node.Value})"));
+    private ImmutableList<EventLeader> Leaders(MetaState state, Func<(int From, int To), int> side) =>
+    [
+        .. _changes.Values.CountBy(side).OrderBy(node => node.Key).Select(
+            node => new EventLeader(state.Nodes.GetValueOrDefault(node.Key)?.Name ?? $"node-{node.Key}", node.Value)),
+    ];
 }

@@ -77,12 +77,13 @@ internal static class MemberLedger
         if (maintenance.DurationMs > 0)
         {
             change.Set(node with { MaintenanceUntilMs = change.NowMs + maintenance.DurationMs });
+            var minutes = (int)(maintenance.DurationMs / 60_000);
             return change.Record(
-                "maintenance", $"{node.Name} is in maintenance for {maintenance.DurationMs / 60_000} min");
+                new EventFields(EventTypes.MaintenanceStarted) { Node = node.Name, Minutes = minutes });
         }
         change.Set(node with { MaintenanceUntilMs = 0 });
         return node.IsInMaintenance(change.NowMs)
-            ? change.Record("maintenance", $"the maintenance of {node.Name} was ended")
+            ? change.Record(new EventFields(EventTypes.MaintenanceEnded) { Node = node.Name })
             : MetaResult.Success;
     }
 

@@ -125,7 +125,8 @@ public sealed class MetaStateMachine : IGroupMachine
         });
         foreach (var shard in ClusterFounding.Shards(found))
             State.Set(Store, _index, shard);
-        return Record("founded", $"cluster {found.ClusterId}: {found.NodeCount} nodes, {found.Shards} shards");
+        var cluster = new EventCluster(found.ClusterId, found.NodeCount, found.Shards);
+        return Change.Record(new EventFields(EventTypes.ClusterBootstrapped) { Cluster = cluster });
     }
 
     private MetaResult Report(ReportLeaders reported)
@@ -148,7 +149,8 @@ public sealed class MetaStateMachine : IGroupMachine
         Set(State.Cluster! with { ReplicaCount = replicas.Count });
         return replicas.IsInitial || replicas.Count == before
             ? MetaResult.Success
-            : Record("replicas", $"the replica count was changed from {before} to {replicas.Count}");
+            : Change.Record(
+                new EventFields(EventTypes.ReplicaCountChanged) { Count = replicas.Count, PreviousCount = before });
     }
 
     private MetaResult Set(SetPolicy policy)
@@ -157,7 +159,7 @@ public sealed class MetaStateMachine : IGroupMachine
         if (policy.Replaces is { } replaces && replaces != current)
             return MetaResult.Refused($"version {replaces}: the policy is now at version {current}; read it again");
         State.Set(Store, _index, new PolicyRecord(current + 1, _nowMs, policy.Json));
-        return Record("policy", $"version {State.Policy!.Version} set");
+        return Change.Record(new EventFields(EventTypes.PolicyChanged) { Version = current + 1 });
     }
 
     /// <summary>No event: there is one each quarter of an hour, and the record has its own list.</summary>
@@ -183,7 +185,7 @@ public sealed class MetaStateMachine : IGroupMachine
                 + $"{UserRecords.LengthMax} are kept");
         }
         State.Set(Store, _index, next);
-        Record("users", $"version {next.Version} set: {next.Rules.Count} users");
+        Change.Record(new EventFields(EventTypes.UsersChanged) { Version = next.Version, Count = next.Rules.Count });
         return new MetaResult(true, "", next.Version);
     }
 
@@ -219,8 +221,6 @@ public sealed class MetaStateMachine : IGroupMachine
         State.AddHistory(Store, _index, history.Batch, (expires, _nowMs));
         return MetaResult.Success;
     }
-
-    private MetaResult Record(string kind, string text) => Change.Record(kind, text);
 
     private void Set(ClusterRecord cluster) => Change.Set(cluster);
 }

@@ -1,3 +1,5 @@
+using ShardStore.Node.Events;
+
 namespace ShardStore.Node.Cluster;
 
 /// <summary>Puts events into the cluster's record, one after the other, and again while nobody takes them: the meta
@@ -11,10 +13,10 @@ public sealed class Teller(MetaLink meta)
     private long _nextMicros;
 
     /// <summary>Those beyond the bound are dropped: the log of the process has them all.</summary>
-    public void Tell(string kind, string text)
+    public void Tell(EventFields data)
     {
         if (_waiting.Count < WaitingMax)
-            _waiting.Enqueue(new RecordEvent(kind, text));
+            _waiting.Enqueue(LegacyEventWriter.Command(data));
     }
 
     public void Tick(long nowMicros)

@@ -29,7 +29,7 @@ public sealed record EventFields(string Type)
     [JsonIgnore(Condition = WhenWritingNull)]
     public MoveHelp? Help { get; init; }
 
-    /// <summary>How long a veto lasts.</summary>
+    /// <summary>How long a veto or a maintenance lasts.</summary>
     [JsonIgnore(Condition = WhenWritingNull)]
     public int? Minutes { get; init; }
 
@@ -51,7 +51,35 @@ public sealed record EventFields(string Type)
     [JsonIgnore(Condition = WhenWritingNull)]
     public EventModel? OtherModel { get; init; }
 
-    /// <summary>A reason or an error, for people only.</summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public EventCluster? Cluster { get; init; }
+
+    /// <summary>The new version of the policy or of the users.</summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public long? Version { get; init; }
+
+    /// <summary>The number of users, or the new replica count.</summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public int? Count { get; init; }
+
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public int? PreviousCount { get; init; }
+
+    /// <summary>The version of the program that a node restarted with.</summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public string? Release { get; init; }
+
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public EventElections? Elections { get; init; }
+
+    /// <summary>How long a stall lasted.</summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public long? DurationMs { get; init; }
+
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public EventReplica? Replica { get; init; }
+
+    /// <summary>A reason, an error, a file or the phase of an event loop, for people only.</summary>
     [JsonIgnore(Condition = WhenWritingNull)]
     public string? Detail { get; init; }
 }
@@ -67,3 +95,14 @@ public sealed record EventAlert(string Kind, string Severity, int? Shard);
 
 /// <summary>Number 0 is the model that the nodes were started with.</summary>
 public sealed record EventModel(long Number, string Note = "");
+
+public sealed record EventCluster(string Id, int Nodes, int Shards);
+
+/// <summary>The nodes that led the affected shards before and after a burst of elections.</summary>
+public sealed record EventElections(ImmutableList<EventLeader> Before, ImmutableList<EventLeader> After);
+
+public sealed record EventLeader(string Node, int Shards);
+
+/// <summary>A corrupt or repaired replica. Shard 0 is the metadata group. After a repair, <paramref name="Index"/> is
+/// the applied index, and <paramref name="IsIdentical"/> is null if the contents could not be compared.</summary>
+public sealed record EventReplica(int Shard, long Index = 0, bool? IsIdentical = null);

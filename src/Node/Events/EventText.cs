@@ -1,5 +1,6 @@
 using System.Globalization;
 using ShardStore.Balancer;
+using ShardStore.Node.Cluster;
 using static ShardStore.Node.Events.EventTypes;
 
 namespace ShardStore.Node.Events;
@@ -8,6 +9,9 @@ namespace ShardStore.Node.Events;
 /// </summary>
 internal static class EventText
 {
+    public static string Of(EventRecord record, NodeNames names) =>
+        (record.Fields() is { } data ? Of(data, names) : null) ?? record.Text;
+
     /// <summary>Null for a type from a later release, whose stored text is shown instead.</summary>
     public static string? Of(EventFields data, NodeNames names) => data.Type switch
     {
@@ -42,8 +46,54 @@ internal static class EventText
             $"Rolled back to {Model(data.ActiveModel!)} and dropped {Model(data.OtherModel!)}{Detail(data, names)}",
         ModelDropped =>
             $"Dropped {Model(data.OtherModel!)}; {Model(data.ActiveModel!)} stays active{Detail(data, names)}",
+        ClusterBootstrapped => $"Bootstrapped cluster {data.Cluster!.Id} with {Count(data.Cluster.Nodes, "node")} and "
+            + Count(data.Cluster.Shards, "shard"),
+        PolicyChanged => $"Changed the policy to version {data.Version}",
+        UsersChanged => $"Changed the users to version {data.Version}, which has {Count(data.Count, "user")}",
+        ReplicaCountChanged => $"Changed the replica count from {data.PreviousCount} to {data.Count}",
+        MaintenanceStarted => $"Started maintenance of {data.Node} for {data.Minutes} min",
+        MaintenanceEnded => $"Ended the maintenance of {data.Node}",
+        NodeRestarted => $"{data.Node} restarted with version {data.Release}",
+        LeadersElected => $"{data.Elections!.Before.Sum(leader => leader.Shards)} shards elected a new leader; they "
+            + $"were led by {Leaders(data.Elections.Before)} and are now led by {Leaders(data.Elections.After)}",
+        ProcessPaused or RequestsSlow or EventLoopStalled or LogWriteStalled => $"{data.Node}: {Stall(data)}",
+        ReplicaCorrupt or ReplicaUnrepairable or ReplicaRepaired or LogCorrupt or LogRepaired => Corruption(data),
         _ => null,
     };
+
+    /// <summary>Without the node's name, for the node's own log.</summary>
+    public static string Stall(EventFields data, bool isOver = true)
+    {
+        var time = string.Create(CultureInfo.InvariantCulture, $"{data.DurationMs / 1000.0:0.0} s");
+        var took = isOver ? $"took {time}" : $"has taken {time} so far";
+        return data.Type switch
+        {
+            ProcessPaused => $"the process was paused or starved of CPU for {time}",
+            RequestsSlow => $"requests took up to {time}",
+            EventLoopStalled => $"an event loop iteration ({data.Detail}) {took}",
+            _ => $"a write to the log {took}",
+        };
+    }
+
+    public static string Corruption(EventFields data)
+    {
+        var group = data.Replica is { Shard: > 0 and var shard } ? $"shard {shard}" : "the metadata group";
+        return $"{data.Node}: " + data.Type switch
+        {
+            ReplicaCorrupt => $"{group}: {data.Detail}; fetching the replica again from a peer",
+            ReplicaUnrepairable => $"{group} has no other replica and cannot be repaired; restore it from a backup",
+            ReplicaRepaired => $"{group}: replaced by a copy from a peer, at index {data.Replica!.Index}"
+                + data.Replica.IsIdentical switch
+                {
+                    true => ", with identical content",
+                    false => "; its content differed, so reads from this replica may have been wrong while it was "
+                        + "corrupt",
+                    null => "",
+                },
+            LogCorrupt => $"the log: {data.Detail}; moving its live records to another segment",
+            _ => $"the log: {data.Detail} was discarded; no live data was lost",
+        };
+    }
 
     public static string Totals(OverloadCounts counts) => $"Overloads since {Time(counts.SinceMs)}: "
         + $"{counts.Avoided} avoided, {counts.Foreseen} occurred as forecast, {counts.Missed} missed, "
@@ -94,6 +144,11 @@ internal static class EventText
 
     private static string Model(EventModel model) => model.Number == 0 ? "the initial model"
         : model.Note.Length == 0 ? $"model {model.Number}" : $"model {model.Number} ({model.Note})";
+
+    private static string Leaders(IEnumerable<EventLeader> leaders) =>
+        string.Join(", ", leaders.Select(leader => $"{leader.Node} ({leader.Shards})"));
+
+    private static string Count(int? count, string noun) => $"{count} {noun}{(count == 1 ? "" : "s")}";
 
     private static string Detail(EventFields data, NodeNames names) =>
         string.IsNullOrEmpty(data.Detail) ? "" : $": {names.In(data.Detail)}";

@@ -31,6 +31,23 @@ public static class EventTypes
     public const string ModelPromoted = "modelPromoted";
     public const string ModelRolledBack = "modelRolledBack";
     public const string ModelDropped = "modelDropped";
+    public const string ClusterBootstrapped = "clusterBootstrapped";
+    public const string PolicyChanged = "policyChanged";
+    public const string UsersChanged = "usersChanged";
+    public const string ReplicaCountChanged = "replicaCountChanged";
+    public const string MaintenanceStarted = "maintenanceStarted";
+    public const string MaintenanceEnded = "maintenanceEnded";
+    public const string NodeRestarted = "nodeRestarted";
+    public const string LeadersElected = "leadersElected";
+    public const string ProcessPaused = "processPaused";
+    public const string RequestsSlow = "requestsSlow";
+    public const string EventLoopStalled = "eventLoopStalled";
+    public const string LogWriteStalled = "logWriteStalled";
+    public const string ReplicaCorrupt = "replicaCorrupt";
+    public const string ReplicaUnrepairable = "replicaUnrepairable";
+    public const string ReplicaRepaired = "replicaRepaired";
+    public const string LogCorrupt = "logCorrupt";
+    public const string LogRepaired = "logRepaired";
 
     /// <summary>The broader category of a type, which is all that releases before 1.2.0 recorded.</summary>
     public static string KindOf(string type) => type switch
@@ -44,6 +61,16 @@ public static class EventTypes
             EventKinds.Overload,
         AlertSent or AlertResolutionSent => EventKinds.Notice,
         ModelLoaded or ModelPromoted or ModelRolledBack or ModelDropped => EventKinds.Model,
+        ClusterBootstrapped => EventKinds.Bootstrap,
+        PolicyChanged => EventKinds.Policy,
+        UsersChanged => EventKinds.Users,
+        ReplicaCountChanged => EventKinds.Replicas,
+        MaintenanceStarted or MaintenanceEnded => EventKinds.Maintenance,
+        NodeRestarted => EventKinds.Restart,
+        LeadersElected => EventKinds.Election,
+        ProcessPaused or RequestsSlow or EventLoopStalled or LogWriteStalled => EventKinds.Stall,
+        ReplicaCorrupt or ReplicaUnrepairable or LogCorrupt => EventKinds.Corruption,
+        ReplicaRepaired or LogRepaired => EventKinds.Repair,
         _ => throw new ArgumentOutOfRangeException(nameof(type), type, "Unknown event type."),
     };
 }
@@ -57,4 +84,14 @@ public static class EventKinds
     public const string Overload = "overload";
     public const string Notice = "notice";
     public const string Model = "model";
+    public const string Bootstrap = "founded";
+    public const string Policy = "policy";
+    public const string Users = "users";
+    public const string Replicas = "replicas";
+    public const string Maintenance = "maintenance";
+    public const string Restart = "restart";
+    public const string Election = "election";
+    public const string Stall = "stall";
+    public const string Corruption = "damage";
+    public const string Repair = "repair";
 }

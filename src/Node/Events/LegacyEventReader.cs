@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using ShardStore.Balancer;
@@ -26,6 +27,13 @@ internal static class LegacyEventReader
         + @"(?: \((?<activeNote>.*?)\))?)";
     private const string Other = @"(?<other>the model of the start|model (?<otherId>\d{1,18})"
         + @"(?: \((?<otherNote>.*?)\))?)";
+    private const string Seconds = @"(?<seconds>\d{1,12})\.(?<tenths>\d) s";
+    private const string Group = @"(?<replica>the meta group|shard (?<group>\d{1,9}))";
+    private const string Before = @"(?:(?<before>\S+) \((?<beforeShards>\d{1,6})\)(?:, )?)+";
+    private const string After = @"(?:(?<after>\S+) \((?<afterShards>\d{1,6})\)(?:, )?)+";
+
+    /// <summary>A node that had not learned its name yet called itself by its number.</summary>
+    private const string Self = @"(?<node>node \d+|\S+)";
 
     private static readonly string[] TimeFormats =
         [LegacyEventWriter.AlertTimeFormat, LegacyEventWriter.OverloadTimeFormat];
@@ -56,9 +64,27 @@ internal static class LegacyEventReader
         Pattern(ModelPromoted, $"{Active} acts, {Other} runs along{Detail}"),
         Pattern(ModelRolledBack, $"back to {Active}: {Other} is gone{Detail}"),
         Pattern(ModelDropped, $"{Other} is gone, {Active} stays{Detail}"),
+        Pattern(ClusterBootstrapped, @"cluster (?<cluster>\S+): (?<nodes>\d{1,9}) nodes, (?<shards>\d{1,9}) shards"),
+        Pattern(PolicyChanged, @"version (?<version>\d{1,18}) set"),
+        Pattern(UsersChanged, @"version (?<version>\d{1,18}) set: (?<total>\d{1,9}) users"),
+        Pattern(ReplicaCountChanged, @"the replica count was changed from (?<previous>\d{1,9}) to (?<total>\d{1,9})"),
+        Pattern(MaintenanceStarted, $@"{Node} is in maintenance for (?<minutes>\d{{1,9}}) min"),
+        Pattern(MaintenanceEnded, $"the maintenance of {Node} was ended"),
+        Pattern(NodeRestarted, $"{Node} restarted with version (?<release>.+)"),
+        Pattern(LeadersElected, $"[^;]+; they were led by {Before} and are now led by {After}"),
+        Pattern(ProcessPaused, $"{Node}: the process stood still for {Seconds}, or got no core"),
+        Pattern(RequestsSlow, $"{Node}: requests took up to {Seconds}"),
+        Pattern(EventLoopStalled, $@"{Node}: a turn of the loop \((?<detail>.*)\) took {Seconds}"),
+        Pattern(LogWriteStalled, $"{Node}: a write to the log's disk took {Seconds}"),
+        Pattern(ReplicaCorrupt, $"{Self}: {Group}: (?<detail>.*); the replica is fetched anew from a peer"),
+        Pattern(ReplicaUnrepairable, $"{Self}: {Group} has no other copy and cannot be repaired; .*"),
+        Pattern(ReplicaRepaired, $@"{Self}: {Group}: replaced by a copy from a peer, at index (?<index>\d{{1,18}})"
+            + $"(?<content>{LegacyEventWriter.SameContent}|{LegacyEventWriter.OtherContent})?"),
+        Pattern(LogCorrupt, $"{Self}: the log: (?<detail>.*); what is live is moved away from it"),
+        Pattern(LogRepaired, $"{Self}: the log: (?<detail>.*) is given up, nothing that was live is lost"),
     }.ToLookup(entry => KindOf(entry.Type));
 
-    /// <summary>The event's fields, or null if it is free text, such as a report of corruption.</summary>
+    /// <summary>The event's fields, or null if its text has no known form.</summary>
     public static EventFields? Fields(this EventRecord record) => record.Data ?? Parse(record.Kind, record.Text);
 
     public static EventFields? Parse(string kind, string text)
@@ -93,8 +119,32 @@ internal static class LegacyEventReader
             : null,
         ActiveModel = ModelOf(match, "active"),
         OtherModel = ModelOf(match, "other"),
+        Cluster = Text(match, "cluster") is { } cluster
+            ? new EventCluster(cluster, (int)Number(match, "nodes")!, (int)Number(match, "shards")!)
+            : null,
+        Version = Number(match, "version"),
+        Count = (int?)Number(match, "total"),
+        PreviousCount = (int?)Number(match, "previous"),
+        Release = Text(match, "release"),
+        Elections = match.Groups["before"].Success
+            ? new EventElections(LeadersOf(match, "before"), LeadersOf(match, "after"))
+            : null,
+        DurationMs = (Number(match, "seconds") * 1000) + (Number(match, "tenths") * 100),
+        Replica = ReplicaOf(match),
         Detail = Text(match, "detail"),
     };
+
+    private static ImmutableList<EventLeader> LeadersOf(Match match, string group) =>
+    [
+        .. match.Groups[group].Captures.Zip(
+            Numbers(match, group + "Shards"), (node, shards) => new EventLeader(node.Value, (int)shards)),
+    ];
+
+    private static EventReplica? ReplicaOf(Match match) => match.Groups["replica"].Success
+        ? new EventReplica(
+            (int)(Number(match, "group") ?? 0), Number(match, "index") ?? 0,
+            Text(match, "content") is { } content ? content == LegacyEventWriter.SameContent : null)
+        : null;
 
     private static EventMove? MoveOf(Match match)
     {

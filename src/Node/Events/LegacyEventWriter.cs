@@ -7,11 +7,15 @@ namespace ShardStore.Node.Events;
 
 /// <summary>Writes an event's stored text exactly as releases 1.0.0 and 1.1.0 do. This is a storage format, not a
 /// message: during a rolling upgrade, all replicas of the metadata must store the same bytes, and older nodes parse
-/// these sentences. <see cref="EventText"/> has the wording that people see.</summary>
+/// these sentences. Types that were added in 1.2.0 are also stored as text only until the upgrade is complete.
+/// <see cref="EventText"/> has the wording that people see.</summary>
 internal static class LegacyEventWriter
 {
     public const string AlertTimeFormat = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
     public const string OverloadTimeFormat = "yyyy-MM-dd HH:mm:ss'Z'";
+    public const string SameContent = ", with equal content";
+    public const string OtherContent =
+        "; its content is another: reads at this replica may have been wrong while it was damaged";
 
     public static RecordEvent Command(EventFields data) => new(KindOf(data.Type), Text(data)) { Data = data };
 
@@ -22,7 +26,10 @@ internal static class LegacyEventWriter
         EventKinds.Overload => Overload(data, data.Overloads!),
         EventKinds.Notice => Notice(data, data.Alert!),
         EventKinds.Model => Model(data, Name(data.ActiveModel!), data.OtherModel!),
-        _ => Member(data),
+        EventKinds.Stall => $"{data.Node}: {Stall(data)}",
+        EventKinds.Corruption or EventKinds.Repair => $"{data.Node}: {Corruption(data)}",
+        EventKinds.Node or EventKinds.Drain or EventKinds.Maintenance or EventKinds.Restart => Member(data),
+        _ => Cluster(data),
     };
 
     public static string Verdict(MoveHelp? help) => help switch
@@ -43,8 +50,50 @@ internal static class LegacyEventWriter
         NodeJoined => $"{data.Node} entered as node {data.NodeNumber}",
         NodeRemoved => $"{data.Node} (node {data.NodeNumber}) was removed",
         DrainStarted => $"node {data.Node} is drained",
-        _ => $"node {data.Node} takes shards again",
+        DrainStopped => $"node {data.Node} takes shards again",
+        MaintenanceStarted => $"{data.Node} is in maintenance for {data.Minutes} min",
+        MaintenanceEnded => $"the maintenance of {data.Node} was ended",
+        _ => $"{data.Node} restarted with version {data.Release}",
     };
+
+    private static string Cluster(EventFields data) => data.Type switch
+    {
+        ClusterBootstrapped => $"cluster {data.Cluster!.Id}: {data.Cluster.Nodes} nodes, {data.Cluster.Shards} shards",
+        PolicyChanged => $"version {data.Version} set",
+        UsersChanged => $"version {data.Version} set: {data.Count} users",
+        ReplicaCountChanged => $"the replica count was changed from {data.PreviousCount} to {data.Count}",
+        _ => $"{data.Elections!.Before.Sum(leader => leader.Shards)} shards elected a new leader; they were led by "
+            + $"{Leaders(data.Elections.Before)} and are now led by {Leaders(data.Elections.After)}",
+    };
+
+    private static string Leaders(IEnumerable<EventLeader> leaders) =>
+        string.Join(", ", leaders.Select(leader => $"{leader.Node} ({leader.Shards})"));
+
+    private static string Stall(EventFields data)
+    {
+        var time = string.Create(CultureInfo.InvariantCulture, $"{data.DurationMs / 1000.0:0.0} s");
+        return data.Type switch
+        {
+            ProcessPaused => $"the process stood still for {time}, or got no core",
+            RequestsSlow => $"requests took up to {time}",
+            EventLoopStalled => $"a turn of the loop ({data.Detail}) took {time}",
+            _ => $"a write to the log's disk took {time}",
+        };
+    }
+
+    private static string Corruption(EventFields data)
+    {
+        var group = data.Replica is { Shard: > 0 and var shard } ? $"shard {shard}" : "the meta group";
+        return data.Type switch
+        {
+            ReplicaCorrupt => $"{group}: {data.Detail}; the replica is fetched anew from a peer",
+            ReplicaUnrepairable => $"{group} has no other copy and cannot be repaired; restore it from a backup",
+            ReplicaRepaired => $"{group}: replaced by a copy from a peer, at index {data.Replica!.Index}"
+                + data.Replica.IsIdentical switch { true => SameContent, false => OtherContent, null => "" },
+            LogCorrupt => $"the log: {data.Detail}; what is live is moved away from it",
+            _ => $"the log: {data.Detail} is given up, nothing that was live is lost",
+        };
+    }
 
     private static string Migration(EventFields data) => data is { Type: MigrationStarted, Move: { } move }
         ? $"#{data.Migration} {move.Kind} of shard {move.Shard} from node {move.From} to node {move.To}: {data.Detail}"

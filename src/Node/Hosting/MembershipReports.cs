@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using ShardStore.Node.Admin.Views;
 using ShardStore.Node.Cluster;
+using ShardStore.Node.Events;
 
 namespace ShardStore.Node.Hosting;
 
@@ -8,8 +9,6 @@ namespace ShardStore.Node.Hosting;
 /// restart, and elections in bulk. It runs on the first loop.</summary>
 internal sealed class MembershipReports
 {
-    public const string RestartKind = "restart";
-
     private const long LookMicros = 500_000;
 
     /// <summary>Nodes that are started together find each other sooner.</summary>
@@ -31,7 +30,10 @@ internal sealed class MembershipReports
         var state = node.Core.Meta.State;
         // The log shows an earlier start also where none of its entries is known to be committed yet.
         if (node.Core.Hosts.First.Group(ClusterFounding.MetaGroup)!.Raft.LastIndex.Value > 0)
-            node.Core.Teller.Tell(RestartKind, $"{node.Options.Id} restarted with version {ClusterViews.Version}");
+        {
+            node.Core.Teller.Tell(
+                new EventFields(EventTypes.NodeRestarted) { Node = node.Options.Id, Release = ClusterViews.Version });
+        }
         if (node.Options.Demands.Replicas is { } asked && state.Cluster is { ReplicaCount: > 0 and var count }
             && asked != count)
             ControllerLog.ReplicaCountDiffers(logger, asked, count);
@@ -44,8 +46,8 @@ internal sealed class MembershipReports
         _nextLookMicros = nowMicros + LookMicros;
         var core = _node.Core;
         LogAwaited([.. core.Bootstrap.Awaited], nowMicros);
-        if (_elections.Look(core.Meta.State, _node.Clock.WallMs) is { } text && core.Meta.IsLeader)
-            core.Teller.Tell(ElectionWatch.EventKind, text);
+        if (_elections.Look(core.Meta.State, _node.Clock.WallMs) is { } elections && core.Meta.IsLeader)
+            core.Teller.Tell(elections);
     }
 
     private void LogAwaited(int[] awaited, long nowMicros)

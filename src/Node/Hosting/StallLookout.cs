@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using ShardStore.Node.Events;
 
 namespace ShardStore.Node.Hosting;
 
@@ -30,15 +31,15 @@ internal sealed class StallLookout(NodeRuntime node, ILogger logger)
         var turns = node.Core.Hosts.All.Select(host => (Func<StallWatch.Activity>)(() =>
         {
             var (part, since) = host.Watch.Present;
-            return new StallWatch.Activity($"a turn of the loop ({part})", since);
+            return new StallWatch.Activity(EventTypes.EventLoopStalled, part, since);
         }));
         return new StallWatch(
             node.Clock,
             [
                 .. turns,
-                () => new StallWatch.Activity("a write to the log's disk", node.Committer.CommittingSinceMicros),
+                () => new StallWatch.Activity(EventTypes.LogWriteStalled, null, node.Committer.CommittingSinceMicros),
             ],
             what => ControllerLog.Stalled(logger, what),
-            what => first.Post(() => node.Core.Teller.Tell(StallWatch.Kind, $"{node.Options.Id}: {what}")));
+            stall => first.Post(() => node.Core.Teller.Tell(stall with { Node = node.Options.Id })));
     }
 }

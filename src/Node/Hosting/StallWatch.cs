@@ -1,16 +1,13 @@
-using System.Globalization;
 using ShardStore.Node.Clocks;
+using ShardStore.Node.Events;
 
 namespace ShardStore.Node.Hosting;
 
 /// <summary>Names what keeps this node from serving for seconds: says it while it lasts, and records it when it is
 /// over. Any thread may look or note, one at a time.</summary>
 internal sealed class StallWatch(
-    IClock clock, IReadOnlyList<Func<StallWatch.Activity>> activities, Action<string> say, Action<string> record)
+    IClock clock, IReadOnlyList<Func<StallWatch.Activity>> activities, Action<string> say, Action<EventFields> record)
 {
-    /// <summary>Of the events.</summary>
-    public const string Kind = "stall";
-
     /// <summary>What takes longer is a stall. Clients have long noticed, and leases are lost.</summary>
     public const long LongMicros = 2_000_000;
 
@@ -29,13 +26,13 @@ internal sealed class StallWatch(
         {
             var now = clock.MonotonicMicros;
             if (_lookedMicros != 0 && now - _lookedMicros >= LongMicros)
-                End($"the process stood still for {Seconds(now - _lookedMicros)}, or got no core");
+                End(Stall(EventTypes.ProcessPaused, now - _lookedMicros));
             _lookedMicros = now;
             for (var i = 0; i < _seen.Length; i++)
                 Look(ref _seen[i], activities[i](), now);
             if (_requests.WorstMicros != 0 && now - _requests.SeenMicros > QuietMicros)
             {
-                End($"requests took up to {Seconds(_requests.WorstMicros)}");
+                End(Stall(EventTypes.RequestsSlow, _requests.WorstMicros));
                 _requests = default;
             }
         }
@@ -58,25 +55,26 @@ internal sealed class StallWatch(
     {
         if (said.SinceMicros != 0 && said.SinceMicros != present.SinceMicros)
         {
-            End($"{said.What} took {Seconds(now - said.SinceMicros)}");
+            End(Stall(said.Type, now - said.SinceMicros, said.Phase));
             said = default;
         }
         if (said.SinceMicros != 0 || present.SinceMicros == 0 || now - present.SinceMicros < LongMicros)
             return;
         said = present;
-        say($"{present.What} has taken {Seconds(now - present.SinceMicros)} so far");
+        say(EventText.Stall(Stall(present.Type, now - present.SinceMicros, present.Phase), isOver: false));
     }
 
-    private void End(string what)
+    private void End(EventFields stall)
     {
-        say(what);
-        record(what);
+        say(EventText.Stall(stall));
+        record(stall);
     }
 
-    private static string Seconds(long micros) =>
-        (micros / 1_000_000.0).ToString("0.0", CultureInfo.InvariantCulture) + " s";
+    private static EventFields Stall(string type, long micros, string? phase = null) =>
+        new(type) { DurationMs = micros / 1000, Detail = phase };
 
-    /// <param name="What">For people.</param>
+    /// <param name="Type">The type of the event that is recorded if the activity stalls.</param>
+    /// <param name="Phase">What an event loop is doing.</param>
     /// <param name="SinceMicros">When it began; 0: nothing goes on.</param>
-    public readonly record struct Activity(string What, long SinceMicros);
+    public readonly record struct Activity(string Type, string? Phase, long SinceMicros);
 }

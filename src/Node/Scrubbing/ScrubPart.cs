@@ -1,4 +1,5 @@
 using ShardStore.Node.Cluster;
+using ShardStore.Node.Events;
 using ShardStore.Node.Replication;
 using ShardStore.Storage;
 using ShardStore.Storage.Log;
@@ -9,9 +10,6 @@ namespace ShardStore.Node.Scrubbing;
 /// tells of it. Owned by the loop.</summary>
 public sealed class ScrubPart
 {
-    /// <summary>Kind of the events that tell of damage.</summary>
-    public const string DamageKind = "damage";
-    private const string RepairKind = "repair";
     private readonly ReplicaHost _host;
     private readonly MetaLink _meta;
     private readonly StoreRepair _stores;
@@ -75,49 +73,36 @@ public sealed class ScrubPart
     private void OnFound(ReplicaGroup group, StoreDamage damage)
     {
         _found++;
-        var what = $"{Here}: {NameOf(group)}: {damage.Failure.Message}; fetching the replica again from a peer";
-        _teller.Tell(DamageKind, what);
-        FoundDamage?.Invoke(what);
+        var found = new EventFields(EventTypes.ReplicaCorrupt) { Replica = new((int)group.Id) };
+        Report(found with { Detail = damage.Failure.Message }, FoundDamage);
     }
 
     private void OnFound(LogDamage damage)
     {
         _found++;
-        var what = $"{Here}: the log: {damage.Failure.Message}; moving its live records to another segment";
-        _teller.Tell(DamageKind, what);
-        FoundDamage?.Invoke(what);
+        Report(new EventFields(EventTypes.LogCorrupt) { Detail = damage.Failure.Message }, FoundDamage);
     }
 
-    private void OnHopeless(ReplicaGroup group)
-    {
-        var what = $"{Here}: {NameOf(group)} has no other replica and cannot be repaired; restore it from a backup";
-        _teller.Tell(DamageKind, what);
-        FoundDamage?.Invoke(what);
-    }
+    private void OnHopeless(ReplicaGroup group) =>
+        Report(new EventFields(EventTypes.ReplicaUnrepairable) { Replica = new((int)group.Id) }, FoundDamage);
 
     private void OnRepaired(ReplicaGroup group, StoreDamage damage, bool? hasEqualContent)
     {
         _repaired++;
-        var content = hasEqualContent switch
-        {
-            true => ", with identical content",
-            false => "; its content differed, so reads from this replica may have been wrong while it was corrupt",
-            null => "",
-        };
-        var what = $"{Here}: {NameOf(group)}: replaced by a copy from a peer, at index {group.Raft.AppliedIndex}"
-            + content;
-        _teller.Tell(RepairKind, what);
-        RepairedDamage?.Invoke(what);
+        var replica = new EventReplica((int)group.Id, (long)group.Raft.AppliedIndex.Value, hasEqualContent);
+        Report(new EventFields(EventTypes.ReplicaRepaired) { Replica = replica }, RepairedDamage);
     }
 
     private void OnRepaired(LogDamage damage)
     {
         _repaired++;
-        var what = $"{Here}: the log: {damage.Failure.File} was discarded; no live data was lost";
-        _teller.Tell(RepairKind, what);
-        RepairedDamage?.Invoke(what);
+        Report(new EventFields(EventTypes.LogRepaired) { Detail = damage.Failure.File }, RepairedDamage);
     }
 
-    private static string NameOf(ReplicaGroup group) =>
-        group.Id == ClusterFounding.MetaGroup ? "the metadata group" : $"shard {group.Id}";
+    private void Report(EventFields data, Action<string>? log)
+    {
+        data = data with { Node = Here };
+        _teller.Tell(data);
+        log?.Invoke(EventText.Corruption(data));
+    }
 }

@@ -2,6 +2,7 @@ using ShardStore.Balancer;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Cluster;
+using ShardStore.Node.Events;
 using ShardStore.Node.Transport;
 
 namespace ShardStore.Node.Tests.Admin;
@@ -127,7 +128,7 @@ public sealed class PlacementEndpointTests : IAsyncLifetime
         Assert.Null(watch.Look(_cluster.State, _cluster.WallMs));
         Assert.Equal(
             "3 shards elected a new leader; they were led by n1 (2), n4 (1) and are now led by n2 (2), n3 (1)",
-            watch.Look(_cluster.State, _cluster.WallMs + 2_000));
+            EventText.Of(watch.Look(_cluster.State, _cluster.WallMs + 2_000)!, new NodeNames(_cluster.ViewOf(1))));
         Assert.Null(watch.Look(_cluster.State, _cluster.WallMs + 4_000));
     }
 

@@ -20,7 +20,7 @@ public sealed class EventTests
 
     private readonly TestCluster _cluster = new();
 
-    /// <summary>Every sentence that release 1.1.0 stores, and how it is shown now.</summary>
+    /// <summary>Every sentence that is stored without fields, and how it is shown now.</summary>
     public static TheoryData<string, string, string> Stored => new()
     {
         { "node", "n2 went down", "n2 went down" },
@@ -86,6 +86,54 @@ public sealed class EventTests
         },
         { "model", "back to model 1: model 2 is gone: worse", "Rolled back to model 1 and dropped model 2: worse" },
         { "model", "model 2 is gone, model 1 stays: worse", "Dropped model 2; model 1 stays active: worse" },
+        { "founded", "cluster cafe: 1 nodes, 48 shards", "Bootstrapped cluster cafe with 1 node and 48 shards" },
+        { "policy", "version 7 set", "Changed the policy to version 7" },
+        { "users", "version 2 set: 3 users", "Changed the users to version 2, which has 3 users" },
+        { "replicas", "the replica count was changed from 3 to 5", "Changed the replica count from 3 to 5" },
+        { "maintenance", "n2 is in maintenance for 30 min", "Started maintenance of n2 for 30 min" },
+        { "maintenance", "the maintenance of n2 was ended", "Ended the maintenance of n2" },
+        { "restart", "n2 restarted with version 1.2.0", "n2 restarted with version 1.2.0" },
+        {
+            "election", "12 shards elected a new leader; they were led by n1 (11), n4 (1) and are now led by n2 (12)",
+            "12 shards elected a new leader; they were led by n1 (11), n4 (1) and are now led by n2 (12)"
+        },
+        {
+            "stall", "n1: the process stood still for 20.5 s, or got no core",
+            "n1: the process was paused or starved of CPU for 20.5 s"
+        },
+        { "stall", "n1: requests took up to 3.0 s", "n1: requests took up to 3.0 s" },
+        { "stall", "n1: a turn of the loop (tick) took 2.1 s", "n1: an event loop iteration (tick) took 2.1 s" },
+        { "stall", "n1: a write to the log's disk took 4.0 s", "n1: a write to the log took 4.0 s" },
+        {
+            "damage", "n1: shard 3: f: damaged at offset 12: a page; the replica is fetched anew from a peer",
+            "n1: shard 3: f: damaged at offset 12: a page; fetching the replica again from a peer"
+        },
+        {
+            "damage", "node 1: the meta group has no other copy and cannot be repaired; restore it from a backup",
+            "node 1: the metadata group has no other replica and cannot be repaired; restore it from a backup"
+        },
+        {
+            "damage", "n1: the log: f: damaged at offset 0: batch 4; what is live is moved away from it",
+            "n1: the log: f: damaged at offset 0: batch 4; moving its live records to another segment"
+        },
+        {
+            "repair", "n1: shard 3: replaced by a copy from a peer, at index 40",
+            "n1: shard 3: replaced by a copy from a peer, at index 40"
+        },
+        {
+            "repair", "n1: shard 3: replaced by a copy from a peer, at index 40, with equal content",
+            "n1: shard 3: replaced by a copy from a peer, at index 40, with identical content"
+        },
+        {
+            "repair", "n1: shard 3: replaced by a copy from a peer, at index 40; its content is another: reads at "
+                + "this replica may have been wrong while it was damaged",
+            "n1: shard 3: replaced by a copy from a peer, at index 40; its content differed, so reads from this "
+                + "replica may have been wrong while it was corrupt"
+        },
+        {
+            "repair", "n1: the log: /d/log/2.log is given up, nothing that was live is lost",
+            "n1: the log: /d/log/2.log was discarded; no live data was lost"
+        },
     };
 
     [Theory]
@@ -106,6 +154,30 @@ public sealed class EventTests
         _cluster.Apply(new RecordEvent(kind, "any wording") { Data = LegacyEventReader.Parse(kind, text) });
         var reloaded = MetaState.Load(_cluster.Store).Events.Values.Last();
         Assert.Equal(shown, EventText.Of(reloaded.Fields()!, Reading().Names));
+    }
+
+    [Fact]
+    public void Every_type_has_a_stored_form_that_is_read_back()
+    {
+        var types = typeof(EventTypes).GetFields().Select(field => (string?)field.GetRawConstantValue());
+        var read = Stored.Select(row => LegacyEventReader.Parse((string)row[0], (string)row[1])?.Type);
+        Assert.Equal(types.Order(), read.Distinct().Order());
+    }
+
+    [Fact]
+    public void The_api_serves_versions_counts_durations_and_shards_as_fields()
+    {
+        Upgrade(TestCluster.Nodes);
+        _cluster.Apply(new SetReplicaCount(2));
+        Assert.Equal((EventTypes.ReplicaCountChanged, 2), (Views()[^1].Type, Views()[^1].ReplicaCount));
+        _cluster.Apply(new SetMaintenance(2, 120_000));
+        Assert.Equal(("n2", 120_000), (Views()[^1].Node, Views()[^1].DurationMs));
+        _cluster.Apply(new RecordEvent("policy", "version 7 set"));
+        Assert.Equal(7, Views()[^1].Version);
+        _cluster.Apply(new RecordEvent("stall", "n1: requests took up to 3.5 s"));
+        Assert.Equal(("warning", "n1", 3_500), (Views()[^1].Severity, Views()[^1].Node, Views()[^1].DurationMs));
+        _cluster.Apply(new RecordEvent("repair", "n1: shard 3: replaced by a copy from a peer, at index 40"));
+        Assert.Equal(("n1", 3), (Views()[^1].Node, Views()[^1].Shard));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using ShardStore.Node.Events;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Tests.Clocks;
 
@@ -12,18 +13,20 @@ public sealed class StallWatchTests
     private long _busySince;
 
     public StallWatchTests() =>
-        _watch = new StallWatch(_clock, [() => new("a turn (applying)", _busySince)], _said.Add, _recorded.Add);
+        _watch = new StallWatch(
+            _clock, [() => new(EventTypes.EventLoopStalled, "applying", _busySince)], _said.Add,
+            stall => _recorded.Add(EventText.Stall(stall)));
 
     [Fact]
     public void A_long_turn_is_told_while_it_lasts_and_recorded_when_it_is_over()
     {
         _busySince = _clock.MonotonicMicros;
         Pass(seconds: 20);
-        Assert.Equal(["a turn (applying) has taken 2.0 s so far"], _said);
+        Assert.Equal(["an event loop iteration (applying) has taken 2.0 s so far"], _said);
         Assert.Empty(_recorded);
         _busySince = 0;
         Pass(seconds: 1);
-        Assert.Equal(["a turn (applying) took 20.5 s"], _recorded);
+        Assert.Equal(["an event loop iteration (applying) took 20.5 s"], _recorded);
         Pass(seconds: 60);
         Assert.Single(_recorded);
     }
@@ -59,7 +62,7 @@ public sealed class StallWatchTests
         Pass(seconds: 1);
         _clock.Pass(20_000);
         _watch.Look();
-        Assert.Equal(["the process stood still for 20.0 s, or got no core"], _recorded);
+        Assert.Equal(["the process was paused or starved of CPU for 20.0 s"], _recorded);
     }
 
     private void Pass(int seconds)

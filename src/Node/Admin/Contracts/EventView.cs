@@ -29,4 +29,12 @@ public sealed record EventView
     public string? To { get; init; }
 
     public IReadOnlyList<long>? RecommendationIds { get; init; }
+
+    /// <summary>The new version of the policy or of the users.</summary>
+    public long? Version { get; init; }
+
+    public int? ReplicaCount { get; init; }
+
+    /// <summary>The duration of a stall, a maintenance or a veto.</summary>
+    public long? DurationMs { get; init; }
 }

@@ -3,6 +3,7 @@ using ShardStore.Balancer;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Admin.Overloads;
 using ShardStore.Node.Cluster;
+using ShardStore.Node.Events;
 using ShardStore.Node.Routing;
 
 namespace ShardStore.Node.Admin.Views;
@@ -38,7 +39,7 @@ internal static class ClusterViews
             ShardsWithoutLeader = unserved.Length,
             ReplicasPerShard = WantedReplicas(view),
             MigrationsRunning = view.Active.Count(),
-            Stalls = [.. AlertRules.Stalls(reading).Select(stall => stall.Text)],
+            Stalls = [.. AlertRules.Stalls(reading).Select(stall => EventText.Of(stall, reading.Names))],
             AlertsActive = alerts,
             Overloads = OverloadTally.Of(view.Events)?.ToView(),
             BalancerMode = Words.Camel(policy.Mode.ToString()),

@@ -8,8 +8,6 @@ namespace ShardStore.Node.Admin.Views;
 /// <summary>The event log of the metadata group, as the admin API serves it.</summary>
 internal static class EventViews
 {
-    private const string DamageKind = Scrubbing.ScrubPart.DamageKind;
-
     /// <summary>The newest <paramref name="countMax"/> events after a sequence number, oldest first.</summary>
     public static IReadOnlyList<EventView> After(ClusterReading reading, long after, int countMax)
     {
@@ -34,17 +32,20 @@ internal static class EventViews
     {
         Sequence = record.Id,
         UnixMs = record.AtMs,
-        Severity = record.Kind is DamageKind or StallWatch.Kind
+        Severity = record.Kind is EventKinds.Corruption or EventKinds.Stall
             || data?.Type is EventTypes.NodeDown or EventTypes.MigrationFailed ? "warning" : "info",
         Kind = record.Kind,
         Type = data?.Type,
         Text = (data is null ? null : EventText.Of(data, names)) ?? record.Text,
         Node = data?.Node,
-        Shard = data?.Move?.Shard ?? data?.Alert?.Shard,
+        Shard = data?.Move?.Shard ?? data?.Alert?.Shard ?? (data?.Replica is { Shard: > 0 } own ? own.Shard : null),
         MigrationId = data?.Migration,
         From = data?.Move is { From: > 0 } source ? names.Of(source.From) : null,
         To = data?.Move is { To: > 0 } target ? names.Of(target.To) : null,
         RecommendationIds = data?.Recommendations,
+        Version = data?.Version,
+        ReplicaCount = data?.Type == EventTypes.ReplicaCountChanged ? data.Count : null,
+        DurationMs = data?.DurationMs ?? (data?.Minutes * 60_000L),
     };
 
     private static EventMove? MoveOf(MetaView view, long id) =>
