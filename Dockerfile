@@ -20,22 +20,22 @@ FROM mcr.microsoft.com/dotnet/aspnet:10.0
 RUN apt-get update \
  && apt-get install -y --no-install-recommends libstdc++6 tzdata \
  && rm -rf /var/lib/apt/lists/*
-# A new volume takes over the folder's owner, so it must be right before VOLUME.
+# A new volume inherits the directory's owner, so the owner must be set before VOLUME.
 RUN mkdir -p /data /run/secrets && chown "$APP_UID:$APP_UID" /data /run/secrets
 VOLUME /data
 WORKDIR /app
 COPY --from=build /app .
 USER $APP_UID
-# Inside a container every address is its own; who may reach the ports is decided where they are published. Without TLS
-# and a password, as in compose.secure.yaml, publish them on a loopback or a private address only.
+# The node listens on all addresses of the container, so access depends on where you publish the ports. Unless you add
+# TLS and a password, as compose.secure.yaml does, publish them only on a loopback or private address.
 ENV SHARDSTORE_DIR=/data \
     SHARDSTORE_LISTEN=0.0.0.0:7001 \
     SHARDSTORE_PEER_LISTEN=0.0.0.0:7101 \
     SHARDSTORE_ADMIN_LISTEN=0.0.0.0:8001 \
     SHARDSTORE_ALLOW_REMOTE=true
 EXPOSE 7001 7101 8001
-# The image has neither curl nor wget: the program asks itself. Unhealthy means that this node does not work; that others
-# are down, `ctl status` and /readyz tell.
+# The image has neither curl nor wget, so the check uses `ctl health`. It covers only this node. Use `ctl status` or
+# /readyz to find out whether other nodes are down.
 HEALTHCHECK --interval=10s --timeout=10s --start-period=60s --start-interval=1s --retries=3 \
   CMD ["dotnet", "/app/shardstore.dll", "ctl", "health", "--admin", "http://127.0.0.1:8001"]
 STOPSIGNAL SIGTERM

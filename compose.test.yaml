@@ -1,6 +1,6 @@
-# Laid over compose.yaml by the tests, for machines whose engine has no way out and no registry.
-# build.network host: the build reaches the package registries as the machine does.
-# dns 127.0.0.1: the name of a stopped node fails at once, as on an engine with a working resolver.
+# The tests apply this on top of compose.yaml, for machines whose Docker engine has no outbound network or registry.
+# build.network host: the build reaches the package registries through the host's network.
+# dns 127.0.0.1: looking up a stopped node fails immediately, as it does with a working resolver.
 x-test: &test
   dns: 127.0.0.1
   build:

@@ -35,13 +35,13 @@ COLUMNS = ["relM1", "relM6", "relM12", "relM30", "relP12", "cover12", "F1 q90"]
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--data", required=True, help="folder with the trace CSV files")
-    parser.add_argument("--out", required=True, help="file to which one JSON line a variant is added")
+    parser.add_argument("--data", required=True, help="directory with the trace CSV files")
+    parser.add_argument("--out", required=True, help="file to which one JSON line per variant is appended")
     parser.add_argument("--hold-out", nargs="+", required=True, choices=traces.SOURCES, metavar="SOURCE",
-                        help="sources to leave out, one after the other")
+                        help="sources to hold out, each in turn")
     parser.add_argument("--steps", type=int, default=5_000, help="training steps of 256 windows at most")
     parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--only", nargs="+", choices=VARIANTS, metavar="VARIANT", help="these and no others")
+    parser.add_argument("--only", nargs="+", choices=VARIANTS, metavar="VARIANT", help="train only these variants")
     arguments = parser.parse_args()
     torch.set_num_threads(1)
     torch.use_deterministic_algorithms(True)

@@ -126,7 +126,7 @@ def _reports(path):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--data", required=True, help="folder with the trace CSV files")
+    parser.add_argument("--data", required=True, help="directory with the trace CSV files")
     parser.add_argument("--out", default=os.path.join(os.path.dirname(__file__), "..", "models"))
     parser.add_argument("--steps", type=int, default=6_000, help="training steps of 256 windows, at most")
     parser.add_argument("--seed", type=int, default=1)

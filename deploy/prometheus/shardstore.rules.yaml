@@ -25,7 +25,7 @@ groups:
         labels:
           severity: error
         annotations:
-          summary: "{{ $labels.node }} is not heard by the other nodes"
+          summary: "{{ $labels.node }} is not responding to the other nodes"
       - alert: ShardStoreShardsWithoutLeader
         expr: max by (job) (shardstore_shards_without_leader) > 0
         for: 10s
@@ -69,8 +69,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.node }} is expected to pass its CPU limit in {{ $value | humanizeDuration }}"
-          description: "`shardstore ctl recommendations` has the moves that would help; without any, see `ctl plan`."
+          summary: "{{ $labels.node }} is expected to exceed its CPU limit in {{ $value | humanizeDuration }}"
+          description: "`shardstore ctl recommendations` lists the moves that would help. If none does, run `ctl plan`."
       - alert: ShardStoreOverloaded
         expr: max by (job, node) (shardstore_node_cpu_share) > max by (job, node) (shardstore_node_cpu_limit_share)
         for: 5m

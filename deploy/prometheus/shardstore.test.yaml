@@ -19,7 +19,7 @@ tests:
         alertname: ShardStoreNodeDown
         exp_alerts:
           - exp_labels: { node: n2, severity: error }
-            exp_annotations: { summary: n2 is not heard by the other nodes }
+            exp_annotations: { summary: n2 is not responding to the other nodes }
   - name: an overload in twenty minutes, and one in an hour
     interval: 30s
     input_series:
@@ -33,8 +33,8 @@ tests:
         exp_alerts:
           - exp_labels: { node: n1, severity: warning }
             exp_annotations:
-              summary: n1 is expected to pass its CPU limit in 20m 0s
-              description: "`shardstore ctl recommendations` has the moves that would help; without any, see `ctl plan`."
+              summary: n1 is expected to exceed its CPU limit in 20m 0s
+              description: "`shardstore ctl recommendations` lists the moves that would help. If none does, run `ctl plan`."
   - name: a node over the limit that the controller reports
     interval: 30s
     input_series:
@@ -182,7 +182,7 @@ tests:
         exp_alerts:
           - exp_labels: { node: n2, severity: error }
             exp_annotations:
-              summary: "n2 is not heard by the other nodes"
+              summary: "n2 is not responding to the other nodes"
   - name: a placement that the cluster does not fix in time
     interval: 30s
     input_series:
