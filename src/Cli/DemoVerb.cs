@@ -12,7 +12,7 @@ internal static class DemoVerb
     private static readonly Setting<int> Nodes = Whole("nodes", "nodes", 5, (2, 16),
         "Number of nodes. If it equals the number of replicas, only leader transfers are possible.");
 
-    private static readonly Setting<int> Replicas = Whole("replicas", "copies", 3, (1, 7),
+    private static readonly Setting<int> Replicas = Whole("replicas", "replicas", 3, (1, 7),
         "Number of replicas of each shard.");
 
     private static readonly Setting<int> Shards = Whole("shards", "shards", 0, (2, 256),

@@ -209,9 +209,9 @@ internal static class SimulateVerb
     {
         var hasScenario = values.TryGet(Scenarios, out _);
         if (!values.TryGet(Trace, out var path))
-            return hasScenario ? null : throw new UsageException("--trace or --scenario is missing; give one of them");
+            return hasScenario ? null : throw new UsageException("--trace or --scenario is missing; specify one");
         return Directory.Exists(path) || File.Exists(path) ? path
-            : throw new UsageException(values.Refusal(Trace, "does not exist; give a folder with traces (*.csv)"));
+            : throw new UsageException(values.Refusal(Trace, "does not exist; specify a CSV file or a directory"));
     }
 
     private static BalancingPolicy PolicyOf(SettingValues values)

@@ -10,8 +10,8 @@ internal static class UsageText
         var command = parsed.CommandResult.Command;
         var complaint = parsed.Errors[0].Message.TrimEnd('.');
         if (parsed.UnmatchedTokens.Count > 0)
-            complaint = $"'{parsed.UnmatchedTokens[0]}' is not known here";
-        return $"{complaint}; {Allowed(command)} (more: shardstore {PathOf(parsed)}--help)";
+            complaint = $"'{parsed.UnmatchedTokens[0]}' is not recognized";
+        return $"{complaint}; {Allowed(command)} (see shardstore {PathOf(parsed)}--help)";
     }
 
     private static string Allowed(Command command)
@@ -19,10 +19,10 @@ internal static class UsageText
         var verbs = command.Subcommands.Where(verb => !verb.Hidden).Select(verb => verb.Name).ToArray();
         // A verb that does something by itself has options beside what is below it.
         if (verbs.Length > 0 && command.Action is null)
-            return "allowed are " + string.Join(", ", verbs);
+            return "expected one of " + string.Join(", ", verbs);
         var arguments = command.Arguments.Select(argument => argument.Name.ToUpperInvariant());
         var options = OptionsOf(command).Select(option => option.Name);
-        return "allowed are " + string.Join(", ", arguments.Concat(options).Concat(verbs));
+        return "expected one of " + string.Join(", ", arguments.Concat(options).Concat(verbs));
     }
 
     /// <summary>The command's own, and those that its ancestors allow below them.</summary>

@@ -80,7 +80,7 @@ public sealed class ModelTests : IAsyncLifetime
         await File.WriteAllTextAsync(path + ".sha256", new string('0', 64));
         await RefusedAsync(path, $"Model file {path} cannot be read");
         await File.WriteAllTextAsync(path, "text");
-        await RefusedAsync(path, $"Model file {path} is damaged");
+        await RefusedAsync(path, $"Model file {path} is corrupt");
         Assert.Empty(_admin.Requests);
     }
 

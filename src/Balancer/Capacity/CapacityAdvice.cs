@@ -45,18 +45,18 @@ public static class CapacityAdvice
         {
             var (name, seconds) = (unmoved.Names[node.Node], node.LastingBreachSeconds!.Value);
             yield return seconds == 0
-                ? $"Node {name} needs relief now: it is above {limit} CPU, and without any move would reach "
-                    + $"{Percent(node.UtilizationMax)}."
-                : $"Node {name} needs relief by {Time(outcome.StartMs + (long)(1000 * seconds))}: without any move it "
-                    + $"would pass {limit} CPU then, and reach {Percent(node.UtilizationMax)}.";
+                ? $"{name} is above {limit} CPU now, and would reach "
+                    + $"{Percent(node.UtilizationMax)} if nothing were moved."
+                : $"{name} would exceed {limit} CPU by {Time(outcome.StartMs + (long)(1000 * seconds))} and reach "
+                    + $"{Percent(node.UtilizationMax)} if nothing were moved.";
         }
         if (late.Count > NamedMax)
-            yield return $"So would {Count(late.Count - NamedMax, "other node")}, later.";
+            yield return $"{Count(late.Count - NamedMax, "other node")} would exceed the limit later.";
         if (late.Count == 0)
         {
             var fullest = unmoved.NodeScores.MaxBy(node => node.UtilizationMax);
-            yield return $"No node would pass {limit} CPU for {NodeLedger.LastingSeconds / 60:0} minutes even if "
-                + $"nothing were moved; {unmoved.Names[fullest.Node]} comes nearest with "
+            yield return $"No node would exceed {limit} CPU for {NodeLedger.LastingSeconds / 60:0} minutes even if "
+                + $"nothing were moved; {unmoved.Names[fullest.Node]} comes closest with "
                 + $"{Percent(fullest.UtilizationMax)}.";
         }
     }
@@ -65,25 +65,25 @@ public static class CapacityAdvice
     {
         var now = outcome.Now;
         if (now.Mode == BalancerMode.Off)
-            return "The balancer is off: nothing is moved but what is drained.";
+            return "The balancer is off, so only drains move shards.";
         var work = $"{Count(now.Score.Moves, "move")} and {Count(now.Score.LeaderTransfers, "leader transfer")}";
         var first = now.NodeScores.Where(node => node.LastingBreachSeconds is not null)
             .OrderBy(node => node.LastingBreachSeconds).Select(node => (NodeScore?)node).FirstOrDefault();
         if (first is not { } node)
-            return $"The balancer keeps every node below {Percent(now.Threshold)} but for moments, with {work}.";
+            return $"The balancer keeps every node below {Percent(now.Threshold)} except for brief peaks, with {work}.";
         var at = Time(outcome.StartMs + (long)(1000 * node.LastingBreachSeconds!.Value));
         return $"The balancer does not keep every node below {Percent(now.Threshold)}, with {work}: "
-            + $"{now.Names[node.Node]} is above it from {at} on, and all nodes together for "
-            + $"{Seconds(now.BreachSecondsPerDay)} a day.";
+            + $"{now.Names[node.Node]} first exceeds it at {at}, and the nodes spend a total of "
+            + $"{Seconds(now.BreachSecondsPerDay)} a day above it.";
     }
 
     private static IEnumerable<string> Full(CapacityOutcome outcome)
     {
         if (outcome.Now.FullMs is { } fullMs)
         {
-            yield return $"From {Time(fullMs)} on the cluster as a whole is above {Percent(outcome.Now.Threshold)} at "
-                + "times: then no move helps, only capacity, by the end "
-                + $"{Count(outcome.Now.MissingNodes, "more node")} of {Cores(outcome)} at least.";
+            yield return $"The cluster as a whole first exceeds {Percent(outcome.Now.Threshold)} at {Time(fullMs)}. "
+                + "Moves cannot fix that: by the end of the period, it needs at least "
+                + $"{Count(outcome.Now.MissingNodes, "more node")} of {Cores(outcome)}.";
         }
     }
 
@@ -99,8 +99,8 @@ public static class CapacityAdvice
             yield return Emptied(outcome);
         if (then.FullMs is { } fullMs)
         {
-            yield return $"That cluster, too, is above {Percent(then.Threshold)} as a whole at times, from "
-                + $"{Time(fullMs)} on.";
+            yield return $"Even with this change, the cluster as a whole exceeds {Percent(then.Threshold)}, first at "
+                + $"{Time(fullMs)}.";
         }
     }
 
@@ -117,7 +117,7 @@ public static class CapacityAdvice
         if (!outcome.Change.Drained.IsNone)
             parts.Add($"{outcome.DrainedName} drained");
         if (outcome.Change.Policy is not null)
-            parts.Add("the other policy");
+            parts.Add("the given policy");
         return "With " + string.Join(" and ", parts);
     }
 

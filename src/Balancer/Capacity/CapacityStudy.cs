@@ -69,9 +69,9 @@ public sealed class CapacityStudy
     private static void Check(CapacityInput input, CapacityChange change)
     {
         if (input.Days is < 1 or > DaysMax)
-            throw new CapacityException($"{input.Days} days are not allowed; 1 to {DaysMax} are");
+            throw new CapacityException($"cannot plan {input.Days} days; the range is 1 to {DaysMax}");
         if (change.AddedNodes is < 0 or > AddedMax)
-            throw new CapacityException($"{change.AddedNodes} more nodes are not allowed; 1 to {AddedMax} are");
+            throw new CapacityException($"cannot add {change.AddedNodes} nodes; the range is 1 to {AddedMax}");
         if (input.Snapshot.Shards.IsEmpty)
             throw new CapacityException("the cluster has no shards yet");
         var nodes = input.Snapshot.Nodes;
@@ -82,7 +82,7 @@ public sealed class CapacityStudy
         {
             throw new CapacityException(
                 $"no history yet: {input.HistorySteps} steps of {input.StepSeconds:0} s are known, and {needed} are "
-                + "needed; ask again later, or give the cluster its history with `ctl series import FILE`");
+                + "needed; try again later, or import a history with `ctl series import FILE`");
         }
         CheckHolders(input.Snapshot, change);
     }

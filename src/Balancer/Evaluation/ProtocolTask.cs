@@ -90,7 +90,9 @@ public sealed class ProtocolTask
             return $"{values.Length} points, at least {PointsMin} are needed";
         }
 
-        return values[..TrainCountOf(values.Length)].ContainsAnyExcept(values[0]) ? null : "constant in the train part";
+        return values[..TrainCountOf(values.Length)].ContainsAnyExcept(values[0])
+            ? null
+            : "constant in the training part";
     }
 
     /// <summary>Whether an overload comes in the <see cref="AlarmSteps"/> steps after a test origin.</summary>

@@ -49,8 +49,8 @@ public static class EarlyForecast
             StepSeconds, ForecastLevels.All, ErrorBand.Normal(deviations).Around(path, floor: 0), MethodName,
             climb is null ? ForecastState.NotEnoughHistory : ForecastState.Ok,
             climb is null
-                ? $"too little history, and no climb within the last {Whole(samples.Length * sampleSeconds)} s"
-                : $"too little history, but it has been climbing for {Whole(course.Samples * sampleSeconds)} s")
+                ? $"too little history, and no rise within the last {Whole(samples.Length * sampleSeconds)} s"
+                : $"too little history, but the load has been rising for {Whole(course.Samples * sampleSeconds)} s")
         {
             AgeSeconds = StepSeconds / 2.0,
             IsOneGuess = true,

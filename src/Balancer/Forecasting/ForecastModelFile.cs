@@ -25,7 +25,7 @@ public static class ForecastModelFile
             if (bytes > ModelBytesMax)
             {
                 throw new ForecastModelException(
-                    $"Model file {path} has {bytes} bytes, at most {ModelBytesMax} are expected.");
+                    $"Model file {path} has {bytes} bytes; the limit is {ModelBytesMax}.");
             }
 
             model = File.ReadAllBytes(path);
@@ -39,7 +39,7 @@ public static class ForecastModelFile
         if (actual != expected)
         {
             throw new ForecastModelException(
-                $"Model file {path} is damaged: its SHA-256 is {actual}, {expected} is expected.");
+                $"Model file {path} is corrupt: its SHA-256 is {actual} instead of {expected}.");
         }
 
         return model;
@@ -61,7 +61,7 @@ public static class ForecastModelFile
         if (digest.Length != DigestCharacters || !digest.All(char.IsAsciiHexDigit))
         {
             throw new ForecastModelException(
-                $"Checksum file {path} holds no SHA-256 of {DigestCharacters} hexadecimal digits.");
+                $"Checksum file {path} does not contain a SHA-256 of {DigestCharacters} hexadecimal digits.");
         }
 
         return digest;

@@ -130,14 +130,14 @@ public sealed class LstmForecaster : IDemandForecaster, IDisposable
         var forecast = Forecast(input, ForecastLevels.StepsMax);
         if (forecast.State != ForecastState.Ok)
         {
-            return $"answers a plain wave with nothing: {forecast.Reason}";
+            return $"cannot forecast a test sine wave: {forecast.Reason}";
         }
 
         for (var i = 1; i < forecast.Values.Length; i++)
         {
             if (i % ForecastLevels.Count != 0 && forecast.Values[i] < forecast.Values[i - 1])
             {
-                return "answers a plain wave with quantiles that cross";
+                return "returns crossing quantiles for a test sine wave";
             }
         }
 
@@ -213,7 +213,7 @@ public sealed class LstmForecaster : IDemandForecaster, IDisposable
 
             if (Scale == 0)
             {
-                return Flat(shape, steps, ForecastState.Ok, "the recent values do not move");
+                return Flat(shape, steps, ForecastState.Ok, "the recent values are constant");
             }
 
             if (failure is not null)
@@ -230,7 +230,7 @@ public sealed class LstmForecaster : IDemandForecaster, IDisposable
 
             return Usable && TensorPrimitives.IsFiniteAll<double>(values)
                 ? new QuantileForecast(shape.StepSeconds, ForecastLevels.All, values, ModelName, ForecastState.Ok)
-                : Flat(shape, steps, ForecastState.Fallback, "the model has no finite answer to this history");
+                : Flat(shape, steps, ForecastState.Fallback, "the model's output for this history is not finite");
         }
 
         private QuantileForecast Flat(SeriesShape shape, int steps, ForecastState state, string reason)

@@ -37,7 +37,7 @@ internal sealed class OnnxModel : IDisposable
         }
         catch (ForecastModelException e)
         {
-            throw new ForecastModelException($"{name} is refused by {e.Message}", e);
+            throw new ForecastModelException($"{name} was rejected by {e.Message}", e);
         }
 
         try
@@ -101,7 +101,7 @@ internal sealed class OnnxModel : IDisposable
     {
         if (session.Inputs() is not [var input] || session.Outputs() is not [var output])
         {
-            throw new ForecastModelException($"{name}: one input and one output are expected.");
+            throw new ForecastModelException($"{name} must have exactly one input and one output.");
         }
 
         CheckTensor(name, input, Features);

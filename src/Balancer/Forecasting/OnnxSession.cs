@@ -94,7 +94,7 @@ internal sealed partial class OnnxSession : SafeHandle
         // environment when it is loaded, which .NET's own methods do not change.
         if (SetEnvironment("ORT_DISABLE_TELEMETRY", "1", overwrite: 1) != 0)
         {
-            throw new ForecastModelException("ONNX Runtime's telemetry cannot be switched off: no memory.");
+            throw new ForecastModelException("ONNX Runtime's telemetry cannot be disabled: out of memory.");
         }
 
         var options = new EnvironmentCreationOptions

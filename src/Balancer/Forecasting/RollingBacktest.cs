@@ -125,9 +125,9 @@ internal sealed class RollingBacktest
         var loss = LossOf(_records.Length - 1, "");
         var mean = (loss.RelativeError + loss.RelativePinball) / 2;
         return ScoredForecasts == 0 ? "no forecast has been scored yet"
-            : !double.IsFinite(mean) ? "the load did not move: there is nothing to compare"
+            : !double.IsFinite(mean) ? "the load was constant, so there is nothing to compare"
             : string.Create(
-                CultureInfo.InvariantCulture, $"loss {mean:F2} of last-value over {ScoredForecasts} forecasts");
+                CultureInfo.InvariantCulture, $"loss {mean:F2} relative to naive over {ScoredForecasts} forecasts");
     }
 
     /// <summary>A candidate's loss over one reach with a long and a short memory, comparable between

@@ -16,7 +16,7 @@ internal static class AgentChecks
         if (!shape.Figures.SequenceEqual(known))
         {
             throw new AgentException("$.figures",
-                $"are {string.Join(", ", shape.Figures)}; this build has {string.Join(", ", known)}");
+                $"lists {string.Join(", ", shape.Figures)}; this release expects {string.Join(", ", known)}");
         }
 
         Row("$.means", shape.Means, known.Length);
@@ -25,7 +25,7 @@ internal static class AgentChecks
         {
             if (shape.Deviations[i] <= 0)
             {
-                throw new AgentException($"$.deviations[{i}]", $"{shape.Deviations[i]} is not allowed; above 0 is");
+                throw new AgentException($"$.deviations[{i}]", $"{shape.Deviations[i]} must be greater than 0");
             }
         }
 
@@ -38,7 +38,7 @@ internal static class AgentChecks
         var names = KnobArm.All.Select(arm => arm.Name).ToList();
         if (arms.Length < 2 || arms[0].Name != names[0])
         {
-            throw new AgentException("$.arms", $"two or more are needed, '{names[0]}' first");
+            throw new AgentException("$.arms", $"must have at least two entries, starting with '{names[0]}'");
         }
 
         for (var arm = 0; arm < arms.Length; arm++)
@@ -47,14 +47,14 @@ internal static class AgentChecks
             if (!names.Contains(arms[arm].Name))
             {
                 throw new AgentException(path + ".name",
-                    $"'{arms[arm].Name}' is not known; {string.Join(", ", names)} are");
+                    $"'{arms[arm].Name}' is not a known setting; use one of {string.Join(", ", names)}");
             }
 
             var members = arms[arm].Members;
             if (arm == 0 ? members.Length != 0 : members.Length is < MembersMin or > MembersMax)
             {
-                throw new AgentException(path + ".members", $"{members.Length} are not allowed; "
-                    + (arm == 0 ? "the policy itself has none" : $"{MembersMin} to {MembersMax} are"));
+                throw new AgentException(path + ".members", $"has {members.Length} entries; "
+                    + (arm == 0 ? "the untuned setting must have none" : $"it must have {MembersMin} to {MembersMax}"));
             }
 
             for (var member = 0; member < members.Length; member++)
@@ -90,7 +90,7 @@ internal static class AgentChecks
             if (!(Math.Abs(row[i]) <= WeightMax))
             {
                 throw new AgentException($"{path}[{i}]",
-                    $"{row[i]} is not allowed; {-WeightMax} to {WeightMax} is");
+                    $"{row[i]} is out of range; it must be from {-WeightMax} to {WeightMax}");
             }
         }
     }

@@ -49,7 +49,7 @@ public static class AgentDocument
         var actual = Digest(json);
         return actual == expected
             ? Parse(Encoding.UTF8.GetString(json))
-            : throw new AgentException("$", $"its SHA-256 is {actual}; '{expected}' is expected");
+            : throw new AgentException("$", $"its SHA-256 is {actual}, but its checksum file says '{expected}'");
     }
 
     public static string Digest(byte[] json) => Convert.ToHexStringLower(SHA256.HashData(json));
@@ -63,7 +63,7 @@ public static class AgentDocument
         }
         catch (JsonException error)
         {
-            throw new AgentException(error.Path ?? "$", "has a value of the wrong type, or is no JSON", error);
+            throw new AgentException(error.Path ?? "$", "is not valid JSON or has the wrong type", error);
         }
 
         if (shape is null)
@@ -73,7 +73,7 @@ public static class AgentDocument
 
         if (shape.Format != Format)
         {
-            throw new AgentException("$.format", $"{shape.Format} is not known to this build; {Format} is");
+            throw new AgentException("$.format", $"{shape.Format} is not supported; the format must be {Format}");
         }
 
         AgentChecks.Check(shape);

@@ -7,23 +7,23 @@ public static class ClusterContext
     /// <summary>What each figure says, in their order; completes "mostly for …".</summary>
     public static readonly IReadOnlyList<(string Name, string Words)> Figures =
     [
-        ("level", "how full the nodes are on average"),
-        ("spread", "how much fuller the fullest node is"),
-        ("over", "the time over the threshold lately"),
-        ("uncertainty", "how wide the forecasts are"),
-        ("trusted", "the share of load with forecasts to trust"),
-        ("missed", "how much load outran its forecast"),
-        ("foresight", "how much better than no change the forecasts were"),
+        ("level", "the mean utilization of the nodes"),
+        ("spread", "how far the busiest node is above the mean"),
+        ("over", "the recent time over the threshold"),
+        ("uncertainty", "the width of the forecast ranges"),
+        ("trusted", "the share of the load that has reliable forecasts"),
+        ("missed", "how much of the load exceeded its forecast"),
+        ("foresight", "how much better the forecasts were than the last value"),
         ("volatility", "how much shards change within a quarter of an hour"),
-        ("swing", "the change of all load that is forecast"),
+        ("swing", "the forecast change in total load"),
         ("skew", "how large the largest shard is"),
         ("moves", "the replica moves of the last hour"),
         ("transfers", "the leader transfers of the last hour"),
         ("reversals", "the moves undone in the last hour"),
         ("move-time", "how long moving a shard takes"),
-        ("act", "how careful the policy itself is"),
-        ("trust", "how much the policy itself trusts targets"),
-        ("room", "how much room the policy itself leaves"),
+        ("act", "the policy's actQuantile"),
+        ("trust", "the policy's trustQuantile"),
+        ("room", "the headroom that the policy leaves"),
     ];
 
     /// <summary>The last ones tell of the policy, not of the cluster.</summary>

@@ -96,7 +96,7 @@ internal static class SeriesCommand
             return;
         var folder = Path.GetDirectoryName(Path.GetFullPath(path));
         if (Directory.Exists(path) || !Directory.Exists(folder))
-            throw new UsageException(values.Refusal(Out, "must be a file in a folder that exists"));
+            throw new UsageException(values.Refusal(Out, "must be a file in an existing directory"));
         if (File.Exists(path) && !isForced)
             throw new UsageException(values.Refusal(Out, "already exists; choose another file or use --force"));
     }

@@ -23,7 +23,7 @@ internal sealed partial class SeriesImportRun(AdminClient client, LoadMeasure me
         var columns = Columns(trace, path, [.. shards.Select(shard => shard.Id)]);
         var (first, skipped) = CheckTimes(trace, path, cluster);
         if (trace.Gaps is { } gaps)
-            errors.WriteLine($"shardstore: {gaps}; they stay gaps in the history");
+            errors.WriteLine($"shardstore: {gaps}; they are imported as gaps");
         var total = new SeriesImportView { Added = 0, Known = 0, TooOld = skipped * columns.Count };
         foreach (var some in columns.Chunk(Math.Max(1, ValuesMax / (trace.TimesS.Count - skipped))))
         {
@@ -53,7 +53,7 @@ internal sealed partial class SeriesImportRun(AdminClient client, LoadMeasure me
     private static TraceFile Load(string path)
     {
         if (!File.Exists(path))
-            throw new UsageException($"FILE '{path}': does not exist; give a CSV trace");
+            throw new UsageException($"FILE '{path}': does not exist; specify a CSV trace");
         try
         {
             return TraceFile.Load(path, LoadCode.LargestValue);
@@ -102,13 +102,13 @@ internal sealed partial class SeriesImportRun(AdminClient client, LoadMeasure me
         var found = trace.TimesS[1] - trace.TimesS[0];
         if (Math.Abs(found - step) > 1e-6)
         {
-            throw Problem(path, trace.Lines[1], $"is {Text(found)} s after the previous line; the forecast step of "
-                + $"this cluster is {step} s");
+            throw Problem(path, trace.Lines[1], $"is {Text(found)} s after the previous line; rows must be one "
+                + $"forecast step apart, which is {step} s in this cluster");
         }
         if (trace.TimesS[0] < 0 || trace.TimesS[0] % step != 0)
         {
             throw Problem(path, trace.Lines[0], $"timestamp {Text(trace.TimesS[0])}: must be a multiple of {step}, in "
-                + "unix seconds");
+                + "Unix seconds");
         }
         var now = cluster.UnixMs / 1000.0;
         for (var i = 0; i < trace.TimesS.Count; i++)

@@ -58,7 +58,7 @@ public sealed class DevCluster(DevOptions options)
     private async Task AnnounceAsync(IReadOnlyList<NodeOptions> nodes)
     {
         new DevWelcome(nodes).Write(Console.Out, await AskAsync(nodes[0]));
-        Console.WriteLine("Ctrl-C ends the cluster" + (options.Dir is null ? " and deletes its data." : "."));
+        Console.WriteLine("Ctrl-C stops the cluster" + (options.Dir is null ? " and deletes its data." : "."));
     }
 
     /// <summary>What was there before may have another number of shards than a new cluster would; and another password,

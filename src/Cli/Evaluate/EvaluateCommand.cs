@@ -63,7 +63,7 @@ internal static class EvaluateCommand
     {
         var path = values.Get(Source);
         if (!Directory.Exists(path) && !File.Exists(path))
-            throw new UsageException(values.Refusal(Source, "does not exist; give a folder with trace files (*.csv)"));
+            throw new UsageException(values.Refusal(Source, "does not exist; specify a CSV file or a directory"));
         var isWithout = values.TryGet(Model, out var model) && model == NoModel;
         return new EvaluateOptions
         {

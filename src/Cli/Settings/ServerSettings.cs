@@ -28,11 +28,11 @@ internal static class ServerSettings
         Parameter("client-output-buffer-limit", "limits", "pubsub, hard limit, soft limit and seconds, with spaces",
             "Unread output after which a subscriber is disconnected.") with { DefaultWords = "pubsub 32mb 8mb 60" },
         Parameter("slowlog-log-slower-than", "microseconds", "a whole number from -1",
-            "Duration from which a command is added to the slow log; -1 disables the log."),
-        Parameter("slowlog-max-len", "entries", "a whole number from 0 to 100000", "Length of the slow log."),
+            "Commands that take at least this long are added to the slow log; -1 disables the log."),
+        Parameter("slowlog-max-len", "entries", "a whole number from 0 to 100000", "Maximum length of the slow log."),
         Parameter("latency-monitor-threshold", "ms", "a whole number from 0",
-            "Duration from which LATENCY records a command; 0 disables the monitor."),
-        Parameter("acllog-max-len", "entries", "a whole number from 0 to 10000", "Length of the ACL log."),
+            "LATENCY records commands that take at least this long; 0 disables the monitor."),
+        Parameter("acllog-max-len", "entries", "a whole number from 0 to 10000", "Maximum length of the ACL log."),
     ];
 
     public static IReadOnlyList<Setting> All { get; } = [LogLevel, .. s_parameters];

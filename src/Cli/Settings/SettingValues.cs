@@ -16,7 +16,7 @@ public sealed class SettingValues(
             return value;
         if (setting.Default is { } standard)
             return standard.Value;
-        throw new UsageException($"--{setting.Name} is missing; give {setting.Allowed}");
+        throw new UsageException($"--{setting.Name} is missing; specify {setting.Allowed}");
     }
 
     /// <summary>False when nothing was given.</summary>
@@ -38,7 +38,7 @@ public sealed class SettingValues(
             return null;
         var folder = Path.GetDirectoryName(Path.GetFullPath(path));
         if (Directory.Exists(path) || !Directory.Exists(folder))
-            throw new UsageException(Refusal(setting, "must be a file in a folder that exists"));
+            throw new UsageException(Refusal(setting, "must be a file in an existing directory"));
         return path;
     }
 

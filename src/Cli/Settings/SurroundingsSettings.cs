@@ -58,7 +58,7 @@ public static class SurroundingsSettings
             throw new UsageException(values.Refusal(AlertTokenFile, $"is for --{AlertUrl.Name}, which is missing"));
         return File.Exists(path)
             ? System.IO.Path.GetFullPath(path)
-            : throw new UsageException(values.Refusal(AlertTokenFile, "must be a file that exists"));
+            : throw new UsageException(values.Refusal(AlertTokenFile, "must be an existing file"));
     }
 
     private static IPEndPoint? AgentAddress(SettingValues values)

@@ -95,14 +95,14 @@ internal static class PlacementAlerts
             return "Repair is suspended during maintenance.";
         return graceSeconds > 0
             ? $"They are rebuilt on other nodes once a node has been silent for {graceSeconds:0} s."
-            : "Repair is switched off (limits.repairAfterSeconds): start or drain the node that is down.";
+            : "Repair is disabled (limits.repairAfterSeconds): start or drain the node that is down.";
     }
 
     private static string? WhyNothingStarts(ClusterReading reading) => reading.Policy switch
     {
-        { Mode: BalancerMode.Off } => "No move starts by itself, because the policy's mode is off.",
+        { Mode: BalancerMode.Off } => "No move starts automatically, because the policy's mode is off.",
         _ when reading.View.Level < CommandLevel.Release12 => "No move starts until all nodes run this release.",
-        { Execution: ExecutionMode.Approve } => "The moves wait for approval: see ctl recommendations.",
+        { Execution: ExecutionMode.Approve } => "The moves are waiting for approval: see ctl recommendations.",
         { Execution: ExecutionMode.Advise } => "The policy only advises: see ctl recommendations.",
         _ => null,
     };

@@ -58,7 +58,7 @@ internal sealed class BacktestBeside
                 // Not to wait for anything, but to leave the core to others.
                 Thread.Sleep(RestFactor * step.Elapsed);
                 if (_isStopped)
-                    throw new OperationCanceledException("nobody waits for this backtest any more");
+                    throw new OperationCanceledException("the backtest was canceled");
                 step.Restart();
             });
         }

@@ -72,7 +72,7 @@ internal static class RecommendationLedger
         if (RecommendationRules.Find(change.State, end.Id) is not { State: RecommendationState.Approved } known
             || known.IsApprovedAt(change.NowMs))
         {
-            return MetaResult.Refused($"recommendation {end.Id} has no approval that has run out");
+            return MetaResult.Refused($"recommendation {end.Id} has no expired approval");
         }
         var halves = Halves(change, known);
         foreach (var record in halves)
@@ -112,7 +112,7 @@ internal static class RecommendationLedger
         if (RecommendationRules.Find(change.State, judge.Id)
             is not { State: RecommendationState.Done, Outcome: null } record)
         {
-            return MetaResult.Refused($"recommendation {judge.Id} has no move that waits for a judgement");
+            return MetaResult.Refused($"recommendation {judge.Id} has no move that is waiting to be evaluated");
         }
         change.Set(record with { Outcome = judge.Outcome });
         return change.Record(EventOf(EventTypes.RecommendationEvaluated, [record]) with { Help = judge.Outcome.Help });

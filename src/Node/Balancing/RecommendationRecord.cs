@@ -87,8 +87,8 @@ public sealed record RecommendationRecord
         var record = JsonSerializer.Deserialize(json, MetaJson.Default.RecommendationRecord)!;
         if (record.Format > FormatKnown)
         {
-            throw new InvalidDataException($"recommendation {record.Id}: format {record.Format} is not known to this "
-                + $"build; 1 to {FormatKnown} is");
+            throw new InvalidDataException($"recommendation {record.Id}: format {record.Format} is not supported; "
+                + $"this release reads 1 to {FormatKnown}");
         }
         return record.Rejected.IsDefault ? record with { Rejected = [] } : record;
     }

@@ -55,7 +55,7 @@ public static class RecommendationRules
             return null;
         if (VetoOf(state, start.Shard, nowMs) is { } veto)
         {
-            return $"shard {start.Shard} is to stay until {Time(veto.VetoedUntilMs)}: recommendation {veto.Id} was "
+            return $"shard {start.Shard} cannot move until {Time(veto.VetoedUntilMs)}: recommendation {veto.Id} was "
                 + "vetoed";
         }
         var isAllowed = !recommended.NeedsApproval || Open(state, MoveOf(start))?.IsApprovedAt(nowMs) == true;
@@ -157,8 +157,8 @@ public static class RecommendationRules
         return record.State switch
         {
             RecommendationState.Proposed => $"{what} is proposed",
-            RecommendationState.Approved => $"{what} is approved already, until {Time(record.ApprovedUntilMs)}",
-            RecommendationState.Vetoed => $"{what} is vetoed already, until {Time(record.VetoedUntilMs)}",
+            RecommendationState.Approved => $"{what} is already approved until {Time(record.ApprovedUntilMs)}",
+            RecommendationState.Vetoed => $"{what} is already vetoed until {Time(record.VetoedUntilMs)}",
             RecommendationState.Executing => $"{what} is being carried out by migration {record.Migration}",
             RecommendationState.Done => $"{what} was carried out by migration {record.Migration}",
             RecommendationState.Failed => $"{what} failed in migration {record.Migration}",

@@ -30,6 +30,9 @@ public sealed partial class PublishRelay(IPeerTransport transport, ChannelBoard 
     /// </summary>
     public Func<bool> IsAcknowledged { get; init; } = () => true;
 
+    /// <summary>The name of a node, for the log.</summary>
+    public Func<int, string> NameOf { get; init; } = node => $"node-{node}";
+
     public ILogger Logger { get; init; } = NullLogger.Instance;
 
     /// <summary>Messages given up without an acknowledgement, counted once for each node.</summary>
@@ -111,7 +114,7 @@ public sealed partial class PublishRelay(IPeerTransport transport, ChannelBoard 
         if (inbox.Receive(chunk) is not (> 0 and var closed))
             return;
         Interlocked.Add(ref _closedCount, closed);
-        SubscribersClosed(Logger, closed, fromNode);
+        SubscribersClosed(Logger, closed, NameOf(fromNode));
     }
 
     /// <summary>Must be called before the next connection to that node carries anything.</summary>
@@ -141,14 +144,14 @@ public sealed partial class PublishRelay(IPeerTransport transport, ChannelBoard 
         if (_nowMs < _nextWarningMs)
             return;
         _nextWarningMs = _nowMs + WarningPauseMs;
-        post(() => MessagesDropped(Logger, count, node, total));
+        post(() => MessagesDropped(Logger, count, NameOf(node), total));
     }
 
     [LoggerMessage(120, LogLevel.Warning,
-        "Dropped {Count} published messages because node {Node} is unreachable or too slow ({Total} since startup)")]
-    private static partial void MessagesDropped(ILogger logger, int count, int node, long total);
+        "Dropped {Count} published messages because {Node} is unreachable or too slow ({Total} since startup)")]
+    private static partial void MessagesDropped(ILogger logger, int count, string node, long total);
 
     [LoggerMessage(121, LogLevel.Warning,
-        "Disconnected {Count} subscribers because messages published on node {Node} were lost")]
-    private static partial void SubscribersClosed(ILogger logger, int count, int node);
+        "Disconnected {Count} subscribers because messages published on {Node} were lost")]
+    private static partial void SubscribersClosed(ILogger logger, int count, string node);
 }

@@ -47,19 +47,19 @@ internal sealed class ControlExecution(ReplicaHost host, ControlRequest question
     {
         var written = request.Reply.Written;
         if (written.StartsWith("-MOVED "u8))
-            return ControlPlane.Failure(question.Id, $"shard {question.Shard} is led elsewhere");
+            return ControlPlane.Failure(question.Id, $"shard {question.Shard} is led by another node");
         if (written.Length <= ReplyBytesMax)
             return new ControlReply { Id = question.Id, Ok = true, Reply = written.ToArray() };
         if (question.Slot >= 0)
         {
-            return ControlPlane.Failure(question.Id, "the answer is too long to be passed on") with
+            return ControlPlane.Failure(question.Id, "the reply is too large to forward") with
             {
                 MayBeDone = request.IsWrite,
             };
         }
         request.Reply.Clear();
-        request.Reply.WriteError($"ERR shard {question.Shard} has moved meanwhile, and its answer is too long to be "
-            + "passed on; ask again");
+        request.Reply.WriteError($"ERR shard {question.Shard} has moved, and its reply is too large to forward; "
+            + "retry the command");
         return new ControlReply { Id = question.Id, Ok = true, Reply = request.Reply.Written.ToArray() };
     }
 }

@@ -42,7 +42,7 @@ public sealed class ControlHandler(ReplicaHosts hosts, MetaGroup meta, string zo
         // A new leader may not have applied all that was committed before its term. A starting node that caught up
         // only that far would serve clients with outdated users.
         return meta.IsLeader ? reply with { Status = status with { Applied = meta.Consensus.Applied } }
-            : ControlPlane.Failure(request.Id, "this node does not lead the meta group yet");
+            : ControlPlane.Failure(request.Id, "this node does not lead the metadata group yet");
     }
 
     private void ProposeMeta(ControlRequest request, Action<ControlReply> done)

@@ -34,7 +34,7 @@ internal static class MemberLedger
         {
             return known.EntryNonce == nonce
                 ? new MetaResult(true, "", known.Number)
-                : MetaResult.Refused($"{name} is a member already; start it with its data, or give another --id. "
+                : MetaResult.Refused($"{name} is already a member; start it with its data, or use another --id. "
                     + $"If its data is lost, join under another --id, then run ctl drain {name} and ctl remove {name}");
         }
         var number = state.NextNode;

@@ -144,7 +144,7 @@ public sealed class MetaStateMachine : IGroupMachine
         if (replicas.Count is < 1 or > SetReplicaCount.CountMax)
             return MetaResult.Refused($"replica count {replicas.Count}: must be 1 to {SetReplicaCount.CountMax}");
         if (replicas.IsInitial && State.Cluster!.ReplicaCount > 0)
-            return MetaResult.Refused("the replica count is set already");
+            return MetaResult.Refused("the replica count is already set");
         var before = State.ReplicaCount;
         Set(State.Cluster! with { ReplicaCount = replicas.Count });
         return replicas.IsInitial || replicas.Count == before
@@ -174,15 +174,15 @@ public sealed class MetaStateMachine : IGroupMachine
         var current = State.Users?.Version ?? 0;
         if (users.Replaces != current)
         {
-            var error = $"version {users.Replaces}: the users are at version {current} by now";
+            var error = $"version {users.Replaces}: the users are now at version {current}";
             return new MetaResult(false, error, current);
         }
         // Sorted alike on every node, whatever its language.
         var next = new UserRecords(current + 1, users.Rules.WithComparers(StringComparer.Ordinal));
         if (next.Length > UserRecords.LengthMax)
         {
-            return MetaResult.Refused($"the names and rules of all users would have {next.Length} characters; at most "
-                + $"{UserRecords.LengthMax} are kept");
+            return MetaResult.Refused($"the names and rules of all users would have {next.Length} characters; "
+                + $"the limit is {UserRecords.LengthMax}");
         }
         State.Set(Store, _index, next);
         Change.Record(new EventFields(EventTypes.UsersChanged) { Version = next.Version, Count = next.Rules.Count });

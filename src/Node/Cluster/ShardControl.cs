@@ -23,7 +23,7 @@ public sealed class ShardControl(ReplicaHost host)
         if (request.Kind == ControlKind.HashAt)
             HashAt(group, request, done);
         else if (group.Raft.Role != RaftRole.Leader)
-            done(ControlPlane.Failure(request.Id, $"shard {request.Shard} is not led here"));
+            done(ControlPlane.Failure(request.Id, $"shard {request.Shard} is not led by this node"));
         else
             HandleAsLeader(group, request, done);
     }
@@ -81,7 +81,7 @@ public sealed class ShardControl(ReplicaHost host)
             Ok = known,
             Index = request.Index,
             Hash = hash,
-            Error = known ? "" : $"index {request.Index} is not applied here yet",
+            Error = known ? "" : $"index {request.Index} has not been applied on this node yet",
         });
     }
 

@@ -72,7 +72,7 @@ internal sealed class MemberSearch(
         if (2 * foreign.Count > addresses.Length)
         {
             onForeign(new IOException($"data directory {options.Dir}: belongs to cluster id {self.ClusterId}, but the "
-                + $"members of --join are of cluster id {foreign[0]}; start the node with its own --dir, or with the "
+                + $"nodes in --join belong to cluster id {foreign[0]}; start the node with its own --dir, or with the "
                 + "members of its own cluster"));
         }
     }

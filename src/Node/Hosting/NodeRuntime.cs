@@ -293,6 +293,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         var relay = new PublishRelay(Transport.ForLoop(), channels, Core.Hosts.First.Mailbox.Post)
         {
             IsAcknowledged = () => Core.Routing.Map.Level >= CommandLevel.Release12,
+            NameOf = node => Core.Routing.Map.Node(node)?.Name ?? $"node-{node}",
             Logger = _logger,
         };
         Core.Hosts.First.Ticked += relay.Tick;

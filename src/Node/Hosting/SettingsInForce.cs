@@ -54,7 +54,7 @@ internal static class SettingsInForce
         if (demands.Shards is { } asked && asked != count)
         {
             throw new UsageException($"--shards {asked}: the cluster was bootstrapped with {count} shards, which "
-                + $"cannot be changed; omit --shards, or give {count}");
+                + $"cannot be changed; omit --shards, or set it to {count}");
         }
     }
 
@@ -63,7 +63,7 @@ internal static class SettingsInForce
         if (demands.ControlPlane is { } asked && Word(asked) != inForce)
         {
             throw new UsageException($"--control-plane {Word(asked)}: the cluster was bootstrapped with {inForce}, "
-                + $"which cannot be changed; omit --control-plane, or give {inForce}");
+                + $"which cannot be changed; omit --control-plane, or set it to {inForce}");
         }
     }
 
@@ -87,7 +87,7 @@ internal static class SettingsInForce
         if (demands.ElectionMs is { } asked && cluster.ElectionMs > 0 && asked != cluster.ElectionMs)
         {
             throw new UsageException($"--election-ms {asked}: {cluster.Node} runs with {cluster.ElectionMs}, and all "
-                + $"nodes of a cluster need the same; give {cluster.ElectionMs}, or stop all nodes to change it");
+                + $"nodes of a cluster need the same value; use {cluster.ElectionMs}, or stop all nodes to change it");
         }
     }
 

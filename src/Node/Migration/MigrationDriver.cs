@@ -62,7 +62,7 @@ public sealed class MigrationDriver(
         switch (MigrationRules.OtherHalf(meta.State, Migration))
         {
             case { Stage: MigrationStage.RollingBack or MigrationStage.Failed } other:
-                Advance(MigrationStage.Failed, $"shard {other.Shard} does not come in return");
+                Advance(MigrationStage.Failed, $"the other half of the swap (shard {other.Shard}) failed");
                 break;
             case { Kind: MoveKind.ReplicaMove, Stage: < MigrationStage.SwitchingOver }:
                 _progressMicros = nowMicros;
@@ -286,7 +286,7 @@ public sealed class MigrationDriver(
         if (IsConnected(Migration.To))
             _targetSeenMicros = nowMicros;
         else if (nowMicros - _targetSeenMicros > pace.TargetDownSecondsMax * 1_000_000L)
-            return $"{NameOf(Migration.To)} has been away for {pace.TargetDownSecondsMax} s";
+            return $"{NameOf(Migration.To)} has been unreachable for {pace.TargetDownSecondsMax} s";
         return nowMicros - _progressMicros > pace.StageSecondsMax * 1_000_000L
             ? $"no progress in {Migration.Stage} for {pace.StageSecondsMax} s"
             : null;

@@ -17,14 +17,14 @@ public static class MigrationRules
         if (start.From == start.To)
             return "source and destination are the same node";
         if (state.ActiveMigrations.Any(active => active.Shard == start.Shard))
-            return $"shard {start.Shard} is moving already";
+            return $"shard {start.Shard} is already being moved";
         if (!shard.Replicas.Any(replica => replica.Node == start.From && replica.IsVoter))
             return $"{source.Name} has no replica of shard {start.Shard}";
         var hasTarget = shard.Replicas.Any(replica => replica.Node == start.To);
         if (!CreatesReplica(start.Kind) && !hasTarget)
             return $"{target.Name} has no replica of shard {start.Shard} to lead it";
         if (CreatesReplica(start.Kind) && hasTarget)
-            return $"{target.Name} has a replica of shard {start.Shard} already: a leader transfer is enough";
+            return $"{target.Name} already has a replica of shard {start.Shard}; use a leader transfer";
         if (CreatesReplica(start.Kind) && target.Draining)
             return $"{target.Name} is being drained";
         var (voters, wanted) = (shard.Replicas.Count(replica => replica.IsVoter), state.ReplicaCount);

@@ -30,7 +30,7 @@ internal ref struct LoadBatchReader
             var block = version == VersionBefore ? reader.RunBefore() : reader.Block();
             if (block is null)
             {
-                error = $"load history: block {blocks.Count} at byte {bytes.Length - reader._rest.Length} is damaged";
+                error = $"load history: block {blocks.Count} at byte {bytes.Length - reader._rest.Length} is corrupt";
                 blocks = [];
                 return false;
             }
@@ -48,7 +48,7 @@ internal ref struct LoadBatchReader
         if (version != VersionBefore)
         {
             unixSeconds = reader.VarInt(BucketMax);
-            error = reader._failed ? "load history: its head is damaged" : null;
+            error = reader._failed ? "load history: its header is corrupt" : null;
             return error is null;
         }
         if (!TryRead(bytes, out var blocks, out error))
@@ -67,7 +67,7 @@ internal ref struct LoadBatchReader
         var magic = LoadBatchWriter.Magic;
         if (bytes.Length < magic.Length + 1 || !bytes.StartsWith(magic))
         {
-            error = $"load history of {bytes.Length} bytes does not start with its magic";
+            error = $"load history of {bytes.Length} bytes does not start with its magic number";
             return false;
         }
         version = bytes[magic.Length];

@@ -112,7 +112,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         if (demandCount > demandsMax)
             return $"utilization block with {demandCount} demands; at most {demandsMax} are allowed";
         var needed = NodePartBytes + (demandCount * DemandBytes);
-        return bytes.Length < needed ? $"utilization block of {bytes.Length} bytes; its head says {needed}" : null;
+        return bytes.Length < needed ? $"utilization block of {bytes.Length} bytes; its header says {needed}" : null;
     }
 
     private static int DemandsIn(ReadOnlySpan<byte> bytes) =>

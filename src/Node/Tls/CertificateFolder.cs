@@ -87,7 +87,7 @@ internal sealed class CertificateFolder
         catch (CryptographicException failure)
         {
             throw new IOException(
-                $"{Path}: ca.crt and ca.key are not a CA ({failure.Message}); remove both, or set another folder "
+                $"{Path}: ca.crt and ca.key are not a CA ({failure.Message}); remove both, or set another directory "
                 + "with --to", failure);
         }
     }

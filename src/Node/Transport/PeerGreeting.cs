@@ -92,14 +92,14 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
         if (Node < 1 || Node == self.Node)
             return $"it identifies as node {Node}, which {(Node < 1 ? "is not a valid number" : "is this node")}";
         if (expected is not null && expected.Node != Node)
-            return $"it identifies as node {Node}, but node {expected.Node} was expected";
+            return $"it identifies as {Name} (node {Node}), but node {expected.Node} was expected";
         if (expected is { Name.Length: > 0 } && expected.Name != Name)
             return $"it identifies as \"{Name}\", but node {Node} is \"{expected.Name}\"";
         if (record is { IsRemoved: true })
-            return $"node {Node} was removed from this cluster; to rejoin, start it with an empty --dir and "
+            return $"{Name} was removed from this cluster; to rejoin, start it with an empty --dir and "
                 + "--join-existing";
         if (record is { DiskId.Length: > 0 } && record.DiskId != DiskId)
-            return $"node {Node} has lost its data (disk {DiskId}, expected {record.DiskId}) and with it "
+            return $"{Name} has lost its data (disk {DiskId}, expected {record.DiskId}) and with it "
                 + "its Raft votes; start it with its original --dir or, if that is gone, add another "
                 + $"node (--join-existing), then run ctl drain {Name} and ctl remove {Name}";
         return null;

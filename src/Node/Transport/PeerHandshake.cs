@@ -61,7 +61,7 @@ internal static class PeerHandshake
             await socket.SendAsync(PeerVerdict.Encode(null), deadline.Token);
             var theirs = PeerVerdict.Decode(await ReceiveAsync(
                 socket, PeerVerdict.PrefixBytes, PeerVerdict.ReadPrefix, deadline.Token));
-            return theirs is null ? greeting : throw new PeerTurnedAwayException(greeting.Node, theirs);
+            return theirs is null ? greeting : throw new PeerTurnedAwayException(greeting.Node, greeting.Name, theirs);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {

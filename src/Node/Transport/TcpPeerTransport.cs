@@ -172,7 +172,7 @@ public sealed class TcpPeerTransport : IAsyncDisposable
             _options, address, LoopOf(address), () => peer.IsConnected,
             socket => ConverseAsync(socket, EndpointOf(address), address, cancel.Token));
         Track(BackgroundLoop.RestartOnFailureAsync(
-            $"dialing node {address.Node}", () => dialer.RunAsync(cancel.Token), _log, cancel.Token));
+            $"connecting to {EndpointOf(address)}", () => dialer.RunAsync(cancel.Token), _log, cancel.Token));
     }
 
     private void Forget(int node)
@@ -218,13 +218,13 @@ public sealed class TcpPeerTransport : IAsyncDisposable
             _refusals.TryRemove(RefusalKey(endpoint, expected), out _);
             if (greeting.IsQuestion)
                 return true;
-            await ConverseWithAsync(PeerOf(greeting), socket, endpoint, cancel);
+            await ConverseWithAsync(greeting, socket, endpoint, cancel);
             return true;
         }
         catch (PeerTurnedAwayException verdict)
         {
             if (IsNews(RefusalKey(endpoint, expected), verdict.Reason))
-                TransportLog.TurnedAway(_log, verdict.ByNode, endpoint, verdict.Reason);
+                TransportLog.TurnedAway(_log, verdict.ByName, endpoint, verdict.Reason);
             // A peer that dialled may have been looking for the node that had this address before.
             if (expected is not null)
                 TurnedAway?.Invoke(verdict.ByNode, verdict.Reason);
@@ -255,28 +255,29 @@ public sealed class TcpPeerTransport : IAsyncDisposable
             : $"certificate \"{certificate.Subject}\" is not issued for {string.Join(" or ", names)}";
     }
 
-    private async Task ConverseWithAsync(Peer peer, LoopSocket socket, string endpoint, CancellationToken cancel)
+    private async Task ConverseWithAsync(
+        PeerGreeting greeting, LoopSocket socket, string endpoint, CancellationToken cancel)
     {
-        var (node, name) = (peer.Address.Node, peer.Address.Name);
+        var (peer, name) = (PeerOf(greeting), greeting.Name);
         try
         {
-            TransportLog.Connected(_log, node, name, endpoint);
+            TransportLog.Connected(_log, name, endpoint);
             await peer.RunAsync(socket, _utilization, cancel);
-            TransportLog.Lost(_log, node, name, "it closed the connection");
+            TransportLog.Lost(_log, name, "it closed the connection");
         }
         catch (Exception error) when (error is PeerProtocolException or SocketException or ObjectDisposedException)
         {
-            TransportLog.Lost(_log, node, name, error.Message);
+            TransportLog.Lost(_log, name, error.Message);
         }
         catch (OperationCanceledException)
         {
             if (!cancel.IsCancellationRequested)
-                TransportLog.Lost(_log, node, name, "it was replaced by a newer connection or removed");
+                TransportLog.Lost(_log, name, "it was replaced by a newer connection or removed");
         }
         catch (Exception error)
         {
             // A bug of ours: this connection ends, is dialled again, and the node goes on.
-            TransportLog.Failed(_log, node, error);
+            TransportLog.Failed(_log, name, error);
         }
     }
 

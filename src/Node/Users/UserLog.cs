@@ -27,6 +27,6 @@ internal static partial class UserLog
     public static partial void DefaultOpen(ILogger log, string path);
 
     [LoggerMessage(5206, LogLevel.Warning,
-        "Node {Node} did not confirm version {Version} of the users in time; it will apply it when it catches up")]
+        "{Node} did not confirm version {Version} of the users in time; it will apply it when it catches up")]
     public static partial void NotConfirmed(ILogger log, string node, long version);
 }

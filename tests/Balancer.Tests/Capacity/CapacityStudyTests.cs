@@ -27,12 +27,12 @@ public class CapacityStudyTests(ITestOutputHelper output)
         Assert.Null(outcome.WhatIf.FullMs);
         var said = CapacityAdvice.Of(outcome);
         Assert.Contains(said, line => line.Contains("repeat the last week, growing by 3 % a day"));
-        Assert.Contains(said, line => line.StartsWith("Node n2 needs relief by 2026-01-"));
-        Assert.Contains("So would 1 other node, later.", said);
+        Assert.Contains(said, line => line.StartsWith("n2 would exceed 80 % CPU by 2026-01-"));
+        Assert.Contains("1 other node would exceed the limit later.", said);
         Assert.Contains(said, line => line.StartsWith("The balancer does not keep every node below 80 %, with "));
         // At most 0.64 * 1.1 * 1.03^7 of four nodes: 0.87 of them, and 0.7 of five.
         Assert.Equal((1, 0), (outcome.Now.MissingNodes, outcome.WhatIf.MissingNodes));
-        Assert.Contains(said, line => line.EndsWith("only capacity, by the end 1 more node of 1 core at least."));
+        Assert.Contains(said, line => line.EndsWith("the period, it needs at least 1 more node of 1 core."));
         Assert.Contains(said, line => line.StartsWith("With one more node of 1 core: peak "));
     }
 
@@ -43,7 +43,7 @@ public class CapacityStudyTests(ITestOutputHelper output)
         // 1.5 * 1.1 of four nodes are 6.6 cores; at 0.8 that takes nine of one core.
         Assert.Equal((5, 4), (outcome.Now.MissingNodes, outcome.WhatIf.MissingNodes));
         var said = CapacityAdvice.Of(outcome);
-        Assert.Contains(said, line => line.StartsWith("Node n1 needs relief now: it is above 80 %"));
+        Assert.Contains(said, line => line.StartsWith("n1 is above 80 % CPU now"));
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public class CapacityStudyTests(ITestOutputHelper output)
         Assert.Equal((0, 0.0), (outcome.Now.Score.Moves, outcome.Now.BreachSecondsPerDay));
         var said = CapacityAdvice.Of(outcome);
         Assert.Contains(said, line => line.Contains("repeat the last day, without growth"));
-        Assert.Contains(said, line => line.StartsWith("No node would pass 80 % CPU for 5 minutes"));
+        Assert.Contains(said, line => line.StartsWith("No node would exceed 80 % CPU for 5 minutes"));
         Assert.Contains(said, line => line.StartsWith("The balancer keeps every node below 80 %"));
     }
 
@@ -74,7 +74,7 @@ public class CapacityStudyTests(ITestOutputHelper output)
         Assert.True(outcome.Now.Score.LeaderTransfers > 0);
         Assert.True(outcome.Now.BreachSecondsPerDay < 0.1 * outcome.Unmoved.BreachSecondsPerDay);
         Assert.Null(outcome.Now.FullMs);
-        Assert.Single(CapacityAdvice.Of(outcome), line => line.Contains("needs relief now"));
+        Assert.Single(CapacityAdvice.Of(outcome), line => line.Contains("% CPU now"));
     }
 
     [Fact]
@@ -104,7 +104,7 @@ public class CapacityStudyTests(ITestOutputHelper output)
         Assert.Equal(0, outcome.Now.BreachSecondsPerDay);
         Assert.True(outcome.WhatIf.BreachSecondsPerDay > 10_000);
         Assert.Equal(0, outcome.WhatIf.Score.LeaderTransfers);
-        Assert.Contains(CapacityAdvice.Of(outcome), line => line.StartsWith("With the other policy: "));
+        Assert.Contains(CapacityAdvice.Of(outcome), line => line.StartsWith("With the given policy: "));
     }
 
     [Fact]
@@ -152,8 +152,8 @@ public class CapacityStudyTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(23, 0, 1, "no history yet: 23 steps of 3600 s are known, and 24 are needed")]
-    [InlineData(24, 15, 1, "15 days are not allowed; 1 to 14 are")]
-    [InlineData(24, 7, 65, "65 more nodes are not allowed; 1 to 64 are")]
+    [InlineData(24, 15, 1, "cannot plan 15 days; the range is 1 to 14")]
+    [InlineData(24, 7, 65, "cannot add 65 nodes; the range is 1 to 64")]
     [InlineData(24, 7, -2, "node 9 is not a node of the cluster")]
     [InlineData(24, 7, -1, "2 nodes would be left for 3 replicas of each shard; at least 3 are needed")]
     public void A_question_without_an_answer_is_refused_with_what_is_allowed(

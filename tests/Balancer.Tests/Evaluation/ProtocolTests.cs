@@ -123,11 +123,11 @@ public class ProtocolTests
     public void What_cannot_be_evaluated_is_left_out_with_the_reason()
     {
         var constant = MadeTrace.Evaluate(MadeTrace.Single(200, 0, i => i < 130 ? 5 : i), "naive");
-        Assert.Equal(["made: constant in the train part"], constant.LeftOut);
+        Assert.Equal(["made: constant in the training part"], constant.LeftOut);
         var tooShort = MadeTrace.Evaluate(MadeTrace.Single(98, 0, i => i), "naive");
         Assert.Equal(["made: 98 points, at least 99 are needed"], tooShort.LeftOut);
         var column = MadeTrace.Evaluate(MadeTrace.Wide(99, 0, [i => i, _ => 3]), "naive");
-        Assert.Equal(["made/s01: constant in the train part"], column.LeftOut);
+        Assert.Equal(["made/s01: constant in the training part"], column.LeftOut);
         Assert.Equal(11, column.Of("naive").Origins);
         Assert.Empty(Assert.Single(SetScores.Of([constant])).Methods);
     }

@@ -10,7 +10,7 @@ public class EarlyForecastTests
     {
         var forecast = Of(FirstMinutes.Climb(new Random(1), 0.03, lasts: 180, since: 60));
         Assert.Equal(ForecastState.Ok, forecast.State);
-        Assert.Contains("climbing for ", forecast.Reason);
+        Assert.Contains("rising for ", forecast.Reason);
         ForecastShape.AssertOrdered(forecast);
         Assert.InRange(forecast.At(1, 0.5), 155, 175);
         Assert.InRange(forecast.At(30, 0.5), 175, 195);

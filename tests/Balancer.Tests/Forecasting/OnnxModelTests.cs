@@ -103,7 +103,7 @@ public sealed class OnnxModelTests : IDisposable
     {
         var path = Copy(bytes => bytes);
         File.WriteAllText(path + ".sha256", "not a digest\n");
-        AssertRefused(path, "holds no SHA-256");
+        AssertRefused(path, "does not contain a SHA-256");
     }
 
     [Fact]
@@ -118,7 +118,7 @@ public sealed class OnnxModelTests : IDisposable
             var damaged = (byte[])original.Clone();
             damaged[place] ^= (byte)(1 << random.Next(8));
             File.WriteAllBytes(path, damaged);
-            AssertRefused(path, "is damaged", "is expected");
+            AssertRefused(path, "is corrupt", "instead of");
         }
     }
 
@@ -126,13 +126,13 @@ public sealed class OnnxModelTests : IDisposable
     public void A_truncated_model_is_found()
     {
         var original = File.ReadAllBytes(ShippedModel.Path);
-        AssertRefused(Copy(bytes => bytes[..^100], digestOf: original), "is damaged");
-        AssertRefused(Copy(_ => [], digestOf: original), "is damaged");
+        AssertRefused(Copy(bytes => bytes[..^100], digestOf: original), "is corrupt");
+        AssertRefused(Copy(_ => [], digestOf: original), "is corrupt");
     }
 
     [Fact]
     public void Bytes_that_are_no_model_are_refused_by_the_runtime()
-        => AssertRefused(Copy(_ => "these bytes are no model"u8.ToArray()), "is refused by ONNX Runtime");
+        => AssertRefused(Copy(_ => "these bytes are no model"u8.ToArray()), "was rejected by ONNX Runtime");
 
     [Fact]
     public void A_model_without_our_metadata_is_refused()

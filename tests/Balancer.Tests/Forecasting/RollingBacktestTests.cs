@@ -26,9 +26,9 @@ public class RollingBacktestTests
         var backtest = new RollingBacktest(candidates: 2, steps: 1);
         Assert.Equal("no forecast has been scored yet", backtest.Explain());
         backtest.Replay([Flat(5, 1), Flat(5, 1)], [5], 1);
-        Assert.Equal("the load did not move: there is nothing to compare", backtest.Explain());
+        Assert.Equal("the load was constant, so there is nothing to compare", backtest.Explain());
         backtest.Replay([Flat(5, 1), Flat(8, 1)], [10], 1);
-        Assert.Equal("loss 0.40 of last-value over 2 forecasts", backtest.Explain());
+        Assert.Equal("loss 0.40 relative to naive over 2 forecasts", backtest.Explain());
     }
 
     [Fact]

@@ -39,12 +39,12 @@ public class AgentDocumentTests
     }
 
     [Theory]
-    [InlineData("format", "2", "$.format: 2 is not known to this build; 1 is")]
-    [InlineData("figures", "[]", "$.figures: are ; this build has level, spread")]
+    [InlineData("format", "2", "$.format: 2 is not supported; the format must be 1")]
+    [InlineData("figures", "[]", "$.figures: lists ; this release expects level, spread")]
     [InlineData("means", "[1]", "$.means: has 1 numbers; 17 are needed")]
     [InlineData("means", "null", "$.means")]
     [InlineData("ownCost", "[[1]]", "$.ownCost: has 1 rows; 3 are needed")]
-    [InlineData("arms", "[]", "$.arms: two or more are needed, 'own' first")]
+    [InlineData("arms", "[]", "$.arms: must have at least two entries, starting with 'own'")]
     [InlineData("extra", "1", "$.extra")]
     public void A_document_that_does_not_fit_is_refused_by_the_path_of_the_field(
         string field, string value, string expected)
@@ -58,7 +58,7 @@ public class AgentDocumentTests
     public void Weights_that_are_no_numbers_are_refused_in_memory_and_on_disk()
     {
         var poisoned = MadeAgent.Of(("roomier", MadeAgent.Sure(0, double.NaN, 0)));
-        Assert.Contains("$.arms[1].members[0][1][0]: NaN is not allowed",
+        Assert.Contains("$.arms[1].members[0][1][0]: NaN is out of range",
             Assert.Throws<AgentException>(() => AgentDocument.Write(poisoned)).Message);
         var json = AgentDocument.Write(s_agent);
         foreach (var word in (string[])["NaN", "1e999", "\"NaN\""])
@@ -73,7 +73,8 @@ public class AgentDocumentTests
     {
         var document = Document();
         document["arms"]![1]!["name"] = "reckless";
-        Assert.Contains("$.arms[1].name: 'reckless' is not known; own, thorough", Refusal(document));
+        Assert.Contains("$.arms[1].name: 'reckless' is not a known setting; use one of own, thorough",
+            Refusal(document));
     }
 
     [Fact]
@@ -81,10 +82,10 @@ public class AgentDocumentTests
     {
         var document = Document();
         document["arms"]![2]!["members"] = new JsonArray();
-        Assert.Contains("$.arms[2].members: 0 are not allowed; 2 to 64 are", Refusal(document));
+        Assert.Contains("$.arms[2].members: has 0 entries; it must have 2 to 64", Refusal(document));
         document = Document();
         document["deviations"]![3] = 0;
-        Assert.Contains("$.deviations[3]: 0 is not allowed; above 0 is", Refusal(document));
+        Assert.Contains("$.deviations[3]: 0 must be greater than 0", Refusal(document));
     }
 
     private static JsonObject Document() => (JsonObject)JsonNode.Parse(AgentDocument.Write(s_agent))!;

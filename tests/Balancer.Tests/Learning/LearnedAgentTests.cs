@@ -46,7 +46,7 @@ public class LearnedAgentTests
         Assert.Equal("uncertainty", ClusterContext.Figures[choice.Figure].Name);
         var text = ChoiceText.Of(agent, choice, KnobHand.Agent);
         Assert.Contains("uncertainty × 1.4", text);
-        Assert.Contains("mostly because of how wide the forecasts are", text);
+        Assert.Contains("mostly because of the width of the forecast ranges", text);
     }
 
     [Fact]

@@ -101,7 +101,7 @@ public sealed class BackupStreamTests : IDisposable
         }
         var stream = await SampleBackup.StreamAsync(source);
         var damage = await Assert.ThrowsAsync<StorageCorruptException>(() => SampleBackup.CheckAsync(stream));
-        Assert.Contains("a log page of CRC32C", damage.Message);
+        Assert.Contains("a log page with CRC32C", damage.Message);
     }
 
     [Fact]

@@ -54,7 +54,7 @@ public partial class EvaluateTests
         var run = await Evaluate(folder, "--models", "snaive,ses", "--stride", "5");
         Assert.Contains("Only every 5th origin", run.Output);
         Assert.Contains("single: 1 series, 2 left out", run.Output);
-        Assert.Contains("left out: still: constant in the train part", run.Output);
+        Assert.Contains("left out: still: constant in the training part", run.Output);
         Assert.Contains("left out: short: 40 points, at least 99 are needed", run.Output);
         Assert.Matches(@"(?m)^snaive +\d\.\d{3} ", run.Output);
         Assert.DoesNotContain("lstm", run.Output);
@@ -132,7 +132,7 @@ public partial class EvaluateTests
         folder.With("still.csv", Flat(120));
         run = await CliRun.OfAsync("forecast", "evaluate", "--data", folder.Path);
         Assert.Equal(1, run.ExitCode);
-        Assert.Contains("no series to evaluate; still: constant in the train part", run.Errors);
+        Assert.Contains("no series to evaluate; still: constant in the training part", run.Errors);
     }
 
     [Fact]

@@ -205,7 +205,7 @@ public partial class SimulateTests
     }
 
     [Theory]
-    [InlineData("", "--trace or --scenario is missing; give one of them")]
+    [InlineData("", "--trace or --scenario is missing; specify one")]
     [InlineData("--scenario all --trace .", "cannot be combined with --scenario")]
     [InlineData("--scenario storm", "--scenario 'storm' (from the command line): must be all, or a")]
     [InlineData("--scenario all --agent /no/such.json", "--agent '/no/such.json' (from the command line): ")]
@@ -216,7 +216,7 @@ public partial class SimulateTests
     [InlineData("--scenario all --without luck", "--without 'luck' (from the command line): must be all, or a")]
     [InlineData("--scenario all --without gates --balancer oracle", "applies only to the predictive balancer")]
     [InlineData("--scenario all --policy /no/such.json", "--policy '/no/such.json' (from the command line): ")]
-    [InlineData("--scenario all --html /no/such/report", "must be a file in a folder that exists")]
+    [InlineData("--scenario all --html /no/such/report", "must be a file in an existing directory")]
     [InlineData("--trace /no/such", "--trace '/no/such' (from the command line): does not exist")]
     public async Task Bad_usage_is_one_line_that_names_option_value_and_what_is_allowed(string options, string expected)
     {

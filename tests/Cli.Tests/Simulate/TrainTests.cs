@@ -62,8 +62,8 @@ public class TrainTests
     [InlineData("--scenario office --shards 6 --nodes 3 --tick 900 --forecasters baselines --leave-out", 1,
         "--leave-out: office is the only load; two or more are needed")]
     [InlineData("--out /no/such/agent", 2, "--trace or --scenario is missing")]
-    [InlineData("--scenario office --out /no/such/agent", 2, "must be a file in a folder that exists")]
-    [InlineData("--scenario office --balancer off", 2, "'--balancer' is not known here; allowed are --trace")]
+    [InlineData("--scenario office --out /no/such/agent", 2, "must be a file in an existing directory")]
+    [InlineData("--scenario office --balancer off", 2, "'--balancer' is not recognized; expected one of --trace")]
     public async Task What_cannot_be_done_is_one_line(string options, int exitCode, string expected)
     {
         var run = await CliRun.OfAsync(["simulate", "train", .. options.Split(' ')]);

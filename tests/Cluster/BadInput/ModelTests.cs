@@ -35,7 +35,7 @@ public sealed class ModelTests : IDisposable
         File.Copy(Shipped + ".sha256", Model + ".sha256");
         bytes[bytes.Length / 2] ^= 1;
         await File.WriteAllBytesAsync(Model, bytes);
-        await AssertServesWithoutModelAsync("is damaged");
+        await AssertServesWithoutModelAsync("is corrupt");
     }
 
     [Fact]

@@ -87,7 +87,7 @@ public sealed class StartTests(OneNode running)
         Assert.Equal(before, DirectoryState.Of(trial.Root));
         await File.WriteAllTextAsync(Path.Combine(trial.Dir, "identity"), "name: somebody else\n");
         before = DirectoryState.Of(trial.Root);
-        (await trial.RunAsync()).AssertRefused(1, Path.Combine(trial.Dir, "identity"), "a node identity's head");
+        (await trial.RunAsync()).AssertRefused(1, Path.Combine(trial.Dir, "identity"), "header of an identity file");
         Assert.Equal(before, DirectoryState.Of(trial.Root));
     }
 }

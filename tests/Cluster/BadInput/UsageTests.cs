@@ -7,7 +7,7 @@ public sealed class UsageTests
 {
     [Theory]
     [InlineData("a verb that does not exist", "serve", "'serve'", "node, dev")]
-    [InlineData("no verb", "", "allowed are node, dev")]
+    [InlineData("no verb", "", "expected one of node, dev")]
     [InlineData("an unknown option", "node --colour red", "'--colour'", "--listen")]
     [InlineData("an option without value", "node --id", "'--id'")]
     [InlineData("a number that is none", "node --id n1 --dir d --shards many", "--shards 'many'", "from 1 to 4096")]

@@ -44,7 +44,7 @@ public sealed class MemberTests(ITestOutputHelper output)
         Assert.Equal(["n1", "n2", "n3"], (await api.NodesAsync()).Select(node => node.Name));
         await added.Process.WaitForExitAsync(Patience);
         Assert.Equal(1, added.Process.ExitCode);
-        Assert.Contains("members reject this node: node 4 was removed from this cluster", added.Process.Errors);
+        Assert.Contains("members reject this node: n4 was removed from this cluster", added.Process.Errors);
         await EndAsync("entered, crashed, drained and removed", load, cluster.Endpoints);
     }
 
@@ -88,7 +88,7 @@ public sealed class MemberTests(ITestOutputHelper output)
         var (code, _, errors) = await NodeProcess.RunAsync(added.Arguments);
 
         Assert.Equal(1, code);
-        Assert.Contains("n4 is a member already", errors);
+        Assert.Contains("n4 is already a member", errors);
         Assert.Contains("ctl remove n4", errors);
         Assert.Equal(0, (await CtlAsync(cluster, "remove", "n4")).ExitCode);
         added.Start();
@@ -106,7 +106,7 @@ public sealed class MemberTests(ITestOutputHelper output)
         cluster.Start(2);
         var (code, errors) = await cluster.WaitEndAsync(2, Patience);
         Assert.Equal(1, code);
-        Assert.Contains("2 of 2 members reject this node: node 3 has lost its data", errors);
+        Assert.Contains("2 of 2 members reject this node: n3 has lost its data", errors);
         Assert.Contains("ctl drain n3 and ctl remove n3", errors);
         await EndAsync("lost disk turned away", load, cluster.Endpoints[..2]);
     }

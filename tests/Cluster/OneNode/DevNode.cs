@@ -35,7 +35,7 @@ public class DevNode : IAsyncLifetime
         _dev = ToolProcess.Start("env", "--default-signal=INT", $"TMPDIR={Temporary}", "dotnet", NodeProcess.Program,
             "dev", "--nodes", "1", "--replicas", "1", "--shards", NodeTrial.Text(_shards), "--memory-mb", "256",
             "--port", NodeTrial.Text(_ports[0]), "--admin-port", NodeTrial.Text(_ports[1]), "--balancer", "off");
-        await _dev.WaitForLineAsync("Ctrl-C ends", Deadline);
+        await _dev.WaitForLineAsync("Ctrl-C stops", Deadline);
     }
 
     public async Task DisposeAsync()

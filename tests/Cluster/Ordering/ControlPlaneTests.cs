@@ -84,7 +84,7 @@ public sealed class ControlPlaneTests(ITestOutputHelper output)
             "ctl", "--admin", $"http://127.0.0.1:{cluster.AdminPorts[0]}", "remove", "n4");
         Assert.True(code == 0, errors);
         await added.Process.WaitForExitAsync(Patience);
-        Assert.Contains("node 4 was removed from this cluster", added.Process.Errors);
+        Assert.Contains("n4 was removed from this cluster", added.Process.Errors);
         await LeaderAsync(cluster);
     }
 

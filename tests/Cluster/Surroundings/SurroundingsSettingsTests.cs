@@ -62,7 +62,7 @@ public sealed class SurroundingsSettingsTests
     {
         var refused = Assert.Throws<UsageException>(
             () => Read("alert-url", "http://127.0.0.1/", "alert-token-file", "/no/such/file"));
-        Assert.Contains("must be a file that exists", refused.Message);
+        Assert.Contains("must be an existing file", refused.Message);
     }
 
     private static NodeOptions Read(params string[] given)

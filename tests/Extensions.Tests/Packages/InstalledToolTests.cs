@@ -22,7 +22,7 @@ public sealed class InstalledToolTests(InstalledTool tool) : IClassFixture<Insta
             await using var dev = ToolProcess.Start(
                 "env", "-C", folder, "--default-signal=INT", tool.Program, "dev", option, "--shards", "6",
                 "--memory-mb", "64", "--port", Text(port), "--admin-port", Text(port + 200));
-            await dev.WaitForLineAsync("Ctrl-C ends", s_deadline);
+            await dev.WaitForLineAsync("Ctrl-C stops", s_deadline);
             Assert.Contains("\n  shardstore ctl --admin ", dev.Output);
             using (var client = await RespClient.ConnectAsync(port))
                 Assert.Equal("+PONG", client.Call("PING"));

@@ -79,7 +79,7 @@ public sealed class ModelEndpointTests : IAsyncLifetime
 
     [Fact]
     public async Task What_is_no_model_is_refused() =>
-        await RefusedAsync(Upload("text"u8.ToArray()), "the model is refused");
+        await RefusedAsync(Upload("text"u8.ToArray()), "the model was rejected");
 
     [Fact]
     public async Task A_model_of_another_shape_is_refused()
@@ -97,7 +97,7 @@ public sealed class ModelEndpointTests : IAsyncLifetime
     {
         var bytes = Shipped.ToArray();
         bytes.AsSpan(bytes.Length / 2, 64).Fill(0xFF);
-        await RefusedAsync(Upload(bytes), "answers a plain wave with nothing");
+        await RefusedAsync(Upload(bytes), "cannot forecast a test sine wave");
     }
 
     [Fact]

@@ -85,8 +85,8 @@ public sealed class PlacementEndpointTests : IAsyncLifetime
             .Where(shard => shard.Replicas.Any(replica => replica.Node == 1))
             .Select(shard => new LeaderReport(shard.Id, 1, 9))]));
         Assert.Equal(
-            "One zone holds more replicas than necessary of 4 shards (1, 4, 5, 8). No move starts by itself, because "
-                + "the policy's mode is off.",
+            "One zone holds more replicas than necessary of 4 shards (1, 4, 5, 8). No move starts automatically, "
+                + "because the policy's mode is off.",
             (await AlertAsync("zoneViolation"))?.Text);
         Assert.Null(await AlertAsync("unevenPlacement"));
         _cluster.Pass(61, heard: [1, 2, 3, 4]);

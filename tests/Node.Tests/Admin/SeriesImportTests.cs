@@ -133,7 +133,8 @@ public sealed class SeriesImportTests : IAsyncLifetime
     public void The_meta_group_takes_no_history_that_it_cannot_read()
     {
         var result = _cluster.Apply(new AppendHistory([1, 2, 3]));
-        Assert.Equal((false, "load history of 3 bytes does not start with its magic"), (result.Ok, result.Error));
+        Assert.Equal(
+            (false, "load history of 3 bytes does not start with its magic number"), (result.Ok, result.Error));
         Assert.Empty(_cluster.State.History);
     }
 

@@ -28,7 +28,7 @@ public sealed class ForeignDirectoryTests : IDisposable
             environment with { OnFatal = (reason, _) => ended.TrySetResult(reason) });
         var reason = await ended.Task.WaitAsync(Patience);
         Assert.Contains($"data directory {own.Dir}: belongs to cluster id {node.Identity.ClusterId}", reason);
-        Assert.Contains($"are of cluster id {member.Identity.ClusterId}", reason);
+        Assert.Contains($"in --join belong to cluster id {member.Identity.ClusterId}", reason);
     }
 
     private NodeOptions OptionsOf(string name)

@@ -177,7 +177,7 @@ public sealed class LifecycleTests
         Assert.True(_cluster.Apply(new VetoRecommendation(1, 60)).Ok);
         var results = Round(Automatic, Row(_cluster, to: 3));
         var refused = results.Single(result => result.Command is StartMigration).Result;
-        Assert.StartsWith("shard 1 is to stay until 20", refused.Error);
+        Assert.StartsWith("shard 1 cannot move until 20", refused.Error);
         Assert.EndsWith("recommendation 1 was vetoed", refused.Error);
         Assert.Equal([1L], _cluster.State.Recommendations.Keys);
         // An operator may: that is an order.

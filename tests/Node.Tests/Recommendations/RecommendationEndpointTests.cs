@@ -133,7 +133,7 @@ public sealed class RecommendationEndpointTests : IAsyncLifetime
         Assert.Contains("cannot start because the policy's execution is advise", await RefusalAsync("1/approve"));
         Round(Approve, Row(_cluster, waitMs: MinuteMs));
         await PostAsync("1/approve");
-        Assert.Contains("is approved already, until ", await RefusalAsync("1/approve"));
+        Assert.Contains("is already approved until ", await RefusalAsync("1/approve"));
         Round(Approve, Row(_cluster));
         Assert.Contains("is being carried out by migration 1", await RefusalAsync("1/approve"));
         Assert.Contains("it is too late for a veto", await RefusalAsync("1/veto"));

@@ -24,11 +24,11 @@ public sealed class RecordTests
 
         Assert.True(_cluster.Apply(Approval(1)).Ok);
         Assert.StartsWith(
-            "recommendation 1 (leadership of shard 1 from node 1 to node 2) is approved already, until ",
+            "recommendation 1 (leadership of shard 1 from node 1 to node 2) is already approved until ",
             _cluster.Refusal(Approval(1)));
         Assert.True(_cluster.Apply(new VetoRecommendation(2, 60)).Ok);
-        Assert.Contains("is vetoed already, until ", _cluster.Refusal(new VetoRecommendation(2, 60)));
-        Assert.Contains("is vetoed already, until ", _cluster.Refusal(Approval(2)));
+        Assert.Contains("is already vetoed until ", _cluster.Refusal(new VetoRecommendation(2, 60)));
+        Assert.Contains("is already vetoed until ", _cluster.Refusal(Approval(2)));
 
         Begin(3);
         Assert.Contains("is being carried out by migration 1; only a proposal", _cluster.Refusal(Approval(3)));
@@ -149,7 +149,7 @@ public sealed class RecordTests
             {"Format":2,"Id":1,"Move":{"Kind":1,"Shard":1,"From":1,"To":2},"State":1,"ProposedMs":1,"SinceMs":1}
             """);
         var refused = Assert.Throws<InvalidDataException>(() => MetaState.Load(_cluster.Store));
-        Assert.Equal("recommendation 1: format 2 is not known to this build; 1 to 1 is", refused.Message);
+        Assert.Equal("recommendation 1: format 2 is not supported; this release reads 1 to 1", refused.Message);
     }
 
     [Fact]

@@ -41,7 +41,7 @@ internal static class Rows
                 new ShardId(5), new NodeId(from), new NodeId(3), MoveKind.LeaderTransfer, RejectionReason.NoGain)],
             PolicyVersion = 3,
             Strategy = "predictive",
-            Explanation = $"Node {from} is expected to pass 80 % CPU.",
+            Explanation = $"n{from} is expected to exceed its CPU limit of 80 %.",
             Expected = new MoveExpectation
             {
                 Threshold = 0.8,

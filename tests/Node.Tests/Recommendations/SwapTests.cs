@@ -44,7 +44,7 @@ public sealed class SwapTests
         Assert.Contains(refusal, _cluster.Refusal(away with { Return = Start(5, 1, 3) }));
         // What one half may not, neither may.
         Assert.True(_cluster.Apply(new StartMigration(MoveKind.LeaderTransfer, 3, 3, 4, "by hand", 0)).Ok);
-        Assert.Equal("shard 3 is moving already", _cluster.Refusal(away with { Return = back }));
+        Assert.Equal("shard 3 is already being moved", _cluster.Refusal(away with { Return = back }));
         Assert.Single(_cluster.State.Migrations);
         _cluster.End(1);
         Assert.True(_cluster.Apply(away with { Return = back }).Ok);
@@ -90,7 +90,7 @@ public sealed class SwapTests
             named, _cluster.WallMs + (2 * MinuteMs), _cluster.WallMs + (60 * MinuteMs));
         Assert.True(_cluster.Apply(approval).Ok);
         Assert.All(States(), state => Assert.Equal(RecommendationState.Approved, state));
-        Assert.Contains("is approved already", _cluster.Refusal(approval with { Id = 3 - named }));
+        Assert.Contains("is already approved", _cluster.Refusal(approval with { Id = 3 - named }));
         _cluster.ChangeController();
         _cluster.Decide();
         Assert.Equal([3, 1], _cluster.Round!.Snapshot.Kept.Select(kept => kept.SwappedFor!.Value.Value));

@@ -30,7 +30,7 @@ public sealed class WhyTests : IAsyncLifetime
         Assert.Contains("Shard 1 is led by n1, has replicas on n1, n2, n3, and receives 110 ops/s.", text);
         Assert.Contains(
             "proposes to transfer the leadership of shard 1 from n1 to n2 (recommendation 1) with urgency 50", text);
-        Assert.Contains("Node 1 is expected to pass 80 % CPU.", text);
+        Assert.Contains("n1 is expected to exceed its CPU limit of 80 %.", text);
         Assert.Contains("It is waiting for `ctl approve 1` and is planned for ", text);
         Assert.Contains(
             "Rejected alternatives: shard 5 to n3, because the benefit would be too small (noGain).", text);
@@ -102,8 +102,10 @@ public sealed class WhyTests : IAsyncLifetime
             "The predictive balancer proposed it under policy version 3 (recommendation 1): n1 is", text);
         Assert.Contains("The forecast of 20", text);
         Assert.Contains(" (method for the shard: ", text);
-        Assert.Contains("without it n1 would peak at 95 % of its CPU (chance of exceeding 80 %: 90 %, due at ", text);
-        Assert.Contains("with it at 60 % (5 %); n2 at 30 % without and 60 % with it.", text);
+        Assert.Contains(
+            "without the move, n1 would peak at 95 % of its CPU (chance of exceeding 80 %: 90 %, due at ", text);
+        Assert.Contains(
+            "with the move at 60 % (5 %). n2 would peak at 30 % without the move and at 60 % with it.", text);
         Assert.Contains("Rejected alternatives: shard 5 to n3", text);
         Assert.Contains("It was expected to send 0 KiB and take 0.5 s; it sent 0 KiB and took ", text);
         Assert.Contains("It is too early to determine whether it helped: it is evaluated from 20", text);
@@ -119,7 +121,8 @@ public sealed class WhyTests : IAsyncLifetime
         text = await WhyAsync("m1");
         Assert.Contains("It helped: from ", text);
         Assert.Contains(
-            "n1 peaked at 70 % and was over 80 % for 0 s; without it that would have been 102 % and 15 min.", text);
+            "n1 peaked at 70 % and was over 80 % for 0 s; without the move, that would have been 102 % and 15 min.",
+            text);
         // The shard tells of its last move, too.
         Assert.Contains("It helped: from ", await WhyAsync("1"));
     }

@@ -64,7 +64,7 @@ public sealed class PublishRelayTests
         Assert.True(isResumed);
         Assert.True(Publish("other", 7));
         Assert.Equal(count, _sender.Relay.DroppedCount);
-        Assert.StartsWith($"Dropped {count} published messages because node 2", Assert.Single(_sender.Log.Lines));
+        Assert.StartsWith($"Dropped {count} published messages because node-2", Assert.Single(_sender.Log.Lines));
 
         SetConnected(true);
         Exchange();

@@ -29,8 +29,8 @@ public sealed class TlsPeerTests : IDisposable
         await using var two = new SecurePeer(2, second, _certificates.OptionsOf("n2"), askMs: 60_000);
         one.Transport.SetPeers([two.Address]);
         two.Transport.SetPeers([one.Address]);
-        await one.Log.Until("Connected to node 2 ");
-        await two.Log.Until("Connected to node 1 ");
+        await one.Log.Until("Connected to n2 ");
+        await two.Log.Until("Connected to n1 ");
         const int chunks = 64;
         var chunk = new byte[TransportLimits.BulkChunkBytesMax];
         Random.Shared.NextBytes(chunk);
@@ -59,7 +59,7 @@ public sealed class TlsPeerTests : IDisposable
         {
             // The library resumes sessions only with a host name, and not with an address.
             one.Transport.SetPeers([two.Address with { Host = "localhost" }]);
-            await one.Log.Until("Connected to node 2 ", connection);
+            await one.Log.Until("Connected to n2 ", connection);
             one.Transport.SetPeers([]);
         }
         Assert.DoesNotContain(two.Log.Lines, line => line.Contains("is not signed", StringComparison.Ordinal));

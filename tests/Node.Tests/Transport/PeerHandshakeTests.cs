@@ -40,7 +40,7 @@ public sealed class PeerHandshakeTests : IAsyncLifetime
     {
         _node.Transport.RecordOf = node => node == 3 ? new PeerRecord("its own", IsRemoved: false) : null;
         await SendAsync(new PeerGreeting(3, "n3", "c1", "another").Encode());
-        await _node.Log.Until("node 3 has lost its data (disk another, expected its own)");
+        await _node.Log.Until("n3 has lost its data (disk another, expected its own)");
         await using var removed = new TestPeer(4);
         _node.Transport.RecordOf = _ => new PeerRecord("", IsRemoved: true);
         var told = new TaskCompletionSource<(int, string)>();
@@ -49,7 +49,7 @@ public sealed class PeerHandshakeTests : IAsyncLifetime
         removed.Transport.SetPeers([_node.Address]);
         var (by, reason) = await told.Task.WaitAsync(TimeSpan.FromSeconds(20));
         Assert.Equal(1, by);
-        Assert.StartsWith("node 4 was removed from this cluster", reason);
+        Assert.StartsWith("n4 was removed from this cluster", reason);
         _node.Transport.RecordOf = _ => null;
     }
 
@@ -103,9 +103,9 @@ public sealed class PeerHandshakeTests : IAsyncLifetime
         using var socket = await DialAsync();
         await socket.SendAsync(new PeerGreeting(3, "n3", "c1", "").Encode());
         await socket.SendAsync(PeerVerdict.Encode(null));
-        await _node.Log.Until("Connected to node 3");
+        await _node.Log.Until("Connected to n3");
         await socket.SendAsync("nonsense, and more of it than a length"u8.ToArray());
-        var line = await _node.Log.Until("Lost the connection to node 3 \"n3\": a frame has ");
+        var line = await _node.Log.Until("Lost the connection to n3: a frame has ");
         Assert.Contains("expected 44 to 67108864", line);
     }
 
@@ -113,7 +113,7 @@ public sealed class PeerHandshakeTests : IAsyncLifetime
     public async Task A_peer_that_answers_under_another_number_than_was_dialled_is_refused_once_however_often()
     {
         _node.Transport.SetPeers([_good.Address with { Node = 7 }]);
-        await _node.Log.Until("it identifies as node 2, but node 7 was expected");
+        await _node.Log.Until("it identifies as n2 (node 2), but node 7 was expected");
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(20));
         while (_node.Transport.Counters.ConnectionsRefused < 4)
         {

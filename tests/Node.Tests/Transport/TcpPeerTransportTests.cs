@@ -40,7 +40,7 @@ public sealed class TcpPeerTransportTests(ITestOutputHelper output)
         await using var first = new TestPeer(1);
         await using var second = new TestPeer(2);
         first.Transport.SetPeers([first.Address, second.Address]);
-        await second.Log.Until("Connected to node 1 ");
+        await second.Log.Until("Connected to n1 ");
         second.Transport.SetPeers([first.Address with { Name = "" }, second.Address]);
         var deadline = TimeSpan.FromSeconds(20);
         Assert.True(SpinWait.SpinUntil(() => second.Transport.Link(1) is { Connected: true }, deadline), "connected");
@@ -162,8 +162,8 @@ public sealed class TcpPeerTransportTests(ITestOutputHelper output)
         Assert.False(first.Sender.SendBulk(2, 1, new byte[1]));
         await using var again = new TestPeer(2, port: address.Port);
         again.Transport.SetPeers([first.Address]);
-        await first.Log.Until("Connected to node 2", times: 2);
-        await again.Log.Until("Connected to node 1");
+        await first.Log.Until("Connected to n2", times: 2);
+        await again.Log.Until("Connected to n1");
         await SendUntilReceived(first, again);
     }
 

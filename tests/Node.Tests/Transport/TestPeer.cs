@@ -44,7 +44,7 @@ internal sealed class TestPeer : IAsyncDisposable
         foreach (var peer in peers)
             foreach (var other in peers)
                 if (peer != other)
-                    await peer.Log.Until($"Connected to node {other.Address.Node} ");
+                    await peer.Log.Until($"Connected to {other.Address.Name} ");
     }
 
     public ValueTask DisposeAsync() => Transport.DisposeAsync();

@@ -18,7 +18,7 @@ public sealed class ReplicatedUsersTests
         Assert.Null(cluster.State.Users);
         Assert.Equal(new MetaResult(true, "", 1), cluster.Apply(new SetUsers(s_rules, Replaces: 0)));
         var second = cluster.Apply(new SetUsers(s_rules.Remove("app"), Replaces: 0));
-        Assert.Equal(new MetaResult(false, "version 0: the users are at version 1 by now", 1), second);
+        Assert.Equal(new MetaResult(false, "version 0: the users are now at version 1", 1), second);
         Assert.Equal(["app", "default"], cluster.State.Users!.Rules.Keys);
     }
 
@@ -38,7 +38,7 @@ public sealed class ReplicatedUsersTests
         var rules = s_rules.SetItem("app", "on " + new string('x', UserRecords.LengthMax));
         var result = cluster.Apply(new SetUsers(rules, Replaces: 0));
         Assert.False(result.Ok);
-        Assert.Contains($"at most {UserRecords.LengthMax} are kept", result.Error);
+        Assert.Contains($"the limit is {UserRecords.LengthMax}", result.Error);
         Assert.Null(cluster.State.Users);
     }
 

@@ -60,7 +60,8 @@ public sealed class SwapTests
             answer => cancelled = answer));
         _calm.WaitUntil(() => StageOf(first) == MigrationStage.Failed && StageOf(first + 1) == MigrationStage.Failed);
         Assert.True(cancelled!.Ok, cancelled.Error);
-        Assert.Equal("shard 2 does not come in return", MetaLeader.Core!.Meta.State.Migrations[first].Error);
+        Assert.Equal(
+            "the other half of the swap (shard 2) failed", MetaLeader.Core!.Meta.State.Migrations[first].Error);
         Assert.Equal((1, 3), (LeaderOf(1), LeaderOf(2)));
     }
 

@@ -73,7 +73,7 @@ internal sealed class RecommendationEndpoints(AdminContext context)
     {
         var policy = round.Snapshot.Policy;
         if (RecommendationRules.RefuseApproval(record) is { } reason)
-            throw AdminProblem.Refused(reason);
+            throw AdminProblem.Refused(reading.Names.In(reason));
         if (policy.Execution != ExecutionMode.Approve)
             throw AdminProblem.Refused(WhyNotAsked(record, policy));
         // Load that jitters takes a proposal back for a round or two: who read it in the list may still say yes to it,

@@ -58,11 +58,11 @@ internal static class WhyMigration
         var (source, target) = (expected.Source, expected.Target);
         var move = RecommendationRules.Relieving(record);
         var due = expected.BreachMs is { } breach ? $", due at {Phrases.Time(breach)}" : "";
-        return $"{Basis(record, expected)}: without it {reading.NameOf(move.From)} would peak at "
+        return $"{Basis(record, expected)}: without the move, {reading.NameOf(move.From)} would peak at "
             + $"{Words.Percent(source.PeakWithout)} of its {expected.Resource.Words()} (chance of exceeding "
             + $"{Words.Percent(expected.Threshold)}: {Words.Chance(source.ChanceWithout)}{due}), "
-            + $"with it at {Words.Percent(source.PeakWith)} ({Words.Chance(source.ChanceWith)}); "
-            + $"{reading.NameOf(move.To)} at {Words.Percent(target.PeakWithout)} without and "
+            + $"and with the move at {Words.Percent(source.PeakWith)} ({Words.Chance(source.ChanceWith)}). "
+            + $"{reading.NameOf(move.To)} would peak at {Words.Percent(target.PeakWithout)} without the move and at "
             + $"{Words.Percent(target.PeakWith)} with it.";
     }
 
@@ -89,10 +89,10 @@ internal static class WhyMigration
             return $"{sentence}.";
         return $"{sentence}: from {Phrases.Time(came.FromMs)} to {Phrases.Time(came.ToMs)} "
             + $"{reading.NameOf(move.From)} peaked at {Words.Percent(came.SourcePeak)} and was over "
-            + $"{Words.Percent(expected.Threshold)} for {Phrases.Duration(came.SourceSecondsOver)}; without it that "
-            + $"would have been {Words.Percent(came.SourcePeakWithout)} and "
+            + $"{Words.Percent(expected.Threshold)} for {Phrases.Duration(came.SourceSecondsOver)}; without the "
+            + $"move, that would have been {Words.Percent(came.SourcePeakWithout)} and "
             + $"{Phrases.Duration(came.SourceSecondsOverWithout)}. {reading.NameOf(move.To)} peaked at "
-            + $"{Words.Percent(came.TargetPeak)}, over it for {Phrases.Duration(came.TargetSecondsOverAdded)} because "
-            + "of the move.";
+            + $"{Words.Percent(came.TargetPeak)}, and the move put it over the limit for "
+            + $"{Phrases.Duration(came.TargetSecondsOverAdded)}.";
     }
 }
