@@ -6,7 +6,7 @@ using ShardStore.Node.Admin.Contracts;
 namespace ShardStore.Cli.Tests.Docs;
 
 /// <summary>Builds docs/openapi.json from the routes that GET /api lists and from one real call of each.</summary>
-internal sealed class OpenApiDocument
+internal sealed class OpenApiDocument(JsonNode? stored)
 {
     private const int ExampleItemsMax = 2;
     private const int ExampleCharactersMax = 400;
@@ -32,7 +32,7 @@ internal sealed class OpenApiDocument
         + "the default user has a password. Field names include their unit, a share is a fraction where 1 means 100%, "
         + "and fields without a value are omitted. Arrays in the examples are shortened.";
 
-    private readonly OpenApiSchemas _schemas = new();
+    private readonly OpenApiSchemas _schemas = new(stored?["components"]?["schemas"]);
 
     public JsonObject Build(string indexPage, IReadOnlyList<ApiCall> calls)
     {

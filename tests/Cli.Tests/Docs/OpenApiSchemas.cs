@@ -8,8 +8,12 @@ namespace ShardStore.Cli.Tests.Docs;
 
 /// <summary>Derives named schemas from the serializer's metadata. JsonSchemaExporter would inline every type, and code
 /// generators need one named component per contract.</summary>
-internal sealed class OpenApiSchemas
+/// <param name="stored">The schemas of the stored document. The descriptions of fields are written there by hand and
+/// are carried over.</param>
+internal sealed class OpenApiSchemas(JsonNode? stored)
 {
+    public const string MissingDescription = "?";
+
     private readonly SortedDictionary<string, JsonNode?> _components = new(StringComparer.Ordinal);
 
     public JsonObject Components => new(_components);
@@ -39,13 +43,17 @@ internal sealed class OpenApiSchemas
         Assert.True(contract.Kind == JsonTypeInfoKind.Object, $"{contract.Type} has no OpenAPI mapping");
         var properties = new JsonObject();
         var required = new JsonArray();
+        var described = stored?[contract.Type.Name]?["properties"];
         foreach (var property in contract.Properties.Where(property => property.Get is not null))
         {
             // Null values are omitted, except where a contract overrides that.
             var isNullWritten = property.AttributeProvider?.IsDefined(
                 typeof(JsonIgnoreAttribute), inherit: false) == true;
             var schema = Of(property.PropertyType);
-            properties[property.Name] = isNullWritten && property.IsGetNullable ? OrNull(schema) : schema;
+            schema = isNullWritten && property.IsGetNullable ? OrNull(schema) : schema;
+            schema["description"] =
+                (string?)described?[property.Name]?["description"] ?? MissingDescription;
+            properties[property.Name] = schema;
             var isNeeded = property.IsRequired || property.AssociatedParameter is
             { IsMemberInitializer: false, HasDefaultValue: false };
             if (isNeeded && !property.IsGetNullable)

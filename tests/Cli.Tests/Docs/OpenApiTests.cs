@@ -23,12 +23,17 @@ public sealed class OpenApiTests
             new TestSource(cluster, 1) { Users = UserDirectory.Alone(ApiRecorder.Password) });
         var recorder = new ApiRecorder(bench);
         await new ApiWalkthrough(cluster, recorder).RunAsync();
-        var document = new OpenApiDocument().Build((await bench.TextAsync("/api")).Text, recorder.Calls);
         var path = GeneratedDocs.PathOf("openapi.json");
+        var document = new OpenApiDocument(JsonNode.Parse(await File.ReadAllTextAsync(path)))
+            .Build((await bench.TextAsync("/api")).Text, recorder.Calls);
         if (GeneratedDocs.IsWriting)
             await File.WriteAllTextAsync(path, document.ToJsonString(Readable) + "\n");
         var stored = JsonNode.Parse(await File.ReadAllTextAsync(path));
         Assert.True(JsonNode.DeepEquals(WithoutExamples(stored), WithoutExamples(document)), GeneratedDocs.Advice);
+        var undescribed = document["components"]!["schemas"]!.AsObject()
+            .SelectMany(schema => schema.Value!["properties"]!.AsObject())
+            .Where(field => (string?)field.Value!["description"] == OpenApiSchemas.MissingDescription);
+        Assert.Empty(undescribed.Select(field => field.Value!.GetPath()));
     }
 
     /// <summary>Examples contain values that change from run to run, such as tokens.</summary>
