@@ -23,7 +23,7 @@ internal readonly record struct CalibrationTrial(double AtStart, double AtPeak, 
             [.., { Rises: false } last] =>
                 $"the hot node used {last.AtStart:F3} cores at low demand and only {last.AtPeak:F3} at peak demand",
             [.., var before, var last] => Unstable(before, last),
-            _ => $"two measurements did not finish within {waited.TotalSeconds:0} s",
+            _ => $"two measurements cannot finish within {waited.TotalSeconds:0} s",
         });
 
     private static FormattableString Unstable(CalibrationTrial one, CalibrationTrial next) =>

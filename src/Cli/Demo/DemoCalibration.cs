@@ -43,8 +43,7 @@ internal static class DemoCalibration
     internal static async Task<DemoCapacity> MeasureAsync(
         DemoScript script, DemoOptions options, TimeSpan patience, CancellationToken stop)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        deadline.CancelAfter(patience);
+        using var deadline = new CalibrationDeadline(patience, stop);
         var trials = new List<CalibrationTrial>();
         try
         {
@@ -57,15 +56,18 @@ internal static class DemoCalibration
     }
 
     private static async Task<DemoCapacity> RunAsync(
-        DemoScript script, DemoOptions options, List<CalibrationTrial> trials, CancellationTokenSource deadline)
+        DemoScript script, DemoOptions options, List<CalibrationTrial> trials, CalibrationDeadline deadline)
     {
         var stop = deadline.Token;
+        var trial = TimeSpan.FromSeconds(2 * PartSeconds(script));
+        deadline.Reserve(TimeSpan.FromSeconds(Seconds(script)));
         await using var cluster = await DemoCluster.StartAsync(script, options, CoresNominal, history: null);
         if (!await cluster.IsFormedAsync(FormTimeout, stop))
         {
             stop.ThrowIfCancellationRequested();
             throw new IOException($"the demo's cluster did not start within {FormTimeout.TotalSeconds:0} s");
         }
+        deadline.Reserve(trial);
         var keys = new DemoKeys(script.Shards);
         var last = await TryAsync(script, cluster, keys, isFirst: true, stop);
         trials.Add(last);
@@ -73,12 +75,13 @@ internal static class DemoCalibration
         var isEnough = IsShort(script) && last.Rises;
         while (trials.Count < TriesMost && !isEnough)
         {
+            deadline.Require(trial);
             var before = last;
             last = await TryAsync(script, cluster, keys, isFirst: false, stop);
             trials.Add(last);
             mean = last.MeanWith(before);
             if (last.Agrees(before, DemoVerdict.CalibrationDifferenceMax))
-                deadline.CancelAfter(Timeout.InfiniteTimeSpan);
+                deadline.Lift();
             isEnough = last.Agrees(before, DifferenceMax) || (IsShort(script) && mean.Rises);
         }
         return mean.Rises ? new DemoCapacity(mean.AtStart, mean.AtPeak) : throw TooBusy([mean], TimeSpan.Zero);

@@ -57,7 +57,7 @@ public class DemoRunTests
         var script = DemoScript.Of(GeneratedTrace.Build(1), options);
         var error = await Assert.ThrowsAsync<IOException>(
             () => DemoCalibration.MeasureAsync(script, options, TimeSpan.FromSeconds(1), default));
-        Assert.Contains("too busy to calibrate the demo: two measurements did not finish within 1 s", error.Message);
+        Assert.Contains("too busy to calibrate the demo: two measurements cannot finish within 1 s", error.Message);
     }
 
     [Fact]
