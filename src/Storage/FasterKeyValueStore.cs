@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using ShardStore.Storage.Checkpoints;
 using ShardStore.Storage.Faster;
 using ShardStore.Storage.Files;
@@ -5,27 +6,38 @@ using ShardStore.Storage.Files;
 namespace ShardStore.Storage;
 
 /// <summary>A shard replica's records in a FASTER log of its own directory.</summary>
-public sealed class FasterKeyValueStore : IKeyValueStore
+public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
 {
     private readonly string _directory;
     private readonly StoreOptions _options;
+    private readonly StoreBudget _budget;
     private readonly List<ShardLog> _retired = [];
+
+    /// <summary>The files that snapshots and scrubs are reading. They survive deletion, but not a punched hole.
+    /// </summary>
+    private readonly List<SegmentFiles> _openFiles = [];
     private ShardLog _log;
     private ShardRecords _records;
     private LogScanner _scanner;
-    private LogCompactor _compactor;
+    private KeyScanner _keys;
+    private LogMaintenance _maintenance;
     private CheckpointRun? _run;
     private CheckpointManifest? _newest;
 
-    internal FasterKeyValueStore(string directory, StoreOptions options, ShardLog log, CheckpointManifest? newest)
+    // The range of the log when the last checkpoint began, and the size of the logs that were cleared since.
+    private (long Begin, long Tail) _checkpointed;
+    private long _clearedBytes;
+    private bool _isPunchDue;
+
+    internal FasterKeyValueStore(
+        string directory, StoreOptions options, StoreBudget budget, ShardLog log, CheckpointManifest? newest)
     {
         _directory = directory;
         _options = options;
+        _budget = budget;
         _newest = newest;
-        _log = log;
-        _records = new ShardRecords(log, newest?.Counters ?? default);
-        _scanner = new LogScanner(log, _records);
-        _compactor = new LogCompactor(log, options.CompactionSlackBytes);
+        _isPunchDue = newest is not null;
+        Use(log, new ShardRecords(log, newest?.Counters ?? default));
     }
 
     public long KeyCount => _records.Counters.KeyCount;
@@ -33,22 +45,32 @@ public sealed class FasterKeyValueStore : IKeyValueStore
     public long LiveBytes => _records.Counters.LiveBytes;
     public long DiskBytes => StoreFiles.BytesIn(_directory);
     public ulong ContentHash => _records.Counters.ContentHash;
+    public long EarliestExpiryMs => _log.Expiries.EarliestMs;
+    public bool IsInMemory => _log.HeadAddress <= _log.BeginAddress;
+    public IStoreMaintenance Maintenance => this;
+    public long UncheckpointedBytes => _log.TailAddress - _checkpointed.Tail;
+    public long ReclaimableBytes => _log.BeginAddress - _checkpointed.Begin + _clearedBytes;
+
+    internal long IndexBytes => _log.Index.TableBytes;
+
+    /// <summary>Maintenance can wait until corruption has been repaired, and must not overlap a checkpoint.</summary>
+    private bool MayMaintain => _run is null && Damage is null;
 
     public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into) =>
         _records.TryRead(space, key, into);
 
-    public IStoreReader OpenReader() => new FasterStoreReader(_log.OpenReader());
+    public IStoreReader OpenReader() => new FasterStoreReader(_log.Readers.Open());
 
     public void Put(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
         _records.Put(new RecordStamp(space, sequence, expireAtMs), key, value);
-        PayForCompaction();
+        PayForWrite();
     }
 
     public bool Delete(KeySpace space, ReadOnlySpan<byte> key, ulong sequence)
     {
         bool deleted = _records.Delete(space, key);
-        PayForCompaction();
+        PayForWrite();
         return deleted;
     }
 
@@ -61,15 +83,14 @@ public sealed class FasterKeyValueStore : IKeyValueStore
         LogShape shape = LogShape.New(_options);
         string directory = StoreFiles.Generation(_directory, generation);
         DurableFile.CreateDirectory(directory);
-        ShardLog log = ShardLog.Create(directory, generation, shape);
+        ShardLog log = ShardLog.Create(directory, generation, shape, _budget);
         ShardRecords records = new(log, default);
-        _scanner.CopyTo(records, KeySpace.Session);
-        _log.CloseReaders();
+        if (_records.Counters.RecordCount > KeyCount)
+            _scanner.CopyTo(records, KeySpace.Session);
+        _log.Readers.CloseAll();
         _retired.Add(_log);
-        _log = log;
-        _records = records;
-        _scanner = new LogScanner(log, records);
-        _compactor = new LogCompactor(log, _options.CompactionSlackBytes);
+        _clearedBytes += _log.TailAddress - _checkpointed.Begin;
+        Use(log, records);
         DisposeRetired();
     }
 
@@ -85,11 +106,39 @@ public sealed class FasterKeyValueStore : IKeyValueStore
     public ulong Scan(ulong cursor, int recordsMax, IRecordVisitor visitor) =>
         _scanner.Scan(cursor, Math.Max(1, recordsMax), visitor);
 
+    public KeyCursor ScanKeys(KeyCursor cursor, int keysMax, IRecordVisitor visitor) =>
+        _records.Counters.RecordCount == 0 ? default : _keys.Scan(cursor, Math.Max(1, keysMax), visitor, _newest);
+
+    public bool FindExpired(long nowMs, int keysMax, IRecordVisitor visitor) =>
+        _log.Expiries.Find(_log, nowMs, keysMax, visitor);
+
+    public void Tick(long nowMs)
+    {
+        if (_log.Memory.Tick(nowMs))
+            PunchIfDue();
+    }
+
+    public bool HasWork(bool isIdle) => MayMaintain && _maintenance.HasWork(_records.Counters, isIdle);
+
+    public void RunStep(bool isIdle)
+    {
+        try
+        {
+            if (MayMaintain)
+                _maintenance.Step(_records.Counters, isIdle, _newest);
+        }
+        catch (StorageCorruptException damage)
+        {
+            Damage = damage;
+        }
+    }
+
     public bool TryBeginCheckpoint(CheckpointState state)
     {
         if (_run is not null)
             return false;
         _run = CheckpointRun.Begin(_directory, _log, _newest, state, _records.Counters);
+        (_checkpointed, _clearedBytes) = ((_log.BeginAddress, _log.TailAddress), 0);
         return true;
     }
 
@@ -102,16 +151,32 @@ public sealed class FasterKeyValueStore : IKeyValueStore
         _newest = manifest;
         DisposeRetired();
         StoreFiles.DeleteOutdated(_directory, manifest, _log.Generation);
-        if (run.Log == _log)
-            _log.Device.DeleteBelow(manifest.FirstSegment);
+        if (run.Log != _log)
+            return manifest.State;
+        _log.Device.DeleteBelow(manifest.FirstSegment);
+        _maintenance.OnCheckpointed();
+        _isPunchDue = true;
+        PunchIfDue();
         return manifest.State;
     }
 
-    public ISnapshotSource? OpenSnapshot() => _newest is null
-        ? null
-        : new FasterSnapshotSource(StoreFiles.Generation(_directory, _newest.Generation), _newest);
+    public ISnapshotSource? OpenSnapshot()
+    {
+        if (_newest is null)
+            return null;
+        FasterSnapshotSource source = new(StoreFiles.Generation(_directory, _newest.Generation), _newest);
+        _openFiles.Add(source.Files);
+        return source;
+    }
 
-    public IScrub? OpenScrub() => _newest is null ? null : new CheckpointScrub(_directory, _newest);
+    public IScrub? OpenScrub()
+    {
+        if (_newest is null)
+            return null;
+        CheckpointScrub scrub = new(_directory, _newest);
+        _openFiles.Add(scrub.Files);
+        return scrub;
+    }
 
     public StorageCorruptException? Damage { get; private set; }
 
@@ -120,19 +185,42 @@ public sealed class FasterKeyValueStore : IKeyValueStore
     {
         if (_run is not null)
             Task.WaitAny(_run.Work);
+        if (_run is { Work.IsCompletedSuccessfully: true })
+            PollCheckpoint();
         _run = null;
         DisposeRetired();
         _log.Dispose();
     }
 
-    /// <summary>Compaction can wait until the damage is repaired; the write that pays for it must not fail.</summary>
-    private void PayForCompaction()
+    [MemberNotNull(nameof(_log), nameof(_records), nameof(_scanner), nameof(_keys), nameof(_maintenance))]
+    private void Use(ShardLog log, ShardRecords records)
     {
-        if (_run is not null || Damage is not null)
+        _log = log;
+        _records = records;
+        _scanner = new LogScanner(log, records);
+        _keys = new KeyScanner(log, _options.ScanRandomReadBytesMax);
+        _maintenance = new LogMaintenance(log, _budget);
+        _checkpointed = (log.BeginAddress, log.TailAddress);
+    }
+
+    /// <summary>Without this, each store would keep up to a segment of dead bytes.</summary>
+    private void PunchIfDue()
+    {
+        _openFiles.RemoveAll(static files => files.IsDisposed);
+        if (!_isPunchDue || _openFiles.Count > 0)
             return;
+        _isPunchDue = false;
+        if (_newest?.Generation == _log.Generation)
+            _log.Device.PunchBelow(_newest.FirstByte);
+    }
+
+    /// <summary>Corruption that maintenance finds must not fail the write that pays for it.</summary>
+    private void PayForWrite()
+    {
         try
         {
-            _compactor.Pay(_records.Counters, _newest);
+            if (MayMaintain)
+                _maintenance.PayForWrite(_records.Counters, _newest);
         }
         catch (StorageCorruptException damage)
         {

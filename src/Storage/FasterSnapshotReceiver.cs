@@ -15,6 +15,7 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
 {
     private readonly string _directory;
     private readonly StoreOptions _options;
+    private readonly StoreBudget _budget;
     private readonly Action<ShardLog> _completed;
     private readonly byte[] _raw = new byte[ChunkCodec.RawBytesMax];
     private readonly SafeFileHandle _head;
@@ -25,10 +26,12 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
     private int _segmentNumber = -1;
 
     /// <summary><paramref name="completed"/> is given the log, open, when all of it is there.</summary>
-    public FasterSnapshotReceiver(string directory, StoreOptions options, Action<ShardLog> completed)
+    public FasterSnapshotReceiver(
+        string directory, StoreOptions options, StoreBudget budget, Action<ShardLog> completed)
     {
         _directory = directory;
         _options = options;
+        _budget = budget;
         _completed = completed;
         _head = File.OpenHandle(StoreFiles.Receiving(directory), FileMode.OpenOrCreate, FileAccess.ReadWrite);
         LibC.SyncDirectory(directory);
@@ -36,7 +39,7 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
         if (!TryReadManifest())
             return;
         NextChunk = HeadChunks + (int)(ReceivedLogBytes() / ChunkCodec.RawBytesMax);
-        _log = new ArrivingLog(Generation, _manifest!, _options);
+        _log = new ArrivingLog(Generation, _manifest!, _options, _budget);
     }
 
     public int NextChunk { get; private set; }
@@ -86,7 +89,7 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
         if (!TryReadManifest())
             return;
         DurableFile.CreateDirectory(Generation);
-        _log = new ArrivingLog(Generation, _manifest!, _options);
+        _log = new ArrivingLog(Generation, _manifest!, _options, _budget);
     }
 
     private void WriteLog(int number, uint snapshot, ReadOnlySpan<byte> raw)

@@ -25,6 +25,7 @@ internal sealed class FasterSnapshotSource : ISnapshotSource
         _snapshot = NumberOf(_head);
     }
 
+    public SegmentFiles Files => _files;
     public CheckpointState State => _manifest.State;
     public ulong ContentHash => _manifest.Counters.ContentHash;
     public long TotalBytes => _head.Length + _manifest.LogBytes;

@@ -12,6 +12,7 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
     private const string DeletedSuffix = ".deleted";
     private const ulong FirstGeneration = 1;
     private readonly StoreOptions _options = options.Checked();
+    private readonly StoreBudget _budget = new(options);
 
     /// <summary>Logs that were compared and opened while they were received: who opens the store gets them.</summary>
     private readonly ConcurrentDictionary<string, ShardLog> _received = new();
@@ -19,6 +20,9 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
     public FasterStoreEngine() : this(new StoreOptions())
     {
     }
+
+    /// <summary>The memory that counts against <see cref="StoreOptions.TotalMemoryBytes"/>.</summary>
+    internal long UsedMemoryBytes => _budget.UsedBytes;
 
     public IKeyValueStore Create(string directory)
     {
@@ -41,11 +45,11 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
         if (!Directory.Exists(generation))
             throw new StorageCorruptException(generation, 0, "the log of the newest checkpoint, but it is missing");
         if (_received.TryRemove(directory, out ShardLog? received))
-            return new FasterKeyValueStore(directory, _options, received, newest);
+            return new FasterKeyValueStore(directory, _options, _budget, received, newest);
         PageChecks.Verify(generation, newest);
         PageChecks.Trim(generation, newest);
-        ShardLog log = ShardLog.Recover(generation, newest, LogShape.Reopened(_options, newest));
-        return new FasterKeyValueStore(directory, _options, log, newest);
+        ShardLog log = ShardLog.Recover(generation, newest, LogShape.Reopened(_options, newest), _budget);
+        return new FasterKeyValueStore(directory, _options, _budget, log, newest);
     }
 
     public bool Exists(string directory) =>
@@ -70,15 +74,15 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
         if (Exists(directory))
             throw new IOException($"{directory}: already contains a complete store");
         CreateWithParents(directory);
-        return new FasterSnapshotReceiver(directory, _options, log => _received[directory] = log);
+        return new FasterSnapshotReceiver(directory, _options, _budget, log => _received[directory] = log);
     }
 
     private FasterKeyValueStore CreateEmpty(string directory, ulong generation)
     {
         string path = StoreFiles.Generation(directory, generation);
         DurableFile.CreateDirectory(path);
-        ShardLog log = ShardLog.Create(path, generation, LogShape.New(_options));
-        return new FasterKeyValueStore(directory, _options, log, newest: null);
+        ShardLog log = ShardLog.Create(path, generation, LogShape.New(_options), _budget);
+        return new FasterKeyValueStore(directory, _options, _budget, log, newest: null);
     }
 
     private static void CreateWithParents(string directory)

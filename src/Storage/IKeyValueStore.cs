@@ -65,9 +65,29 @@ public interface IKeyValueStore : IRecordReader, IDisposable
     ulong ComputeContentHash();
 
     /// <summary>Visits about <paramref name="recordsMax"/> records from <paramref name="cursor"/> (0 = start) and
-    /// returns the next cursor, 0 at the end. A record that exists during the whole scan is visited at least once.
-    /// Cursors mean nothing to another replica or after a restart.</summary>
+    /// returns the next cursor, 0 at the end. A record that exists during the whole scan is visited at least once, but
+    /// the scan may not end while the store is being written. Cursors mean nothing to another replica or after a
+    /// restart.</summary>
     ulong Scan(ulong cursor, int recordsMax, IRecordVisitor visitor);
+
+    /// <summary>Like <see cref="Scan"/>, but it ends regardless of writes, and the visitor may get empty values.
+    /// </summary>
+    KeyCursor ScanKeys(KeyCursor cursor, int keysMax, IRecordVisitor visitor);
+
+    /// <summary>No record of either key space expires before this time, although there may be none that expires at
+    /// it. Unit: Unix milliseconds.</summary>
+    long EarliestExpiryMs { get; }
+
+    /// <summary>Visits up to <paramref name="keysMax"/> records that have expired by <paramref name="nowMs"/>, possibly
+    /// with empty values. Returns true if it stopped early, because the work of one call is limited. A record is found
+    /// again until it is deleted.</summary>
+    bool FindExpired(long nowMs, int keysMax, IRecordVisitor visitor);
+
+    /// <summary>No read has to wait for the disk.</summary>
+    bool IsInMemory { get; }
+
+    /// <summary>Null if the store needs none.</summary>
+    IStoreMaintenance? Maintenance { get; }
 
     /// <summary>Starts a checkpoint that holds exactly the writes made before this call. Writes may go on at once.
     /// One at a time: false while another is running.</summary>

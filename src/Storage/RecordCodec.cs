@@ -26,6 +26,10 @@ internal static class RecordCodec
         BinaryPrimitives.WriteInt64LittleEndian(into[16..], stamp.ExpireAtMs);
     }
 
+    /// <summary>Reads the expiry time without verifying the record.</summary>
+    public static long ExpiryOf(ReadOnlySpan<byte> stored) =>
+        stored.Length < HeaderBytes ? 0 : BinaryPrimitives.ReadInt64LittleEndian(stored[16..]);
+
     /// <summary>Writes what follows the header of a head.</summary>
     public static void WriteHead(Span<byte> into, ReadOnlySpan<byte> storedKey, int valueBytes, int parts)
     {

@@ -2,12 +2,21 @@ using System.Numerics;
 
 namespace ShardStore.Storage;
 
-/// <summary>Sizes of one shard's store. A process holds many of them, so the defaults are small; beside these each
-/// store takes about 8 MiB of managed heap of its own, nearly all of it never touched.</summary>
+/// <summary>Sizes of the stores of one engine.</summary>
 public sealed record StoreOptions
 {
-    /// <summary>Newest part of the log kept in memory; older records are read from disk. Unit: bytes, power of 2.
-    /// Default 32 MiB, taken page by page as the log grows. Range 8 pages to 64 GiB.</summary>
+    public const long IndexBytesMax = 4L << 30;
+
+    /// <summary>Memory of all stores together: log pages, hash indexes and the read cache. Unit: bytes. By default,
+    /// only <see cref="MemoryBytes"/> limits it. Range 1 MiB to 1 PiB.</summary>
+    public long TotalMemoryBytes { get; init; } = 1L << 50;
+
+    /// <summary>The part of <see cref="TotalMemoryBytes"/> that may cache records from disk. Unit: bytes. Default 0.
+    /// Range 0 to 16 GiB.</summary>
+    public long ReadCacheBytes { get; init; }
+
+    /// <summary>The most of its log that one store keeps in memory. Older records are read from disk. Unit: bytes,
+    /// power of 2. Default 32 MiB, taken page by page as the log grows. Range 8 pages to 64 GiB.</summary>
     public long MemoryBytes { get; init; } = 32L << 20;
 
     /// <summary>Page of the log: what is flushed and checked at once. Unit: bytes, power of 2. Default 256 KiB: holds
@@ -19,21 +28,30 @@ public sealed record StoreOptions
     /// Range one page to 1 GiB. An existing store keeps its own.</summary>
     public long SegmentBytes { get; init; } = 8L << 20;
 
-    /// <summary>Hash index, about 9 bytes a key before chains grow. Unit: bytes, power of 2. Default 1 MiB, about
-    /// 114,000 keys; more keys only cost time. When opened, a store takes what its keys need, up to 64 times this.
-    /// Range 64 KiB to 4 GiB.</summary>
-    public long IndexBytes { get; init; } = 1L << 20;
+    /// <summary>Initial size of the hash index, which grows with the number of keys. Unit: bytes, power of 2. Default
+    /// 64 KiB, enough for 5,000 keys. Range 64 KiB to 4 GiB.</summary>
+    public long IndexBytes { get; init; } = 64L << 10;
 
     /// <summary>Dead bytes a log may hold before live records are moved to its end, beside as many again as its live
     /// ones take. Unit: bytes. Default 8 MiB. Range 64 KiB to 1 TiB.</summary>
     public long CompactionSlackBytes { get; init; } = 8L << 20;
 
+    /// <summary>The same for all stores together, although each may hold one page. Unit: bytes. Default 64 MiB.
+    /// </summary>
+    internal long TotalSlackBytes { get; init; } = 64L << 20;
+
+    /// <summary>If more of a log is on disk, a scan of the keys reads that part in order instead of key by key. Unit:
+    /// bytes. Default 16 MiB.</summary>
+    internal long ScanRandomReadBytesMax { get; init; } = 16L << 20;
+
     internal StoreOptions Checked()
     {
+        InRange(nameof(TotalMemoryBytes), TotalMemoryBytes, 1 << 20, 1L << 50);
+        InRange(nameof(ReadCacheBytes), ReadCacheBytes, 0, 16L << 30);
         PowerOfTwo(nameof(PageBytes), PageBytes, 256 << 10, 32 << 20);
         PowerOfTwo(nameof(MemoryBytes), MemoryBytes, 8L * PageBytes, 64L << 30);
         PowerOfTwo(nameof(SegmentBytes), SegmentBytes, PageBytes, 1L << 30);
-        PowerOfTwo(nameof(IndexBytes), IndexBytes, 64 << 10, 4L << 30);
+        PowerOfTwo(nameof(IndexBytes), IndexBytes, 64 << 10, IndexBytesMax);
         InRange(nameof(CompactionSlackBytes), CompactionSlackBytes, 64 << 10, 1L << 40);
         return this;
     }

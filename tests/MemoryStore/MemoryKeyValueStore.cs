@@ -23,6 +23,9 @@ public sealed class MemoryKeyValueStore : IKeyValueStore
     public long LiveBytes => _counters.LiveBytes;
     public long DiskBytes => _checkpoints.Bytes;
     public ulong ContentHash => _counters.ContentHash;
+    public long EarliestExpiryMs { get; private set; } = long.MaxValue;
+    public bool IsInMemory => true;
+    public IStoreMaintenance? Maintenance => null;
 
     public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)
     {
@@ -83,6 +86,22 @@ public sealed class MemoryKeyValueStore : IKeyValueStore
         _records.Scan(cursor, Math.Max(1, recordsMax), record => visitor.Visit(record.Stamp.Space, record.Key,
             record.Value, record.Stamp.ExpireAtMs, record.Stamp.Sequence));
 
+    public KeyCursor ScanKeys(KeyCursor cursor, int keysMax, IRecordVisitor visitor) =>
+        new(Scan(cursor.Position, keysMax, visitor));
+
+    public bool FindExpired(long nowMs, int keysMax, IRecordVisitor visitor)
+    {
+        EarliestExpiryMs = long.MaxValue;
+        foreach (MemoryRecord record in _records.All.Where(record => record.Stamp.ExpireAtMs != 0))
+        {
+            RecordStamp stamp = record.Stamp;
+            EarliestExpiryMs = Math.Min(EarliestExpiryMs, stamp.ExpireAtMs);
+            if (stamp.ExpireAtMs <= nowMs && keysMax-- > 0)
+                visitor.Visit(stamp.Space, record.Key, [], stamp.ExpireAtMs, stamp.Sequence);
+        }
+        return keysMax < 0;
+    }
+
     public bool TryBeginCheckpoint(CheckpointState state)
     {
         if (_pendingState is not null)
@@ -137,6 +156,8 @@ public sealed class MemoryKeyValueStore : IKeyValueStore
         if (_records.TryGet(record.Stamp.Space, record.Key, out MemoryRecord? old))
             Uncount(old);
         _records.Set(record);
+        if (record.Stamp.ExpireAtMs != 0)
+            EarliestExpiryMs = Math.Min(EarliestExpiryMs, record.Stamp.ExpireAtMs);
         _counters.Add(record.Stamp, record.Crc, record.Key.Length, record.Value.Length);
     }
 

@@ -2,15 +2,15 @@ using ShardStore.Storage.Faster;
 
 namespace ShardStore.Storage.Checkpoints;
 
-/// <summary>Opens a log while it is still being received: FASTER reads it once from begin to end to rebuild its index,
-/// and waits for each segment until that was found whole.</summary>
+/// <summary>Opens a log while it is still being received: it is read once from beginning to end to rebuild the
+/// indexes, and each segment is waited for until it has been verified.</summary>
 internal sealed class ArrivingLog : IDisposable
 {
     private readonly ArrivedSegments _segments;
     private readonly Task<ShardLog> _opening;
     private bool _isTaken;
 
-    public ArrivingLog(string directory, CheckpointManifest manifest, StoreOptions options)
+    public ArrivingLog(string directory, CheckpointManifest manifest, StoreOptions options, StoreBudget budget)
     {
         _segments = new ArrivedSegments(directory, manifest);
         // As of the segments, a thread that waits.
@@ -18,7 +18,8 @@ internal sealed class ArrivingLog : IDisposable
             () =>
             {
                 ThreadPriorities.Lower();
-                return ShardLog.Recover(directory, manifest, LogShape.Reopened(options, manifest), _segments.WaitFor);
+                LogShape shape = LogShape.Reopened(options, manifest);
+                return ShardLog.Recover(directory, manifest, shape, budget, _segments.WaitFor);
             },
             CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }

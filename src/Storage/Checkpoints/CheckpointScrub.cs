@@ -33,6 +33,8 @@ internal sealed class CheckpointScrub : IScrub
         }
     }
 
+    public SegmentFiles Files => _files;
+
     public int Read(int bytesMax)
     {
         if (!_manifestRead)

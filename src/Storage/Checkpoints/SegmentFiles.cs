@@ -11,6 +11,7 @@ internal sealed class SegmentFiles : IDisposable
     private readonly string _directory;
     private readonly long _segmentBytes;
     private readonly Dictionary<int, SafeFileHandle> _files = [];
+    private volatile bool _isDisposed;
 
     public SegmentFiles(string directory, long segmentBytes)
         : this(directory, segmentBytes, LogDevice.SegmentsOf(directory))
@@ -27,6 +28,8 @@ internal sealed class SegmentFiles : IDisposable
                 FileShare.ReadWrite | FileShare.Delete);
         }
     }
+
+    public bool IsDisposed => _isDisposed;
 
     public string PathAt(long address) => LogDevice.PathOf(_directory, (int)(address / _segmentBytes));
 
@@ -73,5 +76,6 @@ internal sealed class SegmentFiles : IDisposable
     {
         foreach (SafeFileHandle file in _files.Values)
             file.Dispose();
+        _isDisposed = true;
     }
 }

@@ -3,15 +3,12 @@ using FASTER.core;
 
 namespace ShardStore.Storage.Faster;
 
-/// <summary>Takes what FASTER would write to a file of its own at the end of a checkpoint, and gives it back at
-/// recovery. The bytes travel in our manifest instead, so that a checkpoint becomes valid by one rename and everything
-/// in it is covered by one CRC. Only fold-over checkpoints of the log are used: the log itself is the data, and the
-/// index is rebuilt from it.</summary>
+/// <summary>Receives the metadata that FASTER would write to a file of its own at the end of a checkpoint. It is stored
+/// in the manifest instead, because earlier releases need it to open the checkpoint. Only fold-over checkpoints of the
+/// log are used: the log itself is the data, and the index is rebuilt from it.</summary>
 internal sealed class CheckpointTokens : ICheckpointManager
 {
     private readonly ConcurrentDictionary<Guid, byte[]> _committed = new();
-
-    public void Add(Guid token, byte[] metadata) => _committed[token] = metadata;
 
     /// <summary>Null when FASTER has not ended the checkpoint.</summary>
     public byte[]? Take(Guid token) => _committed.TryRemove(token, out byte[]? metadata) ? metadata : null;

@@ -35,7 +35,7 @@ internal sealed class DeferredRead(LogDevice device, int pageBytes)
         {
             _read = null;
             // A damaged length may ask for anything; a record never spans pages.
-            if (!mayWait || read.Length > pageBytes + LogDevice.Sector || !device.TryReadBeside(read))
+            if (read.Length > pageBytes + LogDevice.Sector || !device.TryReadBeside(read, mayWait))
                 CutShort(read);
             read.Callback(0, (uint)read.Length, read.Context);
         }

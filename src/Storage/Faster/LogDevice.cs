@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Concurrent;
 using System.Globalization;
 using FASTER.core;
@@ -14,6 +15,12 @@ namespace ShardStore.Storage.Faster;
 internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combine(directory, "log"), Sector, -1)
 {
     public const uint Sector = 512;
+
+    /// <summary>The disk reads this much at least, and the rest of a record usually follows.</summary>
+    private const int ReadAheadBytes = 4096;
+
+    /// <summary>No record is longer: it holds at most one key and one part of a value.</summary>
+    private const int CachedBytesMax = 128 << 10;
     private readonly ConcurrentDictionary<int, SafeFileHandle> _segments = new();
     private readonly ConcurrentDictionary<int, bool> _dirty = new();
     private readonly Lock _creating = new();
@@ -21,9 +28,14 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
     private volatile bool _directoryDirty = true;
     private bool _disposed;
     private int _writesInFlight;
+    private ReadCache? _cache;
+    private long _cacheKey;
+    private Func<long> _head = () => 0;
 
-    /// <summary>Waits until a segment may be read; null when all may.</summary>
-    public Action<int>? Await { get; set; }
+    /// <summary>Records are read through the cache from now on. Bytes below <paramref name="head"/> are final.
+    /// </summary>
+    public void UseCache(ReadCache? cache, Func<long> head) =>
+        (_cache, _cacheKey, _head) = (cache, cache?.NewLog() ?? 0, head);
 
     public void ThrowIfFailed()
     {
@@ -73,11 +85,13 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
 
     /// <summary>For threads beside the store's own. A segment that has gone is no failure: its records have moved.
     /// </summary>
-    public bool TryReadBeside(in DiskRead read)
+    public bool TryReadBeside(in DiskRead read, bool mayWait)
     {
+        if (!mayWait)
+            return TryReadCached(AddressOf(read), read.Bytes);
         try
         {
-            ReadFully(Open(read.Segment, FileMode.Open), read);
+            ReadRecord(AddressOf(read), read.Bytes, FileMode.Open);
             return true;
         }
         catch (Exception failure)
@@ -117,18 +131,31 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
 
     /// <summary>Reads a part of the log from its file, not from FASTER's memory, and tells which file. What lies behind
     /// the file's end reads as zeros.</summary>
-    public string ReadAt(long address, long segmentBytes, Span<byte> into)
+    public string ReadAt(long address, Span<byte> into)
     {
-        int segment = (int)(address / segmentBytes);
-        into.Clear();
-        for (int filled = 0; filled < into.Length;)
+        ReadFile(address, into, FileMode.Open);
+        return PathOf(directory, (int)(address / SegmentSize));
+    }
+
+    /// <summary>Reads a few bytes through the cache.</summary>
+    public void ReadRecord(long address, Span<byte> into, FileMode mode = FileMode.OpenOrCreate)
+    {
+        if (_cache is null)
         {
-            int got = RandomAccess.Read(Open(segment), into[filled..], (address % segmentBytes) + filled);
-            if (got == 0)
-                break;
-            filled += got;
+            ReadFile(address, into, mode);
+            return;
         }
-        return PathOf(directory, segment);
+        if (TryReadCached(address, into))
+            return;
+        long final = _head();
+        int skipped = (int)(address % ReadCache.BlockBytes);
+        long from = address - skipped;
+        int length = (int)(((address + into.Length + ReadAheadBytes - 1) & -ReadAheadBytes) - from);
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(length);
+        int read = ReadFile(from, buffer.AsSpan(0, length), mode);
+        _cache.Add(_cacheKey, from, buffer.AsSpan(0, (int)Math.Clamp(final - from, 0, read)));
+        buffer.AsSpan(skipped, into.Length).CopyTo(into);
+        ArrayPool<byte>.Shared.Return(buffer);
     }
 
     public void DeleteBelow(int segment)
@@ -138,6 +165,13 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
             if (each < segment)
                 Delete(each);
         }
+    }
+
+    /// <summary>Frees the disk space of a segment's bytes below an address. They read as zeros afterwards.</summary>
+    public void PunchBelow(long address)
+    {
+        if (address % SegmentSize != 0)
+            LibC.PunchHole(Open((int)(address / SegmentSize)), address % SegmentSize);
     }
 
     public override void Dispose()
@@ -212,13 +246,14 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
     {
         try
         {
-            Await?.Invoke(read.Segment);
-            ReadFully(Open(read.Segment), read);
+            if (read.Context is PageAsyncReadResult<Empty> || read.Length > CachedBytesMax)
+                ReadFile(AddressOf(read), read.Bytes, FileMode.OpenOrCreate);
+            else
+                ReadRecord(AddressOf(read), read.Bytes);
             return true;
         }
         catch (Exception failure)
-            when (failure is IOException or UnauthorizedAccessException or ObjectDisposedException
-                or StorageCorruptException)
+            when (failure is IOException or UnauthorizedAccessException or ObjectDisposedException)
         {
             Fail(new IOException($"{PathOf(directory, read.Segment)}: read of {read.Length} bytes at {read.Offset}: "
                 + failure.Message, failure));
@@ -226,21 +261,38 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
         }
     }
 
-    private static unsafe void ReadFully(SafeFileHandle file, in DiskRead read)
+    private long AddressOf(in DiskRead read) => (read.Segment * SegmentSize) + read.Offset;
+
+    /// <summary>FASTER guesses a record's length, so it may ask for bytes beyond the end of the segment.</summary>
+    private bool TryReadCached(long address, Span<byte> into)
     {
-        Span<byte> rest = new((void*)read.Target, read.Length);
+        int length = (int)Math.Min(into.Length, SegmentSize - (address % SegmentSize));
+        into[length..].Clear();
+        return _cache?.TryRead(_cacheKey, address, into[..length]) == true;
+    }
+
+    /// <summary>Returns the number of bytes that the file had. The rest is filled with zeros.</summary>
+    private int ReadFile(long address, Span<byte> into, FileMode mode)
+    {
+        int filled = 0;
         try
         {
-            while (RandomAccess.Read(file, rest, read.Offset + read.Length - rest.Length) is var got and not 0)
-                rest = rest[got..];
+            SafeFileHandle file = Open((int)(address / SegmentSize), mode);
+            while (filled < into.Length
+                && RandomAccess.Read(file, into[filled..], (address % SegmentSize) + filled) is var got and not 0)
+                filled += got;
+            return filled;
         }
         finally
         {
-            rest.Clear();
+            into[filled..].Clear();
         }
     }
 }
 
 /// <summary>What FASTER wants read, and where it waits for it.</summary>
 internal readonly record struct DiskRead(
-    int Segment, long Offset, nint Target, int Length, DeviceIOCompletionCallback Callback, object Context);
+    int Segment, long Offset, nint Target, int Length, DeviceIOCompletionCallback Callback, object Context)
+{
+    public unsafe Span<byte> Bytes => new((void*)Target, Length);
+}

@@ -1,22 +1,111 @@
+using System.Collections.Concurrent;
 using System.Reflection;
 using FASTER.core;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Faster;
 
-/// <summary>The memory of a log. FASTER leaves it to the collector, which keeps it until it needs room itself: a node
-/// that has given a shard away would look as full as before, and be made to give up the next one.</summary>
-internal static class LogPages
+/// <summary>The ring of pages that holds the newest part of a FASTER log. FASTER leaves freed pages to the garbage
+/// collector, which keeps them resident until it needs room. Here they are reused by any log of the process or returned
+/// to the operating system, so that resident memory follows the budget.</summary>
+internal sealed class LogPages
 {
-    /// <summary>Pinned arrays, which FASTER shows to nobody.</summary>
-    public static byte[][] Of(FasterKV<SpanByte, SpanByte> faster) =>
-        [.. ((byte[]?[])Field(Field(faster, "hlog"), "values")).OfType<byte[]>()];
+    private const string PoolField = "overflowPagePool";
+    private const int PooledBytes = 8 << 20;
+    private static readonly ConcurrentDictionary<int, object> s_pools = new();
 
-    /// <summary>Once nothing reads or writes them. On another thread, since it takes longer than a turn may.</summary>
-    public static void GiveBack(byte[][] pages) =>
-        ThreadPool.QueueUserWorkItem(static all => Array.ForEach(all, LibC.GiveBack), pages, preferLocal: false);
+    private readonly LogAccessor<SpanByte, SpanByte> _log;
+    private readonly object _allocator;
+    private readonly object _ownPool;
+    private readonly byte[]?[] _arrays;
+    private readonly long[] _pointers;
+    private readonly FieldInfo _closedUntil;
+    private readonly int _pageBytes;
 
-    private static object Field(object owner, string name) =>
-        owner.GetType().GetField(name, BindingFlags.Instance | BindingFlags.NonPublic)?.GetValue(owner)
-        ?? throw new MissingFieldException(owner.GetType().Name, name);
+    public LogPages(FasterKV<SpanByte, SpanByte> faster, int pageBytes)
+    {
+        (_log, _pageBytes) = (faster.Log, pageBytes);
+        _allocator = FasterInternals.Get<object>(faster, "hlog");
+        _arrays = FasterInternals.Get<byte[]?[]>(_allocator, "values");
+        _pointers = FasterInternals.Get<long[]>(_allocator, "pointers");
+        _closedUntil = FasterInternals.Field(_allocator, "ClosedUntilAddress");
+        _ownPool = FasterInternals.Get<object>(_allocator, PoolField);
+        FasterInternals.Set(_allocator, PoolField, s_pools.GetOrAdd(pageBytes, NewPool, _ownPool.GetType()));
+        // FASTER has a list of pending flushes per slot of the ring. It searches them by address, so one is enough.
+        object[] flushes = FasterInternals.Get<object[]>(_allocator, "PendingFlush");
+        Array.Fill(flushes, flushes[0]);
+        Limit(OlderPagesMax, isExceeded: false);
+    }
+
+    /// <summary>The most pages that can be kept in addition to the one that is being written.</summary>
+    public int OlderPagesMax => _pointers.Length - 3;
+
+    public byte[][] Arrays => [.. _arrays.OfType<byte[]>()];
+
+    public unsafe Span<byte> From(long address)
+    {
+        int offset = (int)(address % _pageBytes);
+        return new Span<byte>((byte*)_pointers[address / _pageBytes % _pointers.Length] + offset, _pageBytes - offset);
+    }
+
+    /// <summary>Starts to flush and evict the pages beyond a limit. It does not wait for the flush, so it must be
+    /// called again while the limit is exceeded.</summary>
+    public void Limit(int olderPages, bool isExceeded)
+    {
+        int empty = _pointers.Length - 1 - olderPages;
+        if (isExceeded || empty != _log.EmptyPageCount)
+            _log.EmptyPageCount = empty;
+    }
+
+    /// <summary>Waits until the two slots that FASTER fills when it starts the next page are free. FASTER itself waits
+    /// only for the first, and a reader's thread could still be freeing the second.</summary>
+    public void WaitForRoom(LogDevice device)
+    {
+        long needed = ((_log.TailAddress / _pageBytes) - OlderPagesMax) * _pageBytes;
+        SpinWait wait = default;
+        while (needed > 0 && (long)_closedUntil.GetValue(_allocator)! < needed)
+        {
+            device.ThrowIfFailed();
+            wait.SpinOnce();
+            _log.EmptyPageCount = _log.EmptyPageCount;
+        }
+    }
+
+    /// <summary>Returns the memory of the rest of a page, and of the next page, to the operating system. FASTER has
+    /// filled both with zeros.</summary>
+    public void ReleaseFrom(long tail)
+    {
+        Release(tail);
+        Release(((tail / _pageBytes) + 1) * _pageBytes);
+    }
+
+    /// <summary>Loads the pages from <paramref name="head"/> to <paramref name="tail"/> into an empty log.</summary>
+    public void Restore(long begin, long head, long tail) =>
+        FasterInternals.Method<Action<long, long, long, long, int>>(_allocator, "RestoreHybridLog")(
+            begin, head, tail - 1, tail, -1);
+
+    /// <summary>Must precede the disposal of FASTER, which would otherwise close the shared pool.</summary>
+    public void LeavePool() => FasterInternals.Set(_allocator, PoolField, _ownPool);
+
+    /// <summary>Called once nothing reads or writes the pages. It would take too long for an event loop.</summary>
+    public void ReleaseAll() =>
+        ThreadPool.QueueUserWorkItem(static all => Array.ForEach(all, LibC.GiveBack), Arrays, preferLocal: false);
+
+    private static object NewPool(int pageBytes, Type pool)
+    {
+        Type page = pool.GenericTypeArguments[0];
+        Delegate discard = typeof(LogPages).GetMethod(nameof(Discard), BindingFlags.Static | BindingFlags.NonPublic)!
+            .MakeGenericMethod(page).CreateDelegate(typeof(Action<>).MakeGenericType(page));
+        return Activator.CreateInstance(pool, PooledBytes / pageBytes, discard)!;
+    }
+
+    private static void Discard<T>(T page) where T : struct =>
+        LibC.GiveBack(FasterInternals.Get<byte[]>(page, "value"));
+
+    private void Release(long address)
+    {
+        long pointer = _pointers[address / _pageBytes % _pointers.Length];
+        if (pointer != 0)
+            LibC.GiveBack((nint)(pointer + (address % _pageBytes)), _pageBytes - (address % _pageBytes));
+    }
 }

@@ -17,11 +17,13 @@ internal sealed class LogReader : IDisposable
     private readonly FasterKV<SpanByte, SpanByte> _faster;
     private readonly LogDevice _device;
     private readonly DeferredRead _disk;
+    private readonly LogReaders _all;
     private Session _session;
     private int _state;
 
-    public LogReader(FasterKV<SpanByte, SpanByte> faster, LogDevice device, int pageBytes)
+    public LogReader(FasterKV<SpanByte, SpanByte> faster, LogDevice device, int pageBytes, LogReaders all)
     {
+        _all = all;
         _faster = faster;
         _device = device;
         _disk = new DeferredRead(device, pageBytes);
@@ -29,6 +31,8 @@ internal sealed class LogReader : IDisposable
     }
 
     public bool IsClosed => Volatile.Read(ref _state) == Closed;
+
+    public long Reads { get; private set; }
 
     public StoreRead TryFind(ReadOnlySpan<byte> storedKey, RecordCopy into, bool mayWait)
     {
@@ -38,6 +42,9 @@ internal sealed class LogReader : IDisposable
         DeferredRead.Current = _disk;
         try
         {
+            if (_all.ArePaused)
+                return StoreRead.Unsure;
+            Reads++;
             Status status = Read(storedKey, into, mayWait);
             if (_disk.IsCutShort)
                 return mayWait ? StoreRead.Unsure : StoreRead.Slow;
@@ -59,6 +66,13 @@ internal sealed class LogReader : IDisposable
             DeferredRead.Current = null;
             Volatile.Write(ref _state, Idle);
         }
+    }
+
+    public void WaitUntilIdle()
+    {
+        SpinWait wait = default;
+        while (Volatile.Read(ref _state) == Busy)
+            wait.SpinOnce();
     }
 
     /// <summary>From any thread; waits for a read that is under way.</summary>

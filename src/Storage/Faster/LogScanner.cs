@@ -72,8 +72,7 @@ internal sealed class LogScanner(ShardLog log, ShardRecords records)
     {
         ReadOnlySpan<byte> storedKey = walk.GetKey().AsReadOnlySpan();
         header = default;
-        _sink.Begin(null);
-        if (!log.IsNewestByIndex(storedKey, walk.CurrentAddress, _sink) && !IsLive(storedKey, walk.CurrentAddress))
+        if (!log.IsNewest(storedKey, walk.CurrentAddress))
             return false;
         return RecordHeader.TryRead(storedKey, walk.GetValue().AsReadOnlySpan(), out header) ? true
             : throw new StorageCorruptException(

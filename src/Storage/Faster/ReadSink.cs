@@ -41,7 +41,7 @@ internal sealed class ReadSink
         if (IsDamaged)
             return;
         ReadOnlySpan<byte> value = stored[RecordCodec.HeaderBytes..];
-        if (header.Format == RecordCodec.FormatPart)
+        if (header.Format == RecordCodec.FormatPart && !PartInto.IsEmpty)
         {
             IsDamaged = value.Length > PartInto.Length;
             if (!IsDamaged)

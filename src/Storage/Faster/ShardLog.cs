@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using FASTER.core;
 using ShardStore.Storage.Checkpoints;
 using Session = FASTER.core.ClientSession<FASTER.core.SpanByte, FASTER.core.SpanByte,
@@ -16,88 +15,101 @@ internal sealed class ShardLog : IDisposable
     private static readonly TimeSpan s_versionShiftMax = TimeSpan.FromSeconds(30);
     private readonly FasterKV<SpanByte, SpanByte> _faster;
     private readonly LogDevice _device;
-    private readonly CheckpointTokens _tokens;
-    private readonly List<LogReader> _readers = [];
-    private Session _session = null!;
+    private readonly CheckpointTokens _tokens = new();
+    private readonly ReadSink _probe = new();
+    private readonly Session _session;
     private readonly byte[] _pad = new byte[LogDevice.Sector * 2];
+    private long _operations;
+    private bool _isDisposed;
 
-    private ShardLog(string directory, ulong generation, LogShape shape, LogDevice device, CheckpointTokens tokens)
+    private ShardLog(string directory, ulong generation, LogShape shape, StoreBudget budget)
     {
         Directory = directory;
         Generation = generation;
         Shape = shape;
-        _device = device;
-        _tokens = tokens;
+        _device = new LogDevice(directory);
         _faster = new FasterKV<SpanByte, SpanByte>(new FasterKVSettings<SpanByte, SpanByte>
         {
-            LogDevice = device,
-            CheckpointManager = tokens,
-            IndexSize = shape.IndexBytes,
+            LogDevice = _device,
+            CheckpointManager = _tokens,
+            IndexSize = LogDevice.Sector,
             PageSize = shape.PageBytes,
             SegmentSize = shape.SegmentBytes,
             MemorySize = shape.MemoryBytes,
             ConcurrencyControlMode = ConcurrencyControlMode.None,
         });
+        Index = new HashIndex(shape.IndexBytes);
+        Index.InstallIn(_faster);
+        Expiries = new ExpiryIndex(shape.PageBytes);
+        Pages = new LogPages(_faster, shape.PageBytes);
+        Memory = new LogMemory(this, Pages, budget);
+        Readers = new LogReaders(_faster, _device, shape.PageBytes);
+        _session = _faster.For(new KeyValueFunctions()).NewSession<KeyValueFunctions>(
+            sessionVariableLengthStructSettings: new() { valueLength = new NewLength() });
     }
 
     public string Directory { get; }
     public ulong Generation { get; }
-    public LogShape Shape { get; }
+    public LogShape Shape { get; private set; }
     public long BeginAddress => _faster.Log.BeginAddress;
     public long TailAddress => _faster.Log.TailAddress;
     public long ReadOnlyAddress => _faster.Log.SafeReadOnlyAddress;
     public long HeadAddress => _faster.Log.HeadAddress;
     public LogDevice Device => _device;
-    public byte[][] Pages => LogPages.Of(_faster);
+    public LogPages Pages { get; }
+    public LogMemory Memory { get; }
+    public LogReaders Readers { get; }
+    public ExpiryIndex Expiries { get; }
+    public HashIndex Index { get; private set; }
 
-    public static ShardLog Create(string directory, ulong generation, LogShape shape)
+    /// <summary>The larger index that is being built, if any.</summary>
+    public HashIndex? NextIndex { get; set; }
+
+    /// <summary>The reads and writes so far, including those of the open readers.</summary>
+    public long Operations => _operations + Readers.Reads;
+
+    public static ShardLog Create(string directory, ulong generation, LogShape shape, StoreBudget budget)
     {
-        ShardLog log = new(directory, generation, shape, new LogDevice(directory), new CheckpointTokens());
-        log._session = log.StartSession();
+        ShardLog log = new(directory, generation, shape, budget);
+        log._device.UseCache(budget.Cache, () => log.HeadAddress);
         return log;
     }
 
-    /// <summary>Rebuilds the index from the log up to the manifest's end. The files are checked before this, or each
+    /// <summary>Rebuilds the indexes from the log up to the manifest's end. The files are checked before this, or each
     /// segment by the time that <paramref name="await"/> returns.</summary>
     public static ShardLog Recover(
-        string directory, CheckpointManifest manifest, LogShape shape, Action<int>? await = null)
+        string directory, CheckpointManifest manifest, LogShape shape, StoreBudget budget, Action<int>? await = null)
     {
-        LogDevice device = new(directory) { Await = await };
-        ShardLog log = new(directory, manifest.Generation, shape, device, new CheckpointTokens());
+        ShardLog log = new(directory, manifest.Generation, shape, budget);
         try
         {
-            log.RecoverFrom(manifest);
-            device.Await = null;
-            log._session = log.StartSession();
+            CheckpointRecovery.BuildIndexes(log, manifest, await);
+            CheckpointRecovery.LoadPages(log, manifest);
+            log._device.UseCache(budget.Cache, () => log.HeadAddress);
             return log;
         }
-        catch (Exception failure) when (failure is IOException or StorageCorruptException)
+        catch
         {
             log.Dispose();
             throw;
         }
     }
 
-    /// <summary>For another thread, until this log is disposed.</summary>
-    public LogReader OpenReader()
+    /// <summary>Puts <see cref="NextIndex"/>, which must cover the whole log, in the place of the index.</summary>
+    public void SwitchIndex()
     {
-        _readers.RemoveAll(reader => reader.IsClosed);
-        LogReader reader = new(_faster, _device, Shape.PageBytes);
-        _readers.Add(reader);
-        return reader;
-    }
-
-    /// <summary>Waits for reads under way; from then on readers find nothing.</summary>
-    public void CloseReaders()
-    {
-        foreach (LogReader reader in _readers)
-            reader.Dispose();
-        _readers.Clear();
+        HashIndex old = Index;
+        (Index, NextIndex) = (NextIndex!, null);
+        Readers.RunWithoutReads(() => Index.InstallIn(_faster));
+        Shape = Shape with { IndexBytes = Index.TableBytes };
+        old.Release();
+        Memory.Count();
     }
 
     /// <summary>False when there is no such record. A record on disk is waited for.</summary>
     public unsafe bool TryFind(ReadOnlySpan<byte> storedKey, ReadSink sink)
     {
+        _operations++;
         fixed (byte* pinned = storedKey)
         {
             SpanByte key = new(storedKey.Length, (nint)pinned);
@@ -115,26 +127,16 @@ internal sealed class ShardLog : IDisposable
         }
     }
 
-    /// <summary>True when the index alone shows that no record of the key follows the one at an address; false: only
-    /// the records can tell. A search that may not go below the address after it ends before it reads any. In memory,
-    /// where reading is cheap, FASTER cannot end a search so.</summary>
-    public unsafe bool IsNewestByIndex(ReadOnlySpan<byte> storedKey, long address, ReadSink sink)
+    /// <summary>Whether a record that is no tombstone is the current one of its key. The index alone usually tells,
+    /// which saves a read if the record is on disk.</summary>
+    public bool IsNewest(in RawRecord record) => IsNewest(record.Key, record.Address);
+
+    public bool IsNewest(ReadOnlySpan<byte> storedKey, long address)
     {
-        if (address >= HeadAddress)
-            return false;
-        fixed (byte* pinned = storedKey)
-        {
-            SpanByte key = new(storedKey.Length, (nint)pinned);
-            SpanByte input = default;
-            ReadSink output = sink;
-            ReadOptions options = default;
-            SetStopAddress(ref options, address + 1);
-            Status status = _session.Read(ref key, ref input, ref output, ref options, out RecordMetadata metadata);
-            if (status.IsPending)
-                _session.CompletePending(wait: true);
-            // A newer mark of deletion is not found either, but has an address.
-            return status.NotFound && metadata.Address == 0;
-        }
+        if (Index.HeadOf(storedKey) == address)
+            return true;
+        _probe.Begin(null);
+        return TryFind(storedKey, _probe) && _probe.Address == address;
     }
 
     /// <summary>Writes a record and leaves the header of the one it replaces in <paramref name="old"/>; false when
@@ -142,6 +144,7 @@ internal sealed class ShardLog : IDisposable
     public unsafe bool Replace(ReadOnlySpan<byte> storedKey, ReadOnlySpan<byte> stored, ReadSink old)
     {
         _device.ThrowIfFailed();
+        long tail = TailAddress;
         fixed (byte* pinnedKey = storedKey, pinnedValue = stored)
         {
             SpanByte key = new(storedKey.Length, (nint)pinnedKey);
@@ -149,11 +152,16 @@ internal sealed class ShardLog : IDisposable
             ReadSink output = old;
             if (_session.RMW(ref key, ref input, ref output).IsPending)
                 _session.CompletePending(wait: true);
-            ThrowIfDamaged(old);
-            return old.Header.Format != 0;
         }
+        ThrowIfDamaged(old);
+        if (RecordCodec.ExpiryOf(stored) is var expireAtMs and not 0)
+            Expiries.Add(tail == TailAddress ? old.Address : Index.HeadOf(storedKey), expireAtMs);
+        OnWritten();
+        return old.Header.Format != 0;
     }
 
+    /// <summary>Writes without reading the old record. A record with a TTL must not be in the mutable part of the log
+    /// already.</summary>
     public unsafe void Upsert(ReadOnlySpan<byte> storedKey, ReadOnlySpan<byte> stored)
     {
         _device.ThrowIfFailed();
@@ -164,6 +172,9 @@ internal sealed class ShardLog : IDisposable
             if (_session.Upsert(ref key, ref value).IsPending)
                 _session.CompletePending(wait: true);
         }
+        if (!StoredKey.IsPart(storedKey) && RecordCodec.ExpiryOf(stored) is var expireAtMs and not 0)
+            Expiries.Add(Index.HeadOf(storedKey), expireAtMs);
+        OnWritten();
     }
 
     public unsafe void Delete(ReadOnlySpan<byte> storedKey)
@@ -175,6 +186,7 @@ internal sealed class ShardLog : IDisposable
             if (_session.Delete(ref key).IsPending)
                 _session.CompletePending(wait: true);
         }
+        OnWritten();
     }
 
     /// <summary>Walks records from one's address. To the end of the page that holds <paramref name="until"/>: pages
@@ -186,7 +198,12 @@ internal sealed class ShardLog : IDisposable
     }
 
     /// <summary>Gives up everything below an address. Files stay until a checkpoint no longer needs them.</summary>
-    public void ShiftBegin(long address) => _faster.Log.ShiftBeginAddress(address, false, false);
+    public void ShiftBegin(long address)
+    {
+        _faster.Log.ShiftBeginAddress(address, false, false);
+        Expiries.DropBelow(address);
+        Memory.Count();
+    }
 
     /// <summary>Starts a checkpoint of exactly what is in the log now, and returns with the log's end fixed: the
     /// session does nothing until FASTER has moved to the next version and made the log read-only to its end. The
@@ -222,44 +239,33 @@ internal sealed class ShardLog : IDisposable
 
     public void Dispose()
     {
-        CloseReaders();
+        if (_isDisposed)
+            return;
+        _isDisposed = true;
+        Readers.CloseAll();
         _device.Drain();
-        _session?.Dispose();
+        _session.Dispose();
+        Pages.LeavePool();
         _faster.Dispose();
         _device.Drain();
         _device.Dispose();
-        LogPages.GiveBack(Pages);
+        Memory.Dispose();
+        Pages.ReleaseAll();
+        Index.Release();
+        NextIndex?.Release();
     }
 
-    /// <summary>FASTER reads this option of every caller, but lets only itself set it.</summary>
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_StopAddress")]
-    private static extern void SetStopAddress(ref ReadOptions options, long address);
+    private void OnWritten()
+    {
+        _operations++;
+        Memory.OnWritten();
+    }
 
     private void ThrowIfDamaged(ReadSink sink)
     {
         _device.ThrowIfFailed();
         if (sink.IsDamaged)
             throw new StorageCorruptException(Directory, sink.Address, "a record with a valid checksum");
-    }
-
-    private Session StartSession() => _faster.For(new KeyValueFunctions()).NewSession<KeyValueFunctions>(
-        sessionVariableLengthStructSettings: new() { valueLength = new NewLength() });
-
-    private void RecoverFrom(CheckpointManifest manifest)
-    {
-        _tokens.Add(manifest.Token, manifest.FasterMetadata);
-        try
-        {
-            _faster.Recover(default, manifest.Token, numPagesToPreload: -1, undoNextVersion: true);
-        }
-        catch (FasterException refused)
-        {
-            throw new StorageCorruptException(Directory, manifest.BeginAddress, "a log FASTER can recover", refused);
-        }
-        _device.ThrowIfFailed();
-        _tokens.Take(manifest.Token);
-        if (TailAddress != manifest.TailAddress)
-            throw new StorageCorruptException(Directory, TailAddress, $"the log to end at {manifest.TailAddress}");
     }
 
     /// <summary>A record is its 8-byte head, key and value, each with a 4-byte length and rounded up to 8: the pad

@@ -14,6 +14,7 @@ internal static partial class LibC
     private const int ReadOnly = 0;
     private const int WriteOnly = 1;
     private const int DontNeed = 4;
+    private const int PunchHoleAndKeepSize = 3;
     private const int CloseOnExec = 0x80000;
 
     // O_DIRECT differs between architectures: asm/fcntl.h.
@@ -90,13 +91,23 @@ internal static partial class LibC
     public static unsafe void GiveBack(byte[] pinned)
     {
         fixed (byte* first = pinned)
-        {
-            var page = (nuint)Environment.SystemPageSize;
-            var (from, to) = (((nuint)first + page - 1) / page * page, (nuint)(first + pinned.Length) / page * page);
-            if (from < to)
-                _ = Madvise(from, to - from, DontNeed);
-        }
+            GiveBack((nint)first, pinned.Length);
     }
+
+    /// <summary>The same for the whole pages within a range of memory.</summary>
+    public static void GiveBack(nint address, long length) => Advise(address, length, DontNeed);
+
+    public static void Advise(nint address, long length, int advice)
+    {
+        var page = (nuint)Environment.SystemPageSize;
+        var (from, to) = (((nuint)address + page - 1) / page * page, ((nuint)address + (nuint)length) / page * page);
+        if (from < to)
+            _ = Madvise(from, to - from, advice);
+    }
+
+    /// <summary>Frees the disk space of the first bytes of a file, if the file system supports that.</summary>
+    public static void PunchHole(SafeFileHandle handle, long length) =>
+        _ = Fallocate(handle, PunchHoleAndKeepSize, 0, length);
 
     private static void EndUnlessInterrupted(string call, string path)
     {
@@ -122,6 +133,9 @@ internal static partial class LibC
 
     [LibraryImport("libc", EntryPoint = "madvise")]
     private static partial int Madvise(nuint address, nuint length, int advice);
+
+    [LibraryImport("libc", EntryPoint = "fallocate")]
+    private static partial int Fallocate(SafeFileHandle handle, int mode, long offset, long length);
 
     [LibraryImport("libc", EntryPoint = "posix_fallocate")]
     private static partial int PosixFallocate(SafeFileHandle handle, long offset, long length);

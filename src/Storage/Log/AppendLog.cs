@@ -27,6 +27,7 @@ public sealed class AppendLog : IDisposable
     private readonly List<LogOperation> _operations = [];
     private ulong _sequence;
     private volatile Exception? _failure;
+    private volatile bool _canShrink;
 
     private AppendLog(LogRecovery recovered, LogSegments segments, AppendLogOptions options)
     {
@@ -42,6 +43,9 @@ public sealed class AppendLog : IDisposable
 
     /// <summary>Bytes reserved by all segment files.</summary>
     public long DiskBytes => _segments.DiskBytes;
+
+    /// <summary>Further commits would free disk space, because each of them also does some cleaning.</summary>
+    public bool CanShrink => _canShrink;
 
     public LogCounters Counters { get; } = new();
 
@@ -75,6 +79,7 @@ public sealed class AppendLog : IDisposable
                 isPrepared = true;
                 Counters.CountCommit(_frame.Length, copiedBytes, WriteFrame());
                 Publish();
+                _canShrink = _cleaner.HasWork(_segments.All);
             }
             catch (Exception error) when (isPrepared || error is not (ArgumentException or LogSpaceException))
             {
@@ -126,6 +131,24 @@ public sealed class AppendLog : IDisposable
         tag = 0;
         lock (_gate)
             return _index.Find(stream)?.TryGetTag(position, out tag) ?? position == 0;
+    }
+
+    /// <summary>The lowest position, from <paramref name="from"/> on, after which the entries up to
+    /// <paramref name="to"/> hold at most <paramref name="bytesMax"/> bytes.</summary>
+    public ulong StartOfTail(ulong stream, ulong from, ulong to, long bytesMax)
+    {
+        ThrowIfFailed();
+        lock (_gate)
+        {
+            var found = _index.Find(stream);
+            for (var position = to; position > from && found?.Holds(position) == true; position--)
+            {
+                bytesMax -= found[position].PayloadBytes;
+                if (bytesMax < 0)
+                    return position;
+            }
+            return from;
+        }
     }
 
     /// <summary>A copy of the latest state; empty if there is none.</summary>

@@ -55,9 +55,21 @@ internal sealed class LogCleaner(LogIndex index, AppendLogOptions options, ulong
         return bytes;
     }
 
+    /// <summary>The oldest segment can be deleted, or is worth emptying.</summary>
+    public bool HasWork(List<LogSegment> segments) =>
+        segments.Count > 1 && (segments[0].LiveRecords == 0 || IsMostlyDead(segments));
+
     private bool TryStart(List<LogSegment> segments)
     {
         _target = null;
+        if (segments[0].Number > EmptyThrough && !IsMostlyDead(segments))
+            return false;
+        (_target, _streams, _streamAt, _positionAt) = (segments[0], index.SortedIds(), 0, 0);
+        return true;
+    }
+
+    private bool IsMostlyDead(List<LogSegment> segments)
+    {
         var live = 0L;
         var disk = 0L;
         foreach (var segment in segments)
@@ -65,11 +77,7 @@ internal sealed class LogCleaner(LogIndex index, AppendLogOptions options, ulong
             live += segment.LiveBytes;
             disk += segment.Capacity;
         }
-        var isForced = segments[0].Number <= EmptyThrough;
-        if (!isForced && disk <= 2 * live + (long)SlackSegments * options.SegmentBytes)
-            return false;
-        (_target, _streams, _streamAt, _positionAt) = (segments[0], index.SortedIds(), 0, 0);
-        return true;
+        return disk > 2 * live + (long)SlackSegments * options.SegmentBytes;
     }
 
     private long CollectBaseAndState(LogStream stream, List<LogOperation> into)

@@ -15,6 +15,9 @@ internal sealed class DictionaryStore : IKeyValueStore
     public long LiveBytes => Live.Sum(entry => (long)entry.Key.Length + entry.Value.Length);
     public long DiskBytes => 0;
     public ulong ContentHash => ComputeContentHash();
+    public long EarliestExpiryMs => 0;
+    public bool IsInMemory => true;
+    public IStoreMaintenance? Maintenance => null;
 
     private IEnumerable<Entry> Live => _records.Where(entry => entry != null)!;
 
@@ -82,6 +85,17 @@ internal sealed class DictionaryStore : IKeyValueStore
             visitor.Visit(entry.Space, entry.Key, entry.Value, entry.ExpireAtMs, entry.Sequence);
         }
         return 0;
+    }
+
+    public KeyCursor ScanKeys(KeyCursor cursor, int keysMax, IRecordVisitor visitor) =>
+        new(Scan(cursor.Position, keysMax, visitor));
+
+    public bool FindExpired(long nowMs, int keysMax, IRecordVisitor visitor)
+    {
+        var expired = Live.Where(entry => entry.ExpireAtMs != 0 && entry.ExpireAtMs <= nowMs).ToList();
+        foreach (var entry in expired.Take(keysMax))
+            visitor.Visit(entry.Space, entry.Key, [], entry.ExpireAtMs, entry.Sequence);
+        return expired.Count > keysMax;
     }
 
     public bool TryBeginCheckpoint(CheckpointState state) => false;

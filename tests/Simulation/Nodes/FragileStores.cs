@@ -3,8 +3,8 @@ using ShardStore.Storage;
 namespace ShardStore.Simulation.Nodes;
 
 /// <summary>Stores of which one finds a damaged record when it has to write over it, and whose readers find now and
-/// then that a record is on disk: the memory engine reads nothing from there while it runs, so it would
-/// never.</summary>
+/// then that a record is on disk, and which ask for maintenance now and then. The memory engine does none of this by
+/// itself.</summary>
 public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
 {
     /// <summary>The next write of any store meets damage.</summary>
@@ -13,6 +13,10 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
     public Action OnMet { get; set; } = () => { };
 
     public Func<bool> IsOnDisk { get; set; } = () => false;
+
+    public Func<bool> NeedsMaintenance { get; set; } = () => false;
+
+    public Action OnMaintained { get; set; } = () => { };
 
     public IKeyValueStore Create(string directory) => new Store(this, directory, stores.Create(directory));
 
@@ -46,14 +50,39 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
         public void Dispose() => reader.Dispose();
     }
 
+    /// <summary>Each step leaves something for a checkpoint to reclaim.</summary>
+    private sealed class Compaction(FragileStores owner) : IStoreMaintenance
+    {
+        private bool _hasWork;
+
+        public long UncheckpointedBytes => 0;
+        public long ReclaimableBytes { get; set; }
+
+        public void Tick(long nowMs) => _hasWork |= owner.NeedsMaintenance();
+
+        public bool HasWork(bool isIdle) => _hasWork;
+
+        public void RunStep(bool isIdle)
+        {
+            _hasWork = false;
+            ReclaimableBytes += 4 << 10;
+            owner.OnMaintained();
+        }
+    }
+
     private sealed class Store(FragileStores owner, string directory, IKeyValueStore store) : IKeyValueStore
     {
+        private readonly Compaction _compaction = new(owner);
+
         public long KeyCount => store.KeyCount;
         public long ExpiringCount => store.ExpiringCount;
         public long LiveBytes => store.LiveBytes;
         public long DiskBytes => store.DiskBytes;
         public ulong ContentHash => store.ContentHash;
         public StorageCorruptException? Damage => store.Damage;
+        public long EarliestExpiryMs => store.EarliestExpiryMs;
+        public bool IsInMemory => !owner.IsOnDisk();
+        public IStoreMaintenance Maintenance => _compaction;
 
         public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into) =>
             store.TryRead(space, key, into);
@@ -80,7 +109,17 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
         public ulong Scan(ulong cursor, int recordsMax, IRecordVisitor visitor) =>
             store.Scan(cursor, recordsMax, visitor);
 
-        public bool TryBeginCheckpoint(CheckpointState state) => store.TryBeginCheckpoint(state);
+        public KeyCursor ScanKeys(KeyCursor cursor, int keysMax, IRecordVisitor visitor) =>
+            store.ScanKeys(cursor, keysMax, visitor);
+
+        public bool FindExpired(long nowMs, int keysMax, IRecordVisitor visitor) =>
+            store.FindExpired(nowMs, keysMax, visitor);
+
+        public bool TryBeginCheckpoint(CheckpointState state)
+        {
+            _compaction.ReclaimableBytes = 0;
+            return store.TryBeginCheckpoint(state);
+        }
 
         public CheckpointState? PollCheckpoint() => store.PollCheckpoint();
 

@@ -15,10 +15,11 @@ public sealed class LogPagesTests
     {
         using TemporaryDirectory directory = new();
         byte[] value = [.. Enumerable.Repeat(Mark, 1_000)];
-        ShardLog log = ShardLog.Create(directory.Path, 1, new LogShape(PageBytes, 64 << 20, 1 << 16, 16 << 20));
+        LogShape shape = new(PageBytes, 64 << 20, 1 << 16, 16 << 20);
+        ShardLog log = ShardLog.Create(directory.Path, 1, shape, new StoreBudget(new StoreOptions()));
         for (int key = 0; key < 4_000; key++)
             log.Upsert(BitConverter.GetBytes(key), value);
-        byte[][] pages = log.Pages;
+        byte[][] pages = log.Pages.Arrays;
         int Marked() => pages.Sum(page => page.AsSpan().Count(Mark));
         Assert.InRange(Marked(), 4_000 * value.Length, int.MaxValue);
 

@@ -1,0 +1,166 @@
+using System.Numerics;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using FASTER.core;
+using ShardStore.Storage.Files;
+
+namespace ShardStore.Storage.Faster;
+
+/// <summary>FASTER's hash index, in mapped memory. FASTER's own takes 8 MiB of heap per store, cannot be enumerated,
+/// and grows only in one pause that duplicates the entries of all records on disk.
+/// <para>A bucket holds seven entries and the number of its overflow bucket. An entry holds a tag, which is the top 14
+/// bits of a hash, and the address of the newest record with that bucket and tag. Each record links to the one before
+/// it. Those links remain valid in any larger index, so an index is built by adding the log's records in order.</para>
+/// <para>Only the log's own thread uses this class.</para></summary>
+internal sealed unsafe class HashIndex
+{
+    private const int BucketBytes = 64;
+    private const int EntriesPerBucket = 7;
+    private const int TagShift = 48;
+    private const long AddressMask = (1L << TagShift) - 1;
+    private const int HashToTagShift = 50;
+
+    /// <summary>FASTER allocates overflow buckets in blocks of this size, always one block ahead.</summary>
+    private const int BlockBytes = 65_536 * BucketBytes;
+    private const int MappedBlocks = 2;
+
+    /// <summary>Bucket number 0 means "none", so FASTER leaves the first ones unused.</summary>
+    private const int ReservedBuckets = 16;
+
+    private static readonly Type s_allocatorType =
+        typeof(FasterBase).GetField("overflowBucketsAllocator", BindingFlags.Instance | BindingFlags.NonPublic)!
+            .FieldType;
+
+    private readonly MappedMemory _memory;
+    private readonly object _allocator;
+    private readonly nint[] _blocks;
+    private readonly Func<long> _allocate;
+    private readonly Func<int> _allocated;
+
+    public HashIndex(long tableBytes)
+    {
+        TableBytes = tableBytes;
+        _memory = new MappedMemory(tableBytes + (MappedBlocks * BlockBytes));
+        _blocks = new nint[Math.Clamp(4 * tableBytes / BlockBytes, 64, 4096)];
+        _allocator = NewAllocator();
+        _allocate = FasterInternals.Method<Func<long>>(_allocator, "Allocate");
+        _allocated = FasterInternals.Method<Func<int>>(_allocator, "GetMaxValidAddress");
+    }
+
+    public long TableBytes { get; }
+    public long Buckets => TableBytes / BucketBytes;
+    public long Bytes => TableBytes + ((long)_allocated() * BucketBytes);
+
+    /// <summary>An eighth of the buckets overflow at about five entries per bucket.</summary>
+    public bool IsCrowded => _allocated() > Buckets / 8;
+
+    public static long HashOf(ReadOnlySpan<byte> storedKey)
+    {
+        fixed (byte* pinned = storedKey)
+            return Utility.HashBytes(pinned, storedKey.Length);
+    }
+
+    public long BucketOf(long hash) => hash & (Buckets - 1);
+
+    /// <summary>Makes a record the newest of its chain.</summary>
+    public void Add(long hash, long address)
+    {
+        long tag = hash >>> HashToTagShift;
+        for (long* bucket = Bucket(BucketOf(hash)); ; bucket = OverflowOf(bucket))
+        {
+            for (int slot = 0; slot < EntriesPerBucket; slot++)
+            {
+                if (bucket[slot] != 0 && bucket[slot] >>> TagShift != tag)
+                    continue;
+                bucket[slot] = (tag << TagShift) | address;
+                return;
+            }
+            if (bucket[EntriesPerBucket] == 0)
+                bucket[EntriesPerBucket] = _allocate();
+        }
+    }
+
+    /// <summary>The address of the newest record in a key's chain, which may belong to another key; 0 if the chain is
+    /// empty.</summary>
+    public long HeadOf(ReadOnlySpan<byte> storedKey)
+    {
+        long hash = HashOf(storedKey);
+        for (long* bucket = Bucket(BucketOf(hash)); bucket != null; bucket = OverflowOf(bucket))
+        {
+            for (int slot = 0; slot < EntriesPerBucket; slot++)
+            {
+                if (bucket[slot] != 0 && bucket[slot] >>> TagShift == hash >>> HashToTagShift)
+                    return bucket[slot] & AddressMask;
+            }
+        }
+        return 0;
+    }
+
+    /// <summary>Adds the address of the newest record of each chain in a bucket.</summary>
+    public void CopyHeads(long number, List<long> into)
+    {
+        for (long* bucket = Bucket(number); bucket != null; bucket = OverflowOf(bucket))
+        {
+            for (int slot = 0; slot < EntriesPerBucket; slot++)
+            {
+                if (bucket[slot] != 0)
+                    into.Add(bucket[slot] & AddressMask);
+            }
+        }
+    }
+
+    /// <summary>Replaces FASTER's index. No session may be in use meanwhile, and <see cref="Add"/> must not be called
+    /// afterwards.</summary>
+    public void InstallIn(FasterKV<SpanByte, SpanByte> faster)
+    {
+        Array tables = FasterInternals.Get<Array>(faster, "state");
+        object table = tables.GetValue(0)!;
+        Type pointer = FasterInternals.Field(table, "tableAligned").FieldType;
+        FasterInternals.Set(table, "size", Buckets);
+        FasterInternals.Set(table, "size_mask", Buckets - 1);
+        FasterInternals.Set(table, "size_bits", BitOperations.Log2((ulong)Buckets));
+        FasterInternals.Set(table, "tableRaw", null);
+        FasterInternals.Set(table, "tableAligned", Pointer.Box((void*)_memory.Address, pointer));
+        tables.SetValue(table, 0);
+        FasterInternals.Set(faster, "overflowBucketsAllocator", _allocator);
+    }
+
+    /// <summary>Returns the memory to the operating system, in the background if there is much of it.</summary>
+    public void Release()
+    {
+        if (TableBytes < BlockBytes)
+            _memory.Clear();
+        else
+            ThreadPool.QueueUserWorkItem(static memory => memory.Clear(), _memory, preferLocal: false);
+    }
+
+    private long* Bucket(long number) => (long*)(_memory.Address + (number * BucketBytes));
+
+    private long* OverflowOf(long* bucket)
+    {
+        long number = bucket[EntriesPerBucket] & AddressMask;
+        return number == 0 ? null : (long*)(_blocks[number >> 16] + ((number & 0xFFFF) * BucketBytes));
+    }
+
+    /// <summary>FASTER's allocator of overflow buckets, but with its first two blocks in mapped memory. It needs a
+    /// block's array only to free a bucket, which happens only when two writers race.</summary>
+    private object NewAllocator()
+    {
+        object allocator = RuntimeHelpers.GetUninitializedObject(s_allocatorType);
+        Type blockType = s_allocatorType.GenericTypeArguments[0].MakeArrayType();
+        Array arrays = Array.CreateInstance(blockType, _blocks.Length);
+        for (int block = 0; block < MappedBlocks; block++)
+        {
+            arrays.SetValue(Array.CreateInstanceFromArrayType(blockType, 0), block);
+            _blocks[block] = _memory.Address + (nint)TableBytes + (block * BlockBytes);
+        }
+        FasterInternals.Set(allocator, "values", arrays);
+        FasterInternals.Set(allocator, "pointers", _blocks);
+        FasterInternals.Set(allocator, "RecordSize", BucketBytes);
+        FasterInternals.Set(allocator, "isPinned", true);
+        FasterInternals.Set(allocator, "count", ReservedBuckets);
+        FasterInternals.Set(allocator, "writeCacheLevel", -1);
+        FasterInternals.Set(allocator, "freeList", new System.Collections.Concurrent.ConcurrentQueue<long>());
+        return allocator;
+    }
+}

@@ -1,0 +1,41 @@
+using ShardStore.Storage.Checkpoints;
+
+namespace ShardStore.Storage.Faster;
+
+/// <summary>Builds a larger hash index from the log, one page per step, while the current index keeps serving. When it
+/// reaches the end of the log, the new index replaces the current one.</summary>
+internal sealed class IndexGrowth(ShardLog log)
+{
+    /// <summary>A small index is quadrupled, because its memory matters less than the number of rebuilds.</summary>
+    private const long SmallBytes = 1L << 20;
+
+    private long _position;
+
+    public bool HasWork =>
+        log.NextIndex is not null || (log.Index.IsCrowded && log.Index.TableBytes < StoreOptions.IndexBytesMax);
+
+    public void Step(CheckpointManifest? newest)
+    {
+        if (log.NextIndex is not { } next)
+        {
+            long bytes = log.Index.TableBytes;
+            log.NextIndex = next = new HashIndex(bytes * (bytes < SmallBytes ? 4 : 2));
+            _position = 0;
+        }
+        // Whatever compaction has removed in the meantime was either dead or has moved to the end.
+        _position = Math.Max(_position, log.BeginAddress);
+        if (_position < log.TailAddress)
+        {
+            using RawLog raw = new(log);
+            PageWalk walk = raw.WalkPage(_position, newest);
+            while (walk.TryNext(out RawRecord record))
+            {
+                if (!record.Info.Invalid)
+                    next.Add(HashIndex.HashOf(record.Key), record.Address);
+            }
+            _position = walk.Next;
+        }
+        if (_position == log.TailAddress)
+            log.SwitchIndex();
+    }
+}

@@ -1,0 +1,112 @@
+using ShardStore.Storage.Checkpoints;
+
+namespace ShardStore.Storage.Faster;
+
+/// <summary>Enumerates keys while they are being written. Reading the log to its end would never finish if the keys
+/// are rewritten as fast as they are read, so a scan walks the hash index instead, in the reversed bit order that Redis
+/// uses and that survives the growth of the index.
+/// <para>That costs a random read per key on disk. If much of the log is on disk when a scan starts, the scan therefore
+/// first reads the log in order up to a fixed boundary, and then takes only the records above the boundary from the
+/// index. Records move only upwards, so none is missed, but a rewritten key can then be returned twice.</para>
+/// </summary>
+internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
+{
+    private const int GenerationShift = 48;
+    private const long InIndex = 1L << 47;
+    private const long HashPositions = 1L << 32;
+
+    /// <summary>Buckets and dead records that one call examines per key requested, so that it stays short.</summary>
+    private const int ExaminedPerKey = 16;
+    private const int ExaminedMin = 16_384;
+
+    private readonly List<long> _heads = [];
+    private readonly List<byte[]> _newerKeys = [];
+    private long _keysLeft;
+    private long _examinedLeft;
+
+    private bool IsExhausted => _keysLeft <= 0 || _examinedLeft <= 0;
+
+    public KeyCursor Scan(KeyCursor cursor, int keysMax, IRecordVisitor visitor, CheckpointManifest? newest)
+    {
+        ulong generation = log.Generation << GenerationShift;
+        long boundary = cursor.Boundary;
+        if (cursor == default)
+            boundary = log.HeadAddress - log.BeginAddress > randomReadBytesMax ? log.HeadAddress : 0;
+        else if (cursor.Position >> GenerationShift != generation >> GenerationShift)
+            return default; // The store was cleared, so no key has existed throughout the scan.
+        (_keysLeft, _examinedLeft) = (keysMax, Math.Max(ExaminedMin, (long)keysMax * ExaminedPerKey));
+        _newerKeys.Clear();
+        using RawLog raw = new(log);
+        long position = (long)(cursor.Position & ((1UL << GenerationShift) - 1));
+        while (position < InIndex && !IsExhausted)
+        {
+            position = Math.Max(position, log.BeginAddress);
+            position = position < boundary ? VisitPage(raw.WalkPage(position, newest), boundary, visitor) : InIndex;
+        }
+        for (; position < InIndex + HashPositions && !IsExhausted; position += HashPositions / log.Index.Buckets)
+            VisitBucket(raw, log.Index.BucketOf(Reversed((uint)position)), boundary, visitor);
+        return position >= InIndex + HashPositions ? default : new KeyCursor(generation | (ulong)position, boundary);
+    }
+
+    private static uint Reversed(uint bits)
+    {
+        bits = ((bits >> 1) & 0x5555_5555) | ((bits & 0x5555_5555) << 1);
+        bits = ((bits >> 2) & 0x3333_3333) | ((bits & 0x3333_3333) << 2);
+        bits = ((bits >> 4) & 0x0F0F_0F0F) | ((bits & 0x0F0F_0F0F) << 4);
+        return System.Buffers.Binary.BinaryPrimitives.ReverseEndianness(bits);
+    }
+
+    private long VisitPage(PageWalk walk, long boundary, IRecordVisitor visitor)
+    {
+        while (!IsExhausted && walk.TryNext(out RawRecord record) && record.Address < boundary)
+        {
+            _examinedLeft--;
+            if (record.IsKey && log.IsNewest(record))
+                Visit(record, visitor);
+        }
+        return walk.Next;
+    }
+
+    private void VisitBucket(RawLog raw, long bucket, long boundary, IRecordVisitor visitor)
+    {
+        _examinedLeft--;
+        _heads.Clear();
+        log.Index.CopyHeads(bucket, _heads);
+        long lowest = Math.Max(boundary, log.BeginAddress);
+        foreach (long head in _heads)
+        {
+            for (long address = head; address >= lowest; _examinedLeft--)
+            {
+                if (!raw.TryRead(address, out RawRecord record) || record.Info.PreviousAddress >= address)
+                    throw new StorageCorruptException(log.Directory, address, "a record of a hash chain");
+                address = record.Info.PreviousAddress;
+                // A chain that was written under a smaller index also holds keys of other buckets.
+                if (record.Info.Invalid || log.Index.BucketOf(HashIndex.HashOf(record.Key)) != bucket
+                    || IsSuperseded(record.Key))
+                    continue;
+                if (record.IsKey)
+                    Visit(record, visitor);
+                if (address >= lowest)
+                    _newerKeys.Add(record.Key.ToArray());
+            }
+            _newerKeys.Clear();
+        }
+    }
+
+    private bool IsSuperseded(ReadOnlySpan<byte> storedKey)
+    {
+        foreach (byte[] newer in _newerKeys)
+        {
+            if (storedKey.SequenceEqual(newer))
+                return true;
+        }
+        return false;
+    }
+
+    private void Visit(in RawRecord record, IRecordVisitor visitor)
+    {
+        _keysLeft--;
+        RecordStamp stamp = record.ReadHeader(log.Directory).Stamp;
+        visitor.Visit(stamp.Space, record.Key[1..], [], stamp.ExpireAtMs, stamp.Sequence);
+    }
+}

@@ -1,0 +1,92 @@
+using ShardStore.Storage.Checkpoints;
+
+namespace ShardStore.Storage.Faster;
+
+/// <summary>Decides when a log is compacted and when its index grows. Writes pay for both in small steps, so that the
+/// work keeps up with any load. What remains after deletes, or when the writes stop, is left to <see cref="Step"/>.
+/// </summary>
+internal sealed class LogMaintenance(ShardLog log, StoreBudget budget)
+{
+    // The size of the log relative to its live records at which compaction starts.
+    private const double IdleFactor = 1.5;
+    private const double WritingFactor = 2;
+    private const double BehindFactor = 3;
+
+    /// <summary>Bytes processed per byte written. The work outruns the writes even if all records are live.</summary>
+    private const int CompactedPerByte = 4;
+    private const int IndexedPerByte = 8;
+    private const int StepsPerWriteMax = 4;
+
+    private readonly LogCompactor _compactor = new(log, budget);
+    private readonly IndexGrowth _growth = new(log);
+    private long _tailSeen = log.TailAddress;
+    private long _compactionOwed;
+    private long _indexingOwed;
+
+    /// <summary>The end of the log after the last write. Without writes, no record is compacted twice.</summary>
+    private long _passEnd = log.TailAddress;
+
+    /// <summary>Called after each write, except during a checkpoint.</summary>
+    public void PayForWrite(in StoreCounters counters, CheckpointManifest? newest)
+    {
+        long written = log.TailAddress - _tailSeen;
+        if (written != 0)
+        {
+            _compactionOwed += written * CompactedPerByte;
+            _indexingOwed += written * IndexedPerByte;
+            Compact(counters, newest);
+            Index(newest);
+        }
+        _passEnd = _tailSeen = log.TailAddress;
+    }
+
+    public bool HasWork(in StoreCounters counters, bool isIdle) =>
+        NeedsCompaction(counters, isIdle) || (isIdle && _growth.HasWork);
+
+    public void Step(in StoreCounters counters, bool isIdle, CheckpointManifest? newest)
+    {
+        if (NeedsCompaction(counters, isIdle))
+            _compactor.Step(newest);
+        else if (_growth.HasWork)
+            _growth.Step(newest);
+        _tailSeen = log.TailAddress;
+    }
+
+    /// <summary>Writes that were made during the checkpoint also count as a reason for another pass.</summary>
+    public void OnCheckpointed()
+    {
+        if (log.TailAddress - _tailSeen > 2 * LogDevice.Sector)
+            _passEnd = log.TailAddress;
+    }
+
+    private bool NeedsCompaction(in StoreCounters counters, bool isIdle) =>
+        log.BeginAddress < _passEnd && _compactor.Exceeds(isIdle ? IdleFactor : BehindFactor, counters);
+
+    private void Compact(in StoreCounters counters, CheckpointManifest? newest)
+    {
+        for (int step = 0; step < StepsPerWriteMax && _compactionOwed >= _compactor.StepBytes; step++)
+        {
+            if (!_compactor.Exceeds(WritingFactor, counters))
+            {
+                _compactionOwed = 0;
+                return;
+            }
+            _compactionOwed -= _compactor.StepBytes;
+            _compactor.Step(newest);
+        }
+    }
+
+    private void Index(CheckpointManifest? newest)
+    {
+        for (int step = 0; step < StepsPerWriteMax && _indexingOwed >= log.Shape.PageBytes; step++)
+        {
+            if (!_growth.HasWork)
+            {
+                _indexingOwed = 0;
+                return;
+            }
+            _indexingOwed -= log.Shape.PageBytes;
+            _growth.Step(newest);
+        }
+    }
+}

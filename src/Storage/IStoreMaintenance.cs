@@ -1,0 +1,23 @@
+namespace ShardStore.Storage;
+
+/// <summary>The work that keeps a store's memory and disk usage in proportion to its live data. None of it changes the
+/// store's content. Like the store itself, it is used by one thread at a time.</summary>
+public interface IStoreMaintenance
+{
+    /// <summary>How much the store's files have grown since the last checkpoint began. Unit: bytes.</summary>
+    long UncheckpointedBytes { get; }
+
+    /// <summary>The disk space that the next checkpoint frees. Unit: bytes.</summary>
+    long ReclaimableBytes { get; }
+
+    /// <summary>Adjusts the store to its share of the node's memory. This is quick, and must be called several times
+    /// per second with a monotonic time.</summary>
+    void Tick(long nowMs);
+
+    /// <summary>Whether <see cref="RunStep"/> has work to do. An idle store is compacted more thoroughly.</summary>
+    bool HasWork(bool isIdle);
+
+    /// <summary>Compacts or indexes about one page of the log, which may have to be read from disk. Corruption is
+    /// reported through <see cref="IKeyValueStore.Damage"/>.</summary>
+    void RunStep(bool isIdle);
+}
