@@ -24,7 +24,7 @@ public static class RequiredCounts
         "sectors lost", "sectors torn", "starts with another number of loops",
         "elections won", "old leader beside a new one", "old leaders asked", "leases held",
         "meta leader changed during a move",
-        "log bytes moved", "entries read from disk", "checkpoints", "snapshots installed",
+        "log bytes moved", "entries read from disk", "checkpoints", "snapshots installed", "stores compacted",
         "replica moves asked", "replica moves done", "replica moves failed",
         "leader transfers asked", "leader transfers done", "cancels asked",
         "nodes joined", "fault: node lost for good", "replica count changes", "replica additions done",

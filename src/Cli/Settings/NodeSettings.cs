@@ -104,7 +104,7 @@ public static class NodeSettings
     { Default = null, DefaultWords = "capacity-cores, rounded up", Alias = "loops" };
 
     public static readonly Setting<int> MemoryMb = Whole("memory-mb", "MiB", 0, (16, 1_048_576),
-        "Total memory for the shard stores of this node. Data that does not fit is read from disk.")
+        "Memory for the shards of this node, shared among them by use. Data that does not fit is read from disk.")
         with
     { Default = null, DefaultWords = "a quarter of the memory of the machine or container" };
 
@@ -145,7 +145,8 @@ public static class NodeSettings
 
     // Bounds both the log to replay after a crash and the bytes rewritten for checkpoints.
     public static readonly Setting<int> CheckpointMb = Whole("checkpoint-mb", "MiB", 64, (1, 65_536),
-        "Amount of log that a shard writes before its store is checkpointed.");
+        "Amount of data that a shard writes before it is checkpointed. All shards of a node together may write four "
+        + "times as much.");
 
     // Four log segments: one may be made just before the refusal, and a quarter is left for votes and compaction.
     public static readonly Setting<int> DiskReserveMb = Whole("disk-reserve-mb", "MiB", 256, (128, 1_048_576),

@@ -8,14 +8,13 @@ public sealed class Keyspace
 {
     private readonly IRecordReader _records;
     private readonly IKeyValueStore? _store;
-    private readonly ExpiryTracker? _expiry;
     private RecordBuffer? _before;
     // Keys looked for since BeginRead.
     private int _found;
     private int _missed;
     private List<byte[]>? _missedKeys;
 
-    public Keyspace(IKeyValueStore store, ExpiryTracker expiry) => (_records, _store, _expiry) = (store, store, expiry);
+    public Keyspace(IKeyValueStore store) => (_records, _store) = (store, store);
 
     /// <summary>For commands that only read keys.</summary>
     public Keyspace(IRecordReader records) => _records = records;
@@ -90,15 +89,10 @@ public sealed class Keyspace
     {
         TellOfBefore(key, isWritten: true, tellsAsNew);
         Store.Put(KeySpace.User, key, value, expireAtMs, Version);
-        if (expireAtMs != 0)
-            _expiry!.Add(key, expireAtMs);
     }
 
-    public void PutSession(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs)
-    {
+    public void PutSession(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs) =>
         Store.Put(KeySpace.Session, key, value, expireAtMs, Version);
-        _expiry!.SawSession();
-    }
 
     /// <summary>False when there was no such key, or it had expired: its record is removed all the same.</summary>
     public bool Delete(ReadOnlySpan<byte> key)

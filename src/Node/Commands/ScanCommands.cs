@@ -97,7 +97,7 @@ internal static class ScanCommands
         ScanOptions.TryParse(arguments, out var options);
         Words.TryInteger(arguments[1], out var token);
         var collector = new KeyCollector(context.Keys, arguments, options);
-        var next = context.Keys.Store.Scan(context.Cursors.Recall((ulong)token), options.Count, collector);
+        var next = context.Keys.Store.ScanKeys(context.Cursors.Recall((ulong)token), options.Count, collector);
         context.Reply.WriteInteger((long)context.Cursors.Remember(next));
         collector.WriteTo(context.Reply);
     }

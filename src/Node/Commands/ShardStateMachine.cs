@@ -18,7 +18,6 @@ public sealed class ShardStateMachine
 
     private const int OrdinalBits = 12;
 
-    private readonly ExpiryTracker _expiry;
     private readonly ShardContext _context;
     private readonly RespWriter _unseen = new();
     private readonly EntryTime _time = new();
@@ -35,9 +34,8 @@ public sealed class ShardStateMachine
     {
         Store = store;
         ClockMs = clockMs;
-        _expiry = new ExpiryTracker(store);
         var tag = System.Security.Cryptography.RandomNumberGenerator.GetInt32(1 << 16);
-        _context = new ShardContext(new Keyspace(store, _expiry), new ScanCursors(tag), valueBytesMax);
+        _context = new ShardContext(new Keyspace(store), new ScanCursors(tag), valueBytesMax);
     }
 
     public IKeyValueStore Store { get; }
@@ -92,23 +90,12 @@ public sealed class ShardStateMachine
         _context.Keys.Version = index << OrdinalBits;
         // Only the node that proposed it tells: once, and after a majority has it.
         _context.Keys.Events = waiting is null ? null : Events;
-        if (reader.Kind == EntryCodec.KindExpiry)
-            ApplyExpiry(ref reader);
-        else if (!ApplyCommands(ref reader, index, waiting, isOutOfTime))
+        var isWhole = reader.Kind == EntryCodec.KindExpiry
+            ? ApplyExpiry(ref reader, isOutOfTime)
+            : ApplyCommands(ref reader, index, waiting, isOutOfTime);
+        if (!isWhole)
             return false;
         reader.ExpectEnd();
-        return true;
-    }
-
-    /// <summary>For the leader, now and then: an entry that deletes what has expired. False, and nothing written,
-    /// when nothing has.</summary>
-    public bool TryEncodeExpiry(long nowMs, int keysMax, IBufferWriter<byte> into)
-    {
-        var now = TimeAt(nowMs);
-        var keys = _expiry.Collect(Store, now, keysMax);
-        if (keys.Count == 0)
-            return false;
-        EntryCodec.WriteExpiry(keys, now, into);
         return true;
     }
 
@@ -179,17 +166,30 @@ public sealed class ShardStateMachine
         return _unseen;
     }
 
-    private void ApplyExpiry(ref EntryReader reader)
+    private bool ApplyExpiry(ref EntryReader reader, Func<bool>? isOutOfTime)
     {
         for (var i = 0; i < reader.Count; i++)
         {
             var key = reader.ReadKey(out var space);
-            if (!Store.TryRead(space, key, _context.Keys.Record)
-                || !_context.Keys.IsExpired(_context.Keys.Record.ExpireAtMs))
+            if (i < _doneOfEntry)
                 continue;
-            Store.Delete(space, key, _context.Keys.Version);
-            if (space == KeySpace.User)
-                _context.Keys.Events?.TellExpired(key);
+            DeleteIfExpired(space, key);
+            if (i == reader.Count - 1 || isOutOfTime?.Invoke() != true)
+                continue;
+            _doneOfEntry = i + 1;
+            return false;
         }
+        _doneOfEntry = 0;
+        return true;
+    }
+
+    private void DeleteIfExpired(KeySpace space, ReadOnlySpan<byte> key)
+    {
+        var keys = _context.Keys;
+        if (!Store.TryRead(space, key, keys.Record) || !keys.IsExpired(keys.Record.ExpireAtMs))
+            return;
+        Store.Delete(space, key, keys.Version);
+        if (space == KeySpace.User)
+            keys.Events?.TellExpired(key);
     }
 }

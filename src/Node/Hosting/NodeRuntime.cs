@@ -239,18 +239,25 @@ public sealed class NodeRuntime : IAsyncDisposable
             await _tls.DisposeAsync();
         Loops.Dispose();
         Committer.Dispose();
-        foreach (var group in Core.Hosts.Groups)
-        {
-            group.Stop();
-            group.Applier.WaitForBackground();
-            group.Machine.Store.Dispose();
-        }
+        CloseStores();
         Log.Dispose();
         Space.Dispose();
         if (!_isRunning)
             Directory.GiveBack();
         Directory.Dispose();
         _stopping.Dispose();
+    }
+
+    private void CloseStores()
+    {
+        if (_isRunning && Volatile.Read(ref _fatal) == 0)
+            FinalCheckpoints.Begin(Core.Hosts.Groups, Log);
+        foreach (var group in Core.Hosts.Groups)
+        {
+            group.Stop();
+            group.Applier.WaitForBackground();
+            group.Machine.Store.Dispose();
+        }
     }
 
     private static async Task<NodeRuntime> OpenAsync(

@@ -19,7 +19,11 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
 {
     private const int ClusterIdDigits = 16;
     private const long StoreMemoryBytesMin = 4L << 20;
-    private const long StoreMemoryBytesMax = 1L << 30;
+
+    /// <summary>A store needs 160 KiB of tables for each GiB that it could hold. This limits their sum.</summary>
+    private const long AllStoresCapacityBytes = 64L << 30;
+    private const long ReadCacheBytesMax = 16L << 30;
+    private const int ReadCacheDivisor = 8;
 
     /// <summary>The kernel repeats a lost packet after 200 ms at the soonest.</summary>
     private const int UnacknowledgedMsMin = 300;
@@ -49,10 +53,15 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
     {
         get
         {
-            // Each replica gets an equal part; a node of a small cluster holds a replica of every shard.
-            var perShard = ((long)options.MemoryMb << 20) / Math.Max(1, options.Shards + 1);
-            var bytes = (long)BitOperations.RoundUpToPowerOf2((ulong)perShard / 2);
-            return new StoreOptions { MemoryBytes = Math.Clamp(bytes, StoreMemoryBytesMin, StoreMemoryBytesMax) };
+            var total = (long)options.MemoryMb << 20;
+            var ofOne = Math.Min(total, Math.Max(total, AllStoresCapacityBytes) / Math.Max(1, options.Shards));
+            return new StoreOptions
+            {
+                TotalMemoryBytes = total,
+                ReadCacheBytes = Math.Min(total / ReadCacheDivisor, ReadCacheBytesMax),
+                MemoryBytes = Math.Clamp(
+                    (long)BitOperations.RoundUpToPowerOf2((ulong)ofOne), StoreMemoryBytesMin, AllStoresCapacityBytes),
+            };
         }
     }
 

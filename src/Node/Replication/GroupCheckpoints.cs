@@ -17,6 +17,13 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
     /// <summary>Log kept then behind a checkpoint.</summary>
     private const ulong LowSpaceTailEntries = 50;
 
+    /// <summary>A group that is never idle is treated as idle once in this many idle periods.</summary>
+    private const int IdlePeriodsMax = 10;
+
+    /// <summary>The log tail may reach this fraction of the live data. It saves sending all of that data.</summary>
+    private const int TailDivisor = 8;
+    private const long CutRetryMicros = 1_000_000;
+
     private LogIndex _checkpointed = recovered;
     private Term _appliedTerm = recoveredTerm;
     private long _bytesSince;
@@ -28,11 +35,24 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
     private ulong _givenUp;
     private bool _running;
     private bool _wanted;
+    private long _storeBytes;
+    private bool _hasApplied;
+    private long _appliedMicros = host.NowMicros;
+    private long _begunMicros = host.NowMicros;
+    private ulong _cutWanted;
+    private long _nextCutMicros;
 
     /// <summary>Newest durable checkpoint's index, 0 when there is none.</summary>
     public LogIndex Checkpointed => _checkpointed;
 
     public bool IsRunning => _running;
+
+    /// <summary>What the next checkpoint saves a restart from replaying, has to write, or frees on disk, whichever is
+    /// the most. Unit: bytes.</summary>
+    public long PendingBytes => Math.Max(_bytesSince, _storeBytes);
+
+    /// <summary>No entry has been applied for a while.</summary>
+    public bool IsIdle { get; private set; }
 
     /// <summary>So much was applied since the newest checkpoint that who is sent a copy had better get a newer one:
     /// what follows a copy comes entry by entry, which takes many times as long.</summary>
@@ -48,6 +68,7 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
         _bytesSince += entry.Payload.Length;
         _bytesTotal += entry.Payload.Length;
         _entriesSince++;
+        _hasApplied = true;
     }
 
     public void OnSnapshotInstalled(LogIndex index, Term term)
@@ -75,6 +96,8 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
         if (_running)
             host.CheckpointSlots.Release();
         _running = false;
+        // The checkpoint that allowed this cut may have gone with its store.
+        _cutWanted = 0;
     }
 
     /// <summary>Asks for a checkpoint soon, whatever the policy says: a snapshot is wanted and there is none.</summary>
@@ -92,46 +115,88 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
     }
 
     /// <summary>Called at each tick.</summary>
-    public void Poll()
+    public void Poll(long nowMicros)
     {
+        if (_hasApplied)
+            (_appliedMicros, _hasApplied) = (nowMicros, false);
+        IsIdle = nowMicros - _appliedMicros >= IdleMicros;
         if (group.Applier.IsBusy)
             return;
         if (_running)
             PollRunning();
-        if (!_running && (_wanted || IsDue) && HasRoom && !group.IsBroken)
+        MeasureStore();
+        if (!_running && (_wanted || IsDue(nowMicros)) && HasRoom && !group.IsBroken)
             Begin();
+        if (_cutWanted > CutPosition && nowMicros >= _nextCutMicros && host.Damage.IsSound(group))
+            CutAsWanted();
     }
 
-    private bool IsDue =>
-        _bytesSince >= (host.Space.IsLow ? Math.Min(LowSpaceBytes, host.Options.CheckpointBytes)
-            : host.Options.CheckpointBytes)
-        || _entriesSince >= host.Options.CheckpointEntries;
+    /// <summary>After the loop's last turn: starts a checkpoint, so that the next start has little to replay. Closing
+    /// the store waits for it. False if none was started.</summary>
+    public bool TryBeginLast()
+    {
+        if (group.Applier.IsBusy || group.IsBroken || !host.Damage.IsSound(group))
+            return false;
+        MeasureStore();
+        return !_running && PendingBytes >= host.Replay.SmallestBytes && HasRoom && HasChanged && TryBeginInStore();
+    }
+
+    private long IdleMicros => host.Options.IdleMs * 1000L;
 
     // A checkpoint that runs out of space in the middle ends the store, and with it the node.
-    private bool HasRoom => host.Space.HasRoomFor((2 * _bytesSince) + LowSpaceBytes);
+    private bool HasRoom => host.Space.HasRoomFor(
+        (2 * Math.Max(_bytesSince, group.Machine.Store.Maintenance?.UncheckpointedBytes ?? 0)) + LowSpaceBytes);
+
+    /// <summary>Compaction changes the store's files without any entry.</summary>
+    private bool HasChanged => group.Raft.AppliedIndex > _checkpointed
+        || (group.Raft.AppliedIndex == _checkpointed && _storeBytes > 0);
+
+    private bool IsDue(long nowMicros)
+    {
+        var bytes = PendingBytes;
+        var bytesMax = host.Options.CheckpointBytes;
+        if (bytes >= (host.Space.IsLow ? Math.Min(LowSpaceBytes, bytesMax) : bytesMax)
+            || _entriesSince >= host.Options.CheckpointEntries || host.Replay.IsExceededBy(bytes))
+            return true;
+        return bytes >= host.Replay.RestingBytes
+            && nowMicros - _begunMicros >= (IsIdle ? IdleMicros : IdlePeriodsMax * IdleMicros);
+    }
+
+    private void MeasureStore() => _storeBytes = group.Machine.Store.Maintenance is { } store
+        ? Math.Max(store.UncheckpointedBytes, store.ReclaimableBytes)
+        : 0;
 
     private void Begin()
     {
-        var applied = group.Raft.AppliedIndex;
-        if (applied <= _checkpointed)
+        if (!HasChanged)
         {
             _wanted = false;
             return;
         }
         if (!host.CheckpointSlots.TryTake())
             return;
-        var configuration = ConfigurationCodec.Encode(group.Raft.Configuration);
-        var state = new CheckpointState(applied.Value, _appliedTerm.Value, configuration, group.Machine.ClockMs);
-        if (!group.Machine.Store.TryBeginCheckpoint(state))
+        if (!TryBeginInStore())
         {
             host.CheckpointSlots.Release();
             return;
         }
-        _marks.Enqueue((applied.Value, _bytesTotal));
+        // Recovery discards a corrupt last batch of the log as torn, so that batch must not hold the checkpoint's last
+        // entry.
+        if (IsIdle)
+            group.RewriteState();
+        _marks.Enqueue((group.Raft.AppliedIndex.Value, _bytesTotal));
         _running = true;
         _wanted = false;
-        _bytesSince = 0;
-        _entriesSince = 0;
+        _begunMicros = host.NowMicros;
+        _bytesSince = _entriesSince = _storeBytes = 0;
+    }
+
+    private bool TryBeginInStore()
+    {
+        var applied = group.Raft.AppliedIndex;
+        var configuration = ConfigurationCodec.Encode(group.Raft.Configuration);
+        var state = new CheckpointState(applied.Value, _appliedTerm.Value, configuration, group.Machine.ClockMs);
+        return group.Machine.Store.TryBeginCheckpoint(state);
     }
 
     private void OnDurable(CheckpointState done)
@@ -140,8 +205,10 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
         host.CheckpointSlots.Release();
         _checkpointed = new LogIndex(done.AppliedIndex);
         var keep = host.Space.IsLow ? LowSpaceTailEntries : host.Options.LogTailEntries;
-        if (done.AppliedIndex > keep)
-            Cut(CutFor(done.AppliedIndex - keep));
+        var keepBytes = Math.Max(host.Replay.TailBytes, group.Machine.Store.LiveBytes / TailDivisor);
+        _cutWanted = host.Log.StartOfTail(
+            group.Id, done.AppliedIndex - Math.Min(keep, done.AppliedIndex), done.AppliedIndex, keepBytes);
+        CutAsWanted();
         if (_givenUp > 0 && _givenUp <= done.AppliedIndex)
             Cut(_givenUp);
     }
@@ -159,6 +226,13 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
             OnStopped();
             host.Damage.Report(group, damage);
         }
+    }
+
+    /// <summary>Repeated until no follower holds the log back, because the next checkpoint may be far off.</summary>
+    private void CutAsWanted()
+    {
+        _nextCutMicros = host.NowMicros + CutRetryMicros;
+        Cut(CutFor(_cutWanted));
     }
 
     private void Cut(ulong position)

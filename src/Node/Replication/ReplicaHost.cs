@@ -47,16 +47,19 @@ public sealed class ReplicaHost
     private readonly List<ReplicaGroup> _dirty = [];
     private readonly HashSet<ReplicaGroup> _dirtySet = [];
     private readonly HostSeams _seams;
+    private readonly StorageMaintenance _maintenance;
     private readonly Dictionary<int, bool> _reachable = [];
     private ulong _seed;
     private long _nextTickMicros;
     private long _turnEndsMicros = long.MaxValue;
     private List<ReplicaGroup> _behind = [];
 
-    public ReplicaHost(ReplicaHostOptions options, HostSeams seams, CheckpointSlots checkpoints)
+    public ReplicaHost(ReplicaHostOptions options, HostSeams seams, CheckpointSlots checkpoints, ReplayBudget replay)
     {
         Options = options;
         CheckpointSlots = checkpoints;
+        Replay = replay;
+        _maintenance = new StorageMaintenance(this);
         _seams = seams;
         _seed = options.Seed;
         Pump = new LogPump(seams.Committer, seams.Mailbox.Post);
@@ -87,6 +90,7 @@ public sealed class ReplicaHost
     public Server.CommandFailures Failures => _seams.Failures;
     public long NowMicros => _seams.Clock.MonotonicMicros;
     public CheckpointSlots CheckpointSlots { get; }
+    public ReplayBudget Replay { get; }
 
     /// <summary>All groups, by id.</summary>
     public IReadOnlyCollection<ReplicaGroup> Groups => _groups.Values;
@@ -250,7 +254,7 @@ public sealed class ReplicaHost
             if (group.Raft.Role == RaftRole.Follower && !CanReach(group.Raft.Leader))
                 group.Raft.SuspectLeader(now);
             group.Raft.Tick(now);
-            group.Checkpoints.Poll();
+            group.Checkpoints.Poll(now);
             group.Proposals.AbandonOlderThan(abandonBefore);
             if (group.Raft.HasReady)
                 MarkDirty(group);
@@ -259,6 +263,7 @@ public sealed class ReplicaHost
         Snapshots.Tick(now);
         Requests.Tick(now);
         Ticked?.Invoke(now);
+        _maintenance.Tick(now, Groups);
     }
 
     /// <summary>False when the connection to the replica's node broke and no new one could be made yet.</summary>

@@ -20,18 +20,25 @@ public sealed record ReplicaHostOptions
     /// <summary>How often groups look at the clock. Unit: ms. Default 20: a fifth of a heartbeat.</summary>
     public int TickMs { get; init; } = 20;
 
-    /// <summary>Applied bytes after which a shard is checkpointed. Default 64 MiB: a restart replays at most that
-    /// much a shard.</summary>
+    /// <summary>Bytes of entries, of store growth or of reclaimable space after which a shard is checkpointed. Default
+    /// 64 MiB. The limits of <see cref="ReplayBudget"/> for the whole node follow from it.</summary>
     public long CheckpointBytes { get; init; } = 64L << 20;
 
     /// <summary>The same in entries, for many small ones. Default 100,000.</summary>
     public long CheckpointEntries { get; init; } = 100_000;
+
+    /// <summary>A shard without writes for this long is checkpointed and compacted. Unit: ms. Default 3,000.</summary>
+    public int IdleMs { get; init; } = 3_000;
 
     /// <summary>Checkpoints under way at the same time on all loops. Default 2: they share one disk.</summary>
     public int CheckpointsMax { get; } = 2;
 
     /// <summary>Entries kept behind a checkpoint for followers that were away for a moment. Default 2,000.</summary>
     public ulong LogTailEntries { get; init; } = 2_000;
+
+    /// <summary>Limits those entries for all groups together, although a large shard may keep an eighth of its size.
+    /// Unit: bytes. Default 32 MiB.</summary>
+    public long LogTailBytes { get; init; } = 32L << 20;
 
     /// <summary>Log a leader keeps beyond that for a follower that answers but is behind, as one that is just being
     /// sent a checkpoint. Unit: bytes a group. Default 256 MiB, then the follower needs a checkpoint.</summary>
@@ -49,8 +56,9 @@ public sealed record ReplicaHostOptions
     /// Unit: ms. Default 10,000.</summary>
     public int ProposalMsMax { get; init; } = 10_000;
 
-    /// <summary>Expired keys deleted by one entry. Default 1,000, looked for every tenth of a second.</summary>
-    public int ExpiredKeysMax { get; } = 1_000;
+    /// <summary>Expired keys deleted by one entry. Default 4,000. A shard looks for them every tenth of a second, and
+    /// continuously while it has a backlog.</summary>
+    public int ExpiredKeysMax { get; } = 4_000;
 
     /// <summary>Largest command that is taken. Default 30 MiB: it must fit into one peer message.</summary>
     public const int CommandBytesMax = 30 << 20;

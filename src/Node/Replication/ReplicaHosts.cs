@@ -11,9 +11,10 @@ public sealed class ReplicaHosts
     public ReplicaHosts(ReplicaHostOptions options, IReadOnlyList<HostSeams> seams)
     {
         var checkpoints = new CheckpointSlots(options.CheckpointsMax);
+        var replay = new ReplayBudget(options);
         All = [.. seams.Select((own, loop) => new ReplicaHost(
             options with { Loop = loop, Loops = seams.Count, Seed = options.Seed + ((ulong)loop * SeedStride) },
-            own, checkpoints))];
+            own, checkpoints, replay))];
     }
 
     public ImmutableArray<ReplicaHost> All { get; }

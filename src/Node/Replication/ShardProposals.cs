@@ -14,11 +14,7 @@ internal sealed class ShardProposals(
     /// <summary>Of a command's entry, before its arguments.</summary>
     private const int EntryHeadBytesMax = 64;
 
-    /// <summary>A second of them.</summary>
-    private const int ExpiriesPutOffMax = 10;
-
     private readonly List<ClientRequest> _waiting = [];
-    private int _expiriesPutOff;
 
     public void Add(ClientRequest request) => _waiting.Add(request);
 
@@ -70,22 +66,6 @@ internal sealed class ShardProposals(
         if (batch is not null)
             Propose(batch);
         _waiting.Clear();
-    }
-
-    /// <summary>On the leader, now and then: deletes what has expired. Its clock alone decides, and the entry carries
-    /// it.</summary>
-    public void ProposeExpiry()
-    {
-        if (!group.IsReadyLeader || group.Raft.IsTransferring || group.Applier.IsBusy)
-            return;
-        // Rather when nothing else is on its way, but in time for those who wait for a key to expire.
-        if (group.Proposals.Count > 0 && _expiriesPutOff++ < ExpiriesPutOffMax)
-            return;
-        _expiriesPutOff = 0;
-        var payload = host.Requests.EntryBuffer;
-        payload.ResetWrittenCount();
-        if (shard.Commands.TryEncodeExpiry(host.Clock.WallMs, host.Options.ExpiredKeysMax, payload))
-            group.Propose(payload.WrittenSpan.ToArray(), host.Requests.NewBatch(), out _);
     }
 
     /// <summary>Writes a large value, or reads one where there is no lease.</summary>

@@ -15,6 +15,7 @@ public sealed class ShardRequests
     private readonly SlowLanes _slow;
     private readonly ShardReads _reads;
     private readonly ShardProposals _proposals;
+    private readonly ShardExpiry _expiry;
     // Those that must not overtake a read that waits, in their order.
     private readonly List<ClientRequest> _following = [];
 
@@ -26,6 +27,7 @@ public sealed class ShardRequests
         _slow = new SlowLanes(group);
         _reads = new ShardReads(host, group, shard, _slow, Activate);
         _proposals = new ShardProposals(host, group, shard, _slow, Activate);
+        _expiry = new ShardExpiry(host, group, shard);
         _followerReads = new FollowerReads(host, group, _reads.TryServeFollower);
         group.OnReadState = _followerReads.OnReadState;
         group.Processed = OnProcessed;
@@ -61,11 +63,17 @@ public sealed class ShardRequests
         _proposals.AddFirst(_reads.Timed);
         _proposals.Propose();
         _followerReads.Ask();
-        return _reads.CanGoOn;
+        _expiry.Continue();
+        return _reads.CanGoOn || _expiry.CanContinue;
     }
 
     /// <summary>On the leader, now and then: deletes what has expired.</summary>
-    public void ProposeExpiry() => _proposals.ProposeExpiry();
+    public void ProposeExpiry()
+    {
+        _expiry.Poll();
+        if (_expiry.CanContinue)
+            Activate();
+    }
 
     /// <summary>Takes a request that this replica cannot serve, when earlier ones of its connection wait here: it must
     /// not overtake them on the way to the leader.</summary>
@@ -97,7 +105,7 @@ public sealed class ShardRequests
         if (_group.Applier.IsBusy)
             return;
         _followerReads.AfterApply();
-        if (_reads.AnyWaits || _following.Count > 0 || _slow.CanGoOn)
+        if (_reads.AnyWaits || _following.Count > 0 || _slow.CanGoOn || _expiry.CanContinue)
             Activate();
     }
 

@@ -14,8 +14,8 @@ public sealed class MetDamageTests(ITestOutputHelper output)
     private const int FollowerShard = 1;
     private const int LeaderShard = 2;
 
-    /// <summary>More than a store keeps in memory, so that the first record is read from the disk.</summary>
-    private const int Values = 450;
+    /// <summary>More than a node keeps in memory, so that the first record is read from the disk.</summary>
+    private const int Values = 900;
     private const int ValueBytes = 20_000;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private readonly Figures _figures = new(output);

@@ -40,7 +40,8 @@ public sealed class HandlerFailureTests
     [Fact]
     public void A_failing_read_in_a_transaction_fails_alone()
     {
-        var context = new ShardContext(new Keyspace(new DictionaryStore()), new ScanCursors(0), valueBytesMax: 100);
+        var keys = new Keyspace(records: new DictionaryStore());
+        var context = new ShardContext(keys, new ScanCursors(0), valueBytesMax: 100);
         var exec = Replicas.Request("shardstore.exec 0 3 2 exists k 1 dbsize 2 strlen k");
         TransactionExec.OnShard(context, exec.Arguments.List);
         Assert.Equal($"*3\r\n:0\r\n{Error}\r\n:0", Text(context.Reply));
@@ -51,7 +52,7 @@ public sealed class HandlerFailureTests
     public void A_transaction_with_too_much_output_is_applied_in_full_with_a_bounded_reply()
     {
         var store = new DictionaryStore();
-        var context = new ShardContext(new Keyspace(store, new ExpiryTracker(store)), new ScanCursors(0), 1_000);
+        var context = new ShardContext(new Keyspace(store), new ScanCursors(0), 1_000);
         var value = new string('v', 200);
         var exec = Replicas.Request($"shardstore.exec 0 4 3 set k {value} 2 get k 2 getdel k 2 exists k");
         TransactionExec.Run(context, exec.Arguments.List, replyBytesMax: 100);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using ShardStore.Node.Commands;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Tests.Commands;
 
@@ -89,7 +90,7 @@ public sealed class ShardStateMachineTests
     }
 
     [Fact]
-    public void After_a_restart_expired_keys_and_sessions_are_found_by_scanning()
+    public void After_a_restart_expired_keys_and_sessions_are_found()
     {
         var shard = new Replicas();
         shard.Write("set k v px 10", "set later v px 999999", "shardstore.once 1 1 1 set x v");
@@ -178,13 +179,14 @@ public sealed class ShardStateMachineTests
     public void A_cursor_of_another_replica_starts_again()
     {
         var cursors = new ScanCursors(1);
-        var token = cursors.Remember(ulong.MaxValue);
-        Assert.Equal(ulong.MaxValue, cursors.Recall(token));
-        Assert.Equal(0UL, new ScanCursors(2).Recall(token));
-        Assert.Equal(0UL, cursors.Remember(0));
+        var cursor = new KeyCursor(ulong.MaxValue, long.MaxValue);
+        var token = cursors.Remember(cursor);
+        Assert.Equal(cursor, cursors.Recall(token));
+        Assert.Equal(default, new ScanCursors(2).Recall(token));
+        Assert.Equal(0UL, cursors.Remember(default));
         for (var i = 0; i < ScanCursors.KeptMax; i++)
-            cursors.Remember(5);
-        Assert.Equal(0UL, cursors.Recall(token));
+            cursors.Remember(new KeyCursor(5));
+        Assert.Equal(default, cursors.Recall(token));
         Assert.True(token < 1UL << ScanCursors.TokenBits);
     }
 }

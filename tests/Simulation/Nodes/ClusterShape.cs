@@ -44,6 +44,8 @@ public sealed record ClusterShape(int Nodes, int Replicas, int Shards, AppendLog
         CheckpointBytes = 16 << 10,
         CheckpointEntries = 40,
         LogTailEntries = 12,
+        LogTailBytes = 4 << 10,
+        IdleMs = 500,
         HoldMsMax = 1_000,
         ProposalMsMax = 3_000,
         // Half of the processes apply nearly everything in the background.

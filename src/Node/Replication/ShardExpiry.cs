@@ -1,0 +1,91 @@
+using System.Runtime.ExceptionServices;
+using ShardStore.Node.Commands;
+using ShardStore.Raft;
+using ShardStore.Storage;
+
+namespace ShardStore.Node.Replication;
+
+/// <summary>Deletes a shard's expired keys through its log, one entry at a time. Only the leader's clock decides, and
+/// the entry carries it. Owned by the loop.</summary>
+internal sealed class ShardExpiry(ReplicaHost host, ReplicaGroup group, ShardReplica shard)
+{
+    /// <summary>A second's worth of polls.</summary>
+    private const int PostponedMax = 10;
+
+    private int _postponed;
+    private bool _hasBacklog;
+    private (LogIndex Index, Term Term) _proposed;
+
+    /// <summary>More keys have expired, and the next entry need not wait for the next poll.</summary>
+    public bool CanContinue => _hasBacklog && CanPropose;
+
+    private bool CanPropose => !group.Stopped && group.IsReadyLeader && !group.Raft.IsTransferring
+        && !group.Applier.IsBusy && (group.Raft.Term != _proposed.Term || group.Raft.AppliedIndex >= _proposed.Index);
+
+    /// <summary>Called ten times per second.</summary>
+    public void Poll()
+    {
+        // It is better to wait until nothing else is in flight, but subscribers expect their events on time.
+        if (CanPropose && (group.Proposals.Count == 0 || _postponed++ >= PostponedMax))
+            Search();
+    }
+
+    public void Continue()
+    {
+        if (CanContinue && !host.IsOutOfTime)
+            Search();
+    }
+
+    private void Search()
+    {
+        (_postponed, _hasBacklog) = (0, false);
+        var timeMs = shard.Commands.TimeAt(host.Clock.WallMs);
+        if (shard.Store.EarliestExpiryMs > timeMs)
+            return;
+        if (shard.Store.IsInMemory)
+            SearchOnLoop(timeMs);
+        else
+            SearchInBackground(timeMs);
+    }
+
+    private void SearchOnLoop(long timeMs)
+    {
+        try
+        {
+            Propose(new ExpiredKeys(shard.Store, timeMs, host.Options.ExpiredKeysMax));
+        }
+        catch (StorageCorruptException damage)
+        {
+            host.Damage.Report(group, damage);
+        }
+    }
+
+    private void SearchInBackground(long timeMs)
+    {
+        ExpiredKeys? keys = null;
+        var (store, term) = (shard.Store, group.Raft.Term);
+        group.Applier.RunInBackground(() => keys = new(store, timeMs, host.Options.ExpiredKeysMax), failure =>
+        {
+            if (failure is StorageCorruptException damage)
+                host.Damage.Report(group, damage);
+            else if (failure is not null)
+                ExceptionDispatchInfo.Throw(failure);
+            else if (CanPropose && group.Raft.Term == term)
+                Propose(keys!);
+        });
+    }
+
+    private void Propose(ExpiredKeys keys)
+    {
+        _hasBacklog = keys.HasMore;
+        if (keys.Count == 0)
+            return;
+        var payload = host.Requests.EntryBuffer;
+        payload.ResetWrittenCount();
+        keys.Encode(payload);
+        if (group.Propose(payload.WrittenSpan.ToArray(), host.Requests.NewBatch(), out var index) == ProposeResult.Ok)
+            _proposed = (index, group.Raft.Term);
+        else
+            _hasBacklog = false;
+    }
+}
