@@ -131,15 +131,18 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
             CutAsWanted();
     }
 
-    /// <summary>After the loop's last turn: starts a checkpoint, so that the next start has little to replay. Closing
-    /// the store waits for it. False if none was started.</summary>
-    public bool TryBeginLast()
+    /// <summary>After the loop's last turn: whether a checkpoint is possible, and would shorten the next start.
+    /// </summary>
+    public bool NeedsFinal()
     {
         if (group.Applier.IsBusy || group.IsBroken || !host.Damage.IsSound(group))
             return false;
         MeasureStore();
-        return !_running && PendingBytes >= host.Replay.SmallestBytes && HasRoom && HasChanged && TryBeginInStore();
+        return !_running && PendingBytes >= host.Replay.SmallestBytes && HasRoom && HasChanged;
     }
+
+    /// <summary>Starts that checkpoint. Closing the store waits for it.</summary>
+    public void BeginFinal() => TryBeginInStore();
 
     private long IdleMicros => host.Options.IdleMs * 1000L;
 
