@@ -159,6 +159,9 @@ public sealed class Simulator
         ComeToRest();
         ReadEverything();
         CheckExpiry();
+        // Idle groups are checkpointed, so a crash point may lie in the last moments of a run.
+        if (_cluster.Present.Any(node => !node.IsAlive))
+            ComeToRest();
         CheckHistory();
         CountMoves();
     }
