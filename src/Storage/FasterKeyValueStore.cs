@@ -8,6 +8,8 @@ namespace ShardStore.Storage;
 /// <summary>A shard replica's records in a FASTER log of its own directory.</summary>
 public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
 {
+    private const int ReadAheadBytesMax = 16 << 10;
+
     private readonly string _directory;
     private readonly StoreOptions _options;
     private readonly StoreBudget _budget;
@@ -114,8 +116,11 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
 
     public void Tick(long nowMs)
     {
-        if (_log.Memory.Tick(nowMs))
-            PunchIfDue();
+        if (!_log.Memory.Tick(nowMs))
+            return;
+        long meanBytes = LiveBytes / Math.Max(1, _records.Counters.RecordCount);
+        _log.Device.TypicalRecordBytes = (int)Math.Min(meanBytes + LogShape.RecordOverheadBytes, ReadAheadBytesMax);
+        PunchIfDue();
     }
 
     public bool HasWork(bool isIdle) => MayMaintain && _maintenance.HasWork(_records.Counters, isIdle);

@@ -32,4 +32,11 @@ public interface IStoreReader : IDisposable
 
     /// <summary>Whether <see cref="TryRead"/> would be <see cref="StoreRead.Slow"/>.</summary>
     bool IsSlow(KeySpace space, ReadOnlySpan<byte> key);
+
+    /// <summary>Whether looking up the key would have to wait for the disk. Never blocks.</summary>
+    bool IsOnDisk(KeySpace space, ReadOnlySpan<byte> key);
+
+    /// <summary>Waits for the disk to bring the key's record into the read cache, where it stays for a while. Errors
+    /// are left to whoever reads the key next.</summary>
+    void Prefetch(KeySpace space, ReadOnlySpan<byte> key);
 }

@@ -25,5 +25,11 @@ internal sealed class MemoryStoreReader(MemoryKeyValueStore store) : IStoreReade
     public bool IsSlow(KeySpace space, ReadOnlySpan<byte> key) =>
         TryRead(space, key, _seen, mayWait: false) == StoreRead.Slow;
 
+    public bool IsOnDisk(KeySpace space, ReadOnlySpan<byte> key) => false;
+
+    public void Prefetch(KeySpace space, ReadOnlySpan<byte> key)
+    {
+    }
+
     public void Dispose() => _isClosed = true;
 }

@@ -142,10 +142,9 @@ public sealed class ClientRequest
         Fail(ReadGuard.ErrorFor(failure));
     }
 
-    /// <summary>Whether it came on one of these connections.</summary>
-    internal bool IsFrom(HashSet<IRequestOwner> owners) => owners.Contains(_owner);
-
-    internal void AddOwnerTo(HashSet<IRequestOwner> owners) => owners.Add(_owner);
+    /// <summary>Identifies the connection until the request is complete. Requests with the same origin must be executed
+    /// in order, including the internal ones that a command such as FLUSHALL sends to each shard.</summary>
+    internal object Origin => (object?)_inFlight ?? _owner;
 
     /// <summary>For the owner, before it fills the request anew.</summary>
     internal void Prepare(int protocol)

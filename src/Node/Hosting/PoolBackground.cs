@@ -13,6 +13,9 @@ public sealed class PoolBackground(Mailbox mailbox) : IBackground
     public void RunAtLeisure(Action work, Action<Exception?> done) =>
         LeisureThreads.Shared.Queue(() => RunAndTell(work, done));
 
+    public void RunDiskRead(Action work, Action<Exception?> done) =>
+        DiskReadPool.Shared.Queue(() => RunAndTell(work, done));
+
     [SuppressMessage("Design", "CA1031", Justification = "Whatever ended the work is handed to its owner.")]
     private void RunAndTell(Action work, Action<Exception?> done)
     {

@@ -21,6 +21,7 @@ public sealed class GroupApplier
     private readonly object _atWork = new();
     private bool _isAtWork;
     private bool _wasSlow;
+    private int _fetches;
     private long _slowAtMicros;
 
     public GroupApplier(ReplicaHost host, ReplicaGroup group)
@@ -36,6 +37,9 @@ public sealed class GroupApplier
     /// <summary>Something is committed here that the machine does not have yet.</summary>
     public bool IsBehind => _entries.Count > 0 || IsBusy;
 
+    /// <summary>Entries are waiting for nothing but time in a turn.</summary>
+    public bool CanContinue => _entries.Count > 0 && !IsBusy && _fetches == 0;
+
     /// <summary>Entry payloads applied, for checkpoints and telemetry.</summary>
     public long AppliedBytes { get; private set; }
 
@@ -44,13 +48,15 @@ public sealed class GroupApplier
         foreach (var entry in committed)
             _entries.Enqueue(entry);
         _host.EntriesCommitted += committed.Count;
+        if (committed.Count > 0)
+            Prefetch(committed);
         GoOn();
     }
 
     /// <summary>Applies as much as this turn has time for.</summary>
     public void GoOn()
     {
-        while (!IsBusy && !_host.IsOutOfTime && _entries.TryDequeue(out var entry))
+        while (CanContinue && !_host.IsOutOfTime && _entries.TryDequeue(out var entry))
             Apply(entry, _group.Proposals.Take(entry.Index, entry.Term));
         // The rest stays with the core, which reads it from the log when it is wanted.
         _group.Raft.HoldsCommitted = IsBehind;
@@ -113,6 +119,27 @@ public sealed class GroupApplier
             _whenFree.Enqueue(action);
         else
             action();
+    }
+
+    /// <summary>A write reads the record that it replaces. The leader has fetched those records before proposing its
+    /// own entries.</summary>
+    private void Prefetch(List<LogEntry> committed)
+    {
+        if (_group.IsReadyLeader || !_group.Machine.MayRunInBackground || !_group.Prefetch.IsNeeded)
+            return;
+        foreach (var entry in committed)
+        {
+            if (entry.Kind == EntryKind.Command)
+                _group.Prefetch.Examine(entry.Index.Value, entry.Payload.Span);
+        }
+        if (!_group.Prefetch.FoundAny())
+            return;
+        _fetches++;
+        _group.Prefetch.Fetch(() =>
+        {
+            _fetches--;
+            _host.MarkDirty(_group);
+        });
     }
 
     private void Apply(in LogEntry entry, IProposal? waiting)

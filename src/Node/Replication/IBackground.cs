@@ -10,4 +10,7 @@ public interface IBackground
 
     /// <summary>The same for work that nobody waits for: it gets what others leave of the processor.</summary>
     void RunAtLeisure(Action work, Action<Exception?> done) => Run(work, done);
+
+    /// <summary>The same for work that mostly waits for the disk, much of which may run at the same time.</summary>
+    void RunDiskRead(Action work, Action<Exception?> done) => Run(work, done);
 }

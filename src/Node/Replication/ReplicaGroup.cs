@@ -23,6 +23,7 @@ public sealed class ReplicaGroup
         Raft = new RaftNode(host.Options.Raft, start, _log, host.NextSeed(), host.NowMicros);
         _log.Applied = () => Raft.AppliedIndex;
         Applier = new GroupApplier(host, this);
+        Prefetch = new KeyPrefetch(host, this);
         Checkpoints = new GroupCheckpoints(host, this, start.Applied, appliedTerm);
     }
 
@@ -57,6 +58,8 @@ public sealed class ReplicaGroup
     public bool HasCopiesElsewhere { get; init; }
 
     public GroupApplier Applier { get; }
+
+    internal KeyPrefetch Prefetch { get; }
 
     /// <summary>On the loop, after a round of the group's work.</summary>
     public Action Processed { get; set; } = () => { };

@@ -292,7 +292,7 @@ public sealed class ReplicaHost
             // Before anything leaves that could end the lease, or that shows what is not applied here.
             group.PublishLease();
             group.Processed();
-            if (group.Applier is { IsBehind: true, IsBusy: false })
+            if (group.Applier.CanContinue)
                 _behind.Add(group);
         }
         _dirty.Clear();

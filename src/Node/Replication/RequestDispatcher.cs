@@ -47,6 +47,9 @@ public sealed class RequestDispatcher(ReplicaHost host)
 
     public int HeldNow => _held.Count;
 
+    /// <summary>Requests of all shards of the loop that wait in <see cref="ColdRequests"/>.</summary>
+    internal int ColdNow { get; set; }
+
     public long RedirectedTotal { get; private set; }
 
     /// <summary>Latencies of the shards that have left this node.</summary>
@@ -89,11 +92,18 @@ public sealed class RequestDispatcher(ReplicaHost host)
                 request.SubmittedMicros = now;
             if (request.PayloadBytes > ReplicaHostOptions.CommandBytesMax)
                 RefuseSize(request);
-            else if (_heldByShard.ContainsKey(request.ShardId))
-                Hold(request);
-            else
-                Dispatch(request);
+            else if (ColdNow == 0 || Shard(request.ShardId)?.Cold.TryAddBehind(request) != true)
+                Route(request);
         }
+    }
+
+    /// <summary>Dispatches a request, unless it must wait behind held requests of its shard.</summary>
+    internal void Route(ClientRequest request)
+    {
+        if (_heldByShard.ContainsKey(request.ShardId))
+            Hold(request);
+        else
+            Dispatch(request);
     }
 
     private static void RefuseSize(ClientRequest request) => request.Fail(
@@ -144,6 +154,8 @@ public sealed class RequestDispatcher(ReplicaHost host)
     public void Tick(long nowMicros)
     {
         ProposeExpiry(nowMicros);
+        if (ColdNow > 0)
+            HoldCold(nowMicros);
         if (_held.Count == 0)
             return;
         (_held, _retrying) = (_retrying, _held);
@@ -153,12 +165,22 @@ public sealed class RequestDispatcher(ReplicaHost host)
         {
             if (request.SubmittedMicros < oldest)
                 request.Fail(ClusterDown);
-            else if (_heldByShard.ContainsKey(request.ShardId))
-                Hold(request);
             else
-                Dispatch(request);
+                Route(request);
         }
         _retrying.Clear();
+    }
+
+    /// <summary>A held request may be older than those of its connection that wait for the disk, so they are retried
+    /// behind it.</summary>
+    private void HoldCold(long nowMicros)
+    {
+        var overdue = nowMicros - (host.Options.HoldMsMax * 1000L / 2);
+        foreach (var (id, shard) in _shards)
+        {
+            if (_heldByShard.ContainsKey(id) || shard.Cold.IsOverdue(overdue))
+                Array.ForEach(shard.Cold.TakeAll(), Hold);
+        }
     }
 
     private void ProposeExpiry(long nowMicros)

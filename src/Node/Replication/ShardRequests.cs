@@ -25,6 +25,7 @@ public sealed class ShardRequests
         _group = group;
         Shard = shard;
         _slow = new SlowLanes(group);
+        Cold = new ColdRequests(host, group);
         _reads = new ShardReads(host, group, shard, _slow, Activate);
         _proposals = new ShardProposals(host, group, shard, _slow, Activate);
         _expiry = new ShardExpiry(host, group, shard);
@@ -37,12 +38,16 @@ public sealed class ShardRequests
 
     public ShardReplica Shard { get; }
 
+    internal ColdRequests Cold { get; }
+
     /// <summary>For the dispatcher: it will flush this shard.</summary>
     public bool IsActive { get; set; }
 
     /// <summary>Takes a request that this replica, as it stands, can serve.</summary>
     public void Add(ClientRequest request)
     {
+        if (Cold.TryAdd(request))
+            return;
         if (_group.Raft.Role != RaftRole.Leader)
             _followerReads.Add(request);
         else if (_host.Admission.RefusalOf(request, _group) is { } refusal)
@@ -91,6 +96,7 @@ public sealed class ShardRequests
         ClientRequest[] waiting =
         [
             .. _slow.TakeAll(), .. _reads.TakeAll(), .. _following, .. _proposals.TakeAll(), .. _followerReads.Waiting,
+            .. Cold.TakeAll(),
         ];
         _following.Clear();
         _followerReads.Clear();

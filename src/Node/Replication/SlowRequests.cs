@@ -11,7 +11,7 @@ internal sealed class SlowRequests(ReplicaGroup group)
     private readonly List<ClientRequest> _waiting = [];
 
     // Of the one under way, until its place in the order is sure, and of those that wait.
-    private readonly HashSet<IRequestOwner> _owners = [];
+    private readonly HashSet<object> _owners = [];
     private bool _isAtWork;
     private LogIndex _written;
     private Term _term;
@@ -25,14 +25,14 @@ internal sealed class SlowRequests(ReplicaGroup group)
 
     public void Add(ClientRequest request)
     {
-        request.AddOwnerTo(_owners);
+        _owners.Add(request.Origin);
         _waiting.Add(request);
     }
 
     /// <summary>Takes a request if earlier ones of its connection are here.</summary>
     public bool TryAddBehind(ClientRequest request)
     {
-        if (_owners.Count == 0 || !request.IsFrom(_owners))
+        if (_owners.Count == 0 || !_owners.Contains(request.Origin))
             return false;
         _waiting.Add(request);
         return true;
@@ -41,7 +41,7 @@ internal sealed class SlowRequests(ReplicaGroup group)
     public void Begin(ClientRequest request)
     {
         _isAtWork = true;
-        request.AddOwnerTo(_owners);
+        _owners.Add(request.Origin);
     }
 
     /// <summary>The one under way is answered, went elsewhere, or is in the log at <paramref name="written"/>.
@@ -51,7 +51,7 @@ internal sealed class SlowRequests(ReplicaGroup group)
         (_isAtWork, _written, _term) = (false, written, group.Raft.Term);
         _owners.Clear();
         foreach (var request in _waiting)
-            request.AddOwnerTo(_owners);
+            _owners.Add(request.Origin);
     }
 
     /// <summary>All that wait, in their order.</summary>

@@ -31,7 +31,18 @@ internal sealed class FasterStoreReader(LogReader log) : IStoreReader
             && header.ValueBytes > StoreLimits.QuickValueBytesMax);
     }
 
+    public bool IsOnDisk(KeySpace space, ReadOnlySpan<byte> key) => Touch(space, key, mayWait: false) == StoreRead.Slow;
+
+    public void Prefetch(KeySpace space, ReadOnlySpan<byte> key) => Touch(space, key, mayWait: true);
+
     public void Dispose() => log.Dispose();
+
+    private StoreRead Touch(KeySpace space, ReadOnlySpan<byte> key, bool mayWait)
+    {
+        StoreLimits.Check(space, key.Length);
+        _copy.BeginWithoutValue();
+        return log.TryFind(_key.Of(space, key), _copy, mayWait);
+    }
 
     private StoreRead Find(ReadOnlySpan<byte> storedKey, bool mayWait, out RecordHeader header)
     {

@@ -16,7 +16,7 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
 {
     public const uint Sector = 512;
 
-    /// <summary>The disk reads this much at least, and the rest of a record usually follows.</summary>
+    /// <summary>The disk reads this much at least.</summary>
     private const int ReadAheadBytes = 4096;
 
     /// <summary>No record is longer: it holds at most one key and one part of a value.</summary>
@@ -36,6 +36,10 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
     /// </summary>
     public void UseCache(ReadCache? cache, Func<long> head) =>
         (_cache, _cacheKey, _head) = (cache, cache?.NewLog() ?? 0, head);
+
+    /// <summary>FASTER first asks for a record's header and then for the rest. Reading this much at once usually saves
+    /// the second read.</summary>
+    public int TypicalRecordBytes { get; set; }
 
     public void ThrowIfFailed()
     {
@@ -150,7 +154,8 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
         long final = _head();
         int skipped = (int)(address % ReadCache.BlockBytes);
         long from = address - skipped;
-        int length = (int)(((address + into.Length + ReadAheadBytes - 1) & -ReadAheadBytes) - from);
+        long end = address + Math.Max(into.Length, TypicalRecordBytes + Sector);
+        int length = (int)(((end + ReadAheadBytes - 1) & -ReadAheadBytes) - from);
         byte[] buffer = ArrayPool<byte>.Shared.Rent(length);
         int read = ReadFile(from, buffer.AsSpan(0, length), mode);
         _cache.Add(_cacheKey, from, buffer.AsSpan(0, (int)Math.Clamp(final - from, 0, read)));

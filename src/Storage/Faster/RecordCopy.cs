@@ -23,8 +23,13 @@ internal sealed class RecordCopy
     /// <summary>The next record is a part, which goes into the value from <paramref name="start"/> on.</summary>
     public void BeginPart(RecordBuffer into, int start) => Begin(into, RecordCodec.FormatPart, start);
 
+    /// <summary>The next record is only looked up.</summary>
+    public void BeginWithoutValue() => Begin(_into, wanted: 0, 0);
+
     public void Take(ReadOnlySpan<byte> stored)
     {
+        if (_wanted == 0)
+            return;
         stored[..Math.Min(stored.Length, _head.Length)].CopyTo(_head);
         if (stored.Length == RecordCodec.HeadBytes && _head[0] == RecordCodec.FormatHead)
             _headBytes = RecordCodec.HeadBytes;

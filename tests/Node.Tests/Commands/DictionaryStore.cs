@@ -115,6 +115,12 @@ internal sealed class DictionaryStore : IKeyValueStore
 
         public bool IsSlow(KeySpace space, ReadOnlySpan<byte> key) => false;
 
+        public bool IsOnDisk(KeySpace space, ReadOnlySpan<byte> key) => false;
+
+        public void Prefetch(KeySpace space, ReadOnlySpan<byte> key)
+        {
+        }
+
         public void Dispose()
         {
         }

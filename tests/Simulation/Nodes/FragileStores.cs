@@ -1,3 +1,4 @@
+using System.Text;
 using ShardStore.Storage;
 
 namespace ShardStore.Simulation.Nodes;
@@ -13,6 +14,13 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
     public Action OnMet { get; set; } = () => { };
 
     public Func<bool> IsOnDisk { get; set; } = () => false;
+
+    public Func<bool> IsPartlyOnDisk { get; set; } = () => false;
+
+    /// <summary>Keys that are on disk for certain until they are prefetched.</summary>
+    public HashSet<string> ColdKeys { get; } = [];
+
+    public Action OnPrefetched { get; set; } = () => { };
 
     public Func<bool> NeedsMaintenance { get; set; } = () => false;
 
@@ -43,9 +51,18 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
         public bool IsClosed => reader.IsClosed;
 
         public StoreRead TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into, bool mayWait) =>
-            !mayWait && owner.IsOnDisk() ? StoreRead.Slow : reader.TryRead(space, key, into, mayWait);
+            !mayWait && IsOnDisk(space, key) ? StoreRead.Slow : reader.TryRead(space, key, into, mayWait);
 
-        public bool IsSlow(KeySpace space, ReadOnlySpan<byte> key) => owner.IsOnDisk() || reader.IsSlow(space, key);
+        public bool IsSlow(KeySpace space, ReadOnlySpan<byte> key) => IsOnDisk(space, key) || reader.IsSlow(space, key);
+
+        public bool IsOnDisk(KeySpace space, ReadOnlySpan<byte> key) =>
+            owner.IsOnDisk() || (owner.ColdKeys.Count > 0 && owner.ColdKeys.Contains(Encoding.ASCII.GetString(key)));
+
+        public void Prefetch(KeySpace space, ReadOnlySpan<byte> key)
+        {
+            owner.ColdKeys.Remove(Encoding.ASCII.GetString(key));
+            owner.OnPrefetched();
+        }
 
         public void Dispose() => reader.Dispose();
     }
@@ -81,7 +98,7 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
         public ulong ContentHash => store.ContentHash;
         public StorageCorruptException? Damage => store.Damage;
         public long EarliestExpiryMs => store.EarliestExpiryMs;
-        public bool IsInMemory => !owner.IsOnDisk();
+        public bool IsInMemory => owner.ColdKeys.Count == 0 && !owner.IsPartlyOnDisk();
         public IStoreMaintenance Maintenance => _compaction;
 
         public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into) =>

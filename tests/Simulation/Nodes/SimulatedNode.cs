@@ -258,6 +258,8 @@ public sealed class SimulatedNode
         {
             OnMet = () => _world.Counters.Count("damage: met by a write"),
             IsOnDisk = () => _world.Chance(0.1),
+            IsPartlyOnDisk = () => _world.Chance(0.3),
+            OnPrefetched = () => _world.Counters.Count("keys prefetched"),
             NeedsMaintenance = () => _world.Chance(0.002),
             OnMaintained = () => _world.Counters.Count("stores compacted"),
         };

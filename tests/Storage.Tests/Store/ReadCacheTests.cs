@@ -21,6 +21,18 @@ public sealed class ReadCacheTests : StoreTestBase
     }
 
     [Fact]
+    public void A_prefetched_key_is_no_longer_on_disk()
+    {
+        using IKeyValueStore store = _engine.Create(PathOf("a"));
+        using IStoreReader reader = store.OpenReader();
+        Fill(store, ..1000, 5000);
+        Assert.False(reader.IsOnDisk(KeySpace.User, Key(999)) || reader.IsOnDisk(KeySpace.User, Key(1000)));
+        Assert.True(reader.IsOnDisk(KeySpace.User, Key(7)));
+        reader.Prefetch(KeySpace.User, Key(7));
+        Assert.False(reader.IsOnDisk(KeySpace.User, Key(7)) || reader.IsSlow(KeySpace.User, Key(7)));
+    }
+
+    [Fact]
     public void Stores_that_share_the_cache_see_only_their_own_current_records()
     {
         Random random = Seeds.New(nameof(Stores_that_share_the_cache_see_only_their_own_current_records));
