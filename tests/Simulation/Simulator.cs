@@ -205,8 +205,15 @@ public sealed class Simulator
         var client = new SimulatedClient(_cluster, _history, _draw, Clients + 4) { Stopping = true };
         foreach (var key in _draw.Registers)
         {
-            client.Do(_draw.WriteTo(key) with { LifeMs = lifeMs });
-            _world.Events.RunUntil(_world.NowMicros + LivenessMicrosMax, () => client.IsIdle);
+            // A crash point may hit this write, but a run has only one.
+            for (var attempt = 0; attempt < 2; attempt++)
+            {
+                var write = _draw.WriteTo(key) with { LifeMs = lifeMs };
+                client.Do(write);
+                _world.Events.RunUntil(_world.NowMicros + LivenessMicrosMax, () => client.IsIdle);
+                if (write.IsKnown)
+                    break;
+            }
         }
         _world.Events.RunUntil(_world.NowMicros + (patienceMs * 1_000));
         foreach (var key in _draw.Registers)
