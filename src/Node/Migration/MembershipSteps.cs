@@ -39,7 +39,7 @@ internal sealed class MembershipSteps(
         // The destination first votes, then leads; the source leaves afterwards, so that clients are redirected once.
         if (status.Leader == _from)
             return Votes(_to) ? Transfer(_to) : Change(add: _to, remove: 0);
-        return Change(add: Votes(_to) ? 0 : _to, remove: _from);
+        return CanSpareSource() ? Change(add: Votes(_to) ? 0 : _to, remove: _from) : MigrationStep.Wait;
     }
 
     /// <summary>Back to the replicas of before. The source may have left the group already when this begins; then it
@@ -74,6 +74,14 @@ internal sealed class MembershipSteps(
         return voters.Count(IsUp) > voters.Length / 2
             ? new MigrationStep(Request(ControlKind.ChangeMembers) with { AddVoter = add, Remove = remove }, null)
             : MigrationStep.Wait;
+    }
+
+    /// <summary>A voter that is up but far behind commits nothing until it has caught up, and it may never do so if the
+    /// leader's checkpoint is corrupt and the source held the only other current replica.</summary>
+    private bool CanSpareSource()
+    {
+        ulong[] voters = [.. status.Voters.Union([_to]).Where(id => id != 0 && id != _from)];
+        return voters.Count(id => id == status.Leader || CanLead(id)) > voters.Length / 2;
     }
 
     private bool CanLead(ulong replica) => replica != 0 && IsUp(replica)

@@ -27,6 +27,18 @@ public sealed class MembershipStepsTests
         Assert.Equal(MigrationStep.Wait, Steps(MoveKind.RemoveReplica, status, down: 2).SwitchOver());
     }
 
+    [Theory]
+    [InlineData(MoveKind.RemoveReplica)]
+    [InlineData(MoveKind.ReplicaMove)]
+    public void A_replica_is_not_removed_while_most_of_the_rest_are_far_behind(MoveKind kind)
+    {
+        var status = Status(leader: 2, [1, 2, 4]) with
+        {
+            Peers = [new PeerStatus(1, Last, Replicating: true), new PeerStatus(4, 0, Replicating: false)],
+        };
+        Assert.Equal(MigrationStep.Wait, Steps(kind, status).SwitchOver());
+    }
+
     [Fact]
     public void The_replica_of_a_dead_node_is_replaced_in_one_change()
     {

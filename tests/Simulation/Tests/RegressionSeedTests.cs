@@ -14,6 +14,7 @@ public sealed class RegressionSeedTests
     [InlineData(60000007, "a replica made anew, empty, because a damaged record of the cluster was taken for current")]
     [InlineData(50610079, "a key that ended early, because a thread waited between its two clocks")]
     [InlineData(90003942, "a second store that was damaged once all faults had ended, so that no copy was left")]
+    [InlineData(100445, "a replica that was removed while the only other follower was still empty")]
     public void A_seed_that_failed_once_stays_clean(int seed, string found)
     {
         var run = Simulator.Run(seed);
