@@ -9,11 +9,13 @@ namespace ShardStore.Node.Cluster;
 /// made after its migration was given up: its request was late, or its entry was still on its way to a majority. What
 /// it added would stay a member for ever, a voter that never answers among them; what it removed would be missing.
 /// Ids are never used again, so a member that this node's state knows of, and no record names, is gone for good,
-/// however old that state is.</summary>
+/// however old that state is. A voter is added only on a record that the controller has confirmed, because an old one
+/// may name a replica that has been moved away and deleted since.</summary>
 public sealed class MembershipKeeper(ReplicaHost host, MetaLink meta, MigrationPace pace)
 {
     private const long LookMicros = 250_000;
     private readonly Dictionary<ulong, long> _strayingSince = [];
+    private readonly HashSet<ulong> _confirming = [];
     private long _nextLookMicros;
 
     public void Tick(long nowMicros)
@@ -39,6 +41,21 @@ public sealed class MembershipKeeper(ReplicaHost host, MetaLink meta, MigrationP
         _strayingSince.TryAdd(group.Id, nowMicros);
         if (nowMicros - _strayingSince[group.Id] < pace.StrayMs * 1000L)
             return;
+        if (steps.All(step => step.Kind == MembershipStepKind.Remove))
+            Propose(group, steps);
+        else if (_confirming.Add(group.Id))
+            meta.ConfirmRecord(isCurrent => OnConfirmed(group, isCurrent));
+    }
+
+    private void OnConfirmed(ReplicaGroup group, bool isCurrent)
+    {
+        _confirming.Remove(group.Id);
+        if (isCurrent && host.Group(group.Id) == group && StepsBack(group) is { IsEmpty: false } steps)
+            Propose(group, steps);
+    }
+
+    private void Propose(ReplicaGroup group, ImmutableArray<MembershipStep> steps)
+    {
         group.Raft.ProposeMembership(new MembershipChange(steps), out _);
         host.MarkDirty(group);
     }

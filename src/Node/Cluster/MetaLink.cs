@@ -38,6 +38,30 @@ public sealed class MetaLink
     public void Ask(int node, ControlRequest request, Action<ControlReply> done) =>
         Host.Tell(First, () => _control.Ask(node, request, reply => First.Tell(Host, () => done(reply))));
 
+    /// <summary>Finds out whether <see cref="Record"/> has every change that the controller has applied. <paramref
+    /// name="done"/> is called on this loop, exactly once.</summary>
+    public void ConfirmRecord(Action<bool> done) => Host.Tell(First, () =>
+    {
+        var meta = _records.Meta;
+        if (meta.LeaderNode == 0)
+        {
+            First.Tell(Host, () => done(false));
+            return;
+        }
+        var request = new ControlRequest
+        {
+            Id = 0,
+            Kind = ControlKind.ShardStatus,
+            Shard = (int)ClusterFounding.MetaGroup,
+        };
+        _control.Ask(meta.LeaderNode, request, reply =>
+        {
+            _records.PublishIfStale();
+            var isCurrent = meta.Consensus.IsCurrent && meta.Consensus.Applied >= reply.Status?.Applied;
+            First.Tell(Host, () => done(isCurrent));
+        });
+    });
+
     internal void Update(ShardsOnRecord record)
     {
         Record = record;

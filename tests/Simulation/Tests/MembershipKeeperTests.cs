@@ -33,6 +33,22 @@ public sealed class MembershipKeeperTests
     }
 
     [Fact]
+    public void A_voter_is_not_brought_back_while_no_controller_can_confirm_the_record()
+    {
+        foreach (var node in _calm.Cluster.Nodes)
+            _calm.Cluster.Network.Mute.Add((node.Number, ClusterFounding.MetaGroup));
+        _calm.WaitUntil(() => !_calm.Cluster.Nodes.Any(node => node.Core!.Meta.IsLeader));
+        var leader = _calm.Leader!.Raft;
+        var follower = leader.Configuration.Voters.First(voter => voter != leader.Self);
+        Change(MembershipStepKind.Remove, follower);
+        _calm.WaitUntil(() => !Has(follower));
+        _calm.Run(4_000L * ClusterShape.Pace.StrayMs);
+        Assert.False(Has(follower));
+        _calm.Cluster.Network.Mute.Clear();
+        _calm.WaitUntil(() => Has(follower) && _calm.IsAtRest);
+    }
+
+    [Fact]
     public void A_member_that_this_nodes_record_cannot_know_yet_stays()
     {
         var newer = ClusterFounding.ReplicaIdOf(1_000, 4);
