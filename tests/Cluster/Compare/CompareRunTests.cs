@@ -1,6 +1,7 @@
 using ShardStore.Balancer;
 using ShardStore.Cli.Demo;
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Ordering;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Compare;
@@ -19,7 +20,7 @@ public sealed class CompareRunTests(ITestOutputHelper output)
 
     private readonly Figures _figures = new(output);
 
-    [Fact]
+    [LongFact]
     public async Task A_run_replays_its_plan_to_the_last_request_and_counts_what_the_nodes_publish()
     {
         var script = DemoScript.Of(GeneratedTrace.Build(seed: 1), new DemoOptions

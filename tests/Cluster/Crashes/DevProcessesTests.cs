@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using ShardStore.Cluster.Tests.Load;
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Ordering;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Crashes;
@@ -14,7 +15,7 @@ public sealed class DevProcessesTests(ITestOutputHelper output)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private readonly Figures _figures = new(output);
 
-    [Fact]
+    [LongFact]
     public async Task Kill_9_of_a_node_of_dev_under_bench_loses_no_acknowledged_write()
     {
         await using var dev = await DevCommand.StartAsync();

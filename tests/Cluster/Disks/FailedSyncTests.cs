@@ -1,5 +1,6 @@
 using ShardStore.Cluster.Tests.Load;
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Ordering;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Disks;
@@ -14,7 +15,7 @@ public sealed class FailedSyncTests(ITestOutputHelper output)
 
     [ToolTheory(Strace)]
     [InlineData("fdatasync", "EIO", "Input/output error, errno 5")]
-    [InlineData("fdatasync", "ENOSPC", "No space left on device, errno 28")]
+    [LongRow("fdatasync", "ENOSPC", "No space left on device, errno 28")]
     [InlineData("fsync", "EIO", "Input/output error, errno 5")]
     public async Task One_failed_sync_ends_the_node_in_one_line_and_loses_nothing_acknowledged(
         string call, string error, string reason)

@@ -1,4 +1,5 @@
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Ordering;
 using ShardStore.Perf;
 
 namespace ShardStore.Cluster.Tests.Forecasts;
@@ -14,7 +15,7 @@ public sealed class RetrainingTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [ToolFact(Torch, Onnx)]
+    [LongToolFact(Torch, Onnx)]
     public async Task A_model_that_was_trained_on_the_clusters_own_history_is_put_on_trial()
     {
         var shape = new ClusterShape { Nodes = 1, Replicas = 1, Shards = 3 };
@@ -40,5 +41,12 @@ public sealed class RetrainingTests : IDisposable
             async () => (view = await api.ModelAsync()).Trial is not null, TimeSpan.FromSeconds(30),
             () => $"no trial: {view.Problem}");
         Assert.Equal(("open", null), (view.Trial!.Outcome, view.Problem));
+    }
+
+    [AttributeUsage(AttributeTargets.Method)]
+    private sealed class LongToolFactAttribute : FactAttribute
+    {
+        public LongToolFactAttribute(params string[] paths) =>
+            Skip = LongTests.Unasked ?? ToolFactAttribute.Missing(paths);
     }
 }

@@ -1,5 +1,6 @@
 using ShardStore.Cluster.Tests.Load;
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Ordering;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Moves;
@@ -54,10 +55,10 @@ public sealed class LiveMoveTests(LoadedCluster loaded, ITestOutputHelper output
     }
 
     [Theory]
-    [InlineData("destination", "Seeding")]
-    [InlineData("source", "Seeding")]
+    [LongRow("destination", "Seeding")]
+    [LongRow("source", "Seeding")]
     [InlineData("controller", "Seeding")]
-    [InlineData("destination", "ShiftingReads")]
+    [LongRow("destination", "ShiftingReads")]
     [InlineData("source", "SwitchingOver")]
     public async Task A_move_whose_node_is_killed_ends_or_rolls_back_and_loses_no_write(string role, string stage)
     {
@@ -87,7 +88,7 @@ public sealed class LiveMoveTests(LoadedCluster loaded, ITestOutputHelper output
         Assert.Equal(3, (await loaded.Api.ShardAsync(LoadedCluster.ShardId)).Replicas.Count);
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_move_to_a_node_that_stays_dead_is_rolled_back_and_leaves_nothing_behind()
     {
         await using var load = await loaded.StartLoadAsync("dead");

@@ -1,13 +1,18 @@
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Cluster.Tests.Utilization;
+using ShardStore.Node.Tests.Ordering;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Nemesis;
 
-/// <summary>Every fault once or twice; for longer runs see docs/testing.md#real-processes.</summary>
+/// <summary>One fault of each family, or every fault among the long tests. For longer runs, see
+/// docs/testing.md#real-processes.</summary>
 public sealed class NemesisTests(ITestOutputHelper output)
 {
     private const int Seed = 20261125;
+    private static readonly string[] s_always =
+        ["kill-leader", "kill-all", "pause", "partition-one", "one-way-in", "full-disk", "migrate"];
+
     private readonly Figures _figures = new(output);
 
     [NamespacesFact]
@@ -19,7 +24,7 @@ public sealed class NemesisTests(ITestOutputHelper output)
         foreach (var reason in Faults.Missing)
             _figures.Write(reason);
         _figures.Write(NemesisResult.Head);
-        foreach (var fault in Faults.All)
+        foreach (var fault in LongTests.Unasked is null ? Faults.All : s_always.Select(name => Faults.Find(name)!))
         {
             var result = await run.RunAsync(fault, TimeSpan.Zero);
             _figures.Write(result.ToString());

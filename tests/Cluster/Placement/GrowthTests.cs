@@ -1,4 +1,5 @@
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Ordering;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Placement;
@@ -8,7 +9,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
 {
     private readonly Figures _figures = new(output);
 
-    [Fact]
+    [LongFact]
     public async Task Three_nodes_grow_to_six_and_five_replicas_and_shrink_back_without_a_failed_call()
     {
         await using var scene = await PlacementScene.StartAsync(new ClusterShape { Shards = 12 });

@@ -1,4 +1,5 @@
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Ordering;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Placement;
@@ -29,7 +30,7 @@ public sealed class RepairTests(ITestOutputHelper output)
         _figures.Write($"two of four nodes lost: {load}");
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_dead_node_is_replaced_at_its_own_addresses()
     {
         await using var scene = await PlacementScene.StartAsync(new ClusterShape { Shards = 6 });

@@ -1,3 +1,6 @@
+using System.Reflection;
+using Xunit.Sdk;
+
 namespace ShardStore.Node.Tests.Ordering;
 
 /// <summary>Takes seconds or minutes, and so runs only when it is asked for.</summary>
@@ -12,6 +15,17 @@ internal sealed class LongFactAttribute : FactAttribute
 internal sealed class LongTheoryAttribute : TheoryAttribute
 {
     public LongTheoryAttribute() => Skip = LongTests.Unasked;
+}
+
+/// <summary>A row of a theory that runs only when it is asked for.</summary>
+[AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
+internal sealed class LongRowAttribute : DataAttribute
+{
+    private readonly object[] _row;
+
+    public LongRowAttribute(params object[] row) => (_row, Skip) = (row, LongTests.Unasked);
+
+    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => [_row];
 }
 
 internal static class LongTests
