@@ -11,8 +11,8 @@ namespace ShardStore.Node.Ordering;
 /// <param name="host">Of the first loop.</param>
 /// <param name="group">Has the state.</param>
 /// <param name="commands">The newest.</param>
-/// <param name="leader">Number of the leader that this node hears itself; 0 where it has no vote, and so nothing to
-/// tell.</param>
+/// <param name="leader">Number of the leader that this node hears itself; 0 where it hears none. Such a node sends what
+/// it has and then closes the stream.</param>
 internal sealed class DecisionFeed(
     ReplicaHost host, ReplicaGroup group, DecidedCommands commands, Func<int> leader)
 {
@@ -32,7 +32,7 @@ internal sealed class DecisionFeed(
             var position = asked.Number;
             if (asked.Kind == DecisionKind.CopyOf)
                 await (await AskAsync(() => commands.WhenAt(position))).WaitAsync(token);
-            while (leader() != 0)
+            while (!await AskAsync(() => group.IsBroken))
             {
                 var (news, next) = await AskAsync(() => (commands.After(position, BatchBytes), commands.Next));
                 if (news is null || asked.Kind == DecisionKind.CopyOf)
@@ -42,6 +42,8 @@ internal sealed class DecisionFeed(
                     await DecisionFrame.ReadAsync(input, token);
                     break;
                 }
+                if (news.Count == 0 && leader() == 0)
+                    break;
                 foreach (var decided in news)
                 {
                     await new DecisionFrame(DecisionKind.Command, decided.Position, decided.Command)
@@ -51,7 +53,9 @@ internal sealed class DecisionFeed(
                 var bytes = new byte[sizeof(int)];
                 BinaryPrimitives.WriteInt32LittleEndian(bytes, leader());
                 await new DecisionFrame(DecisionKind.Reached, position, bytes).WriteAsync(output, token);
-                await Task.WhenAny(next, Task.Delay(s_pause, token));
+                // Closing the stream discards what is in transit, so a node without a leader pauses after every batch.
+                if (news.Sum(decided => decided.Command.Length) <= BatchBytes || leader() == 0)
+                    await Task.WhenAny(next, Task.Delay(s_pause, token));
             }
         }
         catch (Exception ended) when (ended is IOException or OperationCanceledException or ConnectionAbortedException)

@@ -7,8 +7,8 @@ using ShardStore.Storage;
 
 namespace ShardStore.Node.Ordering;
 
-/// <summary>Keeps the state of a node up to date that has no vote, or was away for longer than the voters' log goes
-/// back: it asks one voter after the other.</summary>
+/// <summary>Keeps the state of a node up to date that has no vote, hears no leader, or was away for longer than the
+/// voters' log goes back: it asks one voter after the other.</summary>
 /// <param name="host">Of the first loop.</param>
 /// <param name="commands">Gets what is heard.</param>
 /// <param name="replacement">Gets a copy where there is too much to tell.</param>
@@ -46,6 +46,8 @@ internal sealed class DecisionFollower(
             if (IsNeeded() && others.Count > 0
                 && await ListenAsync(others.Contains(Leader) ? Leader : others[turn % others.Count], stop))
                 continue;
+            if (!IsNeeded())
+                Volatile.Write(ref _leader, 0);
             await Task.Delay(s_pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

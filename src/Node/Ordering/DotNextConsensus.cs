@@ -8,7 +8,7 @@ using ShardStore.Raft;
 
 namespace ShardStore.Node.Ordering;
 
-/// <summary>The cluster's own state in an order that DotNext's Raft decides on. At most three nodes vote; the others,
+/// <summary>The cluster's own state in an order that DotNext's Raft decides on. At most five nodes vote; the others,
 /// and whoever was away for long, are told by them. What is decided goes through group 0 of each node, see <see
 /// cref="DecidedCommands"/>. First loop.</summary>
 public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
@@ -18,6 +18,7 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
 
     private readonly ReplicaHost _host;
     private readonly ReplicaGroup _group;
+    private readonly MetaStateMachine _machine;
     private readonly DecidedCommands _commands;
     private readonly StateReplacement _replacement;
     private readonly DecisionFollower _follower;
@@ -32,18 +33,18 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
 
     private DotNextConsensus(ReplicaHost host, ReplicaGroup group, OrderedMachine machine, OrderSettings settings)
     {
-        (_host, _group, _settings) = (host, group, settings);
+        (_host, _group, _machine, _settings) = (host, group, machine.Inner, settings);
         _recovered = group.Raft.LastIndex.Value;
         _commands = new DecidedCommands(group, machine, new MetaLogReader(host.Log, group).ReadPending());
         _replacement = new StateReplacement(host, group, _commands);
         _order = new OrderGroup(host.Options.Node, settings, host.Space, this);
         _follower = new DecisionFollower(host, _commands, _replacement, settings.Streams)
         {
-            IsNeeded = () => _isDamaged || _order.HasNoVote || Volatile.Read(ref _wanted) > _commands.Position,
+            IsNeeded = () => _isDamaged || DirectLeader == 0 || Volatile.Read(ref _wanted) > _commands.Position,
             IsDamaged = () => _isDamaged,
             Others = settings.Others,
         };
-        _feed = new DecisionFeed(host, group, _commands, () => _order.IsVoter ? _order.Leader : 0);
+        _feed = new DecisionFeed(host, group, _commands, () => DirectLeader);
         host.Ticked += Tick;
         host.Damage.Found += (damaged, _) => _isDamaged |= damaged == group;
         host.Damage.Repaired += (repaired, _, _) => _isDamaged &= repaired != group;
@@ -61,7 +62,7 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
 
     public bool IsLeader => _order.IsLeading;
 
-    public int LeaderNode => _order.IsVoter ? _order.Leader : _follower.Leader;
+    public int LeaderNode => DirectLeader is not 0 and var leader ? leader : _follower.Leader;
 
     public ulong Applied => _commands.Position;
 
@@ -69,9 +70,21 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
 
     public bool IsCurrent => HasRecovered && !_group.IsBroken;
 
-    public MetaMembers Members => new(_order.Voters, _settings.Others(), _order.IsChanging);
+    /// <summary>Only voters know who votes. A node that has lost its vote still has the configuration from before, and
+    /// can tell only by the fact that there is a leader that does not contact it.</summary>
+    public MetaMembers Members => new(
+        _order.IsVoter && (DirectLeader != 0 || _follower.Leader == 0) ? _order.Voters : [], _settings.Others(),
+        _order.IsChanging);
 
-    public int VotersMax => OrderGroup.VotersMax;
+    /// <summary>A leader of release 1.1 lacks <see cref="ReplicationRequest"/>, and is safe with three voters only.
+    /// </summary>
+    public int VotersMax =>
+        _machine.State.Level >= CommandLevel.Release12 ? ClusterFounding.MetaVotersMax : OrderGroup.InitialVotersMax;
+
+    ulong IOrderedState.Position => _commands.Position;
+
+    /// <summary>The leader that replicates to this node, or 0.</summary>
+    private int DirectLeader => _order.IsVoter ? _order.Leader : 0;
 
     public void Start()
     {
@@ -169,11 +182,10 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
 
     Task IOrderedState.SettleAsync(CancellationToken token) => AskAsync(_commands.WhenSettled, token);
 
-    Task IOrderedState.FetchAsync(ulong position, CancellationToken token)
-    {
-        Volatile.Write(ref _wanted, position);
-        return AskAsync(() => _commands.WhenAt(position), token);
-    }
+    void IOrderedState.Request(ulong position) => Volatile.Write(ref _wanted, position);
+
+    Task IOrderedState.WaitForAsync(ulong position, CancellationToken token) =>
+        AskAsync(() => _commands.WhenAt(position), token);
 
     private Task AskAsync(Func<Task> question, CancellationToken token)
     {

@@ -19,25 +19,40 @@ internal sealed class OrderConnections(PeerStreams streams, int self)
     /// <summary>Since any node last answered a request of this one.</summary>
     public long SilentMs => Environment.TickCount64 - Volatile.Read(ref _answeredAtMs);
 
+    /// <summary>Raised when a response arrives, before DotNext reads it.</summary>
+    public event Action? Answered;
+
     public ValueTask<ConnectionContext> ConnectAsync(
         EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         var node = OrderMembers.NodeOf(endpoint);
         var stream = streams.Open(node, PeerService.Order);
-        stream.Heard += () => Volatile.Write(ref _answeredAtMs, Environment.TickCount64);
+        stream.Heard += () =>
+        {
+            Volatile.Write(ref _answeredAtMs, Environment.TickCount64);
+            Answered?.Invoke();
+        };
         return new(_opened[node] = stream);
     }
 
-    /// <summary>Fails the requests that have waited so long, if another voter has answered: of three, that one makes a
-    /// majority with this node.</summary>
-    public void GiveUpOnSilent(long waitedMsMax)
+    /// <summary>Fails the requests that have waited so long, provided that this node and the voters that have answered
+    /// are a majority. Returns whether it failed any.</summary>
+    public bool GiveUpOnSilent(IReadOnlyList<int> voters, long waitedMsMax)
     {
-        var open = _opened.Values.Where(stream => !stream.ConnectionClosed.IsCancellationRequested);
-        if (open.All(stream => stream.UnansweredMs is not null))
-            return;
-        foreach (var silent in open.Where(stream => stream.UnansweredMs > waitedMsMax))
-            silent.Abort();
+        var open = voters.Select(_opened.GetValueOrDefault).OfType<PeerStream>()
+            .Where(stream => !stream.ConnectionClosed.IsCancellationRequested).ToArray();
+        if (1 + open.Count(stream => stream.UnansweredMs is null) <= voters.Count / 2)
+            return false;
+        var silent = Array.FindAll(open, stream => stream.UnansweredMs > waitedMsMax);
+        foreach (var stream in silent)
+            stream.Abort();
+        return silent.Length > 0;
     }
+
+    /// <summary>Returns true once for each stream to that node that has closed.</summary>
+    public bool TryForgetClosed(int node) =>
+        _opened.TryGetValue(node, out var stream) && stream.ConnectionClosed.IsCancellationRequested
+        && _opened.TryRemove(KeyValuePair.Create(node, stream));
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using DotNext.IO;
 using DotNext.Net.Cluster;
 using DotNext.Net.Cluster.Consensus.Raft;
 using DotNext.Net.Cluster.Consensus.Raft.Membership;
@@ -21,10 +22,14 @@ namespace ShardStore.Node.Ordering;
 internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace space, IOrderedState state)
     : IAsyncDisposable
 {
-    /// <summary>DotNext takes the median of the first answers for what a majority has. Of three that is right; of four
-    /// or more it is not while one of them is being sent a snapshot.</summary>
-    public const int VotersMax = 3;
+    /// <summary>The voters of a new cluster. An initial node without a stored configuration derives it from this
+    /// number, so it must never change. Further voters are added one at a time.</summary>
+    public const int InitialVotersMax = 3;
 
+    /// <summary>Requests in which a new voter must catch up. Each carries a limited part of the log.</summary>
+    private const int CatchUpRequestsMax = 100;
+    private const int RetryMs = 5_000;
+    private const int SpareThreads = 6;
     private const int ChunkBytes = 4 << 20;
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(20);
@@ -44,9 +49,6 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
 
     public bool IsVoter => Voters.Contains(self);
 
-    /// <summary>Known before this node takes part: it need not wait to be told what it missed.</summary>
-    public bool HasNoVote => (_cluster ?? (object?)_recovered) is not null && !IsVoter;
-
     /// <summary>0 while there is none.</summary>
     public int Leader => Volatile.Read(ref _cluster)?.Leader is { } leader && (leader.IsRemote || IsFollowed)
         ? OrderMembers.NodeOf(leader.EndPoint) : 0;
@@ -61,7 +63,14 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
     private bool IsFollowed => _connections.SilentMs < 2 * settings.ElectionMs || _cluster?.Members.Count == 1;
 
     /// <param name="beside">Runs as long as this does.</param>
-    public void Start(Func<CancellationToken, Task> beside) => _running = RunAsync(beside);
+    public void Start(Func<CancellationToken, Task> beside)
+    {
+        // DotNext's heartbeats run on the thread pool, as do checkpoints and the planner. Above its minimum the pool
+        // adds only one or two threads a second, so a few blocked threads would cause an election.
+        ThreadPool.GetMinThreads(out var workers, out var completionPorts);
+        ThreadPool.SetMinThreads(Math.Max(workers, Environment.ProcessorCount + SpareThreads), completionPorts);
+        _running = RunAsync(beside);
+    }
 
     /// <summary>Lets another node lead first.</summary>
     public async ValueTask DisposeAsync()
@@ -73,26 +82,50 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
         _stop.Dispose();
     }
 
-    public ValueTask ReplicateAsync(byte[] entry, CancellationToken token) =>
-        Volatile.Read(ref _cluster) is { } cluster
-            ? cluster.ReplicateAsync(entry, context: null, token) : throw new NotLeaderException();
+    public async Task ReplicateAsync(byte[] entry, CancellationToken token)
+    {
+        var cluster = Volatile.Read(ref _cluster) ?? throw new NotLeaderException();
+        await cluster.ReplicateAsync(entry, context: null, token);
+        await AnnounceCommitAsync(cluster, token);
+    }
 
-    public void Add(int node) => Change(node, (cluster, token) =>
-        cluster.AddMemberAsync(OrderMembers.EndPointOf(node), token));
+    public void Add(int node) => Change(node, async (cluster, token) =>
+    {
+        await LogConfigurationAsync(cluster, token);
+        return await cluster.AddMemberAsync(OrderMembers.EndPointOf(node), token);
+    });
 
     public void Remove(int node) => Change(node, (cluster, token) =>
         cluster.RemoveMemberAsync(OrderMembers.EndPointOf(node), token));
 
     /// <summary>It could not be given a vote a moment ago: another one may do.</summary>
     public bool HasFailedLately(int node) =>
-        _failedAtMs.TryGetValue(node, out var atMs)
-            && Environment.TickCount64 - atMs < s_patience.TotalMilliseconds;
+        _failedAtMs.TryGetValue(node, out var atMs) && Environment.TickCount64 - atMs < RetryMs;
 
     /// <summary>Leads no more, until another node does or for as long as an election takes.</summary>
     public void StepAside()
     {
         if (_steppingAside.IsCompleted && IsLeading && Voters.Count > 1)
             _steppingAside = StepAsideAsync(_cluster!);
+    }
+
+    /// <summary>Followers would otherwise learn of a commit only at the next heartbeat. If this fails, the next leader
+    /// announces the commit.</summary>
+    private static async Task AnnounceCommitAsync(RaftCluster cluster, CancellationToken token) =>
+        await cluster.ForceReplicationAsync(token).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    /// <summary>DotNext votes only for candidates in its stored configuration, and the initial configuration is in no
+    /// log. A new voter that missed the commit of its own addition would reject every candidate for good.</summary>
+    private static async Task LogConfigurationAsync(RaftCluster cluster, CancellationToken token)
+    {
+        var log = cluster.AuditTrail;
+        var storage = (IClusterConfigurationStorage<EndPoint>)log.ConfigurationStorage!;
+        var (_, version) = await log.ConfigurationStorage!.LoadConfigurationAsync(token);
+        if (version > 0)
+            return;
+        await cluster.ReplicateAsync(new WholeEntry(
+            await (await storage.LoadConfigurationAsync(token)).ToByteArrayAsync(token: token), log.Term, null,
+            IsConfiguration: true), token);
     }
 
     private async Task StepAsideAsync(RaftCluster cluster)
@@ -117,8 +150,13 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
         limit.CancelAfter(s_patience);
         try
         {
+            // DotNext derives the new configuration from the applied one, so an earlier change must be applied first.
+            await cluster.ApplyReadBarrierAsync(ReadBarrierType.Strong, limit.Token);
             if (await change(cluster, limit.Token))
+            {
+                await AnnounceCommitAsync(cluster, limit.Token);
                 return;
+            }
         }
         catch (Exception refused) when (refused is RaftProtocolException or OperationCanceledException
             or MemberUnavailableException or NotLeaderException)
@@ -148,9 +186,12 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
             };
             await using var log = new OrderLog(options, machine, space);
             await using var cluster = new RaftCluster(ConfigurationOf(members)) { AuditTrail = log };
+            var elections = new OrderElections(cluster, _connections, settings);
+            if (self == 1 && cluster.AuditTrail.Term == 0 && Voters.Count > 1)
+                elections.CampaignAtOnce();
             await cluster.StartAsync(_stop.Token);
             Volatile.Write(ref _cluster, cluster);
-            await LastAsync(cluster, log);
+            await LastAsync(cluster, log, elections);
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
@@ -169,7 +210,9 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
             ConfigurationStorage = members,
             ColdStart = false,
             LowerElectionTimeout = settings.ElectionMs,
-            UpperElectionTimeout = 2 * settings.ElectionMs,
+            // A voter rejects candidates until its own timeout has passed, so the longest timeouts decide.
+            UpperElectionTimeout = settings.ElectionMs * 3 / 2,
+            WarmupRounds = CatchUpRequestsMax,
             HeartbeatThreshold = (double)settings.HeartbeatMs / settings.ElectionMs,
             RequestTimeout = TimeSpan.FromMilliseconds(2 * settings.ElectionMs),
         };
@@ -178,7 +221,7 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
     private async Task FoundAsync(OrderMembers members)
     {
         IClusterConfigurationStorage<EndPoint> storage = members;
-        var founders = Math.Min(VotersMax, settings.FoundingNodes);
+        var founders = Math.Min(InitialVotersMax, settings.FoundingNodes);
         var configuration = await storage.LoadConfigurationAsync(_stop.Token);
         if (self <= founders && configuration.Members.Count == 0)
         {
@@ -204,29 +247,17 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
         }
     }
 
-    private async Task LastAsync(RaftCluster cluster, OrderLog log)
+    private async Task LastAsync(RaftCluster cluster, OrderLog log, OrderElections elections)
     {
         try
         {
-            await await Task.WhenAny(FollowLeadershipAsync(cluster), WatchAsync(log), HurryElectionsAsync());
+            await await Task.WhenAny(
+                FollowLeadershipAsync(cluster), WatchAsync(log), elections.RunAsync(() => Leader == self, _stop.Token));
         }
         catch (Exception failed) when (failed.GetBaseException() is IOException reason)
         {
             // Nobody knows what is on the disk now: the node must not vote or answer any more.
             throw new FatalStorageException("write", settings.Directory, 0, reason);
-        }
-    }
-
-    /// <summary>DotNext counts votes only when every voter has answered or failed, and gives an election up before a
-    /// request times out: beside a voter that is connected and silent, nobody would ever win. Shorter requests would
-    /// not do, since a leader needs long ones for slow disks.</summary>
-    private async Task HurryElectionsAsync()
-    {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(settings.ElectionMs / 8.0));
-        while (await timer.WaitForNextTickAsync(_stop.Token))
-        {
-            if (Leader != self)
-                _connections.GiveUpOnSilent(settings.ElectionMs / 4);
         }
     }
 

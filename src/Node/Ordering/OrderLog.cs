@@ -7,8 +7,9 @@ using ShardStore.Node.Replication;
 namespace ShardStore.Node.Ordering;
 
 /// <summary>DotNext's log, made to keep what the cluster promises: a follower answers only when it has on disk what it
-/// was sent, and nothing is written that a nearly full disk has no room for.</summary>
-internal sealed class OrderLog(WriteAheadLog.Options options, IStateMachine machine, IDiskSpace space)
+/// was sent, an entry is committed only when a majority has it, and nothing is written that a nearly full disk has no
+/// room for.</summary>
+internal sealed class OrderLog(WriteAheadLog.Options options, OrderMachine machine, IDiskSpace space)
     : WriteAheadLog(options, machine), IAuditTrail<IRaftLogEntry>
 {
     private const int RoomPauseMs = 50;
@@ -17,6 +18,29 @@ internal sealed class OrderLog(WriteAheadLog.Options options, IStateMachine mach
     // The log's wait for a flush knows one waiter.
     private readonly SemaphoreSlim _flushing = new(1, 1);
 
+    ValueTask<TResult> IAuditTrail<IRaftLogEntry>.ReadAsync<TResult>(
+        ILogEntryConsumer<IRaftLogEntry, TResult> reader, long startIndex, long endIndex, CancellationToken token)
+    {
+        if (reader is ILogEntryConsumer<IRaftLogEntry, Result<ReplicationStatus>> sender)
+        {
+            var request = new ReplicationRequest(sender, ((IPersistentState)this).Term);
+            reader = (ILogEntryConsumer<IRaftLogEntry, TResult>)(object)request;
+        }
+        return ReadAsync(reader, startIndex, endIndex, token);
+    }
+
+    /// <summary>A snapshot from the leader. It is ignored until this node has fetched the state that it stands for,
+    /// because the node can neither vote nor answer heartbeats during this call. The leader finds at its next request
+    /// that the follower is still behind, and sends the snapshot again.</summary>
+    async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(
+        TEntry entry, long startIndex, CancellationToken token)
+    {
+        if (!entry.IsSnapshot || await machine.TryFetchAsync(startIndex, token).ConfigureAwait(false))
+            await AppendAsync(entry, startIndex, token).ConfigureAwait(false);
+        else
+            await entry.WriteToAsync(Stream.Null, token: token).ConfigureAwait(false);
+    }
+
     /// <summary>From the leader.</summary>
     async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(
         ILogEntryProducer<TEntry> entries, long startIndex, bool skipCommitted, CancellationToken token)
@@ -24,9 +48,14 @@ internal sealed class OrderLog(WriteAheadLog.Options options, IStateMachine mach
         // A sign of life: nothing to write.
         if (entries.RemainingCount == 0)
             return;
-        await using var whole = new WholeEntries<TEntry>(entries, token);
-        await WaitForRoomAsync(EntryBytesLeast, token).ConfigureAwait(false);
-        await AppendAsync(whole, startIndex, skipCommitted, token).ConfigureAwait(false);
+        var received = await WholeEntry.ReadAllAsync(entries, token).ConfigureAwait(false);
+        var known = await CountKnownAsync(received, startIndex, token).ConfigureAwait(false);
+        if (known < received.Length)
+        {
+            await WaitForRoomAsync(EntryBytesLeast, token).ConfigureAwait(false);
+            await using var added = new LogEntryProducer<WholeEntry>(received[known..]);
+            await AppendAsync(added, startIndex + known, skipCommitted, token).ConfigureAwait(false);
+        }
         await _flushing.WaitAsync(token).ConfigureAwait(false);
         try
         {
@@ -63,6 +92,18 @@ internal sealed class OrderLog(WriteAheadLog.Options options, IStateMachine mach
         if (disposing)
             _flushing.Dispose();
         base.Dispose(disposing);
+    }
+
+    /// <summary>DotNext truncates its log at the first entry of a request, even if it has that entry. A request that
+    /// arrives after its own retry would remove entries that this node has acknowledged.</summary>
+    private async ValueTask<int> CountKnownAsync(WholeEntry[] entries, long startIndex, CancellationToken token)
+    {
+        var known = (int)Math.Clamp(LastCommittedEntryIndex + 1 - startIndex, 0, entries.Length);
+        var lastIndex = Math.Min(LastEntryIndex, startIndex + entries.Length - 1);
+        if (startIndex + known > lastIndex)
+            return known;
+        using var stored = await ReadAsync(startIndex + known, lastIndex, token).ConfigureAwait(false);
+        return known + stored.Zip(entries[known..]).TakeWhile(pair => pair.First.Term == pair.Second.Term).Count();
     }
 
     private async ValueTask WaitForRoomAsync(long bytes, CancellationToken token)

@@ -16,8 +16,21 @@ internal sealed class OrderMachine(DirectoryInfo directory, IOrderedState state)
 
     /// <summary>The log is in memory, too.</summary>
     private const long BytesPerSnapshot = 32L << 20;
+    private static readonly TimeSpan s_fetchWait = TimeSpan.FromMilliseconds(20);
     private int _entries;
     private long _bytes;
+
+    /// <summary>Returns whether the state has reached the index. If not, the fetch continues in the background.
+    /// </summary>
+    public async Task<bool> TryFetchAsync(long index, CancellationToken token)
+    {
+        if (state.Position >= (ulong)index)
+            return true;
+        state.Request((ulong)index);
+        // Paces a leader that repeats its request at once, as it does for a node that is about to become a voter.
+        await Task.Delay(s_fetchWait, token).ConfigureAwait(false);
+        return state.Position >= (ulong)index;
+    }
 
     protected override async ValueTask<bool> ApplyAsync(LogEntry entry, CancellationToken token)
     {
@@ -40,7 +53,8 @@ internal sealed class OrderMachine(DirectoryInfo directory, IOrderedState state)
     protected override async ValueTask RestoreAsync(FileInfo snapshotFile, CancellationToken token)
     {
         // Named by DotNext: index-term.
-        var index = snapshotFile.Name.Split('-')[0];
-        await state.FetchAsync(ulong.Parse(index, CultureInfo.InvariantCulture), token).ConfigureAwait(false);
+        var index = ulong.Parse(snapshotFile.Name.Split('-')[0], CultureInfo.InvariantCulture);
+        state.Request(index);
+        await state.WaitForAsync(index, token).ConfigureAwait(false);
     }
 }

@@ -20,6 +20,8 @@ internal sealed class OrderedMachine : IGroupMachine
     /// <summary>Of the newest command in the state.</summary>
     public ulong Position { get; private set; }
 
+    public MetaStateMachine Inner => _inner;
+
     public IKeyValueStore Store => _inner.Store;
 
     public long ClockMs => _inner.ClockMs;

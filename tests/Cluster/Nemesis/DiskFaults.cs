@@ -57,11 +57,21 @@ internal static class DiskFaults
 
     private static async Task<bool> EmptyAsync(Scene scene)
     {
-        var seen = (await scene.Cluster.Api.NodesAsync()).Single(node => node.Number == scene.Target + 1);
-        scene.Cluster.Disks[scene.Target].Free();
+        try
+        {
+            // The node measures its disk periodically, and another node may have to relay the result.
+            await Waiting.UntilAsync(
+                async () => !scene.Cluster.IsUp(scene.Target) || (await scene.Cluster.Api.NodesAsync())
+                    .Single(node => node.Number == scene.Target + 1).Utilization is { IsDiskLow: true },
+                EndTimeout, () => $"n{scene.Target + 1} does not report its full disk");
+        }
+        finally
+        {
+            scene.Cluster.Disks[scene.Target].Free();
+        }
         if (!scene.Cluster.IsUp(scene.Target))
             throw new InvalidOperationException($"a full disk ended n{scene.Target + 1}:\n{scene.Cluster.Errors()}");
-        return seen.Utilization is { IsDiskLow: true };
+        return true;
     }
 
     /// <summary>A node that runs under strace has one of its next log syncs failed, and must end by itself.</summary>

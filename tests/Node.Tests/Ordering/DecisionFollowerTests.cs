@@ -42,6 +42,29 @@ public sealed class DecisionFollowerTests
         await following;
     }
 
+    [LongFact]
+    public async Task A_voter_that_was_replaced_while_it_was_down_follows_the_others_when_it_returns()
+    {
+        await using var nodes = await OrderedNodes.StartAsync(founders: 3, others: 3);
+        await nodes.StartAsync(4);
+        await nodes.StartAsync(5);
+        await UntilVotersAsync(nodes, [1, 2, 3, 4, 5]);
+        await nodes.StartAsync(6);
+        await OrderedNodes.UntilAsync(() => nodes[5].Core.Meta.Consensus.Members.Voters.Count == 5, () => "no vote");
+        await nodes.StopAsync(5);
+        await UntilVotersAsync(nodes, [1, 2, 3, 4, 6]);
+        await nodes.StartAsync(5);
+        await nodes.ChangeAsync(1, _ => new RecordEvent("test", "after the return"));
+        var (applied, returned) = (nodes.Leader.Core.Meta.Consensus.Applied, nodes[5].Core.Meta.Consensus);
+        await OrderedNodes.UntilAsync(
+            () => returned.Applied >= applied && returned.Members.Voters.Count == 0,
+            () => $"n5 has applied {returned.Applied} of {applied} and lists {returned.Members.Voters.Count} voters");
+    }
+
+    private static Task UntilVotersAsync(OrderedNodes nodes, int[] voters) => OrderedNodes.UntilAsync(
+        () => nodes[1].Core.Meta.Consensus.Members.Voters.SequenceEqual(voters),
+        () => $"the voters are {string.Join(", ", nodes[1].Core.Meta.Consensus.Members.Voters)}");
+
     private static PeerStreams StreamsTo(Action<PeerStream> voter)
     {
         var ends = new PeerStreams[2];

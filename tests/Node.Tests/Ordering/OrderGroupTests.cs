@@ -1,4 +1,5 @@
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Ordering;
 
 namespace ShardStore.Node.Tests.Ordering;
 
@@ -36,15 +37,15 @@ public sealed class OrderGroupTests
         Safety.Equal(["before", "after"], old.Applied, "the commands that the old leader applied");
     }
 
-    [LongFact]
+    [Fact]
     public async Task A_leader_that_stays_connected_and_says_nothing_is_followed_by_another_one()
     {
         await using var trial = new OrderTrial(founders: 3);
         var old = await trial.LeaderAsync();
         await old.DecideAsync("before");
-        trial.Silent = old.Node;
+        trial.Silent = [old.Node];
         await (await trial.LeaderAsync(butNot: old.Node)).DecideAsync("after");
-        trial.Silent = 0;
+        trial.Silent = [];
         await EqualAsync(trial, 2);
     }
 
@@ -58,7 +59,7 @@ public sealed class OrderGroupTests
         var lost = old.DecideAsync(new string('a', 700_000));
         await (await trial.LeaderAsync(butNot: old.Node)).DecideAsync("after");
         await Assert.ThrowsAnyAsync<InvalidOperationException>(() => lost);
-        Assert.Equal(old.Node, trial.Silent);
+        Assert.Equal([old.Node], trial.Silent);
     }
 
     [Fact]
@@ -74,15 +75,7 @@ public sealed class OrderGroupTests
         leader.Group.Remove(gone);
         await OrderTrial.UntilAsync(() => !leader.Group.Voters.Contains(gone), $"node {gone} still votes");
         await OrderTrial.UntilAsync(() => !leader.Group.IsChanging, "the removal does not end");
-        await OrderTrial.UntilAsync(
-            () =>
-            {
-                // Asked for again, as a controller does: a busy machine may be too slow the first time.
-                if (trial.Nodes.Select(node => trial[node].Group).FirstOrDefault(group => group.IsLeading) is { } now)
-                    now.Add(4);
-                return trial[4].Group.IsVoter;
-            },
-            "node 4 has no vote");
+        await trial.AddVoterAsync(4);
         await (await trial.LeaderAsync()).DecideAsync("last");
         await EqualAsync(trial, 13);
     }
@@ -96,6 +89,94 @@ public sealed class OrderGroupTests
         var next = await trial.LeaderAsync(butNot: leader.Node);
         await next.DecideAsync("after");
         await EqualAsync(trial, 1);
+    }
+
+    [Fact]
+    public async Task Five_voters_do_not_acknowledge_what_only_two_have_while_a_third_receives_a_snapshot()
+    {
+        await using var trial = new OrderTrial(founders: 3, others: 2);
+        await trial.AddVoterAsync(4);
+        await trial.AddVoterAsync(5);
+        var leader = await trial.LeaderAsync();
+        int[] followers = [.. trial.Nodes.Where(node => node != leader.Node)];
+        var behind = trial[followers[0]];
+        behind.CanFetch = false;
+        trial.Cut(behind.Node, isCut: true);
+        await DecideUntilSnapshotAsync(leader);
+
+        trial.Silent = [followers[1], followers[2]];
+        trial.Cut(behind.Node, isCut: false);
+        var deciding = leader.DecideAsync("on two nodes");
+        // The connections to the silent voters break now and then. Each replication round therefore ends after the
+        // third voter has responded, but before the leader's followers start an election.
+        var polls = 0;
+        await OrderTrial.UntilAsync(
+            () =>
+            {
+                foreach (var silent in ++polls % 10 == 0 ? trial.Silent : [])
+                    trial.Cut(silent, isCut: false);
+                return behind.FetchRequests >= 5;
+            },
+            "no snapshot was sent");
+        Safety.Check(
+            !deciding.IsCompletedSuccessfully && !trial.Nodes.Any(node => trial[node].Applied.Contains("on two nodes")),
+            "an entry that two of five voters had was committed");
+
+        behind.CanFetch = true;
+        await trial.DecideAsync("on three nodes");
+        await OrderTrial.UntilAsync(() => behind.Applied.Contains("on three nodes"), "the third node did not catch up");
+    }
+
+    [Fact]
+    public async Task Five_voters_elect_a_leader_while_the_old_one_and_another_voter_are_silent()
+    {
+        await using var trial = new OrderTrial(founders: 3, others: 2);
+        await trial.AddVoterAsync(4);
+        await trial.AddVoterAsync(5);
+        var old = await trial.LeaderAsync();
+        await old.DecideAsync("before");
+        trial.Silent = [old.Node, trial.Nodes.First(node => node != old.Node)];
+        await (await trial.LeaderAsync(butNot: old.Node)).DecideAsync("after");
+        trial.Silent = [];
+        await EqualAsync(trial, 2);
+    }
+
+    [Fact]
+    public async Task A_new_voter_that_missed_the_commit_of_its_addition_still_votes()
+    {
+        await using var trial = new OrderTrial(founders: 1, others: 1);
+        var leader = await trial.LeaderAsync();
+        await leader.DecideAsync("before");
+        // The leader commits the addition alone, so the new voter hears nothing from the moment it has a vote.
+        trial.IsDropped = () => leader.Group.Voters.Count == 2;
+        await OrderTrial.UntilAsync(
+            () =>
+            {
+                leader.Group.Add(2);
+                return leader.Group.Voters.Count == 2;
+            },
+            "node 2 has no vote");
+        await trial.StopAsync(1);
+        Assert.False(trial[2].Group.IsVoter);
+        trial.IsDropped = () => false;
+        trial.Start(1);
+        await trial.DecideAsync("after");
+        await EqualAsync(trial, 2);
+    }
+
+    [Theory]
+    [InlineData(0, 125)]
+    [InlineData(1, 125)]
+    [InlineData(2, 250)]
+    [InlineData(4, 500)]
+    [InlineData(1_000, 750)]
+    public void A_candidate_waits_longer_for_slow_voters_after_each_failed_election(int giveUps, int patienceMs) =>
+        Assert.Equal(patienceMs, OrderElections.PatienceMs(electionMs: 1_000, giveUps));
+
+    private static async Task DecideUntilSnapshotAsync(OrderTrial.Member leader)
+    {
+        for (var batch = 0; batch < 21; batch++)
+            await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => leader.DecideAsync("filler")));
     }
 
     private static async Task EqualAsync(OrderTrial trial, int commands)

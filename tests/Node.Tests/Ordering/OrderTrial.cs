@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Threading.Channels;
+using DotNext.Net.Cluster.Consensus.Raft;
 using ShardStore.Node.Ordering;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Transport;
@@ -27,11 +29,14 @@ internal sealed class OrderTrial : IAsyncDisposable
 
     public Member this[int node] => _members[node];
 
-    /// <summary>Stays connected, and neither hears nor says anything, as a process that is paused; 0: none.</summary>
-    public int Silent { get; set; }
+    /// <summary>These stay connected, and neither hear nor say anything, like a process that is paused.</summary>
+    public ImmutableHashSet<int> Silent { get; set; } = [];
 
     /// <summary>Whoever sends a part that is so large says nothing after it.</summary>
     public int SilentAfterBytes { get; set; } = int.MaxValue;
+
+    /// <summary>While this is true, no node can reach another.</summary>
+    public Func<bool> IsDropped { get; set; } = () => false;
 
     public IEnumerable<int> Nodes => _members.Keys.Order();
 
@@ -75,6 +80,29 @@ internal sealed class OrderTrial : IAsyncDisposable
         return leader!;
     }
 
+    /// <summary>Proposes the command to whichever node leads, again if that node loses its leadership.</summary>
+    public async Task DecideAsync(string command)
+    {
+        var deciding = Task.CompletedTask;
+        for (var attempt = 0; attempt < 10; attempt++)
+        {
+            deciding = (await LeaderAsync()).DecideAsync(command);
+            await Task.WhenAny(deciding);
+            if (deciding.Exception?.InnerException is not NotLeaderException)
+                break;
+        }
+        await deciding;
+    }
+
+    /// <summary>Asks again until it succeeds, as a controller does: a busy machine may be too slow at first.</summary>
+    public Task AddVoterAsync(int node) => UntilAsync(
+        () =>
+        {
+            _members.Values.FirstOrDefault(member => member.Group.IsLeading)?.Group.Add(node);
+            return _members.Values.All(member => member.Node > node || member.Group.Voters.Contains(node));
+        },
+        $"node {node} has no vote");
+
     public static async Task UntilAsync(Func<bool> isSo, string otherwise)
     {
         var deadline = Environment.TickCount64 + (long)s_patience.TotalMilliseconds;
@@ -96,12 +124,12 @@ internal sealed class OrderTrial : IAsyncDisposable
 
     private bool Send(int from, int to, ReadOnlySpan<byte> bytes)
     {
-        if (_cut.GetValueOrDefault((from, to)) || !_members.ContainsKey(to))
+        if (_cut.GetValueOrDefault((from, to)) || !_members.ContainsKey(to) || IsDropped())
             return false;
-        if (from == Silent || to == Silent)
+        if (Silent.Contains(from) || Silent.Contains(to))
             return true;
         if (bytes.Length >= SilentAfterBytes)
-            Silent = from;
+            Silent = [from];
         return _lines.GetOrAdd((from, to), Connect).Writer.TryWrite(bytes.ToArray());
     }
 
@@ -123,6 +151,8 @@ internal sealed class OrderTrial : IAsyncDisposable
     internal sealed class Member : IOrderedState, IAsyncDisposable
     {
         private readonly ConcurrentQueue<string> _applied = new();
+        private int _fetchRequests;
+        private ulong _position;
 
         public Member(int node, PeerStreams streams, OrderSettings settings)
         {
@@ -135,6 +165,11 @@ internal sealed class OrderTrial : IAsyncDisposable
         public PeerStreams Streams { get; }
         public OrderGroup Group { get; }
         public IReadOnlyCollection<string> Applied => _applied;
+        public ulong Position => Volatile.Read(ref _position);
+        public int FetchRequests => Volatile.Read(ref _fetchRequests);
+
+        /// <summary>While this is false, the state of a snapshot is still on its way.</summary>
+        public bool CanFetch { get; set; } = true;
 
         public async Task DecideAsync(string command)
         {
@@ -146,11 +181,19 @@ internal sealed class OrderTrial : IAsyncDisposable
 
         public Task SettleAsync(CancellationToken token) => Task.CompletedTask;
 
-        public Task FetchAsync(ulong position, CancellationToken token) => Task.CompletedTask;
+        public void Request(ulong position)
+        {
+            Interlocked.Increment(ref _fetchRequests);
+            if (CanFetch)
+                Volatile.Write(ref _position, position);
+        }
+
+        public Task WaitForAsync(ulong position, CancellationToken token) => Task.CompletedTask;
 
         public Task ApplyAsync(ulong position, byte[] command, CancellationToken token)
         {
             _applied.Enqueue(System.Text.Encoding.ASCII.GetString(command));
+            Volatile.Write(ref _position, position);
             return Task.CompletedTask;
         }
     }

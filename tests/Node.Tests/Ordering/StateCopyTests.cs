@@ -2,12 +2,13 @@ using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Hosting;
 using ShardStore.Storage;
+using Xunit.Abstractions;
 
 namespace ShardStore.Node.Tests.Ordering;
 
 /// <summary>Nodes that missed more than the others still keep.</summary>
 [Trait("Category", "Timing")]
-public sealed class StateCopyTests
+public sealed class StateCopyTests(ITestOutputHelper output)
 {
     /// <summary>More than are kept for nodes that were away, and than lie between two snapshots.</summary>
     private const int Many = 140;
@@ -39,6 +40,25 @@ public sealed class StateCopyTests
         await nodes.StopAsync(away);
         await nodes.StartAsync(away);
         Safety.Equal(expected, await EventsAsync(nodes[away]), "the events of a node");
+    }
+
+    [LongFact]
+    public async Task Changes_continue_when_the_majority_needs_a_voter_that_must_first_fetch_the_state()
+    {
+        await using var nodes = await OrderedNodes.StartAsync(founders: 3, others: 0);
+        int[] followers = [.. Enumerable.Range(1, 3).Where(node => node != nodes.Leader.Identity.Number)];
+        await nodes.StopAsync(followers[0]);
+        await nodes.ChangeAsync(Many, _ => new RecordEvent(Before, s_large));
+        await nodes.StopAsync(followers[1]);
+        var began = Environment.TickCount64;
+        await nodes.StartAsync(followers[0]);
+        await nodes.ChangeAsync(1, _ => new RecordEvent(Last, "with the returned voter"));
+        output.WriteLine($"a change was committed {Environment.TickCount64 - began} ms after the voter was started");
+        var expected = await EventsAsync(nodes.Leader);
+        await OrderedNodes.UntilAsync(
+            () => nodes.Running.Select(node => node.Core.Meta.Consensus.Applied).Distinct().Count() == 1,
+            () => "the nodes have applied different numbers of changes");
+        Safety.Equal(expected, await EventsAsync(nodes[followers[0]]), "the events of the returned voter");
     }
 
     /// <summary>Its store is found to be damaged, and replaced.</summary>

@@ -1,0 +1,117 @@
+using DotNext.IO.Log;
+using DotNext.Net.Cluster.Consensus.Raft;
+using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
+using ShardStore.Node.Ordering;
+using ShardStore.Node.Replication;
+
+namespace ShardStore.Node.Tests.Ordering;
+
+public sealed class OrderLogTests : IAsyncLifetime, IOrderedState
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("shardstore-order-log-");
+    private readonly OrderMachine _machine;
+    private readonly OrderLog _log;
+
+    public OrderLogTests()
+    {
+        _machine = new OrderMachine(_folder.CreateSubdirectory("snapshots"), this);
+        var options = new WriteAheadLog.Options { Location = Path.Combine(_folder.FullName, "log") };
+        _log = new OrderLog(options, _machine, AmpleSpace.Instance);
+    }
+
+    ulong IOrderedState.Position => 0;
+
+    private IAuditTrail<IRaftLogEntry> Trail => _log;
+
+    public Task InitializeAsync() => _log.InitializeAsync();
+
+    public async Task DisposeAsync()
+    {
+        await _log.DisposeAsync();
+        await _machine.DisposeAsync();
+        _folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task A_request_that_arrives_after_its_retry_removes_no_entry()
+    {
+        await ReceiveAsync(startIndex: 1, terms: [1, 1, 1]);
+        await ReceiveAsync(startIndex: 1, terms: [1]);
+        Assert.Equal("1 1 1", await TermsAsync());
+    }
+
+    [Fact]
+    public async Task An_entry_of_another_term_replaces_the_rest_of_the_log()
+    {
+        await ReceiveAsync(startIndex: 1, terms: [1, 1, 1, 1]);
+        await Trail.CommitAsync(1);
+        await ReceiveAsync(startIndex: 1, terms: [1, 1, 2]);
+        Assert.Equal("1 1 2", await TermsAsync());
+    }
+
+    [Theory]
+    [InlineData(1_000, 6, HeartbeatResult.ReplicatedWithLeaderTerm)]
+    [InlineData(1 << 20, 4, HeartbeatResult.Replicated)]
+    public async Task A_follower_counts_for_a_commit_only_if_it_was_sent_every_entry(
+        int entryBytes, int sent, HeartbeatResult expected)
+    {
+        await ReceiveAsync(startIndex: 1, terms: [1, 1, 1, 1, 1, 1], entryBytes);
+        var follower = new Follower(HeartbeatResult.ReplicatedWithLeaderTerm, term: 0);
+        var response = await Trail.ReadAsync(follower, 1, 6);
+        Assert.Equal((sent, expected), (follower.Received, response.Value.Result));
+    }
+
+    [Theory]
+    [InlineData(HeartbeatResult.ReplicatedWithLeaderTerm, 5, HeartbeatResult.Replicated)]
+    [InlineData(HeartbeatResult.Rejected, 5, HeartbeatResult.Replicated)]
+    [InlineData(HeartbeatResult.Rejected, 6, HeartbeatResult.Rejected)]
+    public async Task A_snapshot_never_counts_for_a_commit_and_is_not_repeated_to_a_follower_that_has_it(
+        HeartbeatResult answer, long followerTerm, HeartbeatResult expected)
+    {
+        var request = new ReplicationRequest(new Follower(answer, followerTerm), term: 5);
+        var response = await request.ReadAsync<WholeEntry, WholeEntry[]>([default], snapshotIndex: 100, default);
+        Assert.Equal(expected, response.Value.Result);
+    }
+
+    Task IOrderedState.ApplyAsync(ulong position, byte[] command, CancellationToken token) => Task.CompletedTask;
+
+    Task IOrderedState.SettleAsync(CancellationToken token) => Task.CompletedTask;
+
+    Task IOrderedState.WaitForAsync(ulong position, CancellationToken token) => Task.CompletedTask;
+
+    void IOrderedState.Request(ulong position)
+    {
+    }
+
+    private async Task ReceiveAsync(long startIndex, long[] terms, int entryBytes = 1)
+    {
+        await using var entries = new LogEntryProducer<WholeEntry>(
+            terms.Select(term => new WholeEntry(new byte[entryBytes], term, null, false)).ToArray());
+        await Trail.AppendAsync(entries, startIndex, skipCommitted: true);
+    }
+
+    private async Task<string> TermsAsync()
+    {
+        using var entries = await _log.ReadAsync(1, _log.LastEntryIndex);
+        return string.Join(' ', entries.Select(entry => entry.Term));
+    }
+
+    private sealed class Follower(HeartbeatResult answer, long term)
+        : ILogEntryConsumer<IRaftLogEntry, Result<ReplicationStatus>>
+    {
+        public int Received { get; private set; }
+
+        public ValueTask<Result<ReplicationStatus>> ReadAsync<TEntry, TList>(
+            TList entries, long? snapshotIndex, CancellationToken token)
+            where TEntry : IRaftLogEntry
+            where TList : IReadOnlyList<TEntry>
+        {
+            Received = entries.Count;
+            return new(new Result<ReplicationStatus>
+            {
+                Term = term,
+                Value = new ReplicationStatus { Result = answer, LastIndex = 0 },
+            });
+        }
+    }
+}
