@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ShardStore.Balancer;
 using ShardStore.Node.Admin.Access;
 using ShardStore.Node.Backup;
@@ -20,6 +21,8 @@ public sealed class NodeAdminSource : IAdminSource
 
     /// <summary>Longer than the meta leader's own time-out, so that its answer is the one that is heard.</summary>
     private static readonly TimeSpan ProposeTimeout = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan ElectionWaitMax = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan ProposePause = TimeSpan.FromMilliseconds(50);
 
     private readonly NodeRuntime _node;
     private readonly ShardBackups _backups;
@@ -62,8 +65,20 @@ public sealed class NodeAdminSource : IAdminSource
         };
     }
 
-    public Task<MetaResult> ProposeAsync(MetaCommand command, CancellationToken cancellation) =>
-        HearAsync<MetaResult>(done => _node.Core.Meta.Propose(command, done), ProposeTimeout, cancellation);
+    /// <summary>Waits through an election of the controller, which even a planned stop of that node causes.</summary>
+    public async Task<MetaResult> ProposeAsync(MetaCommand command, CancellationToken cancellation)
+    {
+        var began = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            var left = TimeSpan.FromTicks(Math.Max(0, (ProposeTimeout - Stopwatch.GetElapsedTime(began)).Ticks));
+            var result = await HearAsync<MetaResult>(
+                done => _node.Core.Meta.Propose(command, done), left, cancellation);
+            if (!result.WasNotProposed || Stopwatch.GetElapsedTime(began) > ElectionWaitMax)
+                return result;
+            await Task.Delay(ProposePause, cancellation);
+        }
+    }
 
     public Task<MetaResult> CancelAsync(long migration, CancellationToken cancellation) =>
         HearAsync<MetaResult>(done => _node.Core.Migrations.Cancel(migration, done), ProposeTimeout, cancellation);

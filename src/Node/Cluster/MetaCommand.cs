@@ -148,6 +148,12 @@ public sealed record MetaResult(bool Ok, string Error, long Id)
     /// <summary>False when nobody decided: there was no leader, or the outcome is not known.</summary>
     public bool IsFinal { get; init; } = true;
 
+    /// <summary>True when the command reached no leader, so that it is safe to propose it again.</summary>
+    [JsonIgnore]
+    public bool WasNotProposed { get; private init; }
+
+    public static MetaResult NotProposed(string error) => Undecided(error) with { WasNotProposed = true };
+
     public static MetaResult Refused(string error) => new(false, error, 0);
 
     public static MetaResult Undecided(string error) => new(false, error, 0) { IsFinal = false };

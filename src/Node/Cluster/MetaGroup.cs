@@ -21,7 +21,7 @@ public sealed class MetaGroup(
         if (IsLeader)
             consensus.Propose(command, done);
         else if (LeaderNode == 0 || LeaderNode == node)
-            done(MetaResult.Undecided("the metadata group currently has no leader; try again"));
+            done(MetaResult.NotProposed("the metadata group currently has no leader; try again"));
         else
             ProposeThere(command, done);
     }
@@ -29,6 +29,7 @@ public sealed class MetaGroup(
     private void ProposeThere(MetaCommand command, Action<MetaResult> done)
     {
         var request = new ControlRequest { Id = 0, Kind = ControlKind.ProposeMeta, Command = command };
-        control.Ask(LeaderNode, request, reply => done(reply.Meta ?? MetaResult.Undecided(reply.Error)));
+        control.Ask(LeaderNode, request, reply => done(
+            reply.Meta ?? (reply.MayBeDone ? MetaResult.Undecided(reply.Error) : MetaResult.NotProposed(reply.Error))));
     }
 }
