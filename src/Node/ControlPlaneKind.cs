@@ -17,6 +17,9 @@ internal static class ControlPlaneKinds
     public static string Mark(this ControlPlaneKind kind, string clusterId) =>
         kind == ControlPlaneKind.DotNext ? clusterId + DotNextMark : clusterId;
 
+    public static string Unmarked(string clusterId) =>
+        Of(clusterId) == ControlPlaneKind.DotNext ? clusterId[..^DotNextMark.Length] : clusterId;
+
     public static ControlPlaneKind Of(string clusterId) =>
         clusterId.EndsWith(DotNextMark, StringComparison.Ordinal) ? ControlPlaneKind.DotNext : ControlPlaneKind.Builtin;
 }

@@ -66,7 +66,7 @@ public sealed record NodeOptions
     public required int Replicas { get; init; }
 
     /// <summary>As <see cref="Shards"/>; a node that enters takes what the cluster has.</summary>
-    public ControlPlaneKind ControlPlane { get; init; } = ControlPlaneKind.Builtin;
+    public ControlPlaneKind ControlPlane { get; init; } = ControlPlaneKind.DotNext;
 
     public required string Zone { get; init; }
     public required double CapacityCores { get; init; }

@@ -16,7 +16,7 @@ public sealed record DevOptions
     /// <summary>Null: a fresh temporary folder, deleted at the end.</summary>
     public string? Dir { get; init; }
 
-    public ControlPlaneKind ControlPlane { get; init; } = ControlPlaneKind.Builtin;
+    public ControlPlaneKind ControlPlane { get; init; } = ControlPlaneKind.DotNext;
 
     public required int Port { get; init; }
     public required int AdminPort { get; init; }

@@ -73,7 +73,7 @@ public static class NodeSettings
     public static readonly Setting<int> Replicas = Whole("replicas", "replicas", 3, (1, 7),
         "Number of replicas of each shard in a new cluster. `ctl replicas` changes it later.");
 
-    public static readonly Setting<ControlPlaneKind> ControlPlane = Choice("control-plane", ControlPlaneKind.Builtin,
+    public static readonly Setting<ControlPlaneKind> ControlPlane = Choice("control-plane", ControlPlaneKind.DotNext,
         "Consensus implementation for the cluster metadata (members, placement, policy and load history). It is fixed "
         + "when the cluster is bootstrapped.");
 

@@ -32,10 +32,10 @@ public sealed partial record ClusterMembership(
         }
         return isNumbered
             ? Returning(options.Join.Count == 0 ? [options.PeerAnnounce] : options.Join, options, bound!)
-            : Founding(await FoundingMembers.FindAsync(options, logger, stop), options);
+            : Founding(await FoundingMembers.FindAsync(options, logger, stop), options, bound);
     }
 
-    private static ClusterMembership Founding(IReadOnlyList<HostPort> members, NodeOptions options)
+    private static ClusterMembership Founding(IReadOnlyList<HostPort> members, NodeOptions options, NodeIdentity? bound)
     {
         var sorted = Sorted(members);
         // Name servers tell names in another case than people.
@@ -43,8 +43,8 @@ public sealed partial record ClusterMembership(
             && member.Host.Equals(options.PeerAnnounce.Host, StringComparison.OrdinalIgnoreCase));
         if (self < 0)
             throw new UsageException(Unnamed(members, options));
-        var clusterId = options.ControlPlane.Mark(
-            ClusterFounding.ClusterIdOf(sorted.Select(member => member.ToString())));
+        var controlPlane = bound is null ? options.ControlPlane : ControlPlaneKinds.Of(bound.ClusterId);
+        var clusterId = controlPlane.Mark(ClusterFounding.ClusterIdOf(sorted.Select(member => member.ToString())));
         return new ClusterMembership(clusterId, self + 1, members.Count, PeersOf(sorted, self));
     }
 

@@ -70,11 +70,17 @@ internal sealed class MemberSearch(
                 Note(member, known.FirstOrDefault(peer => peer.Node == member.Node), changed);
         }
         if (2 * foreign.Count > addresses.Length)
-        {
-            onForeign(new IOException($"data directory {options.Dir}: belongs to cluster id {self.ClusterId}, but the "
-                + $"nodes in --join belong to cluster id {foreign[0]}; start the node with its own --dir, or with the "
-                + "members of its own cluster"));
-        }
+            onForeign(new IOException($"data directory {options.Dir}: {Mismatch(foreign[0])}"));
+    }
+
+    private string Mismatch(string theirs)
+    {
+        var plane = ControlPlaneKinds.Of(theirs).ToString().ToLowerInvariant();
+        return ControlPlaneKinds.Unmarked(theirs) == ControlPlaneKinds.Unmarked(self.ClusterId)
+            ? $"was created for another control plane than the nodes in --join, which use {plane}; start this node "
+                + $"with an empty --dir and --control-plane {plane}"
+            : $"belongs to cluster id {self.ClusterId}, but the nodes in --join belong to cluster id {theirs}; start "
+                + "the node with its own --dir, or with the members of its own cluster";
     }
 
     private void Note(PeerAddress member, PeerAddress? before, Action changed)

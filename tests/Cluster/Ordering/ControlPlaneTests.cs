@@ -7,19 +7,13 @@ using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Ordering;
 
-/// <summary>A cluster whose own state DotNext orders. With SHARDSTORE_CONTROL_PLANE=dotnext all other tests run on such
-/// clusters, too.</summary>
+/// <summary>The other tests run on the default control plane. The theories here run on both.</summary>
 public sealed class ControlPlaneTests(ITestOutputHelper output)
 {
     private const string Strace = "/usr/bin/strace";
     private const int DelayMs = 700;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-    private static readonly ClusterShape Shape = new()
-    {
-        Shards = 3,
-        OnDisk = true,
-        More = ["--control-plane", "dotnext"],
-    };
+    private static readonly ClusterShape Shape = new() { Shards = 3, OnDisk = true };
 
     private readonly Figures _figures = new(output);
 
@@ -53,11 +47,16 @@ public sealed class ControlPlaneTests(ITestOutputHelper output)
         await cluster.WaitReadyAsync();
     }
 
-    [Fact]
-    public async Task After_all_nodes_were_killed_one_controller_goes_on_and_a_node_enters_and_leaves()
+    [Theory]
+    [InlineData("builtin")]
+    [InlineData("dotnext")]
+    public async Task The_policy_survives_a_kill_of_all_nodes_and_a_node_joins_and_leaves(string controlPlane)
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        await using var cluster = await ClusterProcess.StartAsync(
+            Shape with { More = ["--control-plane", controlPlane] });
         using var api = new AdminApi(cluster.AdminPorts);
+        Assert.Equal(controlPlane, (await api.ClusterAsync()).ControlPlane);
+        await api.SetPolicyAsync("""{ "format": 1, "mode": "off", "limits": { "bytesPerSecondMax": 7654321 } }""");
         await api.DrainAsync("n3");
         var killed = await LeaderAsync(cluster);
         await cluster.KillAsync(killed);
@@ -73,6 +72,7 @@ public sealed class ControlPlaneTests(ITestOutputHelper output)
         await cluster.WaitReadyAsync();
         var states = (await api.NodesAsync()).ToDictionary(node => node.Name, node => node.State);
         Assert.Equal(["n2", "n3"], states.Where(node => node.Value == "draining").Select(node => node.Key).Order());
+        Assert.Contains("7654321", await Ctl.RunAsync(cluster.AdminPorts[2], "policy", "get"));
 
         await using var added = new EnteredNode(cluster, "n4", cluster.AdminPorts[1]);
         added.Start();
@@ -83,22 +83,41 @@ public sealed class ControlPlaneTests(ITestOutputHelper output)
         var (code, _, errors) = await NodeProcess.RunAsync(
             "ctl", "--admin", $"http://127.0.0.1:{cluster.AdminPorts[0]}", "remove", "n4");
         Assert.True(code == 0, errors);
+        using var asked = new AdminApi([cluster.AdminPorts[0]]);
+        Assert.DoesNotContain(await asked.NodesAsync(), node => node.Name == "n4");
         await added.Process.WaitForExitAsync(Patience);
         Assert.Contains("n4 was removed from this cluster", added.Process.Errors);
         await LeaderAsync(cluster);
     }
 
-    [Fact]
-    public async Task A_node_keeps_to_what_its_cluster_was_founded_with()
+    [Theory]
+    [InlineData("builtin", "dotnext")]
+    [InlineData("dotnext", "builtin")]
+    public async Task A_node_keeps_the_control_plane_that_its_cluster_was_bootstrapped_with(string first, string other)
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape with { Nodes = 1, Replicas = 1 });
+        string[] chosen = ["--control-plane", first];
+        await using var cluster = await ClusterProcess.StartAsync(
+            Shape with { Nodes = 1, Replicas = 1, MoreOf = _ => chosen });
         await cluster.StopAsync(0);
-        string[] arguments = [.. cluster.ArgumentsOf(0).SkipLast(Shape.More.Count), "--control-plane", "builtin"];
-        var (code, _, errors) = await NodeProcess.RunAsync(arguments);
+        chosen = ["--control-plane", other];
+        var (code, _, errors) = await NodeProcess.RunAsync(cluster.ArgumentsOf(0));
         Assert.Equal(2, code);
-        Assert.Contains("--control-plane builtin: the cluster was bootstrapped with dotnext", errors);
+        Assert.Contains($"--control-plane {other}: the cluster was bootstrapped with {first}", errors);
+        chosen = [];
         cluster.Start(0);
         await cluster.WaitReadyAsync();
+        using var api = new AdminApi(cluster.AdminPorts);
+        Assert.Equal(first, (await api.ClusterAsync()).ControlPlane);
+    }
+
+    [Fact]
+    public async Task A_change_that_arrives_while_the_controller_is_replaced_waits_for_the_next_one()
+    {
+        await using var cluster = await ClusterProcess.StartAsync(Shape with { OnDisk = false });
+        var stopped = await LeaderAsync(cluster);
+        await cluster.KillAsync(stopped);
+        using var api = new AdminApi([cluster.AdminPorts[(stopped + 1) % cluster.Count]]);
+        await api.SetPolicyAsync("""{ "format": 1, "mode": "off" }""");
     }
 
     private static async Task<bool> TryAsync(Func<Task> deed)

@@ -14,6 +14,7 @@ public sealed class ControllerFaultTests(ITestOutputHelper output)
 {
     private const int Seed = 1;
     private static readonly TimeSpan s_successionMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_electionMax = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(40);
     private static readonly string[] s_faults =
         ["kill-leader", "pause", "partition-one", "one-way-in", "one-way-out", "full-disk", "failed-fsync", "kill-all"];
@@ -23,7 +24,7 @@ public sealed class ControllerFaultTests(ITestOutputHelper output)
     [LongNamespacesTheory]
     [InlineData("builtin")]
     [InlineData("dotnext")]
-    public async Task No_fault_of_the_controller_loses_a_change_and_another_decides_within_10_s(string controlPlane)
+    public async Task No_fault_of_the_controller_loses_a_change_and_another_takes_over_in_time(string controlPlane)
     {
         Assert.True(IndependentLoad.Missing is null, IndependentLoad.Missing);
         await using var cluster = await NemesisCluster.StartAsync(nodes: 4, "--control-plane", controlPlane);
@@ -41,7 +42,8 @@ public sealed class ControllerFaultTests(ITestOutputHelper output)
             _figures.Write($"{controlPlane}, {fault.Name} of n{scene.Victim + 1}: changes after "
                 + $"{waited.TotalSeconds:0.0} s, shards waited {load.LongestGap.TotalSeconds:0.0} s");
             // Without survivors the time is that of a start.
-            if (waited > s_successionMax && fault.Name != "kill-all")
+            var limit = fault.Name is "kill-leader" or "pause" or "partition-one" ? s_electionMax : s_successionMax;
+            if (waited > limit && fault.Name != "kill-all")
                 slow.Add(fault.Name);
             await cluster.WaitHealthyAsync();
             await ChangedAtAsync(cluster, writers, cluster.Hosts, $"after {fault.Name}");

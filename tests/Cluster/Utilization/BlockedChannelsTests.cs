@@ -16,7 +16,8 @@ public sealed class BlockedChannelsTests(ITestOutputHelper output)
     [NamespacesFact]
     public async Task Every_node_knows_the_load_of_all_with_all_channels_but_consensus_blocked()
     {
-        // Two shards of one replica each: nodes 3 to 5 share no shard with anybody.
+        // Two shards of one replica each: nodes 3 to 5 share no shard with anybody, so the only
+        // consensus frames that they send or receive are DotNext's.
         await using var cluster = new LanCluster(Nodes, shards: 2, replicas: 1);
         await cluster.WaitReadyAsync();
         var open = await LookAsync(cluster);

@@ -31,6 +31,24 @@ public sealed class ForeignDirectoryTests : IDisposable
         Assert.Contains($"in --join belong to cluster id {member.Identity.ClusterId}", reason);
     }
 
+    [Fact]
+    public async Task An_initial_node_with_another_control_plane_than_the_others_exits_and_names_theirs()
+    {
+        var ended = new TaskCompletionSource<string>();
+        var environment = new NodeEnvironment { Loggers = NullLoggerFactory.Instance };
+        var (first, late) = (OptionsOf("first"), OptionsOf("late"));
+        HostPort[] join = [first.PeerAnnounce, late.PeerAnnounce];
+        await using var member = await NodeRuntime.StartAsync(
+            first with { Join = join, ControlPlane = ControlPlaneKind.Builtin },
+            environment with { OnFatal = (_, _) => { } });
+        await using var node = await NodeRuntime.StartAsync(
+            late with { Id = "n2", Join = join },
+            environment with { OnFatal = (reason, _) => ended.TrySetResult(reason) });
+        Assert.EndsWith(
+            "which use builtin; start this node with an empty --dir and --control-plane builtin",
+            await ended.Task.WaitAsync(Patience));
+    }
+
     private NodeOptions OptionsOf(string name)
     {
         using var free = new TcpListener(IPAddress.Loopback, 0);
