@@ -60,7 +60,7 @@ public sealed class DamageTests(UsedDirectory used) : IClassFixture<UsedDirector
     {
         using var trial = used.Damage();
         DamageTrial.Flip(trial.Identity, 15);
-        await trial.AssertRefusedAsync(trial.Identity, "damaged");
+        await trial.AssertRefusedAsync(trial.Identity, "corrupt data");
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class DamageTests(UsedDirectory used) : IClassFixture<UsedDirector
     {
         using var trial = used.Damage();
         DamageTrial.Flip(trial.Manifest, 12);
-        await trial.AssertRefusedAsync(trial.Manifest, "damaged");
+        await trial.AssertRefusedAsync(trial.Manifest, "corrupt data");
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class DamageTests(UsedDirectory used) : IClassFixture<UsedDirector
         using var trial = used.Damage();
         var manifest = trial.Manifest;
         DamageTrial.Cut(manifest, 5);
-        await trial.AssertRefusedAsync(manifest, "damaged");
+        await trial.AssertRefusedAsync(manifest, "corrupt data");
     }
 
     [Fact]
