@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using ShardStore.Cli.Bench;
 using ShardStore.Cluster.Tests.Foresight;
+using ShardStore.Node.Tests.Ordering;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Compare;
@@ -66,7 +67,7 @@ public sealed class PlanSearchTests(ITestOutputHelper output)
         Assert.NotEqual(first.HistoryText(1_800_000_000_000), second.HistoryText(1_800_000_000_000));
     }
 
-    [Fact]
+    [LongFact]
     public void A_trace_in_which_nothing_can_be_prevented_is_refused_with_the_reasons()
     {
         var even = Made((_, _) => 100);

@@ -1,4 +1,5 @@
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Ordering;
 
 namespace ShardStore.Cluster.Tests.Docs;
 
@@ -16,7 +17,7 @@ public sealed class DevWelcomeTests : IDisposable
 
     [ToolTheory("/usr/bin/redis-cli")]
     [InlineData]
-    [InlineData("--tls", "--password-file", "password")]
+    [LongRow("--tls", "--password-file", "password")]
     [InlineData("--tls", "--password-file", "password", "--processes")]
     public async Task Its_lines_run_as_they_are_printed(params string[] options)
     {
