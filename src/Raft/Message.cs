@@ -25,7 +25,8 @@ public enum MessageType : byte
 /// Heartbeat       Commit (never beyond what the follower is known to hold); Context = read round; SentAt
 /// HeartbeatReply  Context, SentAt echoed
 /// PreVote, Vote   Index,LogTerm = the candidate's last entry; Force = campaign of a leadership transfer
-/// …VoteReply      Reject
+/// PreVoteReply    Reject; Commit,LogTerm = the sender's last committed entry, or 0
+/// VoteReply       Reject
 /// ReadIndex       Context = the asker's id for the read
 /// ReadIndexReply  Context echoed, Index = the read index; Reject = not served, ask again
 /// </code></summary>

@@ -91,6 +91,11 @@ public sealed class RaftNode
     public void Step(in Message message, long nowMicros)
     {
         _replica.Observe(nowMicros);
+        if (message is { Type: MessageType.PreVoteReply, Reject: true })
+        {
+            _candidate.AdoptCommit(message);
+        }
+
         if (_gate.Admit(message))
         {
             Dispatch(message);

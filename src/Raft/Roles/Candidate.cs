@@ -42,6 +42,25 @@ internal sealed class Candidate(Replica replica, Leader leader)
         }
     }
 
+    /// <summary>A removed replica may be the only one left that knows its removal is committed. It no longer
+    /// campaigns, and with the longest log it rejects the others, who still need its vote. They learn the commit index
+    /// from its reply instead, whatever its term.</summary>
+    public void AdoptCommit(in Message reply)
+    {
+        if (reply.To != replica.Self || replica.Role is RaftRole.Leader or RaftRole.Candidate
+            || replica.Log.PendingBase is not null || reply.Commit <= replica.Log.Commit
+            || !replica.Log.Matches(reply.Commit, reply.LogTerm))
+        {
+            return;
+        }
+
+        replica.Log.TryCommitTo(reply.Commit);
+        if (replica.Role == RaftRole.PreCandidate && HasUnappliedMembership())
+        {
+            replica.BecomeFollower(replica.Term, ReplicaId.None);
+        }
+    }
+
     public void OnVoteReply(in Message message)
     {
         if (replica.Role == RaftRole.Candidate)

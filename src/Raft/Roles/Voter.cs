@@ -16,6 +16,8 @@ internal sealed class Voter(Replica replica)
             To = message.From,
             Term = granted ? message.Term : replica.Term,
             Reject = !granted,
+            Commit = replica.Log.Commit,
+            LogTerm = replica.Log.TryGetTerm(replica.Log.Commit, out Term term) ? term : default,
         });
     }
 
