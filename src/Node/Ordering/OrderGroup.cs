@@ -175,7 +175,7 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
             var directory = Directory.CreateDirectory(settings.Directory);
             using var members = new OrderMembers(Path.Combine(directory.FullName, "members"));
             await FoundAsync(members);
-            await using var machine = new OrderMachine(directory.CreateSubdirectory("snapshots"), state);
+            await using var machine = new OrderMachine(directory.CreateSubdirectory("snapshots"), state, members);
             await machine.RestoreAsync(_stop.Token);
             var options = new WriteAheadLog.Options
             {
@@ -185,6 +185,8 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
                 MemoryManagement = WriteAheadLog.MemoryManagementStrategy.PrivateMemory,
             };
             await using var log = new OrderLog(options, machine, space);
+            // The replay may change the configuration, which DotNext reads when it starts.
+            await log.InitializeAsync(_stop.Token);
             await using var cluster = new RaftCluster(ConfigurationOf(members)) { AuditTrail = log };
             var elections = new OrderElections(cluster, _connections, settings);
             if (self == 1 && cluster.AuditTrail.Term == 0 && Voters.Count > 1)

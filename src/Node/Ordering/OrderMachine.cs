@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Globalization;
 using DotNext.IO;
+using DotNext.Net.Cluster.Consensus.Raft.Membership;
 using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 
 namespace ShardStore.Node.Ordering;
@@ -9,7 +10,8 @@ namespace ShardStore.Node.Ordering;
 /// <summary>What DotNext's log drives: it hands each decided command to the loop, and goes on while that puts it into
 /// the state. The state has its own checkpoints, so a snapshot of this log only names a place in it: whoever gets one
 /// fetches the state as any other node does that was away.</summary>
-internal sealed class OrderMachine(DirectoryInfo directory, IOrderedState state) : SimpleStateMachine(directory)
+internal sealed class OrderMachine(DirectoryInfo directory, IOrderedState state, IClusterConfigurationStorage members)
+    : SimpleStateMachine(directory)
 {
     /// <summary>Entries between two snapshots: so many a node may miss and still be told them one by one.</summary>
     private const int EntriesPerSnapshot = 2_000;
@@ -34,6 +36,12 @@ internal sealed class OrderMachine(DirectoryInfo directory, IOrderedState state)
 
     protected override async ValueTask<bool> ApplyAsync(LogEntry entry, CancellationToken token)
     {
+        // The log replays its entries before DotNext has attached the configuration storage to it.
+        if (entry.IsConfiguration)
+        {
+            await members.SaveConfigurationAsync(entry, entry.Index, token).ConfigureAwait(false);
+            return false;
+        }
         // A new leader's first entry and changes of members hold no command.
         if (!entry.TryGetPayload(out var payload) || payload.IsEmpty)
             return false;

@@ -9,12 +9,14 @@ namespace ShardStore.Node.Tests.Ordering;
 public sealed class OrderLogTests : IAsyncLifetime, IOrderedState
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("shardstore-order-log-");
+    private readonly OrderMembers _members;
     private readonly OrderMachine _machine;
     private readonly OrderLog _log;
 
     public OrderLogTests()
     {
-        _machine = new OrderMachine(_folder.CreateSubdirectory("snapshots"), this);
+        _members = new OrderMembers(Path.Combine(_folder.FullName, "members"));
+        _machine = new OrderMachine(_folder.CreateSubdirectory("snapshots"), this, _members);
         var options = new WriteAheadLog.Options { Location = Path.Combine(_folder.FullName, "log") };
         _log = new OrderLog(options, _machine, AmpleSpace.Instance);
     }
@@ -29,6 +31,7 @@ public sealed class OrderLogTests : IAsyncLifetime, IOrderedState
     {
         await _log.DisposeAsync();
         await _machine.DisposeAsync();
+        _members.Dispose();
         _folder.Delete(recursive: true);
     }
 
