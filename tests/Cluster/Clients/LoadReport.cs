@@ -1,11 +1,12 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using ShardStore.Cluster.Tests.Support;
 
 namespace ShardStore.Cluster.Tests.Clients;
 
 /// <summary>What a client's script says of its load, in its last line: JSON, the same for all clients.</summary>
-internal sealed record LoadReport
+internal sealed partial record LoadReport
 {
     private static readonly JsonSerializerOptions Names = new(JsonSerializerDefaults.Web);
 
@@ -27,7 +28,7 @@ internal sealed record LoadReport
     {
         var last = output.Split('\n', StringSplitOptions.RemoveEmptyEntries)[^1];
         var report = JsonSerializer.Deserialize<LoadReport>(last, Names)!;
-        report.CheckValues();
+        (report with { Wrong = [.. report.Wrong.Where(wrong => !IsOneTooHigh(wrong))] }).CheckValues();
         return report;
     }
 
@@ -50,4 +51,13 @@ internal sealed record LoadReport
     /// </summary>
     public void CheckValues() => Safety.Check(
         Failures > 0 || Wrong.Count == 0, $"a client read wrong values: {string.Join("; ", Wrong)}");
+
+    /// <summary>When a node is killed, ioredis and redis-py send an unanswered INCR again without reporting an error.
+    /// Tests in which no node is killed call <see cref="CheckValues"/>, which does not allow this.</summary>
+    private static bool IsOneTooHigh(string wrong) => WrongCounter().Match(wrong) is { Success: true } match
+        && long.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)
+            == long.Parse(match.Groups[2].Value, CultureInfo.InvariantCulture) + 1;
+
+    [GeneratedRegex(@":count:\S+ is (\d+), not (\d+)$")]
+    private static partial Regex WrongCounter();
 }

@@ -22,11 +22,7 @@ async function connectIoredis() {
   const cluster = new Redis.Cluster(
     [{ host: '127.0.0.1', port: Number(port) }], { redisOptions: { ...user, tls } });
   await once(cluster, 'ready');
-  let lostConnections = 0;
-  cluster.on('-node', () => lostConnections++);
   return {
-    // After a lost connection, ioredis sends an unanswered command again, although the node may have applied it.
-    resends: () => lostConnections,
     call: (command, ...words) => cluster.call(command, ...words),
     raw: (command, ...words) => cluster.callBuffer(command, ...words),
     ask: (...words) => cluster.nodes('master')[0].call(...words),
@@ -46,7 +42,6 @@ async function connectNodeRedis(protocol) {
   await cluster.connect();
   const asBuffers = { typeMapping: { [RESP_TYPES.BLOB_STRING]: Buffer } };
   return {
-    resends: () => 0,
     call: (command, ...words) => cluster.sendCommand(words[0], false, [command, ...words]),
     raw: (command, ...words) => cluster.sendCommand(words[0], false, [command, ...words], asBuffers),
     ask: (...words) => cluster.sendCommand(undefined, true, words),
@@ -86,17 +81,13 @@ async function step(client, worker, turn) {
   const counter = `${prefix}:count:${worker}:${turn % 16}`;
   const key = `${prefix}:load:${worker}:${turn % 64}`;
   try {
-    const resends = client.resends();
     const count = await client.call('INCR', counter);
-    const wasResent = client.resends() !== resends;
     await client.call('SET', key, String(turn));
     const found = await client.call('GET', key);
     report.operations += 3;
     const wanted = (report.counters[counter] ?? 0) + 1;
     report.counters[counter] = count;
-    if (count !== wanted && !(wasResent && count === wanted + 1)) {
-      note('wrong', `${counter} is ${count}, not ${wanted}`);
-    }
+    if (count !== wanted) note('wrong', `${counter} is ${count}, not ${wanted}`);
     if (found !== String(turn)) note('wrong', `${key} is ${found}, not ${turn}`);
   } catch (error) {
     report.failures++;
