@@ -4,11 +4,12 @@ namespace ShardStore.Load;
 internal sealed record CompareOptions
 {
     public const string Help = """
-        Loads ShardStore and its peers in turns on this machine and prints medians, with ratios to Redis.
+        Loads ShardStore and its peers in turns on this machine and prints medians, with ratios to the first peer.
 
           ./perf/compare [options]
 
-          --stores A,B     of shardstore, redis, garnet, etcd (all that are installed)
+          --stores A,B     of shardstore, valkey, redis, garnet, etcd (all that are installed)
+          --data A,B       data sets, of small, 1m, 10m, 4k, zipf, disk (small); each store is started once for each
           --only A,B       loads, of get-p1, set-p1, get-p16, set-p16, one (all)
           --rounds N       how often each store is loaded with each load (5)
           --seconds N      length of one load (3)
@@ -20,6 +21,7 @@ internal sealed record CompareOptions
           ./perf/compare
           ./perf/compare --stores shardstore,redis --only get-p1,set-p16
           ./perf/compare --stores shardstore --only get-p1 --rounds 1 --seconds 5
+          ./perf/compare --stores shardstore,garnet --data disk --only get-p1
           ./perf/compare --cores --only get-p16,set-p16
 
         """;
@@ -28,6 +30,7 @@ internal sealed record CompareOptions
     public IReadOnlyList<string> Stores { get; init; } = [];
 
     public IReadOnlyList<Workload> Loads { get; init; } = Workload.All;
+    public IReadOnlyList<DataSet> DataSets { get; init; } = [DataSet.Small];
     public int Rounds { get; init; } = 5;
     public int Seconds { get; init; } = 3;
     public int WarmUpSeconds { get; init; } = 15;
@@ -49,6 +52,7 @@ internal sealed record CompareOptions
             {
                 "--stores" => options with { Stores = Choices(name, left, StoreList.Names) },
                 "--only" => options with { Loads = LoadsOf(Choices(name, left, Workload.All.Select(l => l.Name))) },
+                "--data" => options with { DataSets = SetsOf(Choices(name, left, DataSet.All.Select(d => d.Name))) },
                 "--rounds" => options with { Rounds = Whole(name, left, 1000) },
                 "--seconds" => options with { Seconds = Whole(name, left, 3600) },
                 "--warm-up" => options with { WarmUpSeconds = Whole(name, left, 3600) },
@@ -66,6 +70,8 @@ internal sealed record CompareOptions
         var loads = options.Loads.Where(load => load.Connections > 1).ToArray();
         if (options.Stores.Count > 0)
             throw new ArgumentException("--cores measures ShardStore alone; leave --stores out");
+        if (options.DataSets.Count > 1)
+            throw new ArgumentException("--cores measures one data set; give --data only one");
         if (loads.Length == 0)
             throw new ArgumentException("--cores needs a load of many connections, such as --only get-p1");
         return options with { Loads = loads };
@@ -73,6 +79,9 @@ internal sealed record CompareOptions
 
     private static IReadOnlyList<Workload> LoadsOf(IReadOnlyList<string> names) =>
         [.. Workload.All.Where(load => names.Contains(load.Name))];
+
+    private static IReadOnlyList<DataSet> SetsOf(IReadOnlyList<string> names) =>
+        [.. DataSet.All.Where(keys => names.Contains(keys.Name))];
 
     private static string Value(string name, Queue<string> left) =>
         left.TryDequeue(out var value) ? value : throw new ArgumentException($"{name} needs a value; see --help");

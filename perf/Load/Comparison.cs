@@ -8,20 +8,21 @@ namespace ShardStore.Load;
 internal sealed class Comparison(CompareOptions options, Action<string> tell) : IAsyncDisposable
 {
     private readonly List<IStoreCluster> _stores = [];
-    private readonly Dictionary<(string Store, string Load), List<Measurement>> _rounds = [];
-    private readonly Dictionary<string, List<IdleUse>> _idle = [];
+    private readonly Dictionary<(IStoreCluster Store, string Load), List<Measurement>> _rounds = [];
+    private readonly Dictionary<IStoreCluster, List<IdleUse>> _idle = [];
     private readonly List<(string Store, string Error, long Count)> _errors = [];
 
     public IReadOnlyList<IStoreCluster> Stores => _stores;
 
     public async Task RunAsync(IEnumerable<StoreKind> kinds, CancellationToken stop)
     {
-        foreach (var kind in kinds)
+        var starts = from keys in options.DataSets from kind in kinds where kind.Holds(keys) select (kind, keys);
+        foreach (var (kind, keys) in starts)
         {
-            tell($"{kind.Name} starts and gets {options.WarmUpSeconds} s of load to warm up");
-            var store = kind.Start();
+            tell($"{kind.Name} starts with {keys.Words} and gets {options.WarmUpSeconds} s of load to warm up");
+            var store = kind.Start(keys);
             _stores.Add(store);
-            _idle[store.Name] = [];
+            _idle[store] = [];
             await store.ReadyAsync(stop);
             await store.FillAsync(stop);
             await WarmUpAsync(store, options.WarmUpSeconds, stop);
@@ -38,12 +39,12 @@ internal sealed class Comparison(CompareOptions options, Action<string> tell) : 
 
     /// <summary>Null when the store does not take the load.</summary>
     public Figures? FiguresOf(IStoreCluster store, Workload load) =>
-        _rounds.TryGetValue((store.Name, load.Name), out var rounds)
-            ? Figures.Of(rounds, _idle[store.Name])
+        _rounds.TryGetValue((store, load.Name), out var rounds)
+            ? Figures.Of(rounds, _idle[store])
             : null;
 
     /// <summary>What it uses when nobody asks anything.</summary>
-    public double IdleCoresOf(IStoreCluster store) => Figures.Median(_idle[store.Name], idle => idle.Cores);
+    public double IdleCoresOf(IStoreCluster store) => Figures.Median(_idle[store], idle => idle.Cores);
 
     /// <summary>Errors and wrong replies of all loads, those that warm up too.</summary>
     public IEnumerable<string> Errors() => _errors.GroupBy(error => (error.Store, error.Error)).Select(
@@ -64,12 +65,12 @@ internal sealed class Comparison(CompareOptions options, Action<string> tell) : 
         foreach (var load in options.Loads.Where(store.Takes))
         {
             var measurement = await Measurement.TakeAsync(store, load, options.Seconds, stop);
-            if (!_rounds.TryGetValue((store.Name, load.Name), out var rounds))
-                _rounds[(store.Name, load.Name)] = rounds = [];
+            if (!_rounds.TryGetValue((store, load.Name), out var rounds))
+                _rounds[(store, load.Name)] = rounds = [];
             rounds.Add(measurement);
             Note(store, measurement.Report);
         }
-        _idle[store.Name].Add(await Measurement.IdleAsync(store, stop));
+        _idle[store].Add(await Measurement.IdleAsync(store, stop));
         await Child.SignalAsync("STOP", store.Processes);
     }
 

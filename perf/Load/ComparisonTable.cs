@@ -7,29 +7,18 @@ namespace ShardStore.Load;
 /// <summary>The medians as a table for people and as lines for the record.</summary>
 internal static class ComparisonTable
 {
-    private const string Head = "                 ops/s  to redis    p50 ms    p99 ms  p99.9 ms"
-        + "  CPU µs/op  to redis  less idle     MB  load µs/op";
+    private const string Head = "                 ops/s     ratio    p50 ms    p99 ms  p99.9 ms"
+        + "  CPU µs/op     ratio  less idle     MB  load µs/op";
 
     public static IEnumerable<string> Lines(Comparison run, CompareOptions options)
     {
-        var yardstick = run.Stores.FirstOrDefault(store => store.Name == RedisProcesses.Store);
-        foreach (var load in options.Loads)
+        foreach (var sameKeys in run.Stores.GroupBy(store => store.DataSet))
         {
-            yield return "";
-            yield return load.Words;
-            yield return Head;
-            var redis = yardstick is null ? null : run.FiguresOf(yardstick, load);
-            foreach (var store in run.Stores)
-            {
-                if (run.FiguresOf(store, load) is not { } figures)
-                    continue;
-                yield return Row(store.Name, figures, redis);
-                if (figures.AllocatedBytes.Length > 0)
-                    yield return $"             allocated bytes/op of each node: {Joined(figures.AllocatedBytes)}";
-            }
+            foreach (var line in options.Loads.SelectMany(load => Table(run, [.. sameKeys], load)))
+                yield return line;
         }
         yield return "";
-        foreach (var store in run.Stores)
+        foreach (var store in run.Stores.DistinctBy(store => store.Name))
             yield return Text($"{store.Name}: {store.Words}; idle it uses {run.IdleCoresOf(store):F2} cores");
     }
 
@@ -50,7 +39,9 @@ internal static class ComparisonTable
             reads = load.Reads,
             pipeline = load.Pipeline,
             connections = load.Connections,
-            valueBytes = Workload.ValueBytes,
+            data = store.DataSet.Name,
+            keys = store.DataSet.Keys,
+            valueBytes = store.DataSet.ValueBytes,
             rounds = options.Rounds,
             secondsEach = options.Seconds,
             opsPerSecond = Math.Round(figures.OpsPerSecond),
@@ -66,13 +57,31 @@ internal static class ComparisonTable
             errors = figures.Errors,
         });
 
-    private static string Row(string store, Figures figures, Figures? redis) =>
-        Text($"  {store,-10}{figures.OpsPerSecond,10:F0}{Ratio(figures.OpsPerSecond, redis?.OpsPerSecond),10}")
+    private static IEnumerable<string> Table(Comparison run, IStoreCluster[] stores, Workload load)
+    {
+        var yardstick = stores.FirstOrDefault(store => store.Name != ShardStoreProcesses.Store);
+        var peer = yardstick is null ? null : run.FiguresOf(yardstick, load);
+        yield return "";
+        var ratios = peer is null ? "" : $"; ratios to {yardstick!.Name}";
+        yield return $"{load.Words}; {stores[0].DataSet.Words}{ratios}";
+        yield return Head;
+        foreach (var store in stores)
+        {
+            if (run.FiguresOf(store, load) is not { } figures)
+                continue;
+            yield return Row(store.Name, figures, peer);
+            if (figures.AllocatedBytes.Length > 0)
+                yield return $"             allocated bytes/op of each node: {Joined(figures.AllocatedBytes)}";
+        }
+    }
+
+    private static string Row(string store, Figures figures, Figures? peer) =>
+        Text($"  {store,-10}{figures.OpsPerSecond,10:F0}{Ratio(figures.OpsPerSecond, peer?.OpsPerSecond),10}")
         + Text($"{figures.MsP50,10:F2}{figures.MsP99,10:F2}{figures.MsP999,10:F2}{figures.CpuMicros,11:F1}")
-        + Text($"{Ratio(figures.CpuMicros, redis?.CpuMicros),10}{figures.CpuMicrosBeyondIdle,11:F1}")
+        + Text($"{Ratio(figures.CpuMicros, peer?.CpuMicros),10}{figures.CpuMicrosBeyondIdle,11:F1}")
         + Text($"{figures.ResidentMb,7:F0}{figures.LoadCpuMicros,12:F1}");
 
-    private static string Ratio(double figure, double? redis) => redis is null ? "–" : Text($"{figure / redis:F2}×");
+    private static string Ratio(double figure, double? peer) => peer is null ? "–" : Text($"{figure / peer:F2}×");
 
     private static string Joined(double[] figures) => string.Join(", ", figures.Select(figure => Text($"{figure:F0}")));
 

@@ -28,6 +28,8 @@ internal sealed class EtcdProcesses : IStoreCluster
 
     public string Name => Store;
 
+    public DataSet DataSet => DataSet.Small;
+
     public string Words => "three members, over gRPC; a write is on the disks of two";
 
     public IReadOnlyList<StoreProcess> Processes => _servers;

@@ -17,9 +17,19 @@ internal sealed class GarnetProcess : IStoreCluster
     /// <remarks>RandomAccess: the usual device needs a library for asynchronous I/O that Debian does not install. A
     /// write blocks a thread until its commit, so that fewer threads than connections stall for seconds; and one commit
     /// a millisecond serves pipelines several times as fast as one a write.</remarks>
-    public GarnetProcess() => _server = new StoreProcess(s_program, "--bind", "127.0.0.1",
-        "--port", $"{_port}", "--checkpointdir", _folder, "--aof", "--aof-commit-wait", "--aof-commit-freq", "1",
-        "--minthreads", "128", "--device-type", "RandomAccess", "--memory", "1g", "--index", "64m", "-q");
+    public GarnetProcess(DataSet keys)
+    {
+        DataSet = keys;
+        string[] tier = keys.FitsInMemory ? [] : ["--storage-tier", "--logdir", _folder];
+        _server = new StoreProcess(s_program,
+        [
+            "--bind", "127.0.0.1", "--port", $"{_port}", "--checkpointdir", _folder, "--aof", "--aof-commit-wait",
+            "--aof-commit-freq", "1", "--minthreads", "128", "--device-type", "RandomAccess",
+            "--memory", $"{keys.MemoryMb}m", "--index", keys.Keys > 2_000_000 ? "256m" : "64m", "-q", .. tier,
+        ]);
+    }
+
+    public DataSet DataSet { get; }
 
     public string Name => Store;
 
@@ -48,10 +58,10 @@ internal sealed class GarnetProcess : IStoreCluster
         },
         "garnet listens", stop);
 
-    public Task FillAsync(CancellationToken stop) => RespStore.FillAsync(Endpoints, stop);
+    public Task FillAsync(CancellationToken stop) => RespStore.FillAsync(Endpoints, DataSet, stop);
 
     public Task<BenchReport> LoadAsync(Workload load, int seconds, CancellationToken stop) =>
-        RespStore.LoadAsync(Endpoints, load, seconds, stop);
+        RespStore.LoadAsync(Endpoints, load, DataSet, seconds, stop);
 
     public async ValueTask DisposeAsync()
     {

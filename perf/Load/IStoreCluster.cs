@@ -9,6 +9,8 @@ internal interface IStoreCluster : IAsyncDisposable
     /// <summary>As in <c>--stores</c>.</summary>
     string Name { get; }
 
+    DataSet DataSet { get; }
+
     /// <summary>What it consists of here, and what holds of a write that it has acknowledged: figures compare only
     /// under equal words.</summary>
     string Words { get; }

@@ -13,7 +13,7 @@ internal static class PinnedNodes
         if (possible.Length < s_counts.Length)
             tell("without two cores: this machine has one");
         return [.. possible.Select(count => new StoreKind(NameOf(count), () => Task.FromResult<string?>(null),
-            () => new ShardStoreProcesses(NameOf(count), 1, [.. Enumerable.Range(0, count)])))];
+            keys => new ShardStoreProcesses(NameOf(count), 1, [.. Enumerable.Range(0, count)], keys)))];
     }
 
     public static IEnumerable<string> Lines(Comparison run, CompareOptions options)

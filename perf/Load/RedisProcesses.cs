@@ -2,10 +2,11 @@ using ShardStore.Cli.Bench;
 
 namespace ShardStore.Load;
 
-/// <summary>Redis Cluster of three masters with a replica each, as Debian packs it: the yardstick.</summary>
+/// <summary>A cluster of Redis or Valkey: three masters with a replica each.</summary>
 internal sealed class RedisProcesses : IStoreCluster
 {
-    public const string Store = "redis";
+    public const string Redis = "redis";
+    public const string Valkey = "valkey";
     private const int Masters = 3;
     private const int Nodes = 2 * Masters;
     private const int BusOffset = 10_000;
@@ -14,19 +15,22 @@ internal sealed class RedisProcesses : IStoreCluster
     private readonly int[] _ports = [.. Enumerable.Range(Child.FreePorts(Nodes, BusOffset), Nodes)];
     private bool _isCluster;
 
-    public RedisProcesses()
+    public RedisProcesses(string name, DataSet keys)
     {
+        (Name, DataSet) = (name, keys);
         foreach (var port in _ports)
         {
             var folder = Directory.CreateDirectory(Path.Combine(_folder, $"{port}")).FullName;
             // The timeouts outlast a pause, so that nobody is taken for dead after it.
-            _servers.Add(new StoreProcess("redis-server", "--port", $"{port}", "--bind", "127.0.0.1", "--dir", folder,
+            _servers.Add(new StoreProcess($"{name}-server", "--port", $"{port}", "--bind", "127.0.0.1", "--dir", folder,
                 "--cluster-enabled", "yes", "--appendonly", "yes", "--appendfsync", "always", "--save", "",
                 "--cluster-node-timeout", "3600000", "--repl-timeout", "3600"));
         }
     }
 
-    public string Name => Store;
+    public string Name { get; }
+
+    public DataSet DataSet { get; }
 
     public string Words =>
         "cluster of three masters and three replicas; a write is on the master's disk, its replica follows later";
@@ -48,10 +52,10 @@ internal sealed class RedisProcesses : IStoreCluster
         await AllSayAsync(["INFO", "replication"], ["connected_slaves:1", "master_link_status:up"], stop);
     }
 
-    public Task FillAsync(CancellationToken stop) => RespStore.FillAsync(Endpoints, stop);
+    public Task FillAsync(CancellationToken stop) => RespStore.FillAsync(Endpoints, DataSet, stop);
 
     public Task<BenchReport> LoadAsync(Workload load, int seconds, CancellationToken stop) =>
-        RespStore.LoadAsync(Endpoints, load, seconds, stop);
+        RespStore.LoadAsync(Endpoints, load, DataSet, seconds, stop);
 
     public async ValueTask DisposeAsync()
     {
@@ -71,7 +75,7 @@ internal sealed class RedisProcesses : IStoreCluster
                     var answer = await Child.RunAsync("redis-cli", ["-p", $"{port}", .. command]);
                     return expected.Any(answer.Contains);
                 },
-                $"redis on port {port} says {string.Join(" or ", expected)}", stop);
+                $"{Name} on port {port} says {string.Join(" or ", expected)}", stop);
         }
     }
 }

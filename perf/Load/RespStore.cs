@@ -8,25 +8,26 @@ internal static class RespStore
     /// <summary>Enough that every shard gets some.</summary>
     private const int ProbeKeys = 2_000;
 
-    public static Task FillAsync(IReadOnlyList<string> endpoints, CancellationToken stop) =>
-        LoadGenerator.FillAsync(OptionsFor(Workload.Mixed, endpoints), stop);
+    public static Task FillAsync(IReadOnlyList<string> endpoints, DataSet keys, CancellationToken stop) =>
+        LoadGenerator.FillAsync(OptionsFor(Workload.Mixed, keys, endpoints), stop);
 
     /// <summary>Returns when every part of the store takes writes.</summary>
-    public static Task ProbeAsync(IReadOnlyList<string> endpoints, CancellationToken stop) =>
-        LoadGenerator.FillAsync(OptionsFor(Workload.Mixed, endpoints) with { Keys = ProbeKeys }, stop);
+    public static Task ProbeAsync(IReadOnlyList<string> endpoints, DataSet keys, CancellationToken stop) =>
+        FillAsync(endpoints, keys with { Keys = ProbeKeys }, stop);
 
     public static Task<BenchReport> LoadAsync(
-        IReadOnlyList<string> endpoints, Workload load, int seconds, CancellationToken stop) =>
-        LoadGenerator.RunAsync(OptionsFor(load, endpoints) with { Seconds = seconds }, null, stop);
+        IReadOnlyList<string> endpoints, Workload load, DataSet keys, int seconds, CancellationToken stop) =>
+        LoadGenerator.RunAsync(
+            OptionsFor(load, keys, endpoints) with { Seconds = seconds, Distribution = keys.Distribution }, null, stop);
 
-    private static BenchOptions OptionsFor(Workload load, IReadOnlyList<string> endpoints) => new()
+    private static BenchOptions OptionsFor(Workload load, DataSet keys, IReadOnlyList<string> endpoints) => new()
     {
         Endpoints = endpoints,
         Connections = load.Connections,
         Pipeline = load.Pipeline,
         Reads = load.Reads,
-        Keys = Workload.Keys,
-        ValueBytes = Workload.ValueBytes,
+        Keys = keys.Keys,
+        ValueBytes = keys.ValueBytes,
         OneNodeEach = true,
         CheckReplies = true,
         ReplyTimeoutMs = 30_000,

@@ -25,18 +25,22 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     /// <param name="name">As the results call it.</param>
     /// <param name="nodes">So many nodes share the cores, each its part.</param>
     /// <param name="cores">Numbers of the cores they run on.</param>
-    public ShardStoreProcesses(string name, int nodes, IReadOnlyList<int> cores)
+    /// <param name="keys">What it will be filled with.</param>
+    public ShardStoreProcesses(string name, int nodes, IReadOnlyList<int> cores, DataSet keys)
     {
-        (Name, _nodes, _cores) = (name, nodes, cores);
+        (Name, _nodes, _cores, DataSet) = (name, nodes, cores, keys);
         _port = Child.FreePorts(nodes, AdminOffset, PeerOffset);
         var share = Math.Max(0.05, (double)cores.Count / nodes).ToString("F2", CultureInfo.InvariantCulture);
         _dev = new StoreProcess("taskset", "--cpu-list", string.Join(',', cores),
             "dotnet", Path.Combine(AppContext.BaseDirectory, "shardstore.dll"),
             "dev", "--processes", "--nodes", $"{nodes}", "--replicas", $"{nodes}", "--balancer", "off",
-            "--port", $"{_port}", "--admin-port", $"{_port + AdminOffset}", "--capacity-cores", share);
+            "--port", $"{_port}", "--admin-port", $"{_port + AdminOffset}", "--capacity-cores", share,
+            "--memory-mb", $"{keys.MemoryMb}");
     }
 
     public string Name { get; }
+
+    public DataSet DataSet { get; }
 
     public string Words => _nodes == 1
         ? "one node; a write is on its disk"
@@ -50,13 +54,13 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     {
         await Child.KeepOffAsync(_cores);
         await Child.UntilAsync(IsReadyAsync, "shardstore is ready", stop);
-        await RespStore.ProbeAsync(Endpoints, stop);
+        await RespStore.ProbeAsync(Endpoints, DataSet, stop);
     }
 
-    public Task FillAsync(CancellationToken stop) => RespStore.FillAsync(Endpoints, stop);
+    public Task FillAsync(CancellationToken stop) => RespStore.FillAsync(Endpoints, DataSet, stop);
 
     public Task<BenchReport> LoadAsync(Workload load, int seconds, CancellationToken stop) =>
-        RespStore.LoadAsync(Endpoints, load, seconds, stop);
+        RespStore.LoadAsync(Endpoints, load, DataSet, seconds, stop);
 
     public async Task<long[]> AllocatedBytesAsync()
     {

@@ -9,10 +9,14 @@ internal static class StoreList
     private static readonly StoreKind[] All =
     [
         new(ShardStoreProcesses.Store, () => Task.FromResult<string?>(null),
-            () => new ShardStoreProcesses(ShardStoreProcesses.Store, ShardStoreNodes, s_cores)),
-        new(RedisProcesses.Store, () => MissingAsync("redis-server", "redis-cli"), () => new RedisProcesses()),
-        new(GarnetProcess.Store, GarnetProcess.InstallAsync, () => new GarnetProcess()),
-        new(EtcdProcesses.Store, () => MissingAsync("etcd"), () => new EtcdProcesses()),
+            keys => new ShardStoreProcesses(ShardStoreProcesses.Store, ShardStoreNodes, s_cores, keys)),
+        InMemory(RedisProcesses.Valkey),
+        InMemory(RedisProcesses.Redis),
+        new(GarnetProcess.Store, GarnetProcess.InstallAsync, keys => new GarnetProcess(keys)),
+        new(EtcdProcesses.Store, () => MissingAsync("etcd"), _ => new EtcdProcesses())
+        {
+            Holds = keys => keys == DataSet.Small,
+        },
     ];
 
     public static IEnumerable<string> Names => All.Select(kind => kind.Name);
@@ -34,6 +38,12 @@ internal static class StoreList
         return chosen;
     }
 
+    private static StoreKind InMemory(string name) =>
+        new(name, () => MissingAsync($"{name}-server", "redis-cli"), keys => new RedisProcesses(name, keys))
+        {
+            Holds = keys => keys.FitsInMemory,
+        };
+
     private static Task<string?> MissingAsync(params string[] programs)
     {
         var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':');
@@ -45,4 +55,8 @@ internal static class StoreList
 /// <param name="Name">As in <c>--stores</c>.</param>
 /// <param name="MissingAsync">Why it cannot be started here; null when it can.</param>
 /// <param name="Start">Starts its processes.</param>
-internal sealed record StoreKind(string Name, Func<Task<string?>> MissingAsync, Func<IStoreCluster> Start);
+internal sealed record StoreKind(string Name, Func<Task<string?>> MissingAsync, Func<DataSet, IStoreCluster> Start)
+{
+    /// <summary>Whether it is measured with a data set.</summary>
+    public Func<DataSet, bool> Holds { get; init; } = _ => true;
+}

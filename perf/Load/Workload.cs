@@ -3,9 +3,6 @@ namespace ShardStore.Load;
 /// <summary>One way to load a store.</summary>
 internal sealed record Workload(string Name, double Reads, int Pipeline, int Connections, string Words)
 {
-    public const int Keys = 100_000;
-    public const int ValueBytes = 100;
-
     public static readonly Workload[] All =
     [
         new("get-p1", 1, 1, 64, "GET, pipeline 1, 64 connections"),

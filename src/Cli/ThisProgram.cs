@@ -33,9 +33,21 @@ internal static partial class ThisProgram
         string?[] words = [.. File.ReadAllText("/proc/self/cmdline").Split('\0')[..^1], null];
         // Not by setenv: that may free the list while another thread of the runtime reads it.
         var room = Marshal.StringToCoTaskMemUTF8($"{YoungBytesVariable}={YoungBytes}");
+        RemoveDiagnosticSocket();
         // It returns only where that is forbidden: then the program goes on as it is.
         _ = Execute(Environment.ProcessPath!, words, [.. Variables(), room, 0]);
         Marshal.FreeCoTaskMem(room);
+    }
+
+    /// <summary>The next runtime in this process uses the same name. If that is taken, it has no socket, and tools
+    /// such as dotnet-counters and dotnet-dump cannot attach.</summary>
+    private static void RemoveDiagnosticSocket()
+    {
+        var (folder, id) = (Path.GetTempPath(), Environment.ProcessId);
+        // The name contains the start time of the process, which is the 20th field after the program's name.
+        var status = File.ReadAllText("/proc/self/stat");
+        var started = status[(status.LastIndexOf(')') + 2)..].Split(' ')[19];
+        _ = Unlink($"{folder}dotnet-diagnostic-{id}-{started}-socket");
     }
 
     /// <summary>As the C library has them: not every value is text.</summary>
@@ -45,6 +57,9 @@ internal static partial class ThisProgram
         for (; Marshal.ReadIntPtr(list) is not 0 and var variable; list += nint.Size)
             yield return variable;
     }
+
+    [LibraryImport("libc", EntryPoint = "unlink", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Unlink(string path);
 
     [LibraryImport("libc", EntryPoint = "execve", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Execute(string path, string?[] arguments, nint[] variables);

@@ -16,13 +16,16 @@ public enum MessageType : byte
     /// <summary>A follower or learner asks the leader for a read index.</summary>
     ReadIndex = 10,
     ReadIndexReply = 11,
+    /// <summary>A follower that was put to sleep asks its leader for a heartbeat.</summary>
+    LeaderCheck = 12,
 }
 
 /// <summary>One message between two replicas of a group. Which fields a type uses:
 /// <code>
 /// Append          Index,LogTerm = the entry before Entries; Commit; SentAt
 /// AppendReply     Index = last matching index, or with Reject the refused Index and RejectHint,LogTerm; SentAt echoed
-/// Heartbeat       Commit (never beyond what the follower is known to hold); Context = read round; SentAt
+/// Heartbeat       Commit (never beyond what the follower is known to hold); Context = read round; SentAt;
+///                 Force = the group is asleep
 /// HeartbeatReply  Context, SentAt echoed
 /// PreVote, Vote   Index,LogTerm = the candidate's last entry; Force = campaign of a leadership transfer
 /// PreVoteReply    Reject; Commit,LogTerm = the sender's last committed entry, or 0

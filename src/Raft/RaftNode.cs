@@ -101,10 +101,10 @@ public sealed class RaftNode
             Dispatch(message);
         }
 
-        if (message.Type == MessageType.PreVote && _replica.Leading is { } leading)
+        if (message.Type == MessageType.PreVote)
         {
-            // Someone misses the beat of a leader that is only asleep.
-            _leader.Wake(leading);
+            // Someone misses the heartbeats of a leader that may only be asleep.
+            Wake(nowMicros, nowMicros);
         }
 
         CheckInvariants();
@@ -190,20 +190,38 @@ public sealed class RaftNode
         _replica.SuspectLeader();
     }
 
-    /// <summary>Ends the sleep of an idle group; needed on every replica when the leader's node may be gone.</summary>
-    public void Wake(long nowMicros)
+    /// <summary>Ends the sleep, or on a leader postpones it. A follower's election timeout counts from
+    /// <paramref name="heardMicros"/>, when the leader's node was last known to work.</summary>
+    public void Wake(long nowMicros, long heardMicros)
     {
         _replica.Observe(nowMicros);
         if (_replica.Leading is { } leading)
         {
             _leader.Wake(leading);
         }
-        else if (_replica.IsAsleep)
+        else
         {
-            _replica.IsAsleep = false;
-            _replica.ResetElectionTimer();
+            _follower.Wake(heardMicros);
         }
     }
+
+    /// <summary>While asleep, asks the leader, or as the leader a member, for an answer that wakes nobody and shows in
+    /// <see cref="LastHeardFrom"/>. False if this replica does not depend on that peer, or is awake.</summary>
+    public bool TryCheck(ReplicaId peer, long nowMicros)
+    {
+        _replica.Observe(nowMicros);
+        if (!IsAsleep || peer != Leader)
+        {
+            return _leader.TryRepeatSleep(peer);
+        }
+
+        _follower.CheckLeader();
+        return true;
+    }
+
+    /// <summary>When the leader, or as the leader a member, was last heard; 0 for any other peer.</summary>
+    public long LastHeardFrom(ReplicaId peer) =>
+        peer == Leader ? _replica.HeardLeaderAt : _replica.Leading?.Members.Find(peer)?.LastReplyMicros ?? 0;
 
     public Ready TakeReady()
     {
@@ -304,6 +322,7 @@ public sealed class RaftNode
             case MessageType.AppendReply: _leader.OnAppendReply(message); break;
             case MessageType.HeartbeatReply: _leader.OnHeartbeatReply(message); break;
             case MessageType.ReadIndex: OnReadIndex(message); break;
+            case MessageType.LeaderCheck: _leader.TryRepeatSleep(message.From); break;
             default: _replica.Note("dropped-unknown-type", message.From); break;
         }
     }

@@ -47,8 +47,9 @@ public sealed record RaftOptions
     /// Range 1-1048576.</summary>
     public int MaxPendingReads { get; init; } = 16384;
 
-    /// <summary>Lets an idle group stop its heartbeats. No lease is held while asleep, and the caller must call
-    /// <see cref="RaftNode.Wake"/> on every replica when the leader's node is lost. Default off.</summary>
+    /// <summary>Lets an idle group stop its heartbeats. No lease is held while asleep, and no timer runs: the caller
+    /// must find failures with <see cref="RaftNode.TryCheck"/> and then call <see cref="RaftNode.Wake"/>. Default off.
+    /// </summary>
     public bool Quiesce { get; init; }
 
     /// <summary>Idle heartbeat intervals before a group falls asleep. Unit: heartbeats. Default 30. Range 1-100000.

@@ -52,6 +52,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     public IStoreMaintenance Maintenance => this;
     public long UncheckpointedBytes => _log.TailAddress - _checkpointed.Tail;
     public long ReclaimableBytes => _log.BeginAddress - _checkpointed.Begin + _clearedBytes;
+    public bool IsEvicting => _log.Memory.IsEvicting;
 
     internal long IndexBytes => _log.Index.TableBytes;
 

@@ -77,12 +77,12 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
         return new FasterSnapshotReceiver(directory, _options, _budget, log => _received[directory] = log);
     }
 
-    private FasterKeyValueStore CreateEmpty(string directory, ulong generation)
+    private LazyStore CreateEmpty(string directory, ulong generation)
     {
         string path = StoreFiles.Generation(directory, generation);
         DurableFile.CreateDirectory(path);
-        ShardLog log = ShardLog.Create(path, generation, LogShape.New(_options), _budget);
-        return new FasterKeyValueStore(directory, _options, _budget, log, newest: null);
+        return new LazyStore(() => new FasterKeyValueStore(directory, _options, _budget,
+            ShardLog.Create(path, generation, LogShape.New(_options), _budget), newest: null));
     }
 
     private static void CreateWithParents(string directory)

@@ -10,8 +10,12 @@ public interface IStoreMaintenance
     /// <summary>The disk space that the next checkpoint frees. Unit: bytes.</summary>
     long ReclaimableBytes { get; }
 
-    /// <summary>Adjusts the store to its share of the node's memory. This is quick, and must be called several times
-    /// per second with a monotonic time.</summary>
+    /// <summary>The store holds more than its share of the node's memory, and gives some back at each tick.</summary>
+    bool IsEvicting { get; }
+
+    /// <summary>Adjusts the store to its share of the node's memory. This is quick, and must be called with a monotonic
+    /// time: several times per second while the store is used or <see cref="IsEvicting"/>, otherwise every few seconds.
+    /// </summary>
     void Tick(long nowMs);
 
     /// <summary>Whether <see cref="RunStep"/> has work to do. An idle store is compacted more thoroughly.</summary>

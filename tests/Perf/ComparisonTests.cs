@@ -26,7 +26,7 @@ public sealed class ComparisonTests
         {
             var cores = Enumerable.Range(0, Environment.ProcessorCount).ToArray();
             var kind = new StoreKind("one-node", () => Task.FromResult<string?>(null),
-                () => new ShardStoreProcesses("one-node", 1, cores));
+                keys => new ShardStoreProcesses("one-node", 1, cores, keys));
             await run.RunAsync([kind], CancellationToken.None);
             node = ProcessTree.Read(run.Stores[0].Processes).Ids[^1];
             Assert.Empty(run.Errors());
@@ -43,7 +43,9 @@ public sealed class ComparisonTests
     }
 
     [Theory]
-    [InlineData("--stores mongo", "--stores 'mongo': allowed are shardstore, redis, garnet, etcd")]
+    [InlineData("--stores mongo", "--stores 'mongo': allowed are shardstore, valkey, redis, garnet, etcd")]
+    [InlineData("--data huge", "--data 'huge': allowed are small, 1m, 10m, 4k, zipf, disk")]
+    [InlineData("--cores --data 1m,4k", "--cores measures one data set; give --data only one")]
     [InlineData("--rounds 0", "--rounds 0 is not a whole number from 1 to 1000")]
     [InlineData("--seconds", "--seconds needs a value; see --help")]
     [InlineData("--cores --stores redis", "--cores measures ShardStore alone; leave --stores out")]

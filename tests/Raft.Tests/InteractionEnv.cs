@@ -64,7 +64,8 @@ internal sealed class InteractionEnv
             case "membership": ProposeMembership(replica, words[2..]); break;
             case "transfer": replica.Node.TransferLeadership(new ReplicaId(Number(words[2])), _nowMicros); break;
             case "read": replica.Node.ReadIndex(Number(words[2]), _nowMicros); break;
-            case "wake": replica.Node.Wake(_nowMicros); break;
+            case "wake": replica.Node.Wake(_nowMicros, _nowMicros); break;
+            case "check": replica.Node.TryCheck(new ReplicaId(Number(words[2])), _nowMicros); break;
             case "unreachable": replica.Node.ReportUnreachable(new ReplicaId(Number(words[2]))); break;
             case "ready": Ready(replica); break;
             case "no-sync": _unsynced.Add(replica.Self.Value); break;

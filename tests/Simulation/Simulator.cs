@@ -122,6 +122,8 @@ public sealed class Simulator
             _plays.OnEvent(node, group, raftEvent);
             if (raftEvent.Name == "restored-checkpoint")
                 _world.Counters.Count("snapshots installed");
+            if (raftEvent.Name == "fell-asleep" && _world.NowMicros < _safetyMicros)
+                _world.Counters.Count("groups fell asleep among faults");
         };
         loop.Scrub.FoundDamage += what => OnScrub(node, "damage: found while running", what);
         loop.Scrub.RepairedDamage += what => OnScrub(node, "damage: repaired while running", what);

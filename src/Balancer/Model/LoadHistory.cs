@@ -13,7 +13,7 @@ public sealed class LoadHistory
 
     // Twice the capacity: samples slide through it and move to the front once per `capacity` appends. A plain ring
     // would save half the memory, but every forecaster wants one contiguous span and would copy it each round.
-    // Made that long only when it is needed: many histories never outgrow their capacity.
+    // It grows to that length only as it is needed: many histories never outgrow their capacity.
     private double[] _slots;
 
     // One bit a grid position, by position modulo the capacity: those of the newest samples, whatever slides.
@@ -29,7 +29,7 @@ public sealed class LoadHistory
         }
 
         Capacity = capacity;
-        _slots = new double[capacity];
+        _slots = new double[1];
         _filled = new BitArray(capacity);
     }
 
@@ -93,7 +93,7 @@ public sealed class LoadHistory
     {
         if (_start + Count == _slots.Length && _slots.Length < 2 * Capacity)
         {
-            Array.Resize(ref _slots, 2 * Capacity);
+            Array.Resize(ref _slots, _slots.Length < Capacity ? Math.Min(2 * _slots.Length, Capacity) : 2 * Capacity);
         }
 
         if (_start + Count == _slots.Length)

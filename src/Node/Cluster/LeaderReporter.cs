@@ -16,16 +16,19 @@ public sealed class LeaderReporter(ReplicaHost host, MetaLink meta)
     {
         if (nowMicros < _retryMicros)
             return;
-        var news = ImmutableArray.CreateBuilder<LeaderReport>();
-        foreach (var group in host.Groups)
+        ImmutableArray<LeaderReport>.Builder? news = null;
+        for (var i = 0; i < host.TickedGroups.Count; i++)
         {
+            var group = host.TickedGroups[i];
             if (group.Id == ClusterFounding.MetaGroup || !group.IsReadyLeader)
                 continue;
             var term = group.Raft.Term.Value;
-            if (meta.Record.Shards.TryGetValue((int)group.Id, out var shard) && shard.LeaderTerm < term)
-                news.Add(new LeaderReport((int)group.Id, host.Options.Node, term));
+            if (!meta.Record.Shards.TryGetValue((int)group.Id, out var shard) || shard.LeaderTerm >= term)
+                continue;
+            news ??= ImmutableArray.CreateBuilder<LeaderReport>();
+            news.Add(new LeaderReport((int)group.Id, host.Options.Node, term));
         }
-        if (news.Count == 0)
+        if (news is null)
             return;
         _retryMicros = nowMicros + RetryMicros;
         meta.Propose(new ReportLeaders(news.ToImmutable()), _ => _retryMicros = 0);

@@ -20,12 +20,14 @@ public sealed class MembershipKeeper(ReplicaHost host, MetaLink meta, MigrationP
 
     public void Tick(long nowMicros)
     {
-        if (nowMicros < _nextLookMicros)
-            return;
-        _nextLookMicros = nowMicros + LookMicros;
-        foreach (var group in host.Groups)
+        var isDue = nowMicros >= _nextLookMicros;
+        if (isDue)
+            _nextLookMicros = nowMicros + LookMicros;
+        for (var i = 0; i < host.TickedGroups.Count; i++)
         {
-            if (group.Id != ClusterFounding.MetaGroup)
+            // A group that is asleep may not be ticked when the next look is due.
+            var group = host.TickedGroups[i];
+            if (group.Id != ClusterFounding.MetaGroup && (isDue || group.Raft.IsAsleep))
                 Look(group, nowMicros);
         }
     }

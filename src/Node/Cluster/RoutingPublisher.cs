@@ -23,7 +23,7 @@ public sealed class RoutingPublisher : IClusterView
             ShardMap.Empty, [], [.. hosts.All.Select(_ => new Dictionary<int, KnownLeader>())]);
         foreach (var host in hosts.All)
         {
-            host.LeadershipChanged += _ => Publish(host);
+            host.LeadershipsChanged += () => Publish(host);
             host.Requests.Map = () => Map;
         }
     }

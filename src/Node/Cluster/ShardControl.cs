@@ -107,19 +107,19 @@ public sealed class ShardControl(ReplicaHost host)
         return new ShardStatus(
             raft.Self.Value, raft.Term.Value, raft.AppliedIndex.Value, raft.LastIndex.Value,
             Ids(configuration.Voters), Ids(configuration.VotersOutgoing), Ids(configuration.Learners),
-            [.. peers.Select(StatusOf)],
+            [.. peers.Select(peer => StatusOf(peer, raft.IsAsleep))],
             sender?.AcknowledgedBytes ?? 0, sender?.TotalBytes ?? 0,
             group.Machine.Store.LiveBytes, group.Machine.Store.KeyCount);
     }
 
-    private PeerStatus StatusOf(PeerProgress peer)
+    private PeerStatus StatusOf(PeerProgress peer, bool isAsleep)
     {
         var copy = host.Snapshots.CopyTo(peer.Peer);
         return new PeerStatus(peer.Peer.Value, peer.Match.Value, peer.State == ProgressState.Replicate)
         {
             CopyBytes = copy.Bytes,
             CopyWireBytes = copy.WireBytes,
-            IsSilent = ReplicaHost.NodeOf(peer.Peer) != host.Options.Node
+            IsSilent = !isAsleep && ReplicaHost.NodeOf(peer.Peer) != host.Options.Node
                 && host.NowMicros - peer.LastReplyMicros > host.Options.Raft.ElectionTimeoutMs * 1000L,
         };
     }

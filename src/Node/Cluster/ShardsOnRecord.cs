@@ -22,6 +22,9 @@ public sealed record ShardsOnRecord(
     /// replay, names replicas that are retired.</summary>
     public bool IsCurrent { get; init; }
 
+    /// <summary>The <see cref="CommandLevel"/> that all members have reached.</summary>
+    public int Level { get; init; }
+
     public static ShardsOnRecord Of(MetaState state, int node) => state.Cluster is not { } cluster
         ? None
         : new ShardsOnRecord(
@@ -29,5 +32,6 @@ public sealed record ShardsOnRecord(
         {
             NodeName = state.Nodes.GetValueOrDefault(node)?.Name ?? "",
             Nodes = state.Nodes.ToImmutableDictionary(),
+            Level = state.Level,
         };
 }

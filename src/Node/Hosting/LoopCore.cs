@@ -33,6 +33,7 @@ public sealed class LoopCore
         _leaders = new LeaderReporter(host, meta);
         _members = new MembershipKeeper(host, meta, pace);
         _relief = new DiskRelief(host, Handover);
+        meta.Changed += () => host.Hibernation.IsAllowed = meta.Record.Level >= CommandLevel.Release12;
     }
 
     public ReplicaHost Host { get; }

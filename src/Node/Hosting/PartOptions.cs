@@ -18,6 +18,7 @@ namespace ShardStore.Node.Hosting;
 internal sealed class PartOptions(NodeOptions options, ClusterMembership identity, string diskId)
 {
     private const int ClusterIdDigits = 16;
+    private const int HibernateAfterMs = 3_000;
     private const long StoreMemoryBytesMin = 4L << 20;
 
     /// <summary>A store needs 160 KiB of tables for each GiB that it could hold. This limits their sum.</summary>
@@ -75,6 +76,8 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
         {
             ElectionTimeoutMs = options.ElectionMs,
             HeartbeatMs = options.HeartbeatMs,
+            Quiesce = true,
+            QuiesceAfterHeartbeats = Math.Max(HibernateAfterMs, 2 * options.ElectionMs) / options.HeartbeatMs,
             // So that a node that died is replaced in half the time that a silent one is waited for.
             PromiseMs = Math.Max(options.ElectionMs * 2 / 5, Math.Min(options.ElectionMs, 3 * options.HeartbeatMs)),
         },

@@ -35,6 +35,7 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
     private ulong _givenUp;
     private bool _running;
     private bool _wanted;
+    private bool _isDue;
     private long _storeBytes;
     private bool _hasApplied;
     private long _appliedMicros = host.NowMicros;
@@ -46,6 +47,9 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
     public LogIndex Checkpointed => _checkpointed;
 
     public bool IsRunning => _running;
+
+    /// <summary>A checkpoint is in progress, or waits for its turn.</summary>
+    public bool HasWork => _running || _wanted || _isDue;
 
     /// <summary>What the next checkpoint saves a restart from replaying, has to write, or frees on disk, whichever is
     /// the most. Unit: bytes.</summary>
@@ -125,7 +129,8 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
         if (_running)
             PollRunning();
         MeasureStore();
-        if (!_running && (_wanted || IsDue(nowMicros)) && HasRoom && !group.IsBroken)
+        _isDue = !_running && IsDue(nowMicros);
+        if (!_running && (_wanted || _isDue) && HasRoom && !group.IsBroken)
             Begin();
         if (_cutWanted > CutPosition && nowMicros >= _nextCutMicros && host.Damage.IsSound(group))
             CutAsWanted();

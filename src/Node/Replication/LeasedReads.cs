@@ -30,6 +30,7 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
     // Odd while an entry is being applied.
     private long _version;
     private bool _isStale;
+    private bool _wasRead;
 
     private long NowMs => clock.WallMs + Volatile.Read(ref _aheadMs);
 
@@ -51,6 +52,17 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
 
     public void EndChange() => Volatile.Write(ref _version, _version + 1);
 
+    /// <summary>Keeps the group awake. Any loop.</summary>
+    public void NoteRead()
+    {
+        // Writing every time would move the cache line between the cores.
+        if (!Volatile.Read(ref _wasRead))
+            Volatile.Write(ref _wasRead, true);
+    }
+
+    /// <summary>Whether the shard was read since the last call. Shard's loop.</summary>
+    public bool TakeWasRead() => Volatile.Read(ref _wasRead) && Interlocked.Exchange(ref _wasRead, false);
+
     /// <summary>Any loop, one call at a time for each. Unless it is answered nothing has happened, and the shard's loop
     /// must answer.</summary>
     public LeasedRead TryRead(int loop, ClientRequest request)
@@ -65,6 +77,7 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
         if (isAnswered && now < Volatile.Read(ref _untilMicros) && Volatile.Read(ref _version) == version)
         {
             reader.Count(request, now);
+            NoteRead();
             return LeasedRead.Answered;
         }
         if (reader.IsClosed)

@@ -61,6 +61,13 @@ public sealed class ReplicaGroup
 
     internal KeyPrefetch Prefetch { get; }
 
+    /// <summary>Both belong to the <see cref="TickSchedule"/>.</summary>
+    internal bool IsTicked { get; set; }
+    internal bool IsVisitQueued { get; set; }
+
+    /// <summary>What <see cref="StorageMaintenance"/> has counted for this group in the totals of its loop.</summary>
+    internal (long LiveBytes, long PendingBytes) Counted { get; set; }
+
     /// <summary>On the loop, after a round of the group's work.</summary>
     public Action Processed { get; set; } = () => { };
 

@@ -48,7 +48,9 @@ public sealed class ReplicaHost
     private readonly HashSet<ReplicaGroup> _dirtySet = [];
     private readonly HostSeams _seams;
     private readonly StorageMaintenance _maintenance;
+    private readonly TickSchedule _schedule;
     private readonly Dictionary<int, bool> _reachable = [];
+    private bool _hasLeadershipChanged;
     private ulong _seed;
     private long _nextTickMicros;
     private long _turnEndsMicros = long.MaxValue;
@@ -60,6 +62,8 @@ public sealed class ReplicaHost
         CheckpointSlots = checkpoints;
         Replay = replay;
         _maintenance = new StorageMaintenance(this);
+        _schedule = new TickSchedule(this);
+        Hibernation = new Hibernation(this);
         _seams = seams;
         _seed = options.Seed;
         Pump = new LogPump(seams.Committer, seams.Mailbox.Post);
@@ -77,6 +81,7 @@ public sealed class ReplicaHost
     public SnapshotTraffic Snapshots { get; }
     public RequestDispatcher Requests { get; }
     public WriteAdmission Admission { get; }
+    public Hibernation Hibernation { get; }
     public DamageBoard Damage { get; } = new();
     public TurnWatch Watch { get; }
     public AppendLog Log => _seams.Log;
@@ -95,8 +100,15 @@ public sealed class ReplicaHost
     /// <summary>All groups, by id.</summary>
     public IReadOnlyCollection<ReplicaGroup> Groups => _groups.Values;
 
+    /// <summary>The groups that are being ticked: those that are awake, and now and then each of the others. Read it by
+    /// index, because marking a group dirty may add to it.</summary>
+    public IReadOnlyList<ReplicaGroup> TickedGroups => _schedule.Ticked;
+
     /// <summary>On the loop: a group's role, leader or term changed.</summary>
     public event Action<ReplicaGroup>? LeadershipChanged;
+
+    /// <summary>On the loop, once after any number of such changes, and before more requests are routed.</summary>
+    public event Action? LeadershipsChanged;
 
     /// <summary>Entries that groups of this host were given to apply, and have applied, since the start.</summary>
     public long EntriesCommitted { get; set; }
@@ -142,6 +154,8 @@ public sealed class ReplicaHost
         Requests.OnGroupRemoved(group);
         Damage.OnRemoved(group);
         group.Stop();
+        _schedule.Remove(group);
+        _maintenance.OnRemoved(group);
         Pump.Batch.DropStream(group.Id);
         Pump.WhenDurable(() => group.Applier.WhenFree(
             () => Discard(group, group.Machine.Store, group.Identity.Directory)));
@@ -161,6 +175,7 @@ public sealed class ReplicaHost
     {
         if (_dirtySet.Add(group))
             _dirty.Add(group);
+        _schedule.Activate(group);
     }
 
     public void Send(ReplicaGroup group, in Message message) =>
@@ -188,7 +203,11 @@ public sealed class ReplicaHost
             OnBackgroundFailure(group, doing, failure);
     }
 
-    public void OnLeadershipChanged(ReplicaGroup group) => LeadershipChanged?.Invoke(group);
+    public void OnLeadershipChanged(ReplicaGroup group)
+    {
+        _hasLeadershipChanged = true;
+        LeadershipChanged?.Invoke(group);
+    }
 
     /// <summary>The last turn left something for the next one.</summary>
     public bool HasWorkLeft => _dirty.Count > 0 || Requests.HasWorkLeft;
@@ -247,23 +266,27 @@ public sealed class ReplicaHost
         _nextTickMicros = now + (Options.TickMs * 1000L);
         var abandonBefore = now - (Options.ProposalMsMax * 1000L);
         _reachable.Clear();
-        var storedBytes = 0L;
-        foreach (var group in _groups.Values)
+        _schedule.BeginTick(now);
+        Hibernation.Tick(now);
+        for (var i = 0; i < TickedGroups.Count; i++)
         {
-            storedBytes += group.Machine.Store.LiveBytes;
+            var group = TickedGroups[i];
             if (group.Raft.Role == RaftRole.Follower && !CanReach(group.Raft.Leader))
                 group.Raft.SuspectLeader(now);
             group.Raft.Tick(now);
+            Hibernation.Look(group, now);
             group.Checkpoints.Poll(now);
             group.Proposals.AbandonOlderThan(abandonBefore);
             if (group.Raft.HasReady)
                 MarkDirty(group);
         }
-        _seams.Memory.Report(Options.Loop, storedBytes);
+        _maintenance.Count();
+        _seams.Memory.Report(Options.Loop, _maintenance.LiveBytes);
         Snapshots.Tick(now);
         Requests.Tick(now);
         Ticked?.Invoke(now);
-        _maintenance.Tick(now, Groups);
+        _maintenance.Tick(now);
+        _schedule.EndTick(now);
     }
 
     /// <summary>False when the connection to the replica's node broke and no new one could be made yet.</summary>
@@ -299,5 +322,9 @@ public sealed class ReplicaHost
         foreach (var group in _behind)
             MarkDirty(group);
         _behind.Clear();
+        if (!_hasLeadershipChanged)
+            return;
+        _hasLeadershipChanged = false;
+        LeadershipsChanged?.Invoke();
     }
 }

@@ -20,6 +20,9 @@ public sealed record ReplicaHostOptions
     /// <summary>How often groups look at the clock. Unit: ms. Default 20: a fifth of a heartbeat.</summary>
     public int TickMs { get; init; } = 20;
 
+    /// <summary>The same for groups that are asleep. Unit: ms. Default 2,000.</summary>
+    public int RestMs { get; init; } = 2_000;
+
     /// <summary>Bytes of entries, of store growth or of reclaimable space after which a shard is checkpointed. Default
     /// 64 MiB. The limits of <see cref="ReplayBudget"/> for the whole node follow from it.</summary>
     public long CheckpointBytes { get; init; } = 64L << 20;

@@ -188,8 +188,8 @@ public sealed class RequestDispatcher(ReplicaHost host)
         if (nowMicros < _nextExpiryMicros || !host.Clock.IsSettled)
             return;
         _nextExpiryMicros = nowMicros + ExpiryMicros;
-        foreach (var shard in _shards.Values)
-            shard.ProposeExpiry();
+        for (var i = 0; i < host.TickedGroups.Count; i++)
+            Shard((int)host.TickedGroups[i].Id)?.ProposeExpiry();
     }
 
     /// <summary>Node that leads a shard as far as this node knows; 0 = nobody.</summary>

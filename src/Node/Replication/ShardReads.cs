@@ -13,6 +13,7 @@ internal sealed class ShardReads(
         + "of the shard's only replica; see the alerts";
 
     private readonly List<ClientRequest> _waiting = [];
+    private long _leaseDueMicros;
 
     /// <summary>Reads that rest on this node's clock. They go through the log, ahead of writes that came after them on
     /// their connection.</summary>
@@ -32,12 +33,32 @@ internal sealed class ShardReads(
 
     /// <summary>Reads under the lease wait for what is being applied: in the log they would wait for all that is on its
     /// way to the disks.</summary>
-    private bool MustWait => group.Applier.IsBusy || (IsBehind && IsLeased);
+    private bool MustWait => group.Applier.IsBusy || (IsBehind && IsLeased) || AwaitsLease;
+
+    private bool AwaitsLease =>
+        _leaseDueMicros != 0 && host.NowMicros < _leaseDueMicros && group.IsReadyLeader && !IsLeased;
 
     public void Add(ClientRequest request) => _waiting.Add(request);
 
+    /// <summary>Wakes a leader that is asleep, and returns whether reads should wait for its lease. That takes one
+    /// round trip, whereas a read through the log would also wait for two disks.</summary>
+    public bool WakeForLease()
+    {
+        if (!group.Raft.IsAsleep || !group.IsReadyLeader)
+            return AwaitsLease;
+        var now = host.NowMicros;
+        group.Raft.Wake(now, now);
+        host.MarkDirty(group);
+        _leaseDueMicros = now + (2_000L * host.Options.Raft.HeartbeatMs);
+        return true;
+    }
+
     public void ServeUnderLease()
     {
+        if (AnyWaits)
+            group.Leased?.NoteRead();
+        if (!AwaitsLease)
+            _leaseDueMicros = 0;
         var served = 0;
         for (; served < _waiting.Count && !MustWait && !host.IsOutOfTime; served++)
             Serve(_waiting[served]);

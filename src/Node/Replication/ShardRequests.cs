@@ -127,7 +127,7 @@ public sealed class ShardRequests
     {
         if (_slow.TryAddBehind(request))
             return;
-        if (!request.IsWrite && !request.FollowsWrite && _reads.IsLeased)
+        if (!request.IsWrite && !request.FollowsWrite && (_reads.IsLeased || _reads.WakeForLease()))
             _reads.Add(request);
         else if (request.FollowsAny && _reads.AnyWaits)
             _following.Add(request);

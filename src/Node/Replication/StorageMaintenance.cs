@@ -12,33 +12,57 @@ internal sealed class StorageMaintenance(ReplicaHost host)
     private const long CleaningMicros = 50_000;
 
     private (long Bytes, int Groups) _reported;
+    private long _pendingBytes;
     private bool _isRunning;
     private ulong _lastGroup;
     private long _batchesSeen;
     private long _nextCleaningMicros;
 
-    public void Tick(long nowMicros, IReadOnlyCollection<ReplicaGroup> groups)
+    /// <summary>The live data of all stores of the loop.</summary>
+    public long LiveBytes { get; private set; }
+
+    /// <summary>Updates the totals. A group that is not ticked has not changed.</summary>
+    public void Count()
     {
-        var pendingBytes = 0L;
-        ReplicaGroup? first = null, next = null;
-        foreach (var group in groups)
+        for (var i = 0; i < host.TickedGroups.Count; i++)
         {
-            pendingBytes += group.Checkpoints.PendingBytes;
+            var group = host.TickedGroups[i];
+            Count(group, group.Machine.Store.LiveBytes, group.Checkpoints.PendingBytes);
+        }
+        host.Replay.Add(_pendingBytes - _reported.Bytes, host.Groups.Count - _reported.Groups);
+        _reported = (_pendingBytes, host.Groups.Count);
+    }
+
+    public void OnRemoved(ReplicaGroup group) => Count(group, liveBytes: 0, pendingBytes: 0);
+
+    public void Tick(long nowMicros)
+    {
+        ReplicaGroup? chosen = null;
+        for (var i = 0; i < host.TickedGroups.Count; i++)
+        {
+            var group = host.TickedGroups[i];
             if (group.Applier.IsBusy || group.IsBroken || group.Machine.Store.Maintenance is not { } store)
                 continue;
             store.Tick(nowMicros / 1000);
-            if (_isRunning || next is not null || !store.HasWork(group.Checkpoints.IsIdle))
-                continue;
-            first ??= group;
-            next = group.Id > _lastGroup ? group : null;
+            if (!_isRunning && (chosen is null || PlaceOf(group) < PlaceOf(chosen))
+                && store.HasWork(group.Checkpoints.IsIdle))
+                chosen = group;
         }
-        host.Replay.Add(pendingBytes - _reported.Bytes, groups.Count - _reported.Groups);
-        _reported = (pendingBytes, groups.Count);
         // Compaction writes before it frees anything.
-        if ((next ?? first) is { } chosen && host.Space.HasRoomFor(2 * chosen.Checkpoints.PendingBytes))
+        if (chosen is not null && host.Space.HasRoomFor(2 * chosen.Checkpoints.PendingBytes))
             RunSlice(chosen, chosen.Machine.Store.Maintenance!);
         if (host.Options.Loop == 0 && nowMicros >= _nextCleaningMicros)
-            CleanLog(nowMicros, groups);
+            CleanLog(nowMicros);
+    }
+
+    /// <summary>The groups take turns in the order of their ids, which wraps around.</summary>
+    private ulong PlaceOf(ReplicaGroup group) => unchecked(group.Id - _lastGroup - 1);
+
+    private void Count(ReplicaGroup group, long liveBytes, long pendingBytes)
+    {
+        LiveBytes += liveBytes - group.Counted.LiveBytes;
+        _pendingBytes += pendingBytes - group.Counted.PendingBytes;
+        group.Counted = (liveBytes, pendingBytes);
     }
 
     private void RunSlice(ReplicaGroup group, IStoreMaintenance store)
@@ -66,12 +90,12 @@ internal sealed class StorageMaintenance(ReplicaHost host)
 
     /// <summary>The log is cleaned as a side effect of commits, so an idle node makes some. On a nearly full disk, they
     /// would use up the space that is reserved for votes.</summary>
-    private void CleanLog(long nowMicros, IReadOnlyCollection<ReplicaGroup> groups)
+    private void CleanLog(long nowMicros)
     {
         _nextCleaningMicros = nowMicros + CleaningMicros;
         var isQuiet = host.Pump.CommittedBatches - _batchesSeen <= 1 && host.Pump.BusyMicros(nowMicros) == 0;
         _batchesSeen = host.Pump.CommittedBatches;
         if (isQuiet && host.Log.CanShrink && !host.Space.IsLow)
-            groups.FirstOrDefault()?.RewriteState();
+            host.Groups.FirstOrDefault()?.RewriteState();
     }
 }

@@ -60,8 +60,9 @@ public sealed class ScrubPart
     public void Tick(long nowMicros)
     {
         Scrubber.Tick(nowMicros);
-        foreach (var group in _host.Groups)
+        for (var i = 0; i < _host.TickedGroups.Count; i++)
         {
+            var group = _host.TickedGroups[i];
             if (group.Machine.Store.Damage is { } damage)
                 _host.Damage.Report(group, damage);
         }

@@ -2,7 +2,7 @@ namespace ShardStore.Node.Telemetry;
 
 /// <summary>
 /// Log-linear histogram of microseconds: exact below 16, then 16 buckets an octave, so that a reported percentile is at
-/// most 3.2 % off. 3.7 KB and no allocation after construction. <see cref="Record"/> is for one writer thread,
+/// most 3.2 % off. The first record allocates its 3.7 KB. <see cref="Record"/> is for one writer thread,
 /// <see cref="RecordShared"/> for many. Readers copy the counts at any time without a lock; a copy taken during writes
 /// may miss the newest few records, never invents one. Counts only grow: a window is the difference of two copies.
 /// </summary>
@@ -14,30 +14,34 @@ public sealed class LatencyHistogram
     private static readonly LatencyBuckets Buckets = new(Bits: 4);
     internal static readonly int BucketCount = Buckets.IndexOf(MicrosMax) + 1;
 
-    private readonly long[] _counts = new long[BucketCount];
+    private long[]? _counts;
+
+    private long[] Counts => _counts ?? Allocate();
 
     /// <summary>One writer thread only: a plain add.</summary>
     public void Record(long micros)
     {
-        ref var count = ref _counts[BucketOf(micros)];
+        ref var count = ref Counts[BucketOf(micros)];
         Volatile.Write(ref count, count + 1);
     }
 
     /// <summary>Any number of threads. Do not mix with <see cref="Record"/> on the same histogram.</summary>
-    public void RecordShared(long micros) => Interlocked.Increment(ref _counts[BucketOf(micros)]);
+    public void RecordShared(long micros) => Interlocked.Increment(ref Counts[BucketOf(micros)]);
 
     /// <summary>Overwrites <paramref name="into"/> with all counts since construction.</summary>
     public void CopyTo(LatencyCounts into)
     {
-        for (var bucket = 0; bucket < BucketCount; bucket++)
-            into.Counts[bucket] = Volatile.Read(ref _counts[bucket]);
+        into.Clear();
+        AddTo(into);
     }
 
     /// <summary>Adds all counts since construction to <paramref name="into"/>.</summary>
     public void AddTo(LatencyCounts into)
     {
+        if (Volatile.Read(ref _counts) is not { } counts)
+            return;
         for (var bucket = 0; bucket < BucketCount; bucket++)
-            into.Counts[bucket] += Volatile.Read(ref _counts[bucket]);
+            into.Counts[bucket] += Volatile.Read(ref counts[bucket]);
     }
 
     internal static int BucketOf(long micros) => Buckets.IndexOf(Math.Min(micros, MicrosMax));
@@ -48,4 +52,6 @@ public sealed class LatencyHistogram
         var (first, last) = Buckets.EdgesOf(bucket);
         return (first + last + 1) / 2;
     }
+
+    private long[] Allocate() => Interlocked.CompareExchange(ref _counts, new long[BucketCount], null) ?? _counts;
 }

@@ -3,8 +3,9 @@ namespace ShardStore.Node.Telemetry;
 /// <summary>Turns one shard's growing sums into rates. One thread, that of the node's sampler.</summary>
 internal sealed class ShardSampler(ShardMeter meter)
 {
-    private readonly LatencyCounts _seen = new();
+    private LatencyCounts? _seen;
     private ShardTotals _last = meter.Totals();
+    private bool _wasUsed = true;
 
     public ShardMeter Meter { get; } = meter;
 
@@ -15,8 +16,10 @@ internal sealed class ShardSampler(ShardMeter meter)
     public ShardDemand Sample(double seconds, double ranShare, LatencyCounts scratch, LatencyCounts nodeLatency)
     {
         var totals = Meter.Totals();
-        Meter.CopyLatencyTo(scratch);
-        var window = WindowP99(scratch, nodeLatency);
+        // A request is counted before its latency is, so the histograms are read once more after the last one.
+        var isUsed = totals.Reads != _last.Reads || totals.Writes != _last.Writes;
+        var window = isUsed || _wasUsed ? WindowP99(scratch, nodeLatency) : 0;
+        _wasUsed = isUsed;
         var demand = new ShardDemand(
             Meter.ShardId, Rate(totals.Reads, _last.Reads, seconds), Rate(totals.Writes, _last.Writes, seconds))
         {
@@ -32,6 +35,10 @@ internal sealed class ShardSampler(ShardMeter meter)
 
     private uint WindowP99(LatencyCounts now, LatencyCounts nodeLatency)
     {
+        Meter.CopyLatencyTo(now);
+        if (_seen is null && now.Total == 0)
+            return 0;
+        _seen ??= new LatencyCounts();
         for (var bucket = 0; bucket < now.Counts.Length; bucket++)
         {
             var total = now.Counts[bucket];

@@ -60,7 +60,7 @@ internal static class RaftMessageCodec
         var head = Take(ref from, HeadBytes);
         var type = (MessageType)head[0];
         int mask = BinaryPrimitives.ReadUInt16LittleEndian(head[1..]);
-        if (type is < MessageType.Append or > MessageType.ReadIndexReply || (mask & ~AllBits) != 0)
+        if (type is < MessageType.Append or > MessageType.LeaderCheck || (mask & ~AllBits) != 0)
             throw new PeerProtocolException($"unknown message type {head[0]} with mask {mask:x}");
         Span<ulong> fields = stackalloc ulong[FieldCount];
         for (var field = 0; field < FieldCount; field++)

@@ -84,6 +84,18 @@ internal sealed class Follower(Replica replica, Candidate candidate)
         }
     }
 
+    public void CheckLeader() => replica.Send(new Message { Type = MessageType.LeaderCheck, To = replica.Leader });
+
+    /// <summary>A leader that is only asleep answers the check, which puts this replica back to sleep.</summary>
+    public void Wake(long heardMicros)
+    {
+        if (replica.IsAsleep)
+        {
+            replica.WakeAsFollower(heardMicros);
+            CheckLeader();
+        }
+    }
+
     /// <summary>One question for all reads that came since the last Ready.</summary>
     public void Flush()
     {

@@ -163,6 +163,18 @@ internal sealed class Leader(
 
     public bool HasWork => replica.Leading is { AppendsDue: true } || reads.HasWork;
 
+    /// <summary>Repeats the last heartbeat before the sleep to one member. False if there is no such member.</summary>
+    public bool TryRepeatSleep(ReplicaId peer)
+    {
+        if (!replica.IsAsleep || replica.Leading?.Members.Find(peer) is not { } member)
+        {
+            return false;
+        }
+
+        replicator.SendHeartbeat(member, replica.Leading.Round, sleep: true);
+        return true;
+    }
+
     /// <summary>An idle group comes back: members get a full timeout to be heard again.</summary>
     public void Wake(LeaderState leading)
     {
@@ -194,11 +206,13 @@ internal sealed class Leader(
         }
     }
 
+    // A group with a silent member stays awake, so that it notices when the member returns or another one fails.
     private bool IsIdle(LeaderState leading)
     {
         foreach (FollowerProgress member in leading.Members.Members)
         {
-            if (member.Match != _log.LastIndex)
+            if (member.Match != _log.LastIndex
+                || replica.Now - member.LastReplyMicros > replica.Options.ElectionTimeoutMicros)
             {
                 return false;
             }

@@ -127,7 +127,7 @@ internal sealed class Replica
     public void SuspectLeader()
     {
         int rank = Configuration.Voters.BinarySearch(Self);
-        if (Role != RaftRole.Follower || Leader.IsNone || _suspectedAt == HeardLeaderAt || rank < 0)
+        if (Role != RaftRole.Follower || Leader.IsNone || _suspectedAt == HeardLeaderAt || rank < 0 || IsAsleep)
         {
             return;
         }
@@ -164,6 +164,17 @@ internal sealed class Replica
         Leader = leader;
         HeardLeaderAt = Now;
         ResetElectionTimer();
+    }
+
+    /// <summary>Restarts a sleeping follower's timers as if a heartbeat had arrived at <paramref name="heardMicros"/>,
+    /// but leaves the leader time to answer before an election.</summary>
+    public void WakeAsFollower(long heardMicros)
+    {
+        IsAsleep = false;
+        HeardLeaderAt = Math.Max(HeardLeaderAt, Math.Min(heardMicros, Now));
+        ResetElectionTimer();
+        ElectionDeadline -= Math.Min(
+            Now - HeardLeaderAt, Options.ElectionTimeoutMicros - (2 * Options.HeartbeatMicros));
     }
 
     public void GrantVote(ReplicaId candidate)

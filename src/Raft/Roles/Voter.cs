@@ -5,11 +5,11 @@ namespace ShardStore.Raft;
 internal sealed class Voter(Replica replica)
 {
     /// <summary>Promises nothing, and does not touch our election timer: otherwise candidates that cannot win keep
-    /// everyone from standing.</summary>
+    /// everyone from standing. A sleeping follower has no reason to think that its leader is gone.</summary>
     public void OnPreVote(in Message message)
     {
         bool granted = message.Term > replica.Term && !replica.IsBoundToLeader && replica.Role != RaftRole.Leader
-            && replica.Log.IsUpToDate(message.Index, message.LogTerm);
+            && !replica.IsAsleep && replica.Log.IsUpToDate(message.Index, message.LogTerm);
         replica.Send(new Message
         {
             Type = MessageType.PreVoteReply,

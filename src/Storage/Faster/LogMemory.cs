@@ -35,6 +35,8 @@ internal sealed class LogMemory : IDisposable
         Trim();
     }
 
+    public bool IsEvicting { get; private set; }
+
     /// <summary>The first address to load of a log that is being opened.</summary>
     public long InitialHead(long begin, long tail) =>
         Math.Max(begin, ((tail / _pageBytes) - OlderPagesFor(_budget.InitialBytes)) * _pageBytes);
@@ -77,7 +79,7 @@ internal sealed class LogMemory : IDisposable
                 Trim();
             _tailAtAging = _log.TailAddress;
         }
-        if (isAging || _budget.FreeBytes < 0)
+        if (isAging || IsEvicting || _budget.FreeBytes < 0)
             Adjust();
         return isAging;
     }
@@ -133,6 +135,7 @@ internal sealed class LogMemory : IDisposable
         long held = (_log.TailAddress / _pageBytes) - (_log.HeadAddress / _pageBytes);
         long change = _budget.LimitFor(_countedPageBytes, _weight) - _countedPageBytes;
         long allowed = held + Math.Max(-EvictedPagesMax, (long)Math.Floor((double)change / _pageBytes));
+        IsEvicting = allowed < held && held > 0;
         _pages.Limit((int)Math.Clamp(allowed, 0, _pages.OlderPagesMax), isExceeded: allowed < held);
         Count();
     }

@@ -6,7 +6,7 @@ namespace ShardStore.Cluster.Tests.Support;
 /// <summary>One process of the program under test, with what it wrote.</summary>
 internal sealed class NodeProcess : IAsyncDisposable
 {
-    /// <summary>The program: as built beside the tests, or the copy of it that `test` has compiled ahead.</summary>
+    /// <summary>The program: as built beside the tests, or the copy that `test` has published.</summary>
     public static readonly string Program = Environment.GetEnvironmentVariable("SHARDSTORE_TEST_PROGRAM")
         ?? Path.Combine(AppContext.BaseDirectory, "shardstore.dll");
 

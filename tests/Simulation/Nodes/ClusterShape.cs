@@ -41,6 +41,7 @@ public sealed record ClusterShape(int Nodes, int Replicas, int Shards, AppendLog
         Node = node,
         Seed = seed,
         TickMs = 10,
+        RestMs = 300,
         CheckpointBytes = 16 << 10,
         CheckpointEntries = 40,
         LogTailEntries = 12,
@@ -58,6 +59,9 @@ public sealed record ClusterShape(int Nodes, int Replicas, int Shards, AppendLog
             HeartbeatMs = 50,
             PromiseMs = 200,
             MaxAppendBytes = AppendBytesMax,
+            Quiesce = true,
+            // A third of the processes sleep so readily that faults meet sleeping groups while the clients run.
+            QuiesceAfterHeartbeats = seed % 3 == 0 ? 1 : 9,
         },
     };
 

@@ -74,6 +74,7 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
 
         public long UncheckpointedBytes => 0;
         public long ReclaimableBytes { get; set; }
+        public bool IsEvicting => false;
 
         public void Tick(long nowMs) => _hasWork |= owner.NeedsMaintenance();
 

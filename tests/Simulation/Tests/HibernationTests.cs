@@ -1,0 +1,149 @@
+using ShardStore.Node.Replication;
+using ShardStore.Raft;
+using ShardStore.Resp;
+using ShardStore.Simulation.Nodes;
+using Xunit;
+
+namespace ShardStore.Simulation.Tests;
+
+public sealed class HibernationTests
+{
+    private const long ElectionMicros = ClusterShape.ElectionMs * 1000L;
+    private const string KeyOfShard = "b";
+
+    private readonly CalmCluster _calm = new();
+    private readonly ReplicaGroup _leader;
+    private readonly Term _term;
+
+    public HibernationTests()
+    {
+        _calm.WaitUntil(() => AreAllAsleep);
+        _leader = _calm.Leader!;
+        _term = _leader.Raft.Term;
+    }
+
+    private SimulatedNode Node => _calm.NodeOf(_leader);
+
+    private IEnumerable<ReplicaGroup> Replicas =>
+        _calm.Cluster.Alive.Select(node => node.Group(CalmCluster.Shard)).OfType<ReplicaGroup>();
+
+    private SimulatedNode Follower => _calm.NodeOf(Replicas.First(group => group != _leader));
+
+    private bool AreAllAsleep => Replicas.All(group => group.Raft.IsAsleep);
+
+    private bool HasNewLeader => Replicas.Any(group => group != _leader && group.IsReadyLeader);
+
+    [Fact]
+    public void An_idle_shard_stays_asleep_and_is_rarely_ticked()
+    {
+        var host = Node.Core!.Hosts.Of(_leader.Id);
+        var (ticks, ticked) = (0, 0);
+        host.Ticked += _ => (ticks, ticked) = (ticks + 1, ticked + (host.TickedGroups.Contains(_leader) ? 1 : 0));
+        for (var look = 0; look < 100; look++)
+        {
+            _calm.Run(100_000);
+            Assert.True(AreAllAsleep);
+        }
+
+        // It is the only group of its loop, so it makes all the checks.
+        Assert.InRange(ticked, 1, ticks * 2 / 3);
+        Assert.All(_calm.Cluster.Nodes, node => Assert.False(node.Group(0)!.Raft.IsAsleep));
+    }
+
+    [Fact]
+    public void No_shard_sleeps_while_a_member_may_be_too_old_for_it()
+    {
+        Node.Core!.Hosts.Of(_leader.Id).Hibernation.IsAllowed = false;
+        _calm.WaitUntil(() => Replicas.All(group => !group.Raft.IsAsleep));
+        _calm.Run(10 * ElectionMicros);
+        Assert.All(Replicas, group => Assert.False(group.Raft.IsAsleep));
+    }
+
+    [Fact]
+    public void Reads_wake_a_shard_without_a_log_entry_and_keep_it_awake()
+    {
+        var last = _leader.Raft.LastIndex;
+        for (var read = 0; read < 100; read++)
+        {
+            Assert.False(Call("GET", KeyOfShard).IsError);
+            _calm.Run(10_000);
+            Assert.False(_leader.Raft.IsAsleep);
+        }
+        Assert.Equal(last, _leader.Raft.LastIndex);
+    }
+
+    [Fact]
+    public void A_key_of_a_sleeping_shard_expires_on_time()
+    {
+        Assert.False(Call("SET", KeyOfShard, "v", "PX", "3000").IsError);
+        var written = _calm.World.NowMicros;
+        _calm.WaitUntil(() => AreAllAsleep);
+        Assert.Equal(1, _leader.Machine.Store.KeyCount);
+        _calm.WaitUntil(() => _leader.Machine.Store.KeyCount == 0);
+        Assert.InRange(_calm.World.NowMicros - written, 2_800_000, 3_300_000);
+    }
+
+    [Theory]
+    [InlineData("crash", 1)]
+    [InlineData("pause", 2)]
+    [InlineData("partition", 2)]
+    public void A_lost_leader_is_replaced_as_soon_as_if_the_shard_were_awake(string fault, int electionTimeouts)
+    {
+        var failed = _calm.World.NowMicros;
+        if (fault == "crash")
+            Node.Crash(losesPower: false, "test");
+        else if (fault == "pause")
+            Node.Pause(20 * ElectionMicros);
+        else
+            Isolate(Node);
+
+        _calm.WaitUntil(() => HasNewLeader);
+
+        Assert.InRange(_calm.World.NowMicros - failed, 0, (electionTimeouts * ElectionMicros) + 100_000);
+    }
+
+    [Fact]
+    public void A_leader_that_hangs_on_a_healthy_node_is_replaced()
+    {
+        _calm.Cluster.Network.Mute.Add((Node.Number, _leader.Id));
+        _calm.WaitUntil(() => HasNewLeader);
+        Assert.Contains(Replicas, group => group.Raft.Term > _term);
+    }
+
+    [Fact]
+    public void A_follower_that_restarts_causes_no_election()
+    {
+        var follower = Follower;
+        follower.Crash(losesPower: false, "test");
+        follower.Start();
+        _calm.Run(10 * ElectionMicros);
+        _calm.WaitUntil(() => AreAllAsleep);
+        Assert.All(Replicas, group => Assert.Equal(_term, group.Raft.Term));
+    }
+
+    [Fact]
+    public void A_follower_that_cannot_reach_the_leader_causes_no_election()
+    {
+        _calm.Cluster.Network.Block(Node.Number, Follower.Number);
+        _calm.Cluster.Network.Block(Follower.Number, Node.Number);
+        _calm.Run(20 * ElectionMicros);
+        Assert.All(Replicas, group => Assert.Equal(_term, group.Raft.Term));
+    }
+
+    private void Isolate(SimulatedNode node)
+    {
+        foreach (var other in _calm.Cluster.Nodes.Where(other => other != node))
+        {
+            _calm.Cluster.Network.Block(node.Number, other.Number);
+            _calm.Cluster.Network.Block(other.Number, node.Number);
+        }
+    }
+
+    private RespReply Call(params string[] words)
+    {
+        RespReply? reply = null;
+        Node.Submit(new PendingRequest(_calm.World, words, fromReplica: false, answer => reply = answer));
+        _calm.WaitUntil(() => reply is not null);
+        return reply!.Value;
+    }
+}
