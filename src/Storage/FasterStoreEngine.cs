@@ -28,7 +28,7 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
     {
         if (Directory.Exists(directory))
             throw new IOException($"{directory}: already contains a store or part of one");
-        CreateWithParents(directory);
+        DurableFile.CreateDirectories(DurableFile.ParentOf(directory));
         return CreateEmpty(directory, FirstGeneration);
     }
 
@@ -73,23 +73,17 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
     {
         if (Exists(directory))
             throw new IOException($"{directory}: already contains a complete store");
-        CreateWithParents(directory);
+        DurableFile.CreateDirectories(DurableFile.ParentOf(directory));
+        DurableFile.CreateDirectory(directory);
         return new FasterSnapshotReceiver(directory, _options, _budget, log => _received[directory] = log);
     }
 
     private LazyStore CreateEmpty(string directory, ulong generation)
     {
         string path = StoreFiles.Generation(directory, generation);
-        DurableFile.CreateDirectory(path);
+        // The first checkpoint makes the directories durable. Until then they hold nothing that a restart needs.
+        Directory.CreateDirectory(path);
         return new LazyStore(() => new FasterKeyValueStore(directory, _options, _budget,
             ShardLog.Create(path, generation, LogShape.New(_options), _budget), newest: null));
-    }
-
-    private static void CreateWithParents(string directory)
-    {
-        string parent = DurableFile.ParentOf(directory);
-        if (!Directory.Exists(parent))
-            CreateWithParents(parent);
-        DurableFile.CreateDirectory(directory);
     }
 }

@@ -125,6 +125,7 @@ public sealed class NodeAdminSource : IAdminSource
             GroupsWithoutLeader = [.. groups.Where(HasNoLeader).Select(group => group.Id)],
             ApplyLagEntries = groups.Select(LagOf).DefaultIfEmpty().Max(),
             ReplicasBehind = loop.CatchUp.Behind,
+            GroupsAsleep = groups.Count(group => group.Raft.IsAsleep),
             ProposalsPending = groups.Sum(group => group.Proposals.Count),
             EntriesCommitted = host.EntriesCommitted,
             EntriesApplied = host.EntriesApplied,

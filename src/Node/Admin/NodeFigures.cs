@@ -21,6 +21,7 @@ public sealed record NodeFigures
     public int ReplicasBehind { get; init; }
 
     public long LeaderChanges { get; init; }
+    public int GroupsAsleep { get; init; }
     public long ProposalsPending { get; init; }
     /// <summary>Since the start, also of groups that have left.</summary>
     public long EntriesCommitted { get; init; }
@@ -55,6 +56,7 @@ public sealed record NodeFigures
             GroupsWithoutLeader = [.. loops.SelectMany(loop => loop.GroupsWithoutLeader).Order()],
             ApplyLagEntries = loops.Max(loop => loop.ApplyLagEntries),
             ReplicasBehind = loops.Sum(loop => loop.ReplicasBehind),
+            GroupsAsleep = loops.Sum(loop => loop.GroupsAsleep),
             ProposalsPending = loops.Sum(loop => loop.ProposalsPending),
             EntriesCommitted = loops.Sum(loop => loop.EntriesCommitted),
             EntriesApplied = loops.Sum(loop => loop.EntriesApplied),

@@ -27,6 +27,8 @@ public sealed class MetaState
     /// minutes are 4,560. The rest is room for imports.</summary>
     public const int HistoryBatchesMax = 20_000;
 
+    private readonly Dictionary<int, (ShardRecord Record, ShardEntry Entry)> _entries = [];
+
     public ClusterRecord? Cluster { get; private set; }
     public SortedDictionary<int, NodeRecord> Nodes { get; } = [];
 
@@ -226,11 +228,21 @@ public sealed class MetaState
             node.Number, node.Name, node.HexId, node.Host, node.Port, node.PeerPort, node.AdminPort, node.Zone,
             node.CapacityCores)
         { Level = node.Level });
-        var shards = Shards.Values.OrderBy(shard => shard.FirstSlot).Select(shard => new ShardEntry(
+        var shards = Shards.Values.Select(EntryOf).OrderBy(shard => shard.FirstSlot);
+        return new ShardMap(Cluster?.Epoch ?? 0, Cluster?.ClusterId ?? "", [.. nodes], [.. shards]);
+    }
+
+    /// <summary>A map is made at every change, and most shards are the same as in the one before.</summary>
+    private ShardEntry EntryOf(ShardRecord shard)
+    {
+        if (_entries.TryGetValue(shard.Id, out var known) && ReferenceEquals(known.Record, shard))
+            return known.Entry;
+        var entry = new ShardEntry(
             shard.Id, shard.FirstSlot, shard.LastSlot,
             [.. shard.Replicas.Select(r => new ReplicaEntry(r.ReplicaId, r.Node, r.IsVoter, r.ReadWeight))],
-            shard.LeaderNode, shard.LeaderTerm));
-        return new ShardMap(Cluster?.Epoch ?? 0, Cluster?.ClusterId ?? "", [.. nodes], [.. shards]);
+            shard.LeaderNode, shard.LeaderTerm);
+        _entries[shard.Id] = (shard, entry);
+        return entry;
     }
 
     /// <summary>Reads everything back from a store.</summary>

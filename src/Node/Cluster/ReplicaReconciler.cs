@@ -8,11 +8,18 @@ namespace ShardStore.Node.Cluster;
 /// replicas back, without memory of their votes.</summary>
 public sealed class ReplicaReconciler
 {
+    /// <summary>Thousands of new groups at once would overload the loop and lose their first elections. At this pace,
+    /// the first ones are asleep before the last ones start.</summary>
+    private const int CreatedPerSecondMax = 256;
+
     private readonly ReplicaHost _host;
     private readonly MetaLink _meta;
     private readonly ReplicaFactory _replicas;
     // Shards whose last replica here is still in the log, because its end is not durable yet.
     private readonly HashSet<int> _leaving = [];
+    private readonly Dictionary<int, ShardRecord> _reconciled = [];
+    private int _created;
+    private long _nextSecondMicros;
     private bool _pending;
 
     public ReplicaReconciler(ReplicaHost host, MetaLink meta, ReplicaFactory replicas)
@@ -23,31 +30,50 @@ public sealed class ReplicaReconciler
         meta.Changed += () => _pending = true;
     }
 
-    /// <summary>Called at each tick: cheap when nothing changed. True when it has looked.</summary>
-    public bool Tick()
+    /// <summary>Called at each tick: cheap when nothing changed. True when it has removed a replica.</summary>
+    public bool Tick(long nowMicros)
     {
+        if (nowMicros >= _nextSecondMicros)
+            (_created, _nextSecondMicros) = (0, nowMicros + 1_000_000);
+        if (_created == CreatedPerSecondMax)
+            return false;
         if (!_pending || !_meta.Record.IsCurrent)
             return false;
         _pending = false;
-        foreach (var shard in _meta.Record.Shards.Values)
+        var hasRemoved = false;
+        foreach (var (id, shard) in _meta.Record.Shards)
         {
-            if (_host.IsFor((ulong)shard.Id))
-                Reconcile(shard);
+            if (!_host.IsFor((ulong)id) || ReferenceEquals(_reconciled.GetValueOrDefault(id), shard))
+                continue;
+            hasRemoved |= Reconcile(shard);
+            if (_pending)
+                break;
         }
-        return true;
+        return hasRemoved;
     }
 
-    private void Reconcile(ShardRecord shard)
+    private bool Reconcile(ShardRecord shard)
     {
         var wanted = shard.Replicas.FirstOrDefault(replica => replica.Node == _host.Options.Node);
         var group = _host.Group((ulong)shard.Id);
         if (group is not null && group.Identity.Replica.Value != wanted?.ReplicaId)
         {
             Remove(shard.Id, group);
-            group = null;
+            return true;
         }
-        if (group is null && wanted is not null && !_leaving.Contains(shard.Id))
-            _replicas.Create(shard, new ReplicaId(wanted.ReplicaId));
+        if (group is not null || wanted is null)
+            _reconciled[shard.Id] = shard;
+        else if (_created == CreatedPerSecondMax)
+            _pending = true;
+        else if (!_leaving.Contains(shard.Id))
+            Create(shard, new ReplicaId(wanted.ReplicaId));
+        return false;
+    }
+
+    private void Create(ShardRecord shard, ReplicaId replica)
+    {
+        _created++;
+        _replicas.Create(shard, replica);
     }
 
     // The next replica of the shard has the same stream in the log, and would find the entries of this one in it.

@@ -61,7 +61,7 @@ public sealed class RoutingPublisher : IClusterView
     /// <summary>On a host's loop: what its replicas know has changed.</summary>
     public void Publish(ReplicaHost host)
     {
-        var leaders = new Dictionary<int, KnownLeader>();
+        var leaders = new Dictionary<int, KnownLeader>(host.Groups.Count);
         foreach (var group in host.Groups)
         {
             if (!group.Raft.Leader.IsNone)
@@ -97,7 +97,8 @@ public sealed class RoutingPublisher : IClusterView
                     continue;
                 if (known.OwnRole == RaftRole.Leader)
                     led.Add(id);
-                if (known.Term >= shards[i].LeaderTerm)
+                if (known.Term >= shards[i].LeaderTerm
+                    && (known.Term, ReplicaHost.NodeOf(known.Leader)) != (shards[i].LeaderTerm, shards[i].LeaderNode))
                 {
                     shards[i] = shards[i] with
                     {

@@ -10,6 +10,10 @@ public sealed class DiskSpaceWatch : IDiskSpace, IDisposable
 {
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>No disk fills this much within the longer period.</summary>
+    private const long AmpleBytes = 8L << 30;
+    private static readonly TimeSpan AmplePeriod = TimeSpan.FromSeconds(1);
+
     /// <summary>With less free, large entries wait: a quarter of the smallest reserve, and not a share of the own one,
     /// which may be set higher than what is free.</summary>
     private const long FloorBytes = 32 << 20;
@@ -73,6 +77,8 @@ public sealed class DiskSpaceWatch : IDiskSpace, IDisposable
         try
         {
             Measure();
+            var period = FreeBytes > _reserveBytes + AmpleBytes ? AmplePeriod : Period;
+            _timer.Change(period, period);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

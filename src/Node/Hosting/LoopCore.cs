@@ -52,7 +52,7 @@ public sealed class LoopCore
     public void Tick(long nowMicros)
     {
         _relief.Tick(nowMicros);
-        if (_reconciler.Tick())
+        if (_reconciler.Tick(nowMicros))
             _routing.Publish(Host);
         _leaders.Tick(nowMicros);
         _members.Tick(nowMicros);

@@ -17,6 +17,7 @@ internal sealed class DecisionFollower(
     ReplicaHost host, DecidedCommands commands, StateReplacement replacement, PeerStreams streams)
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_unneededPause = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Of a voter that says nothing: it tells every half second that there is nothing new.</summary>
     private static readonly TimeSpan s_silenceMax = TimeSpan.FromSeconds(3);
@@ -46,9 +47,11 @@ internal sealed class DecisionFollower(
             if (IsNeeded() && others.Count > 0
                 && await ListenAsync(others.Contains(Leader) ? Leader : others[turn % others.Count], stop))
                 continue;
-            if (!IsNeeded())
+            var isNeeded = IsNeeded();
+            if (!isNeeded)
                 Volatile.Write(ref _leader, 0);
-            await Task.Delay(s_pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(isNeeded ? s_pause : s_unneededPause, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

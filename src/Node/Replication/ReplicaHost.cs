@@ -52,7 +52,6 @@ public sealed class ReplicaHost
     private readonly Dictionary<int, bool> _reachable = [];
     private bool _hasLeadershipChanged;
     private ulong _seed;
-    private long _nextTickMicros;
     private long _turnEndsMicros = long.MaxValue;
     private List<ReplicaGroup> _behind = [];
 
@@ -216,7 +215,7 @@ public sealed class ReplicaHost
     public bool IsOutOfTime => NowMicros > _turnEndsMicros;
 
     /// <summary>When <see cref="Turn"/> should be called next even if nothing arrives.</summary>
-    public long NextTickMicros => _nextTickMicros;
+    public long NextTickMicros => _schedule.NextTickMicros;
 
     /// <summary>One round: input, ticks, proposals, ready work, output.</summary>
     public void Turn()
@@ -227,9 +226,12 @@ public sealed class ReplicaHost
         TakeMessages();
         Watch.Enter("work items");
         while (Mailbox.TryTakeWork(out var work))
+        {
             work();
+            _schedule.TickSoon();
+        }
         Watch.Enter("tick");
-        if (now >= _nextTickMicros)
+        if (now >= NextTickMicros)
             Tick(now);
         // What the messages committed is applied before the requests are looked at, so that reads need not wait.
         Watch.Enter("applying");
@@ -263,7 +265,6 @@ public sealed class ReplicaHost
 
     private void Tick(long now)
     {
-        _nextTickMicros = now + (Options.TickMs * 1000L);
         var abandonBefore = now - (Options.ProposalMsMax * 1000L);
         _reachable.Clear();
         _schedule.BeginTick(now);
@@ -315,6 +316,8 @@ public sealed class ReplicaHost
             // Before anything leaves that could end the lease, or that shows what is not applied here.
             group.PublishLease();
             group.Processed();
+            if (!group.Raft.IsAsleep)
+                _schedule.NoteBusy();
             if (group.Applier.CanContinue)
                 _behind.Add(group);
         }

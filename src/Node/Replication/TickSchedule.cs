@@ -2,15 +2,23 @@ using ShardStore.Raft;
 
 namespace ShardStore.Node.Replication;
 
-/// <summary>Chooses the groups that a loop ticks. A group that is asleep and has no storage work to do rests: it is
-/// ticked only once in a while, until a message or a request arrives for it. Owned by the loop.</summary>
+/// <summary>Chooses when a loop ticks, and which groups. A group that is asleep and has no storage work to do rests: it
+/// is ticked only once in a while, until a message or a request arrives for it. When all groups rest, the loop itself
+/// ticks less often. Owned by the loop.</summary>
 internal sealed class TickSchedule(ReplicaHost host)
 {
     /// <summary>Groups that fell asleep together are visited over several ticks.</summary>
     private const int VisitsPerTickMax = 256;
+    private const int QuietTickMsMax = 125;
+    private const long QuietAfterMicros = 1_000_000;
 
     private readonly List<ReplicaGroup> _ticked = [];
     private readonly Queue<(ReplicaGroup Group, long DueMicros)> _resting = new();
+    private long _tickedMicros;
+    private long _soonestMicros;
+    private long _busyMicros;
+
+    public long NextTickMicros { get; private set; }
 
     /// <summary>Groups may be added while this is read, so read it by index.</summary>
     public IReadOnlyList<ReplicaGroup> Ticked => _ticked;
@@ -23,15 +31,26 @@ internal sealed class TickSchedule(ReplicaHost host)
         _ticked.Add(group);
     }
 
+    /// <summary>Something has happened, and what follows from it may wait for a tick.</summary>
+    public void TickSoon() => NextTickMicros = Math.Min(NextTickMicros, _soonestMicros);
+
+    /// <summary>A group that is awake has had something to do.</summary>
+    public void NoteBusy()
+    {
+        _busyMicros = _tickedMicros;
+        TickSoon();
+    }
+
     public void Remove(ReplicaGroup group) => _ticked.Remove(group);
 
     public void BeginTick(long nowMicros)
     {
-        for (var visits = 0; visits < VisitsPerTickMax && _resting.TryPeek(out var next)
-            && next.DueMicros <= nowMicros; visits++)
+        _tickedMicros = nowMicros;
+        for (var visits = 0; visits < VisitsPerTickMax && IsVisitDue(nowMicros); visits++)
         {
-            _resting.Dequeue().Group.IsVisitQueued = false;
-            Activate(next.Group);
+            var group = _resting.Dequeue().Group;
+            group.IsVisitQueued = false;
+            Activate(group);
         }
     }
 
@@ -47,7 +66,25 @@ internal sealed class TickSchedule(ReplicaHost host)
                 _ticked[kept++] = group;
         }
         _ticked.RemoveRange(kept, _ticked.Count - kept);
+        ScheduleNext(nowMicros);
     }
+
+    private void ScheduleNext(long nowMicros)
+    {
+        // With thousands of groups awake, ticks take at most an eighth of the time, if the heartbeats allow.
+        var pacedMicros = Math.Min(8 * (host.NowMicros - nowMicros), host.Options.Raft.HeartbeatMs * 1000L);
+        _soonestMicros = nowMicros + Math.Max(host.Options.TickMs * 1000L, pacedMicros);
+        // Sleeping groups check on each other four times per election timeout.
+        var quietMicros = Math.Min(host.Options.Raft.ElectionTimeoutMs / 8, QuietTickMsMax) * 1000L;
+        NextTickMicros = Math.Max(_soonestMicros, IsQuiet(nowMicros) ? nowMicros + quietMicros : 0);
+    }
+
+    /// <summary>A leader that is awake keeps the loop busy with its heartbeats, unless it has no followers.</summary>
+    private bool IsQuiet(long nowMicros) =>
+        nowMicros - _busyMicros > QuietAfterMicros && host.Requests.HeldNow == 0 && !IsVisitDue(nowMicros)
+        && _ticked.TrueForAll(static group => group.Raft is { IsAsleep: false, Role: RaftRole.Leader });
+
+    private bool IsVisitDue(long nowMicros) => _resting.TryPeek(out var next) && next.DueMicros <= nowMicros;
 
     private void Rest(ReplicaGroup group, long nowMicros)
     {

@@ -38,8 +38,8 @@ public sealed class ShardMap
     // Places in Shards from 1, 0 for no shard: a map is made at every change of a leader, and references would be four
     // times as many bytes, too many for a young object.
     private readonly ushort[] _placeOfSlot = new ushort[SlotCount];
+    private readonly ushort[] _placeOfId;
     private readonly Dictionary<int, NodeEntry> _nodesByNumber = [];
-    private readonly Dictionary<int, ShardEntry> _shardsById = [];
     private ShardMap? _secure;
 
     public ShardMap(
@@ -49,6 +49,7 @@ public sealed class ShardMap
         ClusterId = clusterId;
         Nodes = nodes;
         Shards = shards;
+        _placeOfId = new ushort[shards.IsEmpty ? 0 : shards.Max(shard => shard.Id) + 1];
         foreach (var node in nodes)
         {
             _nodesByNumber[node.Number] = node;
@@ -57,7 +58,7 @@ public sealed class ShardMap
         for (var place = 0; place < shards.Length; place++)
         {
             var shard = shards[place];
-            _shardsById[shard.Id] = shard;
+            _placeOfId[shard.Id] = (ushort)(place + 1);
             _placeOfSlot.AsSpan(shard.FirstSlot..(shard.LastSlot + 1)).Fill((ushort)(place + 1));
         }
     }
@@ -80,5 +81,7 @@ public sealed class ShardMap
 
     public ShardEntry? ShardOfSlot(int slot) => _placeOfSlot[slot] is > 0 and var place ? Shards[place - 1] : null;
     public NodeEntry? Node(int number) => _nodesByNumber.GetValueOrDefault(number);
-    public ShardEntry? Shard(int id) => _shardsById.GetValueOrDefault(id);
+
+    public ShardEntry? Shard(int id) =>
+        (uint)id < _placeOfId.Length && _placeOfId[id] is > 0 and var place ? Shards[place - 1] : null;
 }

@@ -134,6 +134,7 @@ public sealed class PeerStream : ConnectionContext
     private async Task ReceiveAsync()
     {
         var taken = new byte[sizeof(int)];
+        var unacknowledged = 0;
         try
         {
             await foreach (var bytes in _arrived.Reader.ReadAllAsync(_closed.Token).ConfigureAwait(false))
@@ -142,8 +143,13 @@ public sealed class PeerStream : ConnectionContext
                 if (flushed.IsCompleted)
                     break;
                 Interlocked.Add(ref _unread, -bytes.Length);
-                BinaryPrimitives.WriteInt32LittleEndian(taken, bytes.Length);
+                // Acknowledging each heartbeat would double an idle cluster's traffic.
+                unacknowledged += bytes.Length;
+                if (unacknowledged < PartBytesMax)
+                    continue;
+                BinaryPrimitives.WriteInt32LittleEndian(taken, unacknowledged);
                 _streams.Send(_key, PeerStreams.Kind.Taken, taken);
+                unacknowledged = 0;
             }
         }
         catch (OperationCanceledException)

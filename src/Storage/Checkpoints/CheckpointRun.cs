@@ -1,4 +1,5 @@
 using ShardStore.Storage.Faster;
+using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Checkpoints;
 
@@ -57,6 +58,11 @@ internal sealed class CheckpointRun
         };
         try
         {
+            if (_before is null)
+            {
+                LibC.SyncDirectory(DurableFile.ParentOf(_directory));
+                LibC.SyncDirectory(_directory);
+            }
             StoreFiles.WriteManifest(_directory, manifest);
         }
         catch (IOException failure)

@@ -55,6 +55,7 @@ public sealed class MetricsTests : IAsyncLifetime
     [Theory]
     [InlineData("has_leader")]
     [InlineData("leader_changes_seen_total")]
+    [InlineData("raft_groups_hibernating")]
     [InlineData("proposals_pending")]
     [InlineData("proposals_committed_total")]
     [InlineData("proposals_applied_total")]

@@ -39,6 +39,8 @@ internal static class NodeMetrics
             .Sample(figures.GroupsWithoutLeader.Count);
         text.Counter("leader_changes_seen_total", "Changes of role, leader or term in this node's Raft groups.")
             .Sample(figures.LeaderChanges);
+        text.Gauge("raft_groups_hibernating", "Raft groups on this node that are idle and send no heartbeats.")
+            .Sample(figures.GroupsAsleep);
         text.Gauge("proposals_pending", "Proposals on this node that have not been committed yet.")
             .Sample(figures.ProposalsPending);
         text.Counter("proposals_committed_total", "Committed log entries, summed over this node's Raft groups.")
