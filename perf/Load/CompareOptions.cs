@@ -30,7 +30,7 @@ internal sealed record CompareOptions
     public IReadOnlyList<string> Stores { get; init; } = [];
 
     public IReadOnlyList<Workload> Loads { get; init; } = Workload.All;
-    public IReadOnlyList<DataSet> DataSets { get; init; } = [DataSet.Small];
+    public IReadOnlyList<KeySet> KeySets { get; init; } = [KeySet.Small];
     public int Rounds { get; init; } = 5;
     public int Seconds { get; init; } = 3;
     public int WarmUpSeconds { get; init; } = 15;
@@ -52,7 +52,7 @@ internal sealed record CompareOptions
             {
                 "--stores" => options with { Stores = Choices(name, left, StoreList.Names) },
                 "--only" => options with { Loads = LoadsOf(Choices(name, left, Workload.All.Select(l => l.Name))) },
-                "--data" => options with { DataSets = SetsOf(Choices(name, left, DataSet.All.Select(d => d.Name))) },
+                "--data" => options with { KeySets = SetsOf(Choices(name, left, KeySet.All.Select(d => d.Name))) },
                 "--rounds" => options with { Rounds = Whole(name, left, 1000) },
                 "--seconds" => options with { Seconds = Whole(name, left, 3600) },
                 "--warm-up" => options with { WarmUpSeconds = Whole(name, left, 3600) },
@@ -70,7 +70,7 @@ internal sealed record CompareOptions
         var loads = options.Loads.Where(load => load.Connections > 1).ToArray();
         if (options.Stores.Count > 0)
             throw new ArgumentException("--cores measures ShardStore alone; leave --stores out");
-        if (options.DataSets.Count > 1)
+        if (options.KeySets.Count > 1)
             throw new ArgumentException("--cores measures one data set; give --data only one");
         if (loads.Length == 0)
             throw new ArgumentException("--cores needs a load of many connections, such as --only get-p1");
@@ -80,8 +80,8 @@ internal sealed record CompareOptions
     private static IReadOnlyList<Workload> LoadsOf(IReadOnlyList<string> names) =>
         [.. Workload.All.Where(load => names.Contains(load.Name))];
 
-    private static IReadOnlyList<DataSet> SetsOf(IReadOnlyList<string> names) =>
-        [.. DataSet.All.Where(keys => names.Contains(keys.Name))];
+    private static IReadOnlyList<KeySet> SetsOf(IReadOnlyList<string> names) =>
+        [.. KeySet.All.Where(keys => names.Contains(keys.Name))];
 
     private static string Value(string name, Queue<string> left) =>
         left.TryDequeue(out var value) ? value : throw new ArgumentException($"{name} needs a value; see --help");

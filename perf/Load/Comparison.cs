@@ -16,7 +16,7 @@ internal sealed class Comparison(CompareOptions options, Action<string> tell) : 
 
     public async Task RunAsync(IEnumerable<StoreKind> kinds, CancellationToken stop)
     {
-        var starts = from keys in options.DataSets from kind in kinds where kind.Holds(keys) select (kind, keys);
+        var starts = from keys in options.KeySets from kind in kinds where kind.Holds(keys) select (kind, keys);
         foreach (var (kind, keys) in starts)
         {
             tell($"{kind.Name} starts with {keys.Words} and gets {options.WarmUpSeconds} s of load to warm up");

@@ -12,7 +12,7 @@ internal static class ComparisonTable
 
     public static IEnumerable<string> Lines(Comparison run, CompareOptions options)
     {
-        foreach (var sameKeys in run.Stores.GroupBy(store => store.DataSet))
+        foreach (var sameKeys in run.Stores.GroupBy(store => store.KeySet))
         {
             foreach (var line in options.Loads.SelectMany(load => Table(run, [.. sameKeys], load)))
                 yield return line;
@@ -39,9 +39,9 @@ internal static class ComparisonTable
             reads = load.Reads,
             pipeline = load.Pipeline,
             connections = load.Connections,
-            data = store.DataSet.Name,
-            keys = store.DataSet.Keys,
-            valueBytes = store.DataSet.ValueBytes,
+            data = store.KeySet.Name,
+            keys = store.KeySet.Keys,
+            valueBytes = store.KeySet.ValueBytes,
             rounds = options.Rounds,
             secondsEach = options.Seconds,
             opsPerSecond = Math.Round(figures.OpsPerSecond),
@@ -63,7 +63,7 @@ internal static class ComparisonTable
         var peer = yardstick is null ? null : run.FiguresOf(yardstick, load);
         yield return "";
         var ratios = peer is null ? "" : $"; ratios to {yardstick!.Name}";
-        yield return $"{load.Words}; {stores[0].DataSet.Words}{ratios}";
+        yield return $"{load.Words}; {stores[0].KeySet.Words}{ratios}";
         yield return Head;
         foreach (var store in stores)
         {

@@ -32,7 +32,7 @@ internal sealed class EtcdLoad : IDisposable
     {
         using var load = new EtcdLoad(urls, 1);
         var calls = load._channels[0].CreateCallInvoker();
-        foreach (var keys in Enumerable.Range(0, DataSet.Small.Keys).Chunk(TxnPutsMax))
+        foreach (var keys in Enumerable.Range(0, KeySet.Small.Keys).Chunk(TxnPutsMax))
         {
             stop.ThrowIfCancellationRequested();
             var puts = keys.Select(key => EtcdMessages.PutRequest(KeyOf(key), ValueOf(key)));
@@ -52,7 +52,7 @@ internal sealed class EtcdLoad : IDisposable
             var random = new Random(number);
             while (clock.Elapsed.TotalSeconds < seconds && !stop.IsCancellationRequested)
             {
-                var key = random.Next(DataSet.Small.Keys);
+                var key = random.Next(KeySet.Small.Keys);
                 await (random.NextDouble() < load.Reads ? run.GetAsync(calls, key) : run.PutAsync(calls, key));
             }
         })));
@@ -68,7 +68,7 @@ internal sealed class EtcdLoad : IDisposable
     private static ByteString KeyOf(int number) => ByteString.CopyFromUtf8($"bench:{number}");
 
     private static ByteString ValueOf(int key) =>
-        ByteString.CopyFromUtf8($"{key}:".PadRight(DataSet.Small.ValueBytes, 'x'));
+        ByteString.CopyFromUtf8($"{key}:".PadRight(KeySet.Small.ValueBytes, 'x'));
 
     private Task GetAsync(CallInvoker calls, int key) =>
         CallAsync(calls, EtcdMessages.Range, EtcdMessages.RangeRequest(KeyOf(key)), _reads,

@@ -28,7 +28,7 @@ internal sealed class EtcdProcesses : IStoreCluster
 
     public string Name => Store;
 
-    public DataSet DataSet => DataSet.Small;
+    public KeySet KeySet => KeySet.Small;
 
     public string Words => "three members, over gRPC; a write is on the disks of two";
 

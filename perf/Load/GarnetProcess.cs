@@ -17,9 +17,9 @@ internal sealed class GarnetProcess : IStoreCluster
     /// <remarks>RandomAccess: the usual device needs a library for asynchronous I/O that Debian does not install. A
     /// write blocks a thread until its commit, so that fewer threads than connections stall for seconds; and one commit
     /// a millisecond serves pipelines several times as fast as one a write.</remarks>
-    public GarnetProcess(DataSet keys)
+    public GarnetProcess(KeySet keys)
     {
-        DataSet = keys;
+        KeySet = keys;
         string[] tier = keys.FitsInMemory ? [] : ["--storage-tier", "--logdir", _folder];
         _server = new StoreProcess(s_program,
         [
@@ -29,7 +29,7 @@ internal sealed class GarnetProcess : IStoreCluster
         ]);
     }
 
-    public DataSet DataSet { get; }
+    public KeySet KeySet { get; }
 
     public string Name => Store;
 
@@ -58,10 +58,10 @@ internal sealed class GarnetProcess : IStoreCluster
         },
         "garnet listens", stop);
 
-    public Task FillAsync(CancellationToken stop) => RespStore.FillAsync(Endpoints, DataSet, stop);
+    public Task FillAsync(CancellationToken stop) => RespStore.FillAsync(Endpoints, KeySet, stop);
 
     public Task<BenchReport> LoadAsync(Workload load, int seconds, CancellationToken stop) =>
-        RespStore.LoadAsync(Endpoints, load, DataSet, seconds, stop);
+        RespStore.LoadAsync(Endpoints, load, KeySet, seconds, stop);
 
     public async ValueTask DisposeAsync()
     {

@@ -9,7 +9,7 @@ internal interface IStoreCluster : IAsyncDisposable
     /// <summary>As in <c>--stores</c>.</summary>
     string Name { get; }
 
-    DataSet DataSet { get; }
+    KeySet KeySet { get; }
 
     /// <summary>What it consists of here, and what holds of a write that it has acknowledged: figures compare only
     /// under equal words.</summary>

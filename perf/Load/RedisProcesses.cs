@@ -15,9 +15,9 @@ internal sealed class RedisProcesses : IStoreCluster
     private readonly int[] _ports = [.. Enumerable.Range(Child.FreePorts(Nodes, BusOffset), Nodes)];
     private bool _isCluster;
 
-    public RedisProcesses(string name, DataSet keys)
+    public RedisProcesses(string name, KeySet keys)
     {
-        (Name, DataSet) = (name, keys);
+        (Name, KeySet) = (name, keys);
         foreach (var port in _ports)
         {
             var folder = Directory.CreateDirectory(Path.Combine(_folder, $"{port}")).FullName;
@@ -30,7 +30,7 @@ internal sealed class RedisProcesses : IStoreCluster
 
     public string Name { get; }
 
-    public DataSet DataSet { get; }
+    public KeySet KeySet { get; }
 
     public string Words =>
         "cluster of three masters and three replicas; a write is on the master's disk, its replica follows later";
@@ -52,10 +52,10 @@ internal sealed class RedisProcesses : IStoreCluster
         await AllSayAsync(["INFO", "replication"], ["connected_slaves:1", "master_link_status:up"], stop);
     }
 
-    public Task FillAsync(CancellationToken stop) => RespStore.FillAsync(Endpoints, DataSet, stop);
+    public Task FillAsync(CancellationToken stop) => RespStore.FillAsync(Endpoints, KeySet, stop);
 
     public Task<BenchReport> LoadAsync(Workload load, int seconds, CancellationToken stop) =>
-        RespStore.LoadAsync(Endpoints, load, DataSet, seconds, stop);
+        RespStore.LoadAsync(Endpoints, load, KeySet, seconds, stop);
 
     public async ValueTask DisposeAsync()
     {

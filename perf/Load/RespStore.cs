@@ -8,19 +8,19 @@ internal static class RespStore
     /// <summary>Enough that every shard gets some.</summary>
     private const int ProbeKeys = 2_000;
 
-    public static Task FillAsync(IReadOnlyList<string> endpoints, DataSet keys, CancellationToken stop) =>
+    public static Task FillAsync(IReadOnlyList<string> endpoints, KeySet keys, CancellationToken stop) =>
         LoadGenerator.FillAsync(OptionsFor(Workload.Mixed, keys, endpoints), stop);
 
     /// <summary>Returns when every part of the store takes writes.</summary>
-    public static Task ProbeAsync(IReadOnlyList<string> endpoints, DataSet keys, CancellationToken stop) =>
+    public static Task ProbeAsync(IReadOnlyList<string> endpoints, KeySet keys, CancellationToken stop) =>
         FillAsync(endpoints, keys with { Keys = ProbeKeys }, stop);
 
     public static Task<BenchReport> LoadAsync(
-        IReadOnlyList<string> endpoints, Workload load, DataSet keys, int seconds, CancellationToken stop) =>
+        IReadOnlyList<string> endpoints, Workload load, KeySet keys, int seconds, CancellationToken stop) =>
         LoadGenerator.RunAsync(
             OptionsFor(load, keys, endpoints) with { Seconds = seconds, Distribution = keys.Distribution }, null, stop);
 
-    private static BenchOptions OptionsFor(Workload load, DataSet keys, IReadOnlyList<string> endpoints) => new()
+    private static BenchOptions OptionsFor(Workload load, KeySet keys, IReadOnlyList<string> endpoints) => new()
     {
         Endpoints = endpoints,
         Connections = load.Connections,

@@ -26,9 +26,9 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     /// <param name="nodes">So many nodes share the cores, each its part.</param>
     /// <param name="cores">Numbers of the cores they run on.</param>
     /// <param name="keys">What it will be filled with.</param>
-    public ShardStoreProcesses(string name, int nodes, IReadOnlyList<int> cores, DataSet keys)
+    public ShardStoreProcesses(string name, int nodes, IReadOnlyList<int> cores, KeySet keys)
     {
-        (Name, _nodes, _cores, DataSet) = (name, nodes, cores, keys);
+        (Name, _nodes, _cores, KeySet) = (name, nodes, cores, keys);
         _port = Child.FreePorts(nodes, AdminOffset, PeerOffset);
         var share = Math.Max(0.05, (double)cores.Count / nodes).ToString("F2", CultureInfo.InvariantCulture);
         _dev = new StoreProcess("taskset", "--cpu-list", string.Join(',', cores),
@@ -40,7 +40,7 @@ internal sealed class ShardStoreProcesses : IStoreCluster
 
     public string Name { get; }
 
-    public DataSet DataSet { get; }
+    public KeySet KeySet { get; }
 
     public string Words => _nodes == 1
         ? "one node; a write is on its disk"
@@ -54,13 +54,13 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     {
         await Child.KeepOffAsync(_cores);
         await Child.UntilAsync(IsReadyAsync, "shardstore is ready", stop);
-        await RespStore.ProbeAsync(Endpoints, DataSet, stop);
+        await RespStore.ProbeAsync(Endpoints, KeySet, stop);
     }
 
-    public Task FillAsync(CancellationToken stop) => RespStore.FillAsync(Endpoints, DataSet, stop);
+    public Task FillAsync(CancellationToken stop) => RespStore.FillAsync(Endpoints, KeySet, stop);
 
     public Task<BenchReport> LoadAsync(Workload load, int seconds, CancellationToken stop) =>
-        RespStore.LoadAsync(Endpoints, load, DataSet, seconds, stop);
+        RespStore.LoadAsync(Endpoints, load, KeySet, seconds, stop);
 
     public async Task<long[]> AllocatedBytesAsync()
     {

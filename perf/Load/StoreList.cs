@@ -15,7 +15,7 @@ internal static class StoreList
         new(GarnetProcess.Store, GarnetProcess.InstallAsync, keys => new GarnetProcess(keys)),
         new(EtcdProcesses.Store, () => MissingAsync("etcd"), _ => new EtcdProcesses())
         {
-            Holds = keys => keys == DataSet.Small,
+            Holds = keys => keys == KeySet.Small,
         },
     ];
 
@@ -55,8 +55,8 @@ internal static class StoreList
 /// <param name="Name">As in <c>--stores</c>.</param>
 /// <param name="MissingAsync">Why it cannot be started here; null when it can.</param>
 /// <param name="Start">Starts its processes.</param>
-internal sealed record StoreKind(string Name, Func<Task<string?>> MissingAsync, Func<DataSet, IStoreCluster> Start)
+internal sealed record StoreKind(string Name, Func<Task<string?>> MissingAsync, Func<KeySet, IStoreCluster> Start)
 {
     /// <summary>Whether it is measured with a data set.</summary>
-    public Func<DataSet, bool> Holds { get; init; } = _ => true;
+    public Func<KeySet, bool> Holds { get; init; } = _ => true;
 }

@@ -78,12 +78,14 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
         return new FasterSnapshotReceiver(directory, _options, _budget, log => _received[directory] = log);
     }
 
-    private LazyStore CreateEmpty(string directory, ulong generation)
+    private IKeyValueStore CreateEmpty(string directory, ulong generation)
     {
         string path = StoreFiles.Generation(directory, generation);
         // The first checkpoint makes the directories durable. Until then they hold nothing that a restart needs.
         Directory.CreateDirectory(path);
-        return new LazyStore(() => new FasterKeyValueStore(directory, _options, _budget,
-            ShardLog.Create(path, generation, LogShape.New(_options), _budget), newest: null));
+        return _budget.Logs < _options.EagerStoresMax ? Open() : new LazyStore(Open);
+
+        FasterKeyValueStore Open() => new(directory, _options, _budget,
+            ShardLog.Create(path, generation, LogShape.New(_options), _budget), newest: null);
     }
 }

@@ -18,7 +18,7 @@ internal sealed class LazyStore(Func<FasterKeyValueStore> open) : IKeyValueStore
     public IStoreMaintenance? Maintenance => _store;
     public StorageCorruptException? Damage => _store?.Damage;
 
-    internal FasterKeyValueStore Opened => _store ?? Open();
+    private FasterKeyValueStore Opened => _store ?? Open();
 
     public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)
     {

@@ -40,6 +40,10 @@ public sealed record StoreOptions
     /// </summary>
     internal long TotalSlackBytes { get; init; } = 64L << 20;
 
+    /// <summary>While fewer stores are open, an empty one is opened at once, so that the first writes to a cluster of
+    /// the usual size do not wait for that. Any further ones are <see cref="LazyStore"/>s. Default 64.</summary>
+    internal int EagerStoresMax { get; init; } = 64;
+
     /// <summary>If more of a log is on disk, a scan of the keys reads that part in order instead of key by key. Unit:
     /// bytes. Default 16 MiB.</summary>
     internal long ScanRandomReadBytesMax { get; init; } = 16L << 20;

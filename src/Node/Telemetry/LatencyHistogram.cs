@@ -15,6 +15,10 @@ public sealed class LatencyHistogram
     internal static readonly int BucketCount = Buckets.IndexOf(MicrosMax) + 1;
 
     private long[]? _counts;
+    private long _recorded;
+
+    /// <summary>How often <see cref="Record"/> was called, which is quicker to read than the counts.</summary>
+    public long Recorded => Volatile.Read(ref _recorded);
 
     private long[] Counts => _counts ?? Allocate();
 
@@ -23,6 +27,7 @@ public sealed class LatencyHistogram
     {
         ref var count = ref Counts[BucketOf(micros)];
         Volatile.Write(ref count, count + 1);
+        Volatile.Write(ref _recorded, _recorded + 1);
     }
 
     /// <summary>Any number of threads. Do not mix with <see cref="Record"/> on the same histogram.</summary>

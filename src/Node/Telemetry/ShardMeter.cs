@@ -47,6 +47,15 @@ public sealed class ShardMeter(int shardId)
             part.Latency.AddTo(into);
     }
 
+    /// <summary>The number of latencies that all threads have recorded.</summary>
+    public long CountLatencies()
+    {
+        var count = _own.Latency.Recorded;
+        foreach (var part in _parts)
+            count += part.Latency.Recorded;
+        return count;
+    }
+
     public ShardTotals Totals()
     {
         long reads = _own.Reads, bytesIn = _own.BytesIn, bytesOut = _own.BytesOut, cpuTicks = _own.CpuTicks;

@@ -5,7 +5,7 @@ internal sealed class ShardSampler(ShardMeter meter)
 {
     private LatencyCounts? _seen;
     private ShardTotals _last = meter.Totals();
-    private bool _wasUsed = true;
+    private long _latencies;
 
     public ShardMeter Meter { get; } = meter;
 
@@ -16,10 +16,9 @@ internal sealed class ShardSampler(ShardMeter meter)
     public ShardDemand Sample(double seconds, double ranShare, LatencyCounts scratch, LatencyCounts nodeLatency)
     {
         var totals = Meter.Totals();
-        // A request is counted before its latency is, so the histograms are read once more after the last one.
-        var isUsed = totals.Reads != _last.Reads || totals.Writes != _last.Writes;
-        var window = isUsed || _wasUsed ? WindowP99(scratch, nodeLatency) : 0;
-        _wasUsed = isUsed;
+        var latencies = Meter.CountLatencies();
+        var window = latencies == _latencies ? 0 : WindowP99(scratch, nodeLatency);
+        _latencies = latencies;
         var demand = new ShardDemand(
             Meter.ShardId, Rate(totals.Reads, _last.Reads, seconds), Rate(totals.Writes, _last.Writes, seconds))
         {
@@ -36,8 +35,6 @@ internal sealed class ShardSampler(ShardMeter meter)
     private uint WindowP99(LatencyCounts now, LatencyCounts nodeLatency)
     {
         Meter.CopyLatencyTo(now);
-        if (_seen is null && now.Total == 0)
-            return 0;
         _seen ??= new LatencyCounts();
         for (var bucket = 0; bucket < now.Counts.Length; bucket++)
         {

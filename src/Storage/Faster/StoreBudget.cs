@@ -35,7 +35,7 @@ internal sealed class StoreBudget
     /// <summary>The memory that a log may fill while it is opened, before anything is known about its use.</summary>
     public long InitialBytes => LimitFor(ownBytes: 0, share: 1.0 / Logs);
 
-    private int Logs => Math.Max(1, Volatile.Read(ref _logs));
+    public int Logs => Math.Max(1, Volatile.Read(ref _logs));
 
     /// <summary>The indexes and the read cache, which cannot be evicted.</summary>
     private long FixedBytes => Volatile.Read(ref _fixedBytes) + (Cache?.UsedBytes ?? 0);

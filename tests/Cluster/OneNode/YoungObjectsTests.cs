@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using ShardStore.Cluster.Tests.Support;
 
 namespace ShardStore.Cluster.Tests.OneNode;
@@ -22,6 +23,10 @@ public sealed class YoungObjectsTests
         var node = cluster.StartUnder(0, ["env", said]);
         await cluster.WaitReadyAsync();
         var variables = await File.ReadAllTextAsync($"/proc/{node.Id}/environ");
+        // A socket that an earlier runtime of the process has left behind refuses the connection.
+        using var diagnostics = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        var paths = Directory.GetFiles(Path.GetTempPath(), $"dotnet-diagnostic-{node.Id}-*");
+        await diagnostics.ConnectAsync(new UnixDomainSocketEndPoint(paths.MaxBy(File.GetLastWriteTime)!));
         await cluster.StopAsync(0);
         return variables.Split('\0');
     }

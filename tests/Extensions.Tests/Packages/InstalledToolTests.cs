@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Reflection.PortableExecutable;
 using ShardStore.Cluster.Tests.Forecasts;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Tests.Commands;
@@ -44,6 +45,15 @@ public sealed class InstalledToolTests(InstalledTool tool) : IClassFixture<Insta
         Assert.Equal(here, (await ToolProcess.RunAsync(tool.Program, "--version")).Checked());
         var package = Assert.Single(Directory.GetFiles(await PackedPackages.FolderAsync(), "ShardStore.?.*.nupkg"));
         Assert.Equal($"ShardStore.{here.Trim()}.nupkg", Path.GetFileName(package));
+    }
+
+    [Fact]
+    public void The_program_is_precompiled()
+    {
+        var node = Directory.GetFiles(
+            Path.GetDirectoryName(tool.Program)!, "ShardStore.Node.dll", SearchOption.AllDirectories)[0];
+        using var image = new PEReader(File.OpenRead(node));
+        Assert.NotEqual(0, image.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size);
     }
 
     [ToolFact(SilentForecast.Strace, SilentForecast.Unshare)]

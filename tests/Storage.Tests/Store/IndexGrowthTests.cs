@@ -10,7 +10,7 @@ public sealed class IndexGrowthTests : StoreTestBase
     [Fact]
     public void The_index_grows_with_the_keys_and_every_key_survives_that_and_a_restart()
     {
-        using (FasterKeyValueStore store = ((LazyStore)_engine.Create(PathOf("a"))).Opened)
+        using (FasterKeyValueStore store = (FasterKeyValueStore)_engine.Create(PathOf("a")))
         {
             Fill(store, ..(Keys / 2), 8);
             Delete(store, ..1000);

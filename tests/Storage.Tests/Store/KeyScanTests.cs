@@ -27,7 +27,7 @@ public sealed class KeyScanTests : StoreTestBase
     public void A_scan_misses_no_key_while_the_log_is_compacted_and_the_index_grows(long randomReadBytesMax)
     {
         FasterStoreEngine engine = new(Small with { ScanRandomReadBytesMax = randomReadBytesMax });
-        using FasterKeyValueStore store = ((LazyStore)engine.Create(PathOf("a"))).Opened;
+        using FasterKeyValueStore store = (FasterKeyValueStore)engine.Create(PathOf("a"));
         Fill(store, ..Keys, 600);
         Delete(store, ..100);
         int round = 0;

@@ -3,11 +3,11 @@ using ShardStore.Cli.Bench;
 namespace ShardStore.Load;
 
 /// <summary>The keys that a store is filled with, and how the loads choose among them.</summary>
-internal sealed record DataSet(string Name, int Keys, int ValueBytes, string Words)
+internal sealed record KeySet(string Name, int Keys, int ValueBytes, string Words)
 {
-    public static readonly DataSet Small = new("small", 100_000, 100, "100,000 keys of 100 bytes");
+    public static readonly KeySet Small = new("small", 100_000, 100, "100,000 keys of 100 bytes");
 
-    public static readonly DataSet[] All =
+    public static readonly KeySet[] All =
     [
         Small,
         new("1m", 1_000_000, 100, "1 million keys of 100 bytes"),
