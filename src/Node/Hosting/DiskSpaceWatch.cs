@@ -40,7 +40,8 @@ public sealed class DiskSpaceWatch : IDiskSpace, IDisposable
         _reserveBytes = reserveBytes;
         _logger = logger;
         Measure();
-        _timer = new Timer(_ => Look(), null, Period, Period);
+        _timer = new Timer(_ => Look());
+        _timer.Change(Period, Period);
     }
 
     public long FreeBytes => Interlocked.Read(ref _freeBytes);

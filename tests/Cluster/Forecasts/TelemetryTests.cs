@@ -55,18 +55,22 @@ public sealed partial class TelemetryTests : IDisposable
     [GeneratedRegex("^ENTRYPOINT (.*)$", RegexOptions.Multiline)]
     private static partial Regex EntryPoint();
 
-    /// <summary>The launcher in a folder of its own, where the build's answer is the program built beside the tests.
-    /// </summary>
+    /// <summary>The launcher in a folder of its own, where the build's answer is the program under test.</summary>
     private async Task<string[]> LauncherAsync()
     {
         var launcher = Path.Combine(_forecast.Folder, "shardstore");
         File.Copy(Path.Combine(ProgramRun.RepositoryRoot(), "shardstore"), launcher);
-        var built = Directory.CreateDirectory(Path.Combine(_forecast.Folder, "src", "Cli", "bin", "Release"));
-        File.CreateSymbolicLink(Path.Combine(built.FullName, "net10.0"), AppContext.BaseDirectory);
+        Directory.CreateDirectory(Path.Combine(_forecast.Folder, "src"));
         var tools = Directory.CreateDirectory(Path.Combine(_forecast.Folder, "tools")).FullName;
         var dotnet = (await ToolProcess.RunAsync("sh", "-c", "command -v dotnet")).Checked().Trim();
         var builder = Path.Combine(tools, "dotnet");
-        await File.WriteAllTextAsync(builder, $"#!/bin/sh\n[ \"$1\" = build ] || exec '{dotnet}' \"$@\"\n");
+        await File.WriteAllTextAsync(builder, $"""
+            #!/bin/sh
+            [ "$1" = publish ] || exec '{dotnet}' "$@"
+            while [ "$1" != -o ]; do shift; done
+            ln -s '{Path.GetDirectoryName(NodeProcess.Program)}' "$2"
+
+            """);
         (await ToolProcess.RunAsync("chmod", "+x", builder)).Checked();
         return ["env", $"PATH={tools}:{Environment.GetEnvironmentVariable("PATH")}", launcher];
     }
