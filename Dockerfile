@@ -3,10 +3,10 @@ FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
 COPY Directory.Build.props Directory.Packages.props global.json ./
 COPY src/Package.props src/
+COPY src/ReadyToRun.targets src/
 COPY src/Balancer/ShardStore.Balancer.csproj src/Balancer/
 COPY src/Client/ShardStore.Client.csproj src/Client/
 COPY src/Cli/ShardStore.Cli.csproj src/Cli/
-COPY src/Cli/ReadyToRun.targets src/Cli/
 COPY src/Node/ShardStore.Node.csproj src/Node/
 COPY src/Raft/ShardStore.Raft.csproj src/Raft/
 COPY src/Resp/ShardStore.Resp.csproj src/Resp/

@@ -34,19 +34,19 @@ public sealed class HibernationTests
     private bool HasNewLeader => Replicas.Any(group => group != _leader && group.IsReadyLeader);
 
     [Fact]
-    public void An_idle_shard_stays_asleep_and_is_rarely_ticked()
+    public void An_idle_shard_stays_asleep_and_its_loop_rarely_ticks()
     {
         var host = Node.Core!.Hosts.Of(_leader.Id);
-        var (ticks, ticked) = (0, 0);
-        host.Ticked += _ => (ticks, ticked) = (ticks + 1, ticked + (host.TickedGroups.Contains(_leader) ? 1 : 0));
+        var ticks = 0;
+        host.Ticked += _ => ticks++;
         for (var look = 0; look < 100; look++)
         {
             _calm.Run(100_000);
             Assert.True(AreAllAsleep);
         }
 
-        // It is the only group of its loop, so it makes all the checks.
-        Assert.InRange(ticked, 1, ticks * 2 / 3);
+        // A loop with a group that is awake ticks 1,000 times in these ten seconds.
+        Assert.InRange(ticks, 100, 300);
         Assert.All(_calm.Cluster.Nodes, node => Assert.False(node.Group(0)!.Raft.IsAsleep));
     }
 
