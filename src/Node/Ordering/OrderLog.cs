@@ -17,6 +17,7 @@ internal sealed class OrderLog(WriteAheadLog.Options options, OrderMachine machi
 
     // The log's wait for a flush knows one waiter.
     private readonly SemaphoreSlim _flushing = new(1, 1);
+    private long _ledTerm;
 
     ValueTask<TResult> IAuditTrail<IRaftLogEntry>.ReadAsync<TResult>(
         ILogEntryConsumer<IRaftLogEntry, TResult> reader, long startIndex, long endIndex, CancellationToken token)
@@ -67,9 +68,15 @@ internal sealed class OrderLog(WriteAheadLog.Options options, OrderMachine machi
         }
     }
 
-    /// <summary>On the leader.</summary>
+    /// <summary>On the leader, which begins its term with an empty entry. DotNext gives each entry the log's current
+    /// term, and a deposed leader stores its successor's term before it stops leading. An entry from that moment would
+    /// pass for the successor's entry at the same index, and this node would apply it instead.</summary>
     async ValueTask<long> IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(TEntry entry, CancellationToken token)
     {
+        if (entry.Length == 0 && entry.Term > Volatile.Read(ref _ledTerm))
+            Volatile.Write(ref _ledTerm, entry.Term);
+        else if (entry.Term != Volatile.Read(ref _ledTerm))
+            throw new NotLeaderException();
         await WaitForRoomAsync(entry.Length ?? EntryBytesLeast, token).ConfigureAwait(false);
         return await AppendAsync(entry, token).ConfigureAwait(false);
     }

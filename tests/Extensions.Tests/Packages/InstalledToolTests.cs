@@ -48,12 +48,12 @@ public sealed class InstalledToolTests(InstalledTool tool) : IClassFixture<Insta
     }
 
     [Fact]
-    public void The_program_is_precompiled()
+    public void The_program_has_no_machine_code_that_would_tie_it_to_one_architecture()
     {
         var node = Directory.GetFiles(
             Path.GetDirectoryName(tool.Program)!, "ShardStore.Node.dll", SearchOption.AllDirectories)[0];
         using var image = new PEReader(File.OpenRead(node));
-        Assert.NotEqual(0, image.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size);
+        Assert.Equal(0, image.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size);
     }
 
     [ToolFact(SilentForecast.Strace, SilentForecast.Unshare)]

@@ -52,6 +52,20 @@ public sealed class OrderLogTests : IAsyncLifetime, IOrderedState
         Assert.Equal("1 1 2", await TermsAsync());
     }
 
+    [Fact]
+    public async Task A_deposed_leader_adds_no_entry_that_would_pass_for_its_successors()
+    {
+        await Trail.AppendAsync(new EmptyLogEntry { Term = 1 });
+        await Trail.AppendAsync(new WholeEntry("own"u8.ToArray(), Term: 1, null, false));
+
+        await Assert.ThrowsAsync<NotLeaderException>(
+            () => Trail.AppendAsync(new WholeEntry("late"u8.ToArray(), Term: 2, null, false)).AsTask());
+
+        await ReceiveAsync(startIndex: 3, terms: [2], entryBytes: 100);
+        using var entries = await _log.ReadAsync(3, _log.LastEntryIndex);
+        Assert.Equal(100, Assert.Single(entries).Length);
+    }
+
     [Theory]
     [InlineData(1_000, 6, HeartbeatResult.ReplicatedWithLeaderTerm)]
     [InlineData(1 << 20, 4, HeartbeatResult.Replicated)]
