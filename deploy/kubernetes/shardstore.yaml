@@ -78,8 +78,8 @@ spec:
     spec:
       # The variables for the Service named shardstore would look like a node's settings.
       enableServiceLinks: false
-      # Up to 105 s for the preStop hook, and 30 s for the node to shut down.
-      terminationGracePeriodSeconds: 140
+      # Up to 115 s for the preStop hook, and 30 s for the node to shut down.
+      terminationGracePeriodSeconds: 150
       securityContext:
         runAsNonRoot: true
         runAsUser: 1654
@@ -116,10 +116,13 @@ spec:
                 echo "user prometheus on >$(cat /run/secrets/shardstore/metrics-password) +admin|view" >/tmp/users
                 export SHARDSTORE_USERS_FILE=/tmp/users
               fi
-              # Ends the maintenance that the preStop hook began, so that the node leads shards again.
+              # Ends the maintenance that the preStop hook began, so that the node leads shards again. The marker
+              # and the lock keep this from ending the next one, if the pod is stopped soon after it started.
+              rm -f /tmp/stopping
               for pause in 5 5 10 20 40 80 160 320; do
                 sleep "$pause"
-                dotnet /app/shardstore.dll ctl maintenance "$SHARDSTORE_ID" --end >/dev/null 2>&1 && break
+                flock /tmp/maintenance.lock sh -c '[ -e /tmp/stopping ] ||
+                  dotnet /app/shardstore.dll ctl maintenance "$SHARDSTORE_ID" --end' >/dev/null 2>&1 && break
               done &
               exec dotnet /app/shardstore.dll node
           env:
@@ -202,8 +205,10 @@ spec:
                   - sh
                   - -c
                   - |
+                    touch /tmp/stopping
                     timeout 90 dotnet /app/shardstore.dll ctl can-stop "$SHARDSTORE_ID" --watch
-                    timeout 10 dotnet /app/shardstore.dll ctl maintenance "$SHARDSTORE_ID" --minutes 15 --watch
+                    timeout 20 flock /tmp/maintenance.lock \
+                      dotnet /app/shardstore.dll ctl maintenance "$SHARDSTORE_ID" --minutes 15 --watch
                     # The Service needs a moment to stop sending new clients here.
                     sleep 5
           # A node derives its capacity from the limits. Without a CPU limit it would count all cores of the host.

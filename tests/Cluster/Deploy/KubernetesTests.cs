@@ -75,7 +75,9 @@ public sealed class KubernetesTests
         await WaitForAsync(3, readiness, "ready");
         await WaitForAsync(3, "/metrics", "shardstore_node_up{node=\"shardstore-3\"} 1");
 
-        Assert.Contains("shardstore-1 can be stopped", await pods.StopAsync(1));
+        var hook = await pods.StopAsync(1);
+        Assert.Contains("shardstore-1 can be stopped", hook);
+        Assert.True(hook.Contains("shardstore-1 is in maintenance", StringComparison.Ordinal), hook);
         await WaitForAsync(0, "/metrics", $"{maintenance} 1");
         pods.Start(1);
         await WaitForAsync(1, readiness, "ready");

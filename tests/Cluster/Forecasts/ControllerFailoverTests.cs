@@ -51,8 +51,9 @@ public sealed class ControllerFailoverTests : IDisposable
             () => $"{next.Count} forecasts");
         foreach (var (mine, theirs) in told.Zip(next))
             AssertSame(mine, theirs);
-        // Seconds, each with a sample of every node: the next controller has those that it heard as a follower.
-        Assert.InRange((await after.CostsAsync()).Samples, 0.9 * costs.Samples, 2 * (costs.Samples + 60));
+        // The next controller has the samples that it received as a follower. The last one may not have reached it,
+        // and counts up to 1 in a weighted sum that is only about 6 in so young a cluster.
+        Assert.InRange((await after.CostsAsync()).Samples, (0.9 * costs.Samples) - 1, 2 * (costs.Samples + 60));
         var model = await after.ModelAsync();
         Assert.Equal((1, "other", "predecessor"), (model.Acting.Number, model.Acting.Note, model.BesideIs));
         await Ctl.RunAsync(cluster.AdminPorts[(controller + 1) % cluster.Count], "model", "rollback");
