@@ -79,7 +79,8 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         _figures.Write($"0 bytes left: the node {(survived ? "went on" : "ended and was started again")}; {counts}, "
             + $"{load.KeysWritten} keys read back, {lost.Count} lost");
         Assert.Empty(lost);
-        Assert.True(counts.NotDone > 0 && counts.Acknowledged > 100, counts.ToString());
+        // A node that exits at once has refused nothing, and the client's retries outlast its restart.
+        Assert.True((counts.NotDone > 0 || !survived) && counts.Acknowledged > 100, counts.ToString());
     }
 
     /// <summary>The write that ends the node may come at any time after the last byte was gone: then it is started

@@ -74,6 +74,9 @@ public sealed class ControlPlaneTests(ITestOutputHelper output)
         Assert.Equal(["n2", "n3"], states.Where(node => node.Value == "draining").Select(node => node.Key).Order());
         Assert.Contains("7654321", await Ctl.RunAsync(cluster.AdminPorts[2], "policy", "get"));
 
+        // The drains would otherwise move replicas to the new node, which could then not be removed.
+        await api.UndrainAsync("n2");
+        await api.UndrainAsync("n3");
         await using var added = new EnteredNode(cluster, "n4", cluster.AdminPorts[1]);
         added.Start();
         await Waiting.UntilAsync(

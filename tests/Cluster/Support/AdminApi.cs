@@ -99,6 +99,12 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
         Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
     }
 
+    public async Task UndrainAsync(string node)
+    {
+        using var answer = await FirstAsync(endpoint => _http.DeleteAsync(Url(endpoint, $"nodes/{node}/drain")));
+        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+    }
+
     private Task<HttpResponseMessage> PostMigrationAsync(int shard, string from, string to) =>
         FirstAsync(endpoint => _http.PostAsJsonAsync(
             Url(endpoint, "migrations"), new MigrateRequest(shard, from, to), JsonSerializerOptions.Web));

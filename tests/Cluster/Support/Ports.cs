@@ -18,6 +18,7 @@ internal static class Ports
     private static readonly List<TcpListener> Owned = [];
 
     private static int _block;
+    private static int _drawsLeft;
 
     public static int[] Free(int count)
     {
@@ -55,9 +56,9 @@ internal static class Ports
     /// <summary>The first of so many ports of one block, whoever has them.</summary>
     private static int Draw(int count)
     {
-        // A block that is half taken has few runs left.
-        if (Taken.Count >= Owned.Count * BlockPorts / 2)
-            _block = OwnBlock();
+        // Failed draws count too, because a block with many free ports may have no run of them left.
+        if (_drawsLeft-- == 0)
+            (_block, _drawsLeft) = (OwnBlock(), BlockPorts);
         return Random.Shared.Next(_block + 1, _block + BlockPorts - count);
     }
 
