@@ -7,6 +7,7 @@ COPY src/ReadyToRun.targets src/
 COPY src/Balancer/ShardStore.Balancer.csproj src/Balancer/
 COPY src/Client/ShardStore.Client.csproj src/Client/
 COPY src/Cli/ShardStore.Cli.csproj src/Cli/
+COPY src/Engine/ShardStore.Engine.csproj src/Engine/
 COPY src/Node/ShardStore.Node.csproj src/Node/
 COPY src/Raft/ShardStore.Raft.csproj src/Raft/
 COPY src/Resp/ShardStore.Resp.csproj src/Resp/

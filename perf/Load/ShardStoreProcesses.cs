@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json;
 using ShardStore.Cli.Bench;
+using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
 
 namespace ShardStore.Load;

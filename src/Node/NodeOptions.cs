@@ -2,9 +2,6 @@ using System.Collections.Immutable;
 using System.Net;
 using Microsoft.Extensions.Logging;
 using ShardStore.Balancer;
-using ShardStore.Node.Surroundings;
-using ShardStore.Node.Tls;
-using ShardStore.Node.Users;
 
 namespace ShardStore.Node;
 
@@ -126,8 +123,36 @@ public sealed record NodeOptions
 
     public AccessOptions Access { get; init; } = new();
 
-    public SurroundingsOptions Surroundings { get; init; } = new();
+    public IntegrationOptions Surroundings { get; init; } = new();
 
     /// <summary>What of the above must agree with a cluster that exists.</summary>
     public SettingDemands Demands { get; init; } = new();
+}
+
+/// <summary>Settings that somebody gave by name. Such a value must agree with the cluster that is there; a default is
+/// only for a new one. Null: not given.</summary>
+public sealed record SettingDemands
+{
+    public int? Shards { get; init; }
+    public int? Replicas { get; init; }
+    public int? ElectionMs { get; init; }
+    public ControlPlaneKind? ControlPlane { get; init; }
+}
+
+/// <summary>Whom a node tells how it and its cluster are.</summary>
+public sealed record IntegrationOptions
+{
+    /// <summary>Where HAProxy asks for the node's weight; null: nowhere.</summary>
+    public IPEndPoint? AgentListen { get; init; }
+
+    /// <summary>What takes alerts as Alertmanager's webhooks send them; null: nobody is told. The path may be a secret.
+    /// </summary>
+    public Uri? AlertUrl { get; init; }
+
+    /// <summary>File with the bearer token for it, read anew for each message; null: none is sent.</summary>
+    public string? AlertTokenFile { get; init; }
+
+    /// <summary>What takes metrics by OTLP; null: what OpenTelemetry's own variables name, or nobody. The path may be a
+    /// secret.</summary>
+    public Uri? OtlpEndpoint { get; init; }
 }

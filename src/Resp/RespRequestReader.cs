@@ -1,4 +1,3 @@
-
 namespace ShardStore.Resp;
 
 /// <summary>Reads requests (RESP arrays and inline lines) out of bytes that may end anywhere. Resumable: bytes that

@@ -1,4 +1,3 @@
-
 namespace ShardStore.Cli.Tests;
 
 /// <summary>`ctl policy` beyond get and set.</summary>

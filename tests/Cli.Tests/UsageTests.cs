@@ -1,4 +1,3 @@
-
 namespace ShardStore.Cli.Tests;
 
 public class UsageTests

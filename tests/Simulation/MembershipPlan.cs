@@ -1,6 +1,6 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Cluster;
 using ShardStore.Node.Hosting;
+using ShardStore.Node.Metadata;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
 

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using Xunit;
 
@@ -9,7 +10,8 @@ public class ArchitectureTests
     private static readonly Dictionary<string, string[]> Imports = new()
     {
         ["Cli"] = ["Balancer", "Client", "Node", "Resp", "Storage"],
-        ["Node"] = ["Balancer", "Raft", "Resp", "Storage"],
+        ["Node"] = ["Balancer", "Engine", "Raft", "Resp", "Storage"],
+        ["Engine"] = ["Resp", "Storage"],
         ["Client"] = ["Resp"],
         ["Extensions"] = ["Client"],
         ["Raft"] = [],
@@ -70,6 +72,12 @@ public class ArchitectureTests
         }
     }
 
+    /// <summary>Of Storage, the engine uses the interfaces of a store, and never one that opens files.</summary>
+    [Fact]
+    public void The_engine_names_no_implementation_of_storage() => Assert.DoesNotContain(
+        SourceTree.Files.Where(file => file.IsIn("src/Engine")).SelectMany(file => file.Lines),
+        line => Regex.IsMatch(line, @"\b(Faster\w*|LazyStore|AppendLog|\w*FileSystem|\w*StoreEngine)\b"));
+
     private static IEnumerable<string> WithImports(string project) =>
         [project, .. Imports[project].SelectMany(WithImports)];
 
@@ -88,6 +96,7 @@ public class ArchitectureTests
     [InlineData("src/Raft")]
     [InlineData("src/Balancer")]
     [InlineData("src/Resp")]
+    [InlineData("src/Engine")]
     public void Pure_projects_have_no_time_no_chance_and_no_outside(string folder)
     {
         var findings = SourceTree.Files.Where(file => file.IsIn(folder)).SelectMany(PurityRules.Find);

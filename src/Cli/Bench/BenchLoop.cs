@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ShardStore.Node.Sockets;
 
 namespace ShardStore.Cli.Bench;
 
@@ -59,11 +60,11 @@ internal sealed class BenchLoop : IDisposable
             _connections.Add(null);
         }
         _connections[tag] = connection;
-        _epoll.Add(socket, tag);
+        _epoll.WatchLevel(socket, tag, isNew: true);
         return tag;
     }
 
-    internal void WatchRoom(int socket, int tag, bool wanted) => _epoll.WatchRoom(socket, tag, wanted);
+    internal void WatchRoom(int socket, int tag, bool wanted) => _epoll.WatchLevel(socket, tag, isNew: false, wanted);
 
     internal void Forget(int tag)
     {
@@ -121,11 +122,11 @@ internal sealed class BenchLoop : IDisposable
     private void Serve(long until)
     {
         var ticks = Math.Max(0, until - Now);
-        var ready = _epoll.Wait(ticks * (NanosATick / Stopwatch.Frequency));
+        var ready = _epoll.WaitNanos(ticks * (NanosATick / Stopwatch.Frequency));
         for (var i = 0; i < ready; i++)
         {
-            var (tag, hasRoom) = _epoll.ReadyAt(i);
-            _connections[tag]?.OnReady(hasRoom);
+            var tag = _epoll.At(i, out var events);
+            _connections[tag]?.OnReady(events.HasFlag(SocketEvents.Writable));
         }
     }
 }

@@ -70,3 +70,23 @@ internal sealed class BenchRun : IDisposable
 
     public void Dispose() => Topology.Dispose();
 }
+
+/// <summary>All slots alike.</summary>
+internal sealed class EvenDemand(BenchOptions options) : ISlotDemand
+{
+    public double RateAt(double elapsedS) => options.RatePerSecond;
+
+    public (int First, int Last) NextRange(Random random, double elapsedS) => (0, HashSlot.Count - 1);
+}
+
+/// <summary>Four operations of five go to one slot range, the others anywhere.</summary>
+internal sealed class HotspotDemand(BenchOptions options) : ISlotDemand
+{
+    private const double HotShare = 0.8;
+
+    public double RateAt(double elapsedS) => options.RatePerSecond;
+
+    public (int First, int Last) NextRange(Random random, double elapsedS) => random.NextDouble() < HotShare
+        ? (options.HotSlotFirst, options.HotSlotLast)
+        : (0, HashSlot.Count - 1);
+}

@@ -132,3 +132,20 @@ public static class LoadGenerator
             [.. readers.SelectMany(reader => reader.Lost).Take(examplesMax)]);
     }
 }
+
+/// <summary>What one second of a run brought.</summary>
+public sealed record BenchProgress(
+    int Second, long OpsPerSecond, double LatencyMsP50, double LatencyMsP99, long Errors, long Moved)
+{
+    /// <summary>One line for a terminal or a log.</summary>
+    public override string ToString() =>
+        $"{Second,4} s  {OpsPerSecond,9:N0} ops/s  p50 {LatencyMsP50,7:F2} ms  p99 {LatencyMsP99,7:F2} ms  "
+        + $"errors {Errors}  moved {Moved}";
+}
+
+/// <summary>What reading everything back found.</summary>
+/// <param name="Keys">Keys with at least one acknowledged write.</param>
+/// <param name="Lost">Keys whose value is older than their last acknowledged write, or gone.</param>
+/// <param name="Unreadable">Keys that could not be read back, so nothing is known about them.</param>
+/// <param name="Examples">Some of the lost ones, with what was expected and found.</param>
+public sealed record VerifyOutcome(long Keys, long Lost, long Unreadable, IReadOnlyList<string> Examples);

@@ -2,7 +2,7 @@ using System.CommandLine;
 using ShardStore.Cli.Settings;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using Spectre.Console;
 
 namespace ShardStore.Cli.Ctl;

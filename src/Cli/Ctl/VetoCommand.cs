@@ -1,8 +1,7 @@
 using System.CommandLine;
 using ShardStore.Cli.Settings;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Balancing;
-using Spectre.Console;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Cli.Ctl;
 

@@ -3,11 +3,9 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 using ShardStore.Balancer;
 using ShardStore.Cli.Dev;
-using ShardStore.Node;
-using ShardStore.Node.Admin;
 using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
 using ShardStore.Node.Hosting;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
 
 namespace ShardStore.Cli.Demo;

@@ -1,7 +1,6 @@
 using ShardStore.Balancer;
-using ShardStore.Node;
 using ShardStore.Node.Clocks;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Cli.Demo;
 

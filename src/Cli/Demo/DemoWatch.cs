@@ -1,5 +1,4 @@
 using ShardStore.Balancer;
-using ShardStore.Node;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Telemetry;
 
@@ -70,3 +69,10 @@ internal sealed class DemoWatch(DemoCluster cluster, DemoLoad load, int hotNode)
         Notice = new DemoNotice(load.ElapsedS, breachS, row.Explanation);
     }
 }
+
+/// <summary>One second of a node: CPU as a share of its cores, taken at <paramref name="AtS"/>.</summary>
+internal readonly record struct CpuSample(double AtS, int Node, double Share);
+
+/// <summary>When a controller first proposed to take load off the hot node, and why. <paramref name="OverloadS"/>: when
+/// it expected the overload; null when it was there already.</summary>
+public sealed record DemoNotice(double AtS, double? OverloadS, string Why);

@@ -1,4 +1,5 @@
 using System.Net;
+using ShardStore.Node;
 using ShardStore.Node.Tls;
 
 namespace ShardStore.Cli.Dev;

@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Runtime.InteropServices;
 using ShardStore.Cli.Settings;
 using ShardStore.Node;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Server;
-using ShardStore.Node.Tls;
 
 namespace ShardStore.Cli.Dev;
 
@@ -140,4 +140,16 @@ public sealed class DevProcesses(IReadOnlyList<NodeOptions> nodes)
     }
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
+}
+
+/// <summary>SIGTERM, which .NET cannot send: it only knows how to kill.</summary>
+internal static partial class Signals
+{
+    private const int Sigterm = 15;
+
+    /// <summary>Asks a process to end. One that has ended already is no error.</summary>
+    public static void Terminate(Process process) => _ = Kill(process.Id, Sigterm);
+
+    [LibraryImport("libc", EntryPoint = "kill")]
+    private static partial int Kill(int pid, int signal);
 }

@@ -75,3 +75,10 @@ internal sealed partial class CellTime(DateOrder order, TimeZoneInfo zone)
     [GeneratedRegex(@"(:|T)\d\d.*(Z|UTC|GMT|[+-]\d\d:?\d\d)$", RegexOptions.IgnoreCase)]
     private static partial Regex Zone();
 }
+
+/// <summary>What stands first in a date such as 05/01/2026.</summary>
+internal enum DateOrder
+{
+    Day,
+    Month,
+}

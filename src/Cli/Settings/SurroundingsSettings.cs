@@ -1,6 +1,5 @@
 using System.Net;
 using ShardStore.Node;
-using ShardStore.Node.Surroundings;
 using static ShardStore.Cli.Settings.SettingKinds;
 
 namespace ShardStore.Cli.Settings;
@@ -32,7 +31,7 @@ public static class SurroundingsSettings
 
     public static IReadOnlyList<Setting> All { get; } = [AgentListen, AlertUrl, AlertTokenFile, OtlpEndpoint];
 
-    internal static SurroundingsOptions Read(SettingValues values) => new()
+    internal static IntegrationOptions Read(SettingValues values) => new()
     {
         AgentListen = AgentAddress(values),
         AlertUrl = Receiver(values, AlertUrl, $"put a token into --{AlertTokenFile.Name}"),

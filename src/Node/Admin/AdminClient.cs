@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Tls;
 
 namespace ShardStore.Node.Admin;
 
@@ -135,4 +136,30 @@ public sealed class AdminClient : IDisposable
 
     private AdminProblemException NotOurs() =>
         new($"{Root} did not respond with ShardStore's JSON; check that it is the admin port of a node");
+}
+
+/// <summary>The connection settings that every client of the admin API shares.</summary>
+internal static class AdminHttp
+{
+    /// <summary>Requests carry passwords and tickets, so they go to the named node only: never through the proxy in
+    /// HTTP_PROXY and its relatives, and never after a redirect.</summary>
+    public static SocketsHttpHandler NewHandler(TimeSpan? connectTimeout = null) => new()
+    {
+        UseProxy = false,
+        AllowAutoRedirect = false,
+        SslOptions = AdminTrust.Options,
+        ConnectTimeout = connectTimeout ?? Timeout.InfiniteTimeSpan,
+        PooledConnectionLifetime = TimeSpan.FromMinutes(1),
+    };
+}
+
+/// <summary>The admin API refused or did not answer. The message is one line for the operator.</summary>
+public sealed class AdminProblemException(string message) : Exception(message)
+{
+    /// <summary>What kind of refusal it is, as <see cref="Contracts.ProblemView.Type"/> has it; null: no answer came.
+    /// </summary>
+    public string? Type { get; init; }
+
+    /// <summary>The cluster has said no, so that asking again is no use.</summary>
+    public bool IsFinal { get; init; }
 }

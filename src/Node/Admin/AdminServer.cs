@@ -118,3 +118,11 @@ public sealed class AdminServer : IAsyncDisposable
         return new IPEndPoint(IPAddress.Parse(bound.Host.Trim('[', ']')), bound.Port);
     }
 }
+
+/// <summary>The web host would stop by itself on Ctrl-C and SIGTERM; the node decides when its API goes.</summary>
+internal sealed class NoSignals : IHostLifetime
+{
+    public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+}

@@ -2,9 +2,8 @@ using System.Globalization;
 using ShardStore.Balancer;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
 using ShardStore.Node.Events;
-using ShardStore.Node.Hosting;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Routing;
 
 namespace ShardStore.Node.Admin;

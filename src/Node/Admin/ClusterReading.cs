@@ -1,7 +1,7 @@
 using ShardStore.Balancer;
 using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
 using ShardStore.Node.Events;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
 
 namespace ShardStore.Node.Admin;
@@ -46,7 +46,7 @@ internal sealed class ClusterReading
     public string ControlPlane => ControlPlaneKinds.Of(_source.PeerClusterId).ToString().ToLowerInvariant();
 
     /// <summary>Includes nodes that were removed recently.</summary>
-    public NodeNames Names => _names ??= new NodeNames(View);
+    public NodeNames Names => _names ??= View.Names();
 
     public BalancingPolicy Policy =>
         field ??= View.Policy is { } set ? PolicyDocument.Parse(set.Json) : _source.DefaultPolicy;

@@ -4,6 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
 using ShardStore.Node.Admin.Access;
 using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin;
 
@@ -99,10 +100,10 @@ internal sealed class ControllerRelay(string selfName) : IDisposable
     }
 
     /// <summary>None where nobody had to log in: that is for the other node to see, too.</summary>
-    private static PassedOn? TicketOf(HttpContext http) => Caller.Of(http) switch
+    private static ForwardingTicket? TicketOf(HttpContext http) => Caller.Of(http) switch
     {
-        null => PassedOn.Begin(NameOf(http.Request), user: ""),
-        { IsProven: true } caller => PassedOn.Begin(NameOf(http.Request), caller.Name),
+        null => ForwardingTicket.Begin(NameOf(http.Request), user: ""),
+        { IsProven: true } caller => ForwardingTicket.Begin(NameOf(http.Request), caller.Name),
         _ => null,
     };
 

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Sockets;
 using ShardStore.Node.Tls;
 
 namespace ShardStore.Node.Admin;

@@ -1,9 +1,8 @@
 using ShardStore.Balancer;
+using ShardStore.Engine;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Cluster;
 using ShardStore.Node.Events;
-using ShardStore.Node.Hosting;
-using ShardStore.Node.Migration;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin;
 

@@ -1,5 +1,6 @@
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Routing;
 

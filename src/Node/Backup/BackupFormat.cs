@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 using ShardStore.Storage;
@@ -103,4 +104,49 @@ internal static class BackupFormat
     public static bool IsEnd(ReadOnlySpan<byte> bytes, int chunkCount) =>
         BinaryPrimitives.ReadUInt32LittleEndian(bytes) == EndMagic
         && BinaryPrimitives.ReadInt32LittleEndian(bytes[4..]) == chunkCount;
+}
+
+/// <summary>What a shard's backup begins with: whose content it is, and as of when.</summary>
+internal sealed record BackupHead
+{
+    public required string ClusterId { get; init; }
+    public required int Shard { get; init; }
+    public required int FirstSlot { get; init; }
+    public required int LastSlot { get; init; }
+
+    /// <summary>Raft index up to which entries are in the content, and the term of that entry.</summary>
+    public required ulong Index { get; init; }
+    public required ulong Term { get; init; }
+
+    /// <summary>At that index a leader had acknowledged everything that was ever acknowledged before the backup of this
+    /// shard began. Never above <see cref="Index"/>.</summary>
+    public required ulong ConfirmedIndex { get; init; }
+
+    public required ulong ContentHash { get; init; }
+    public required int ChunkCount { get; init; }
+
+    /// <summary>Bytes of the chunks before compression.</summary>
+    public required long TotalBytes { get; init; }
+}
+
+/// <summary>Streams one checkpoint, a chunk in memory at a time: who reads slowly is waited for.</summary>
+internal static class BackupWriter
+{
+    public static async Task WriteAsync(
+        Stream into, BackupHead head, ISnapshotSource source, CancellationToken stop)
+    {
+        await into.WriteAsync(BackupFormat.WriteHead(head), stop);
+        var chunk = new ArrayBufferWriter<byte>(BackupFormat.ChunkBytesMax);
+        var length = new byte[BackupFormat.LengthBytes];
+        for (var number = 0; number < head.ChunkCount; number++)
+        {
+            chunk.ResetWrittenCount();
+            source.ReadChunk(number, chunk);
+            BinaryPrimitives.WriteInt32LittleEndian(length, chunk.WrittenCount);
+            await into.WriteAsync(length, stop);
+            await into.WriteAsync(chunk.WrittenMemory, stop);
+        }
+        await into.WriteAsync(BackupFormat.WriteEnd(head.ChunkCount), stop);
+        await into.FlushAsync(stop);
+    }
 }

@@ -1,3 +1,4 @@
+using ShardStore.Engine;
 using ShardStore.Node.Replication;
 using ShardStore.Raft;
 using ShardStore.Storage;
@@ -110,7 +111,7 @@ public sealed class ShardBackups(ReplicaHosts hosts)
         var proposal = new HashProposal(found => done.TrySetResult(found is { } at
             ? new Marker(null) { Index = at.Index, Hash = at.Hash }
             : new Marker(NotNow($"shard {shard} changed its leader during the request"))));
-        var result = group.Propose(new byte[] { ShardReplica.HashMarker }, proposal, out _);
+        var result = group.Propose(EntryCodec.Marker, proposal, out _);
         if (result == ProposeResult.NotLeader)
             done.TrySetResult(new Marker(NotLed(shard)));
         else if (result != ProposeResult.Ok)
@@ -128,4 +129,42 @@ public sealed class ShardBackups(ReplicaHosts hosts)
         public ulong Index { get; init; }
         public ulong Hash { get; init; }
     }
+}
+
+/// <summary>What the caller of a backup has already, by content hash. <paramref name="IsAny"/>: whatever it is, it is
+/// not wanted again.</summary>
+public sealed record KnownContent(IReadOnlyList<ulong> Hashes, bool IsAny = false)
+{
+    public static readonly KnownContent None = new([]);
+
+    public bool Has(ulong hash) => IsAny || Hashes.Contains(hash);
+}
+
+public enum BackupAnswerKind
+{
+    /// <summary>The checkpoint is open; whoever got the answer closes it.</summary>
+    Opened,
+    /// <summary>The content is what the caller has already.</summary>
+    Unchanged,
+    /// <summary>Another node leads the shard, or none.</summary>
+    NotLed,
+    /// <summary>It may be asked again.</summary>
+    NotNow,
+}
+
+/// <summary>What a node has to offer to a backup of one of its shards.</summary>
+public sealed record BackupAnswer(BackupAnswerKind Kind)
+{
+    /// <summary>Everything acknowledged before the question is at or below this index.</summary>
+    public ulong ConfirmedIndex { get; init; }
+
+    /// <summary>Of what has not changed.</summary>
+    public ulong ContentHash { get; init; }
+
+    public ISnapshotSource? Source { get; init; }
+
+    /// <summary>Who leads, as far as this node knows; 0 = nobody.</summary>
+    public int LeaderNode { get; init; }
+
+    public string Reason { get; init; } = "";
 }

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using ShardStore.Balancer;
 using ShardStore.Balancer.Learning;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Balancing;
 

@@ -1,6 +1,6 @@
 using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Balancing;
 

@@ -1,5 +1,5 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
 
 namespace ShardStore.Node.Balancing;

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using ShardStore.Balancer;
-using ShardStore.Node.Cluster;
+using ShardStore.Engine;
 
 namespace ShardStore.Node.Balancing;
 

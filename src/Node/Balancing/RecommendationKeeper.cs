@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ShardStore.Balancer;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Balancing;
 

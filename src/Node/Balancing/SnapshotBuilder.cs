@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardStore.Balancer;
-using ShardStore.Node.Cluster;
+using ShardStore.Engine;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Transport;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Text;
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Channels;
@@ -166,4 +166,28 @@ public sealed class ChannelBoard
             return writer.Written.ToArray();
         }
     }
+}
+
+/// <summary>A connection that listens to channels.</summary>
+public interface ISubscriber
+{
+    /// <summary>RESP version that it is written to in.</summary>
+    int Protocol { get; }
+
+    /// <summary>Any thread; never blocks. The bytes are shared and never change. Who does not keep up is closed.
+    /// </summary>
+    void Push(byte[] message);
+
+    /// <summary>Closes the connection. False if it was already closing. Any thread.</summary>
+    bool TryDisconnect();
+}
+
+/// <summary>Channels of one name are two when their kinds differ. Between nodes: never renumber.</summary>
+public enum ChannelKind : byte
+{
+    /// <summary>Of SUBSCRIBE and PSUBSCRIBE.</summary>
+    Plain = 1,
+
+    /// <summary>Of SSUBSCRIBE: belongs to the slot of its name.</summary>
+    Sharded = 2,
 }

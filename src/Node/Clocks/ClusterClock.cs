@@ -173,3 +173,7 @@ public sealed class ClusterClock(IClock machine) : IClock
 
     private readonly record struct Heard(long Machine, long? Settled, long AtMicros);
 }
+
+/// <summary>What a member tells of its clocks, in Unix milliseconds: that of its machine, and the time it lives by; 0
+/// while it has not settled on one.</summary>
+public readonly record struct ClockReading(long MachineMs, long SettledMs);

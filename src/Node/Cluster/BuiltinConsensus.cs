@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Raft;
 
@@ -30,7 +31,7 @@ public sealed class BuiltinConsensus : IMetaConsensus
 
     public bool HasRecovered => _group.Raft.AppliedIndex >= _recoveredLast;
 
-    public int VotersMax => ClusterFounding.MetaVotersMax;
+    public int VotersMax => BootstrapLayout.MetaVotersMax;
 
     public bool IsCurrent
     {
@@ -60,7 +61,7 @@ public sealed class BuiltinConsensus : IMetaConsensus
     /// <param name="control">Takes proposals to the leader.</param>
     public static MetaGroup Open(ReplicaHost host, int nodes, ControlPlane control)
     {
-        var (group, machine) = new ReplicaFactory(host).OpenMeta(ClusterFounding.MetaConfiguration(nodes));
+        var (group, machine) = new ReplicaFactory(host).OpenMeta(BootstrapLayout.MetaConfiguration(nodes));
         return new MetaGroup(host.Options.Node, new BuiltinConsensus(host, group), machine, control);
     }
 
@@ -107,13 +108,13 @@ public sealed class BuiltinConsensus : IMetaConsensus
         void Add(MembershipStepKind kind, int node)
         {
             if (node != 0)
-                steps.Add(new MembershipStep(kind, ClusterFounding.MetaReplica(node)));
+                steps.Add(new MembershipStep(kind, BootstrapLayout.MetaReplica(node)));
         }
     }
 
     public void HandOver(int node)
     {
-        _group.Raft.TransferLeadership(ClusterFounding.MetaReplica(node), _host.NowMicros);
+        _group.Raft.TransferLeadership(BootstrapLayout.MetaReplica(node), _host.NowMicros);
         _host.MarkDirty(_group);
     }
 

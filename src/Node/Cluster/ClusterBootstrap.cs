@@ -1,3 +1,5 @@
+using ShardStore.Engine;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 
 namespace ShardStore.Node.Cluster;

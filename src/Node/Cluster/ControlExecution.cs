@@ -1,5 +1,6 @@
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
 using ShardStore.Node.Replication;
+using ShardStore.Node.Requests;
 
 namespace ShardStore.Node.Cluster;
 
@@ -18,8 +19,8 @@ internal sealed class ControlExecution(ReplicaHost host, ControlRequest question
         request.Prepare(question.Protocol);
         foreach (var argument in question.Arguments)
             request.Arguments.Add(argument);
-        var spec = request.Arguments.Count == 0 ? null : CommandTable.Resolve(request.Arguments.List);
-        if (spec?.OnShard is null)
+        var spec = request.Arguments.Count == 0 ? null : ShardCommands.Table.Resolve(request.Arguments.List);
+        if (spec is not { RunsOnShard: true })
         {
             done(ControlPlane.Failure(question.Id, "not a command for a shard"));
             return;

@@ -1,4 +1,5 @@
-using ShardStore.Node.Admin.Access;
+using ShardStore.Engine;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 
 namespace ShardStore.Node.Cluster;
@@ -21,7 +22,7 @@ public sealed class ControlHandler(ReplicaHosts hosts, MetaGroup meta, string zo
         }
         if (request.Kind == ControlKind.TellAsker)
         {
-            done(AskerTeller.Answer(request));
+            done(ForwardedUser.Answer(request));
             return;
         }
         if (request.Kind == ControlKind.UsersVersion)
@@ -37,7 +38,7 @@ public sealed class ControlHandler(ReplicaHosts hosts, MetaGroup meta, string zo
     /// <summary>How far the cluster's own state is, is for its consensus to say.</summary>
     private ControlReply AsOrdered(ControlReply reply, ControlRequest request)
     {
-        if (request.Shard != (int)ClusterFounding.MetaGroup || reply.Status is not { } status)
+        if (request.Shard != (int)BootstrapLayout.MetaGroup || reply.Status is not { } status)
             return reply;
         // A new leader may not have applied all that was committed before its term. A starting node that caught up
         // only that far would serve clients with outdated users.

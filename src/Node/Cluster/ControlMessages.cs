@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Cluster;
 
@@ -89,3 +91,7 @@ public sealed record ControlReply
     /// <summary>Not <see cref="Ok"/>, but it may have been done all the same.</summary>
     public bool MayBeDone { get; init; }
 }
+
+[JsonSerializable(typeof(ControlRequest))]
+[JsonSerializable(typeof(ControlReply))]
+internal sealed partial class ControlJson : JsonSerializerContext;

@@ -1,11 +1,12 @@
 using System.Text.Json;
-using ShardStore.Node.Replication;
+using ShardStore.Node.Clocks;
+using ShardStore.Node.Transport;
 
 namespace ShardStore.Node.Cluster;
 
 /// <summary>Requests from node to node that are not consensus: each is answered once, or times out. Owned by the
 /// loop.</summary>
-public sealed class ControlPlane(ReplicaHost host)
+public sealed class ControlPlane(int self, IClock clock, IPeerTransport transport, ulong seed)
 {
     public const ulong RequestChannel = 2;
     public const ulong ReplyChannel = 3;
@@ -14,7 +15,7 @@ public sealed class ControlPlane(ReplicaHost host)
     private readonly Dictionary<ulong, (int Node, Action<ControlReply> Done, long DeadlineMicros)> _waiting = [];
 
     // Starts at a random place: the answer to a question of this node's last process must not fit one of ours.
-    private ulong _nextId = host.NextSeed();
+    private ulong _nextId = seed;
 
     /// <summary>Answers a request on this node; set by the part that can.</summary>
     public Action<ControlRequest, Action<ControlReply>> Handler { get; set; } =
@@ -25,18 +26,18 @@ public sealed class ControlPlane(ReplicaHost host)
     public void Ask(int node, ControlRequest request, Action<ControlReply> done)
     {
         request = request with { Id = ++_nextId };
-        if (node == host.Options.Node)
+        if (node == self)
         {
             Handler(request, done);
             return;
         }
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(request, MetaJson.Default.ControlRequest);
-        if (_waiting.Count >= WaitingMax || !host.Transport.SendBulk(node, RequestChannel, bytes))
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(request, ControlJson.Default.ControlRequest);
+        if (_waiting.Count >= WaitingMax || !transport.SendBulk(node, RequestChannel, bytes))
         {
             done(Failure(request.Id, $"node {node} cannot be reached"));
             return;
         }
-        _waiting[request.Id] = (node, done, host.NowMicros + TimeoutMicros);
+        _waiting[request.Id] = (node, done, clock.MonotonicMicros + TimeoutMicros);
     }
 
     /// <summary>Bytes of one of the two channels.</summary>
@@ -44,10 +45,10 @@ public sealed class ControlPlane(ReplicaHost host)
     {
         if (channel == RequestChannel)
         {
-            if (Read(bytes, MetaJson.Default.ControlRequest) is { } request)
+            if (Read(bytes, ControlJson.Default.ControlRequest) is { } request)
                 Handler(request, reply => Answer(fromNode, request.Id, reply));
         }
-        else if (Read(bytes, MetaJson.Default.ControlReply) is { } reply
+        else if (Read(bytes, ControlJson.Default.ControlReply) is { } reply
             && _waiting.TryGetValue(reply.Id, out var waiting) && waiting.Node == fromNode
             && _waiting.Remove(reply.Id))
         {
@@ -70,9 +71,9 @@ public sealed class ControlPlane(ReplicaHost host)
 
     private void Answer(int node, ulong id, ControlReply reply)
     {
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(reply with { Id = id }, MetaJson.Default.ControlReply);
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(reply with { Id = id }, ControlJson.Default.ControlReply);
         // A reply that cannot be sent is a time-out for the asker, who asks again.
-        host.Transport.SendBulk(node, ReplyChannel, bytes);
+        transport.SendBulk(node, ReplyChannel, bytes);
     }
 
     internal static T? Read<T>(ReadOnlyMemory<byte> bytes, System.Text.Json.Serialization.Metadata.JsonTypeInfo<T> type)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardStore.Node.Events;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Cluster;
 

@@ -1,3 +1,5 @@
+using ShardStore.Node.Metadata;
+
 namespace ShardStore.Node.Cluster;
 
 /// <summary>Puts the changes of the cluster's own state into one order for all nodes. All that a node knows of whoever

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 
 namespace ShardStore.Node.Cluster;
@@ -20,7 +21,7 @@ public sealed class LeaderReporter(ReplicaHost host, MetaLink meta)
         for (var i = 0; i < host.TickedGroups.Count; i++)
         {
             var group = host.TickedGroups[i];
-            if (group.Id == ClusterFounding.MetaGroup || !group.IsReadyLeader)
+            if (group.Id == BootstrapLayout.MetaGroup || !group.IsReadyLeader)
                 continue;
             var term = group.Raft.Term.Value;
             if (!meta.Record.Shards.TryGetValue((int)group.Id, out var shard) || shard.LeaderTerm >= term)

@@ -1,11 +1,12 @@
-using ShardStore.Node.Replication;
+using ShardStore.Engine;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Cluster;
 
 /// <summary>Sees that this node knows which commands the others read. Each reports that itself when it starts, but a
 /// replica of an older release does not keep it: after its own upgrade this node asks, and reports for them. First
 /// loop.</summary>
-public sealed class LevelKeeper(ReplicaHost host, MetaGroup meta, ControlPlane control)
+public sealed class LevelKeeper(int self, MetaGroup meta, ControlPlane control)
 {
     /// <summary>Longer than a node that has just started takes to report itself.</summary>
     private const long PeriodMicros = 5_000_000;
@@ -28,7 +29,7 @@ public sealed class LevelKeeper(ReplicaHost host, MetaGroup meta, ControlPlane c
             return;
         var node = behind.FirstOrDefault(node => node.Number > _asked) ?? behind[0];
         _asked = node.Number;
-        if (node.Number != host.Options.Node)
+        if (node.Number != self)
             control.Ask(node.Number, new ControlRequest { Id = 0, Kind = ControlKind.TellLevel }, OnAnswer);
     }
 
@@ -44,5 +45,5 @@ public sealed class LevelKeeper(ReplicaHost host, MetaGroup meta, ControlPlane c
 
     /// <summary>They were lost in the same way. A node that finds itself reported without them reports anew.</summary>
     private bool LacksLimits(NodeRecord node) => node.Limits is null && !_reminded.Contains(node.Number)
-        && meta.State.Nodes.GetValueOrDefault(host.Options.Node)?.Limits is not null;
+        && meta.State.Nodes.GetValueOrDefault(self)?.Limits is not null;
 }

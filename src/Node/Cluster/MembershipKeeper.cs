@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ShardStore.Node.Migration;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Raft;
 
@@ -11,7 +11,7 @@ namespace ShardStore.Node.Cluster;
 /// Ids are never used again, so a member that this node's state knows of, and no record names, is gone for good,
 /// however old that state is. A voter is added only on a record that the controller has confirmed, because an old one
 /// may name a replica that has been moved away and deleted since.</summary>
-public sealed class MembershipKeeper(ReplicaHost host, MetaLink meta, MigrationPace pace)
+public sealed class MembershipKeeper(ReplicaHost host, MetaLink meta, MigrationTiming pace)
 {
     private const long LookMicros = 250_000;
     private readonly Dictionary<ulong, long> _strayingSince = [];
@@ -27,7 +27,7 @@ public sealed class MembershipKeeper(ReplicaHost host, MetaLink meta, MigrationP
         {
             // A group that is asleep may not be ticked when the next look is due.
             var group = host.TickedGroups[i];
-            if (group.Id != ClusterFounding.MetaGroup && (isDue || group.Raft.IsAsleep))
+            if (group.Id != BootstrapLayout.MetaGroup && (isDue || group.Raft.IsAsleep))
                 Look(group, nowMicros);
         }
     }
@@ -86,6 +86,6 @@ public sealed class MembershipKeeper(ReplicaHost host, MetaLink meta, MigrationP
     }
 
     private bool IsGone(ReplicaId member, ShardRecord shard) =>
-        ClusterFounding.IncarnationOf(member) < meta.Record.NextReplica
+        BootstrapLayout.IncarnationOf(member) < meta.Record.NextReplica
         && !shard.Replicas.Any(replica => replica.ReplicaId == member.Value);
 }

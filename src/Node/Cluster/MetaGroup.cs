@@ -1,9 +1,15 @@
+using ShardStore.Node.Metadata;
+using ShardStore.Node.Replication;
+using ShardStore.Node.Routing;
+
 namespace ShardStore.Node.Cluster;
 
 /// <summary>The cluster's own state on this node, and the way any node changes it.</summary>
 public sealed class MetaGroup(
     int node, IMetaConsensus consensus, MetaStateMachine machine, ControlPlane control)
 {
+    private const int EndedShown = 100;
+
     public IMetaConsensus Consensus => consensus;
 
     public MetaStateMachine Machine => machine;
@@ -26,6 +32,28 @@ public sealed class MetaGroup(
             ProposeThere(command, done);
     }
 
+    public MetaView View(ShardMap map) => new()
+    {
+        IsLeader = IsLeader,
+        LeaderNode = LeaderNode,
+        Voters = consensus.Members.Voters,
+        Map = map,
+        Nodes = [.. State.Nodes.Values],
+        Shards = [.. State.Shards.Values],
+        Migrations = [.. State.Migrations.Values.Where(
+            (migration, at) => !migration.IsOver || at >= State.Migrations.Count - EndedShown)],
+        RecordedMigrations = [.. State.Migrations.Values],
+        ReplicaCount = State.ReplicaCount,
+        Level = State.Level,
+        Events = [.. State.Events.Values],
+        Policy = State.Policy,
+        Policies = [.. State.Policies.Values],
+        Learning = State.Learning,
+        Models = State.Models,
+        Recommendations = [.. State.Recommendations.Values],
+        ModelBytes = State.ModelBytes,
+    };
+
     private void ProposeThere(MetaCommand command, Action<MetaResult> done)
     {
         var request = new ControlRequest { Id = 0, Kind = ControlKind.ProposeMeta, Command = command };
@@ -33,3 +61,7 @@ public sealed class MetaGroup(
             reply.Meta ?? (reply.MayBeDone ? MetaResult.Undecided(reply.Error) : MetaResult.NotProposed(reply.Error))));
     }
 }
+
+/// <summary>What a part needs to read and change the metadata. Only <paramref name="Routing"/> and posting to
+/// <paramref name="Host"/> are safe outside the first loop.</summary>
+public sealed record MetadataAccess(ReplicaHost Host, MetaGroup Meta, ControlPlane Control, IClusterView Routing);

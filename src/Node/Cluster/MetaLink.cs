@@ -1,3 +1,4 @@
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 
 namespace ShardStore.Node.Cluster;
@@ -52,7 +53,7 @@ public sealed class MetaLink
         {
             Id = 0,
             Kind = ControlKind.ShardStatus,
-            Shard = (int)ClusterFounding.MetaGroup,
+            Shard = (int)BootstrapLayout.MetaGroup,
         };
         _control.Ask(meta.LeaderNode, request, reply =>
         {

@@ -1,4 +1,5 @@
-using ShardStore.Node.Replication;
+using ShardStore.Node.Clocks;
+using ShardStore.Node.Transport;
 
 namespace ShardStore.Node.Cluster;
 
@@ -6,7 +7,7 @@ namespace ShardStore.Node.Cluster;
 /// listens, who was removed leaves, and as long as voters are missing the listener that is furthest becomes one. A dead
 /// node loses its vote once its shards have been rebuilt elsewhere, so that the metadata survives the next failure as
 /// they do. One change at a time, from what is on record, so a new leader goes on where the old one stopped.</summary>
-public sealed class MetaMembersKeeper(ReplicaHost host, MetaGroup meta)
+public sealed class MetaMembersKeeper(int self, IClock clock, IPeerTransport transport, MetaGroup meta)
 {
     private const long LookMicros = 250_000;
 
@@ -19,7 +20,6 @@ public sealed class MetaMembersKeeper(ReplicaHost host, MetaGroup meta)
     private readonly Dictionary<int, long> _awaySinceMicros = [];
     private long _nextLookMicros;
 
-    private int Self => host.Options.Node;
 
     public void Tick(long nowMicros)
     {
@@ -30,10 +30,10 @@ public sealed class MetaMembersKeeper(ReplicaHost host, MetaGroup meta)
         if (!meta.IsLeader || meta.Consensus.Members is not { IsChanging: false } members)
             return;
         // A leader that is no member any more, or is about to stop, gives the group away first.
-        var successors = members.Voters.Where(voter => voter != Self && (IsRemoved(Self) || !IsLeaving(voter)));
-        if (IsLeaving(Self) && Furthest(successors) is not 0 and var next)
+        var successors = members.Voters.Where(voter => voter != self && (IsRemoved(self) || !IsLeaving(voter)));
+        if (IsLeaving(self) && Furthest(successors) is not 0 and var next)
             meta.Consensus.HandOver(next);
-        else if (!IsRemoved(Self) && ChangeOf(members, nowMicros) is var change && change != default)
+        else if (!IsRemoved(self) && ChangeOf(members, nowMicros) is var change && change != default)
             meta.Consensus.Change(change);
     }
 
@@ -41,7 +41,7 @@ public sealed class MetaMembersKeeper(ReplicaHost host, MetaGroup meta)
     {
         foreach (var node in meta.State.Nodes.Keys)
         {
-            if (node == Self || host.Transport.Link(node) is { Connected: true })
+            if (node == self || transport.Link(node) is { Connected: true })
                 _awaySinceMicros.Remove(node);
             else
                 _awaySinceMicros.TryAdd(node, nowMicros);
@@ -61,7 +61,7 @@ public sealed class MetaMembersKeeper(ReplicaHost host, MetaGroup meta)
         if (change != default)
             return change;
         // A removed node is disconnected at once, and one of two voters cannot take the other's vote away alone.
-        var leaving = voters == 2 ? members.Voters.FirstOrDefault(voter => voter != Self && IsDrained(voter))
+        var leaving = voters == 2 ? members.Voters.FirstOrDefault(voter => voter != self && IsDrained(voter))
             : voters > VotersMin || furthest != 0 ? members.Voters.FirstOrDefault(voter => IsDead(voter, nowMicros))
             : 0;
         return leaving == 0 ? default : new MetaMemberChange(Remove: 0, AddVoter: furthest, AddListener: leaving);
@@ -84,5 +84,5 @@ public sealed class MetaMembersKeeper(ReplicaHost host, MetaGroup meta)
     private bool IsRemoved(int member) => meta.State.Removed.ContainsKey(member);
 
     private bool IsInMaintenance(int member) =>
-        meta.State.Nodes.GetValueOrDefault(member)?.IsInMaintenance(host.Clock.WallMs) == true;
+        meta.State.Nodes.GetValueOrDefault(member)?.IsInMaintenance(clock.WallMs) == true;
 }

@@ -1,9 +1,11 @@
-using ShardStore.Node.Replication;
+using ShardStore.Engine;
+using ShardStore.Node.Clocks;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Cluster;
 
 /// <summary>Keeps this node's own record in the cluster metadata true.</summary>
-public sealed class NodeReporter(ReplicaHost host, MetaGroup meta, NodeRecord self)
+public sealed class NodeReporter(IClock clock, MetaGroup meta, NodeRecord self)
 {
     private readonly NodeRecord _self = self with { Level = CommandLevel.Current };
     private const long RetryMicros = 500_000;
@@ -21,7 +23,7 @@ public sealed class NodeReporter(ReplicaHost host, MetaGroup meta, NodeRecord se
         if (MemberLedger.Merge(now, recorded) == recorded)
             return;
         _underWay = true;
-        _nextTryMicros = host.NowMicros + RetryMicros;
+        _nextTryMicros = clock.MonotonicMicros + RetryMicros;
         meta.Propose(new ReportNode(now), _ => _underWay = false);
     }
 }

@@ -1,3 +1,4 @@
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Raft;
 
@@ -16,7 +17,7 @@ public sealed class ReplicaCatchUp(ReplicaHost host, MetaLink meta)
     private const int QuestionsMax = 64;
 
     private readonly SortedDictionary<ulong, Target?> _behind =
-        new(host.Groups.Where(group => group.Id != ClusterFounding.MetaGroup)
+        new(host.Groups.Where(group => group.Id != BootstrapLayout.MetaGroup)
             .ToDictionary(group => group.Id, _ => (Target?)null));
 
     private readonly HashSet<ulong> _asking = [];

@@ -1,3 +1,4 @@
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Raft;
 using ShardStore.Storage;
@@ -12,7 +13,7 @@ public sealed class ReplicaFactory(ReplicaHost host)
     public void Create(ShardRecord shard, ReplicaId replica)
     {
         var founder = shard.Founders.Contains(replica.Value);
-        var configuration = founder ? ClusterFounding.FoundingConfiguration(shard) : Configuration.Empty;
+        var configuration = founder ? BootstrapLayout.FoundingConfiguration(shard) : Configuration.Empty;
         var identity = new ReplicaIdentity((ulong)shard.Id, replica, 1, ConfigurationCodec.Encode(configuration));
         var start = new RaftStart
         {
@@ -32,24 +33,24 @@ public sealed class ReplicaFactory(ReplicaHost host)
     public (ReplicaGroup Group, MetaStateMachine Machine) OpenMeta(
         Configuration founding, Func<MetaStateMachine, IGroupMachine>? over = null)
     {
-        var state = host.Log.State(ClusterFounding.MetaGroup);
+        var state = host.Log.State(BootstrapLayout.MetaGroup);
         if (!state.IsEmpty)
         {
-            var identity = ReplicaIdentity.Of(ClusterFounding.MetaGroup, ReplicaState.Decode(0, state));
+            var identity = ReplicaIdentity.Of(BootstrapLayout.MetaGroup, ReplicaState.Decode(0, state));
             var (store, start, term, clockMs) = Recover(identity);
             var recovered = new MetaStateMachine(store, clockMs);
             // Without others there is no promise to keep, and nobody to wait for.
             start = over is null ? start : start with { Restarted = false, CampaignAtOnce = true };
             return (Attach(identity, over?.Invoke(recovered) ?? recovered, start, term, over is not null), recovered);
         }
-        var replica = ClusterFounding.MetaReplica(host.Options.Node);
+        var replica = BootstrapLayout.MetaReplica(host.Options.Node);
         var founded = new ReplicaIdentity(
-            ClusterFounding.MetaGroup, replica, 1, ConfigurationCodec.Encode(founding));
+            BootstrapLayout.MetaGroup, replica, 1, ConfigurationCodec.Encode(founding));
         var fresh = new RaftStart
         {
             Self = replica,
             Configuration = founding,
-            ElectionTurn = ClusterFounding.MetaGroup,
+            ElectionTurn = BootstrapLayout.MetaGroup,
             CampaignAtOnce = founding.Voters is [var first, ..] && first == replica,
         };
         var machine = new MetaStateMachine(OpenFresh(founded), 0);
@@ -62,7 +63,7 @@ public sealed class ReplicaFactory(ReplicaHost host)
     {
         foreach (var group in host.Log.Streams())
         {
-            if (group == ClusterFounding.MetaGroup || !host.IsFor(group) || host.Log.State(group).IsEmpty)
+            if (group == BootstrapLayout.MetaGroup || !host.IsFor(group) || host.Log.State(group).IsEmpty)
                 continue;
             var identity = ReplicaIdentity.Of(group, ReplicaState.Decode(group, host.Log.State(group)));
             var (store, start, term, clockMs) = Recover(identity);

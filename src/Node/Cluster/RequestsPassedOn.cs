@@ -1,5 +1,5 @@
-using ShardStore.Node.Commands;
 using ShardStore.Node.Replication;
+using ShardStore.Node.Requests;
 
 namespace ShardStore.Node.Cluster;
 

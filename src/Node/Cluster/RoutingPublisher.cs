@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Routing;
 using ShardStore.Raft;
@@ -11,12 +13,13 @@ namespace ShardStore.Node.Cluster;
 public sealed class RoutingPublisher : IClusterView
 {
     private readonly MetaGroup _meta;
+    private readonly PeerObservations _peers;
     private readonly ShardsLeft _left;
     private Published _published;
 
-    public RoutingPublisher(ReplicaHosts hosts, MetaGroup meta)
+    public RoutingPublisher(ReplicaHosts hosts, MetaGroup meta, PeerObservations peers)
     {
-        _meta = meta;
+        (_meta, _peers) = (meta, peers);
         _left = new ShardsLeft(hosts);
         SelfNode = hosts.First.Options.Node;
         _published = new Published(
@@ -34,16 +37,9 @@ public sealed class RoutingPublisher : IClusterView
 
     public ImmutableArray<int> LedShards => Volatile.Read(ref _published).Led;
 
-    /// <summary>Where this node learns who is silent; set by the process, which hears the samples of the others.
-    /// </summary>
-    public Func<int, bool> IsSilent { get; set; } = _ => false;
+    public (long Sent, long Received) PeerMessages => _peers.Messages();
 
-    /// <summary>What <see cref="PeerMessages"/> tells; set by the process, which has the transport.</summary>
-    public Func<(long Sent, long Received)> CountMessages { get; set; } = () => (0, 0);
-
-    public (long Sent, long Received) PeerMessages => CountMessages();
-
-    public bool IsDown(int node) => node != SelfNode && IsSilent(node);
+    public bool IsDown(int node) => node != SelfNode && _peers.IsSilent(node);
 
     public IEnumerable<int> LedWithin(TimeSpan time) => _left.Within(time);
 
@@ -121,4 +117,45 @@ public sealed class RoutingPublisher : IClusterView
         public ShardMap Map { get; }
         public ImmutableArray<int> Led { get; }
     }
+}
+
+/// <summary>When this node last led shards that it does not lead now. Any thread reads.</summary>
+internal sealed class ShardsLeft
+{
+    private readonly ConcurrentDictionary<int, long> _ledUntilMicros = new();
+    private readonly ReplicaHost _first;
+
+    public ShardsLeft(ReplicaHosts hosts)
+    {
+        _first = hosts.First;
+        foreach (var host in hosts.All)
+            host.LeadershipChanged += Note;
+    }
+
+    public IEnumerable<int> Within(TimeSpan time) => _ledUntilMicros
+        .Where(left => left.Value >= _first.NowMicros - (long)time.TotalMicroseconds)
+        .Select(left => left.Key);
+
+    private void Note(ReplicaGroup group)
+    {
+        if (group.Id == BootstrapLayout.MetaGroup)
+            return;
+        if (group.Raft.Role == RaftRole.Leader)
+            _ledUntilMicros[(int)group.Id] = long.MaxValue;
+        else if (_ledUntilMicros.TryGetValue((int)group.Id, out var until) && until == long.MaxValue)
+            _ledUntilMicros[(int)group.Id] = _first.NowMicros;
+    }
+}
+
+/// <summary>What the process learns about other nodes from their load samples and from the transport. The defaults
+/// describe healthy, idle nodes. Thread-safe.</summary>
+public sealed record PeerObservations
+{
+    /// <summary>Whether a node has sent no sample for so long that it counts as down.</summary>
+    public Func<int, bool> IsSilent { get; init; } = _ => false;
+
+    public Func<(long Sent, long Received)> Messages { get; init; } = () => (0, 0);
+
+    /// <summary>The other nodes whose disks are nearly full.</summary>
+    public Func<IReadOnlySet<int>> LowDiskNodes { get; init; } = () => new HashSet<int>();
 }

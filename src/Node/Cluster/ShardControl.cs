@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardStore.Engine;
 using ShardStore.Node.Replication;
 using ShardStore.Raft;
 
@@ -67,7 +68,7 @@ public sealed class ShardControl(ReplicaHost host)
         var proposal = new HashProposal(answer => done(answer is { } found
             ? new ControlReply { Id = request.Id, Ok = true, Index = found.Index, Hash = found.Hash }
             : ControlPlane.Failure(request.Id, "the marker was not applied")));
-        var result = group.Propose(new byte[] { ShardReplica.HashMarker }, proposal, out _);
+        var result = group.Propose(EntryCodec.Marker, proposal, out _);
         if (result != ProposeResult.Ok)
             done(ControlPlane.Failure(request.Id, result.ToString()));
     }

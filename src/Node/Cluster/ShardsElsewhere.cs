@@ -1,5 +1,6 @@
-using ShardStore.Node.Commands;
+using ShardStore.Node.Clocks;
 using ShardStore.Node.Replication;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Resp;
 
@@ -8,7 +9,7 @@ namespace ShardStore.Node.Cluster;
 /// <summary>Takes a request about a whole shard to whoever leads it by now. A client is told to go there itself, but
 /// one that asks all nodes in turn, for FLUSHALL or SCAN, would miss a shard that moves meanwhile. On the first loop.
 /// </summary>
-public sealed class ShardsElsewhere(ReplicaHost first, IClusterView cluster, ControlPlane control)
+public sealed class ShardsElsewhere(IClock clock, IClusterView cluster, ControlPlane control)
 {
     /// <summary>Long enough for an election.</summary>
     private const long PatienceMicros = 10_000_000;
@@ -16,7 +17,8 @@ public sealed class ShardsElsewhere(ReplicaHost first, IClusterView cluster, Con
     private const int WaitingMax = 10_000;
     private readonly Queue<Waiting> _waiting = new();
 
-    public void Submit(ClientRequest request) => Ask(new Waiting(request, first.NowMicros + PatienceMicros));
+    public void Submit(ClientRequest request) =>
+        Ask(new Waiting(request, clock.MonotonicMicros + PatienceMicros));
 
     public void Tick()
     {
@@ -27,7 +29,7 @@ public sealed class ShardsElsewhere(ReplicaHost first, IClusterView cluster, Con
     private void Ask(Waiting waiting)
     {
         var request = waiting.Request;
-        if (request.IsAbandoned || first.NowMicros > waiting.UntilMicros || _waiting.Count >= WaitingMax)
+        if (request.IsAbandoned || clock.MonotonicMicros > waiting.UntilMicros || _waiting.Count >= WaitingMax)
         {
             request.Fail(RequestDispatcher.ClusterDown);
             return;

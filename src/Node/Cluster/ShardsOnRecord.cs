@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Cluster;
 

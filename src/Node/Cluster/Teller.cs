@@ -1,4 +1,5 @@
 using ShardStore.Node.Events;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Cluster;
 
@@ -16,7 +17,7 @@ public sealed class Teller(MetaLink meta)
     public void Tell(EventFields data)
     {
         if (_waiting.Count < WaitingMax)
-            _waiting.Enqueue(LegacyEventWriter.Command(data));
+            _waiting.Enqueue(RecordEvent.Of(data));
     }
 
     public void Tick(long nowMicros)

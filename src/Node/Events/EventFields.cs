@@ -106,3 +106,12 @@ public sealed record EventLeader(string Node, int Shards);
 /// <summary>A corrupt or repaired replica. Shard 0 is the metadata group. After a repair, <paramref name="Index"/> is
 /// the applied index, and <paramref name="IsIdentical"/> is null if the contents could not be compared.</summary>
 public sealed record EventReplica(int Shard, long Index = 0, bool? IsIdentical = null);
+
+/// <summary>Something that people should be able to look up later.</summary>
+public sealed record EventRecord(long Id, long AtMs, string Kind, string Text)
+{
+    /// <summary>Null for free text and for events stored before all nodes ran 1.2.0. Read it through
+    /// <see cref="LegacyEventReader.Fields"/>, which covers the latter.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public EventFields? Data { get; init; }
+}

@@ -1,6 +1,5 @@
 using System.Globalization;
 using ShardStore.Balancer;
-using ShardStore.Node.Cluster;
 using static ShardStore.Node.Events.EventTypes;
 
 namespace ShardStore.Node.Events;

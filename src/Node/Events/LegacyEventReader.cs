@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using ShardStore.Balancer;
-using ShardStore.Node.Cluster;
 using static ShardStore.Node.Events.EventTypes;
 
 namespace ShardStore.Node.Events;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using ShardStore.Balancer;
-using ShardStore.Node.Cluster;
 using static ShardStore.Node.Events.EventTypes;
 
 namespace ShardStore.Node.Events;
@@ -16,8 +15,6 @@ internal static class LegacyEventWriter
     public const string SameContent = ", with equal content";
     public const string OtherContent =
         "; its content is another: reads at this replica may have been wrong while it was damaged";
-
-    public static RecordEvent Command(EventFields data) => new(KindOf(data.Type), Text(data)) { Data = data };
 
     public static string Text(EventFields data) => KindOf(data.Type) switch
     {

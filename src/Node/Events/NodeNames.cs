@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using ShardStore.Node.Cluster;
 
 namespace ShardStore.Node.Events;
 
@@ -10,14 +9,14 @@ internal sealed partial class NodeNames
 {
     private readonly Dictionary<int, string> _names = [];
 
-    public NodeNames(MetaView view)
+    public NodeNames(IEnumerable<EventRecord> events, IEnumerable<(int Number, string Name)> nodes)
     {
-        foreach (var record in view.Events.Where(record => record.Kind == EventKinds.Node))
+        foreach (var record in events.Where(record => record.Kind == EventKinds.Node))
         {
             if (record.Fields() is { Type: EventTypes.NodeRemoved, NodeNumber: { } number, Node: { } name })
                 _names[number] = name;
         }
-        foreach (var node in view.Nodes)
+        foreach (var node in nodes)
             _names[node.Number] = node.Name;
     }
 

@@ -2,8 +2,8 @@ using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Clocks;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Migration;
+using ShardStore.Node.Events;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Hosting;
 
@@ -82,7 +82,7 @@ internal sealed class BalancingLoop(ControllerParts parts, IClock clock, ILogger
         if (stopping.IsCancellationRequested || !(isSecond || hasChanged))
             return;
         var view = await parts.Loops.AskFirstAsync(
-            () => MetaView.Of(parts.Core.Meta, parts.Core.Routing.Map), s_askTimeout, CancellationToken.None);
+            () => parts.Core.Meta.View(parts.Core.Routing.Map), s_askTimeout, CancellationToken.None);
         var (monotonicMs, unixMs) = (clock.MonotonicMicros / 1000, clock.WallMs);
         if (!view.IsLeader)
         {
@@ -170,5 +170,26 @@ internal sealed class BalancingLoop(ControllerParts parts, IClock clock, ILogger
             ControllerLog.MoveRefused(logger, result.Error);
         if (Interlocked.Decrement(ref _starting) == 0)
             _wake.Writer.TryWrite(true);
+    }
+}
+
+/// <summary>For the controller: which nodes went down or came back since the event log last said so.</summary>
+internal static class NodeEvents
+{
+    public static IEnumerable<RecordEvent> Of(MetaView view, Func<int, bool> isDown)
+    {
+        var down = new HashSet<string>();
+        foreach (var data in view.Events.Where(record => record.Kind == EventKinds.Node).Select(e => e.Fields()))
+        {
+            if (data?.Type == EventTypes.NodeDown)
+                down.Add(data.Node!);
+            else if (data?.Type == EventTypes.NodeUp)
+                down.Remove(data.Node!);
+        }
+        foreach (var node in view.Nodes.Where(node => isDown(node.Number) != down.Contains(node.Name)))
+        {
+            var type = down.Contains(node.Name) ? EventTypes.NodeUp : EventTypes.NodeDown;
+            yield return RecordEvent.Of(new EventFields(type) { Node = node.Name });
+        }
     }
 }

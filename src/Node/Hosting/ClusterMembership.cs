@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.Logging;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Transport;
 using ShardStore.Storage.Identity;
 
@@ -44,7 +44,7 @@ public sealed partial record ClusterMembership(
         if (self < 0)
             throw new UsageException(Unnamed(members, options));
         var controlPlane = bound is null ? options.ControlPlane : ControlPlaneKinds.Of(bound.ClusterId);
-        var clusterId = controlPlane.Mark(ClusterFounding.ClusterIdOf(sorted.Select(member => member.ToString())));
+        var clusterId = controlPlane.Mark(BootstrapLayout.ClusterIdOf(sorted.Select(member => member.ToString())));
         return new ClusterMembership(clusterId, self + 1, members.Count, PeersOf(sorted, self));
     }
 

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using ShardStore.Node.Balancing;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Hosting;
 

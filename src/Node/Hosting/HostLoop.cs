@@ -1,7 +1,9 @@
-using System.Diagnostics;
+using System.Net.Sockets;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Sockets;
 using ShardStore.Raft;
+using ShardStore.Storage;
+using ShardStore.Storage.Files;
 
 namespace ShardStore.Node.Hosting;
 
@@ -24,7 +26,6 @@ public sealed class HostLoop : ILoopWork, IDisposable
         _host = host;
         Events = events;
         events.Work = this;
-        host.Mailbox.Posted = events.Wake;
     }
 
     /// <summary>CPU time of the loop's thread so far. Unit: microseconds.</summary>
@@ -82,4 +83,16 @@ public sealed class HostLoop : ILoopWork, IDisposable
             SlowTurn?.Invoke(_host.Watch, cpuMicros - CpuMicros);
         CpuMicros = cpuMicros;
     }
+}
+
+/// <summary>Why a node ends.</summary>
+internal static class NodeFailure
+{
+    /// <summary>Disk, network and foreign data: told in one line. Everything else is our bug and ends loudly.</summary>
+    public static bool IsOfTheWorld(Exception failure) =>
+        failure is IOException or SocketException or StorageCorruptException or UnauthorizedAccessException
+            or StorageVersionException or FatalStorageException;
+
+    public static IOException Explained(Exception failure, NodeOptions options) =>
+        new($"node {options.Id}: {failure.Message}", failure);
 }

@@ -4,7 +4,6 @@ using Microsoft.Extensions.Logging;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Telemetry;
-using ShardStore.Storage;
 using ShardStore.Storage.Log;
 
 namespace ShardStore.Node.Hosting;

@@ -1,7 +1,8 @@
+using ShardStore.Engine;
 using ShardStore.Node.Cluster;
-using ShardStore.Node.Migration;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Scrubbing;
+using ShardStore.Raft;
 
 namespace ShardStore.Node.Hosting;
 
@@ -17,10 +18,10 @@ public sealed class LoopCore
     /// <param name="meta">The way to what is on record. Its host has none but the meta group yet; the shards that
     /// belong on it are found in the log.</param>
     /// <param name="routing">Learns who leads.</param>
-    /// <param name="pace">Of changes of members.</param>
+    /// <param name="node">Its timing and what it observes of other nodes.</param>
     /// <param name="tally">Shared by all loops of the node.</param>
     /// <param name="log">The node's log, for the loop that sees to its damage.</param>
-    public LoopCore(MetaLink meta, RoutingPublisher routing, MigrationPace pace, LeaderTally tally, LogRepair? log)
+    public LoopCore(MetaLink meta, RoutingPublisher routing, NodeFounding node, LeaderTally tally, LogRepair? log)
     {
         var host = Host = meta.Host;
         _routing = routing;
@@ -31,8 +32,8 @@ public sealed class LoopCore
         Scrub = new ScrubPart(host, meta, Handover.Give, log);
         _reconciler = new ReplicaReconciler(host, meta, replicas);
         _leaders = new LeaderReporter(host, meta);
-        _members = new MembershipKeeper(host, meta, pace);
-        _relief = new DiskRelief(host, Handover);
+        _members = new MembershipKeeper(host, meta, node.Pace);
+        _relief = new DiskRelief(host, Handover, node.Peers.LowDiskNodes);
         meta.Changed += () => host.Hibernation.IsAllowed = meta.Record.Level >= CommandLevel.Release12;
     }
 
@@ -40,14 +41,6 @@ public sealed class LoopCore
     public Handover Handover { get; }
     public ReplicaCatchUp CatchUp { get; }
     public ScrubPart Scrub { get; }
-
-    /// <summary>Other nodes with a nearly full disk, as the process learns them; a cluster without disks has none.
-    /// Any thread.</summary>
-    public Func<IReadOnlySet<int>> LowDiskNodes
-    {
-        get => _relief.LowNodes;
-        set => _relief.LowNodes = value;
-    }
 
     public void Tick(long nowMicros)
     {
@@ -58,5 +51,38 @@ public sealed class LoopCore
         _members.Tick(nowMicros);
         CatchUp.Tick(nowMicros);
         Scrub.Tick(nowMicros);
+    }
+}
+
+/// <summary>A node whose disk is nearly full, or hangs, gives its leaderships to nodes that can write. A leader with a
+/// disk that hangs would keep its followers by its heartbeats, and every write waiting. One a loop, owned by it.
+/// </summary>
+internal sealed class DiskRelief(ReplicaHost host, Handover handover, Func<IReadOnlySet<int>> lowDiskNodes)
+{
+    /// <summary>A commit that takes longer is a disk that hangs. Far above what a busy disk takes.</summary>
+    private const long StallMicros = 1_500_000;
+    private const long PeriodMicros = 250_000;
+    private long _nextMicros;
+
+    public void Tick(long nowMicros)
+    {
+        if (nowMicros < _nextMicros)
+            return;
+        _nextMicros = nowMicros + PeriodMicros;
+        var low = lowDiskNodes();
+        host.Admission.LowNodes = low;
+        var isStalled = host.Pump.BusyMicros(nowMicros) > StallMicros;
+        if (isStalled)
+            ReleaseCallers();
+        if (isStalled || host.Space.IsLow)
+            handover.GiveAll(replica => !low.Contains(ReplicaHost.NodeOf(replica)));
+    }
+
+    /// <summary>What became of proposals is seen here only when they are applied, which waits for the disk: whoever
+    /// asked at a leader that is none any more should ask the new one.</summary>
+    private void ReleaseCallers()
+    {
+        foreach (var group in host.Groups.Where(group => group.Raft.Role != RaftRole.Leader))
+            group.Proposals.AbandonAll();
     }
 }

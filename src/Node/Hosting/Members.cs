@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Transport;
 
 namespace ShardStore.Node.Hosting;

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using ShardStore.Node.Admin.Views;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Events;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Hosting;
 
@@ -16,7 +17,8 @@ internal sealed class MembershipReports
 
     private const long LogAgainMicros = 30_000_000;
 
-    private readonly NodeRuntime _node;
+    private readonly NodeCore _core;
+    private readonly Members _members;
     private readonly ILogger _logger;
     private readonly ElectionWatch _elections = new();
     private long _nextLookMicros;
@@ -24,17 +26,17 @@ internal sealed class MembershipReports
     private string _logged = "";
 
     /// <summary>The node has read its own disk by now, and has not talked to any other.</summary>
-    public MembershipReports(NodeRuntime node, ILogger logger)
+    public MembershipReports(NodeCore core, Members members, NodeOptions options, ILogger logger)
     {
-        (_node, _logger) = (node, logger);
-        var state = node.Core.Meta.State;
+        (_core, _members, _logger) = (core, members, logger);
+        var state = core.Meta.State;
         // The log shows an earlier start also where none of its entries is known to be committed yet.
-        if (node.Core.Hosts.First.Group(ClusterFounding.MetaGroup)!.Raft.LastIndex.Value > 0)
+        if (core.Hosts.First.Group(BootstrapLayout.MetaGroup)!.Raft.LastIndex.Value > 0)
         {
-            node.Core.Teller.Tell(
-                new EventFields(EventTypes.NodeRestarted) { Node = node.Options.Id, Release = ClusterViews.Version });
+            core.Teller.Tell(
+                new EventFields(EventTypes.NodeRestarted) { Node = options.Id, Release = ClusterViews.Version });
         }
-        if (node.Options.Demands.Replicas is { } asked && state.Cluster is { ReplicaCount: > 0 and var count }
+        if (options.Demands.Replicas is { } asked && state.Cluster is { ReplicaCount: > 0 and var count }
             && asked != count)
             ControllerLog.ReplicaCountDiffers(logger, asked, count);
     }
@@ -44,16 +46,15 @@ internal sealed class MembershipReports
         if (nowMicros < _nextLookMicros)
             return;
         _nextLookMicros = nowMicros + LookMicros;
-        var core = _node.Core;
-        LogAwaited([.. core.Bootstrap.Awaited], nowMicros);
-        if (_elections.Look(core.Meta.State, _node.Clock.WallMs) is { } elections && core.Meta.IsLeader)
-            core.Teller.Tell(elections);
+        LogAwaited([.. _core.Bootstrap.Awaited], nowMicros);
+        if (_elections.Look(_core.Meta.State, _core.Hosts.First.Clock.WallMs) is { } elections && _core.Meta.IsLeader)
+            _core.Teller.Tell(elections);
     }
 
     private void LogAwaited(int[] awaited, long nowMicros)
     {
         _nextLogMicros ??= nowMicros + FirstLogMicros;
-        var addresses = string.Join(", ", _node.Peers.Where(peer => awaited.Contains(peer.Node))
+        var addresses = string.Join(", ", _members.Peers.Where(peer => awaited.Contains(peer.Node))
             .Select(peer => new HostPort(peer.Host, peer.Port)));
         if (addresses.Length == 0 || (nowMicros < _nextLogMicros && (_logged.Length == 0 || addresses == _logged)))
             return;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Migration;
 using ShardStore.Node.Ordering;
 using ShardStore.Node.Replication;
@@ -25,13 +26,13 @@ public sealed class NodeCore
     {
         Hosts = new ReplicaHosts(options, seams);
         var first = Hosts.First;
-        Control = new ControlPlane(first);
+        Control = new ControlPlane(options.Node, first.Clock, first.Transport, first.NextSeed());
         Meta = founding.Order is { } order
             ? DotNextConsensus.Open(first, order, Control)
             : BuiltinConsensus.Open(first, founding.NodeCount, Control);
         Control.Handler = new ControlHandler(Hosts, Meta, founding.Self.Zone).Handle;
-        Routing = new RoutingPublisher(Hosts, Meta);
-        Elsewhere = new ShardsElsewhere(first, Routing, Control);
+        Routing = new RoutingPublisher(Hosts, Meta, founding.Peers);
+        Elsewhere = new ShardsElsewhere(first.Clock, Routing, Control);
         var passedOn = new RequestsPassedOn(Routing, Control);
         foreach (var host in Hosts.All)
         {
@@ -43,17 +44,17 @@ public sealed class NodeCore
                 return true;
             };
         }
-        Migrations = new MigrationRunner(Hosts, Meta, Control, founding.Pace);
+        Migrations = new MigrationRunner(Hosts, Meta, Control, founding.Pace) { Clients = founding.Clients };
         _records = new RecordPublisher(first, Meta);
-        _metaMembers = new MetaMembersKeeper(first, Meta);
+        _metaMembers = new MetaMembersKeeper(options.Node, first.Clock, first.Transport, Meta);
         var command = new FoundCluster(founding.ClusterId, founding.NodeCount, founding.Shards, founding.Replicas);
         Teller = new Teller(new MetaLink(first, _records, Control));
         Bootstrap = new ClusterBootstrap(first, Meta, Control, founding.Self, command);
-        _reporter = new NodeReporter(first, Meta, founding.Self);
-        _levels = new LevelKeeper(first, Meta, Control);
+        _reporter = new NodeReporter(first.Clock, Meta, founding.Self);
+        _levels = new LevelKeeper(options.Node, Meta, Control);
         var tally = new LeaderTally();
         Loops = [.. Hosts.All.Select(host => new LoopCore(
-            new MetaLink(host, _records, Control), Routing, founding.Pace, tally,
+            new MetaLink(host, _records, Control), Routing, founding, tally,
             host == first ? new LogRepair(Hosts) : null))];
         _scrubs = new ScrubRounds(first, [.. Loops.Select(loop => loop.Scrub.Scrubber)]);
         // Ahead of what is on each loop, which acts on the record that is published here.
@@ -69,6 +70,7 @@ public sealed class NodeCore
 
     public ControlPlane Control { get; }
     public MetaGroup Meta { get; }
+    public MetadataAccess Metadata => new(Hosts.First, Meta, Control, Routing);
     public ClusterBootstrap Bootstrap { get; }
 
     /// <summary>For what this node has to tell. On the first loop.</summary>
@@ -100,4 +102,21 @@ public sealed class NodeCore
         _scrubs.Tick(nowMicros);
         Routing.PublishIfStale();
     }
+}
+
+/// <summary>What a node brings to its cluster: who it is, and what the cluster should be if it is yet to be founded.
+/// </summary>
+public sealed record NodeFounding
+{
+    public required string ClusterId { get; init; }
+    public required int NodeCount { get; init; }
+    public required int Shards { get; init; }
+    public required int Replicas { get; init; }
+    public required NodeRecord Self { get; init; }
+    public MigrationTiming Pace { get; init; } = new();
+    public PeerObservations Peers { get; init; } = new();
+    public ClientLoad Clients { get; init; } = new();
+
+    /// <summary>Null: the cluster's own state is ordered by the core that shards have, too.</summary>
+    public OrderSettings? Order { get; init; }
 }

@@ -2,15 +2,19 @@ using System.Collections.Immutable;
 using System.Net;
 using Microsoft.Extensions.Logging;
 using ShardStore.Balancer;
+using ShardStore.Engine;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Channels;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Cluster;
-using ShardStore.Node.Commands;
+using ShardStore.Node.Metadata;
+using ShardStore.Node.Migration;
 using ShardStore.Node.Ordering;
 using ShardStore.Node.Replication;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Server;
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Sockets;
 using ShardStore.Node.Surroundings;
 using ShardStore.Node.Telemetry;
@@ -41,6 +45,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     private readonly Members _members;
     private readonly StallLookout _stalls;
     private readonly TlsStore? _tls;
+    private readonly long _startedMs;
     private SurroundingsPart? _surroundings;
     private int _fatal;
     private bool _stopped;
@@ -60,13 +65,13 @@ public sealed class NodeRuntime : IAsyncDisposable
         _environment = environment;
         _parts = new PartOptions(options, identity, directory.Identity!.DiskId);
         _logger = environment.Loggers.CreateLogger($"shardstore.{options.Id}");
-        var files = DiskFileSystem.Instance;
-        Log = AppendLog.Open(files, Path.Combine(options.Dir, "log"), new AppendLogOptions());
+        Counters = NewCounters();
+        Log = AppendLog.Open(DiskFileSystem.Instance, Path.Combine(options.Dir, "log"), new AppendLogOptions());
         Feed = new UtilizationFeed(Telemetry, Clock);
-        Mailbox[] mailboxes = [.. Enumerable.Range(0, options.Loops).Select(_ => new Mailbox())];
-        EventLoop[] events = [.. mailboxes.Select(
-            (_, loop) => new EventLoop($"{options.Id}-{loop + 1}", OnFatal) { Index = loop })];
-        var live = new LiveSettings(new KeyEvents(), new MemoryCeiling()) { Log = environment.LogLevel };
+        EventLoop[] events = [.. Enumerable.Range(0, options.Loops).Select(
+            loop => new EventLoop($"{options.Id}-{loop + 1}", OnFatal) { Index = loop })];
+        Mailbox[] mailboxes = [.. events.Select(loop => new Mailbox(loop.Wake))];
+        var live = new LiveSettings(new KeyEvents(), new MemoryLimit()) { Log = environment.LogLevel };
         var streams = NewStreams();
         var inbox = new PeerInbox(mailboxes, Telemetry, Clock) { Streams = streams };
         var peers = _parts.Transport with { Tls = options.Tls.Peers == TlsDemand.No ? null : new TlsPeers(tls!) };
@@ -88,11 +93,11 @@ public sealed class NodeRuntime : IAsyncDisposable
             Memory = live.Memory,
             Failures = live.Failures,
         });
-        Core = new NodeCore(_parts.Host, [.. seams], _parts.Founding with { Order = OrderBy(streams) });
+        Core = new NodeCore(_parts.Host, [.. seams], Founding(streams));
         inbox.Attach(Core);
         stores.DeleteAllBut(Core.Hosts.Groups.Select(group => group.Identity.Directory));
         Loops = new NodeLoops(Core, events);
-        _stalls = new StallLookout(this, _logger);
+        _stalls = new StallLookout(Core, Committer, options.Id, _logger);
         Loads = new LoadKeeper(options.ForecastStepSeconds);
         _models = _parts.NewModels(_logger);
         Balancer = NewBalancer();
@@ -104,13 +109,14 @@ public sealed class NodeRuntime : IAsyncDisposable
             Relay = inbox.Relay,
             Parameters = options.Parameters,
             Time = () => Clock.WallMicros,
-            Users = new UserDirectory(Core, options.Access, _logger),
+            Users = new UserDirectory(Core.Metadata, options.Access, AllCommands.Table, _logger),
             Tls = options.Tls.Listen is { } listen ? new TlsClients(tls!, listen) : null,
         };
-        Resp = new RespServer(clients, router, Core.Routing, events,
-            environment.Loggers.CreateLogger<RespServer>());
+        Resp = new RespServer(clients, router, Core.Routing, events, environment.Loggers.CreateLogger<RespServer>());
         Learn();
+        _startedMs = Clock.MonotonicMicros / 1000;
         new NodeWiring(this, _logger, () => _stalls.IsWarm).Connect();
+        Core.Hosts.First.Ticked += new MembershipReports(Core, _members, options, _logger).Tick;
         Core.Meta.Machine.Changed += command =>
         {
             if (command is null or ReportNode or AdmitNode or RemoveNode)
@@ -128,7 +134,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     public AppendLog Log { get; }
     public UtilizationFeed Feed { get; }
     public ClusterTelemetry Telemetry { get; } = new();
-    public NodeCounters Counters { get; } = new();
+    public NodeCounters Counters { get; }
     public TcpPeerTransport Transport { get; }
     public LogCommitterThread Committer { get; }
     public DiskSpaceWatch Space { get; }
@@ -168,15 +174,15 @@ public sealed class NodeRuntime : IAsyncDisposable
         {
             SettingsInForce.Check(options, node.Identity.ControlPlane);
             await SettingsInForce.CheckAsync(options, node.Core.Meta.State, stop);
-            Listening.Take("peer-listen", options.PeerListen, node.Transport.Start);
-            Listening.Take("listen", options.Listen, node.Resp.Listen);
+            PortBinding.Bind("peer-listen", options.PeerListen, node.Transport.Start);
+            PortBinding.Bind("listen", options.Listen, node.Resp.Listen);
             if (options.Tls.Listen is { } secure)
-                Listening.Take("tls-listen", secure, node.Resp.ListenSecurely);
-            node.Admin = await Listening.TakeAsync(
+                PortBinding.Bind("tls-listen", secure, node.Resp.ListenSecurely);
+            node.Admin = await PortBinding.BindAsync(
                 "admin-listen", options.AdminListen,
                 () => AdminServer.StartAsync(
                     new NodeAdminSource(node), node._logger, options.Tls.Admin ? node._tls : null, stop));
-            node._surroundings = new SurroundingsPart(node, environment.Loggers);
+            node._surroundings = new SurroundingsPart(options, node.Admin, node._logger);
             return node;
         }
         catch
@@ -288,6 +294,24 @@ public sealed class NodeRuntime : IAsyncDisposable
     private PeerStreams? NewStreams() => Identity.ControlPlane == ControlPlaneKind.DotNext
         ? new PeerStreams((node, bytes) => Transport.SendStream(node, bytes)) : null;
 
+    private NodeFounding Founding(PeerStreams? streams) => _parts.Founding with
+    {
+        Order = OrderBy(streams),
+        Peers = new PeerObservations
+        {
+            IsSilent = node =>
+                Telemetry.SilentMs(node, Clock.MonotonicMicros / 1000, _startedMs) > SnapshotBuilder.DownAfterMs,
+            Messages = () => (Transport.Counters.FramesSent, Transport.Counters.FramesReceived),
+            LowDiskNodes = () => Telemetry.Nodes().Select(node => node.Utilization)
+                .Where(load => load.IsDiskLow && load.Node != Identity.Number).Select(load => load.Node).ToHashSet(),
+        },
+        Clients = new ClientLoad
+        {
+            MsP99 = node => Telemetry.Node(node)?.Utilization.RequestMicrosP99 / 1000.0,
+            ReadsPerSecond = shard => Telemetry.Demand(shard)?.Demand.ReadsPerSecond,
+        },
+    };
+
     private OrderSettings? OrderBy(PeerStreams? streams) => streams is null ? null : _parts.Order with
     {
         Streams = streams,
@@ -306,6 +330,15 @@ public sealed class NodeRuntime : IAsyncDisposable
         Core.Hosts.First.Ticked += relay.Tick;
         return relay;
     }
+
+    private NodeCounters NewCounters() => new()
+    {
+        Network = () => (Resp.State.Traffic.BytesIn + Transport.Counters.BytesReceived,
+            Resp.State.Traffic.BytesOut + Transport.Counters.BytesSent),
+        Disk = () => (Space.UsedShare, Space.IsLow),
+        Damaged = () => Core.Hosts.All.Sum(host => host.Damage.StoresNow) + Log.Damage.Count,
+        ServingThreads = () => (Loops.CpuMicros, Loops.TurnMicros),
+    };
 
     private BalancerService NewBalancer()
     {
@@ -337,7 +370,6 @@ public sealed class NodeRuntime : IAsyncDisposable
     {
         var readings = _environment.Shared?.AddNode(() => Loops.CpuMicros + Committer.CpuMicros)
             ?? new ProcessReadings();
-        Counters.ServingThreads = () => (Loops.CpuMicros, Loops.TurnMicros);
         var capacity = NodeCapacity.OfThisProcess(Identity.Number, _options.CapacityCores);
         var sampler = new NodeSampler(readings, Counters, capacity, (uint)(Clock.WallMs / 1000));
         var parts = new ControllerParts(Core, Loops, Feed, Telemetry, Loads, Balancer, _stalls.Watch);

@@ -1,9 +1,7 @@
 using Microsoft.Extensions.Logging;
 using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Migration;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
-using ShardStore.Node.Telemetry;
 using ShardStore.Raft;
 
 namespace ShardStore.Node.Hosting;
@@ -19,39 +17,16 @@ internal sealed class NodeWiring(NodeRuntime node, ILogger logger, Func<bool> is
     public void Connect()
     {
         Core.Hosts.First.Ticked += _ => node.Resp.TellMoves();
-        Core.Hosts.First.Ticked += new MembershipReports(node, logger).Tick;
-        Core.Routing.CountMessages = () =>
-            (node.Transport.Counters.FramesSent, node.Transport.Counters.FramesReceived);
-        var startedMs = node.Clock.MonotonicMicros / 1000;
-        Core.Routing.IsSilent = other => node.Telemetry.SilentMs(other, node.Clock.MonotonicMicros / 1000, startedMs)
-            > SnapshotBuilder.DownAfterMs;
         ConnectHistory(Core.Hosts.First);
-        Core.Migrations.Clients = new ClientLoad
-        {
-            MsP99 = other => node.Telemetry.Node(other)?.Utilization.RequestMicrosP99 / 1000.0,
-            ReadsPerSecond = shard => node.Telemetry.Demand(shard)?.Demand.ReadsPerSecond,
-        };
         node.Loops.SlowTurn += (watch, cpuMicros) => ControllerLog.TurnSlow(
             logger, isWarm() ? LogLevel.Warning : LogLevel.Debug, watch.LastMicros / 1000, cpuMicros / 1000,
             watch.SlowestPartMicros / 1000, watch.SlowestPart);
-        ConnectCounters(node.Counters);
         foreach (var loop in Core.Loops)
             Connect(loop);
     }
 
-    private void ConnectCounters(NodeCounters counters)
-    {
-        counters.Network = () => (node.Resp.State.Traffic.BytesIn + node.Transport.Counters.BytesReceived,
-            node.Resp.State.Traffic.BytesOut + node.Transport.Counters.BytesSent);
-        counters.Disk = () => (node.Space.UsedShare, node.Space.IsLow);
-        counters.Damaged = () => Core.Hosts.All.Sum(host => host.Damage.StoresNow) + node.Log.Damage.Count;
-    }
-
     private void Connect(LoopCore loop)
     {
-        loop.LowDiskNodes = () => node.Telemetry.Nodes()
-            .Where(other => other.Utilization.IsDiskLow && other.Utilization.Node != node.Identity.Number)
-            .Select(other => other.Utilization.Node).ToHashSet();
         // A start elects a leader for each shard: only later changes are news.
         loop.Host.LeadershipChanged += group => ControllerLog.RoleChanged(
             logger, isWarm() && group.Raft.Role == RaftRole.Leader ? LogLevel.Information : LogLevel.Debug, group.Id,
@@ -64,9 +39,9 @@ internal sealed class NodeWiring(NodeRuntime node, ILogger logger, Func<bool> is
 
     private void ConnectHistory(ReplicaHost first)
     {
-        var intake = new HistoryIntake(Core.Meta.Machine, node.Loads, node.Clock);
+        var intake = new HistoryLoader(Core.Meta.Machine, node.Loads, node.Clock);
         Core.Meta.Machine.Changed += intake.OnChanged;
-        intake.MetDamage += damage => first.Damage.Report(first.Group(ClusterFounding.MetaGroup)!, damage);
+        intake.MetDamage += damage => first.Damage.Report(first.Group(BootstrapLayout.MetaGroup)!, damage);
         first.Ticked += _ => intake.Tick();
     }
 }

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Ordering;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Server;
@@ -149,6 +149,6 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
         new(DemandForecaster.Standard(model, problem, Stopwatch.GetTimestamp), model);
 
     private string HexId => options.Enter is null
-        ? ClusterFounding.HexIdOf(identity.ClusterId, options.Id)
-        : ClusterFounding.HexIdOf(identity.ClusterId, options.Id, identity.Number);
+        ? BootstrapLayout.HexIdOf(identity.ClusterId, options.Id)
+        : BootstrapLayout.HexIdOf(identity.ClusterId, options.Id, identity.Number);
 }

@@ -1,6 +1,6 @@
 using ShardStore.Node.Cluster;
-using ShardStore.Node.Commands;
 using ShardStore.Node.Replication;
+using ShardStore.Node.Requests;
 
 namespace ShardStore.Node.Hosting;
 

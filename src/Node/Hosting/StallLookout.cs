@@ -4,7 +4,7 @@ using ShardStore.Node.Events;
 namespace ShardStore.Node.Hosting;
 
 /// <summary>Looks again and again whether a loop or the log's disk stands still, once the process is warm.</summary>
-internal sealed class StallLookout(NodeRuntime node, ILogger logger)
+internal sealed class StallLookout(NodeCore core, LogCommitterThread committer, string node, ILogger logger)
 {
     /// <summary>So long after it began to serve, a process still compiles, and its slow turns say nothing.</summary>
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(15);
@@ -13,7 +13,7 @@ internal sealed class StallLookout(NodeRuntime node, ILogger logger)
 
     public bool IsWarm => _isWarm;
 
-    public StallWatch Watch { get; } = Of(node, logger);
+    public StallWatch Watch { get; } = Of(core, committer, node, logger);
 
     public async Task RunAsync(CancellationToken stop)
     {
@@ -25,21 +25,21 @@ internal sealed class StallLookout(NodeRuntime node, ILogger logger)
             Watch.Look();
     }
 
-    private static StallWatch Of(NodeRuntime node, ILogger logger)
+    private static StallWatch Of(NodeCore core, LogCommitterThread committer, string node, ILogger logger)
     {
-        var first = node.Core.Hosts.First;
-        var turns = node.Core.Hosts.All.Select(host => (Func<StallWatch.Activity>)(() =>
+        var first = core.Hosts.First;
+        var turns = core.Hosts.All.Select(host => (Func<StallWatch.Activity>)(() =>
         {
             var (part, since) = host.Watch.Present;
             return new StallWatch.Activity(EventTypes.EventLoopStalled, part, since);
         }));
         return new StallWatch(
-            node.Clock,
+            first.Clock,
             [
                 .. turns,
-                () => new StallWatch.Activity(EventTypes.LogWriteStalled, null, node.Committer.CommittingSinceMicros),
+                () => new StallWatch.Activity(EventTypes.LogWriteStalled, null, committer.CommittingSinceMicros),
             ],
             what => ControllerLog.Stalled(logger, what),
-            stall => first.Post(() => node.Core.Teller.Tell(stall with { Node = node.Options.Id })));
+            stall => first.Post(() => core.Teller.Tell(stall with { Node = node })));
     }
 }

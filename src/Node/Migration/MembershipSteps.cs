@@ -1,5 +1,6 @@
 using ShardStore.Balancer;
 using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 
 namespace ShardStore.Node.Migration;
@@ -8,7 +9,7 @@ namespace ShardStore.Node.Migration;
 /// reports. It keeps no state, so a new controller decides the same.</summary>
 /// <param name="isConnected">Whether the controller reaches a node.</param>
 internal sealed class MembershipSteps(
-    MigrationRecord migration, ShardStatus status, MigrationPace pace, Func<int, bool> isConnected)
+    MigrationRecord migration, ShardStatus status, MigrationTiming pace, Func<int, bool> isConnected)
 {
     private readonly ulong _from = migration.FromReplica;
     private readonly ulong _to = migration.ToReplica;

@@ -1,5 +1,6 @@
 using ShardStore.Balancer;
 using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 
 namespace ShardStore.Node.Migration;
@@ -7,7 +8,7 @@ namespace ShardStore.Node.Migration;
 /// <summary>The steps of one migration. Each tick asks or proposes at most one thing and waits for its answer; what
 /// to do next follows from the stage on record and from what the shard's leader reports.</summary>
 public sealed class MigrationDriver(
-    ReplicaHost host, MetaGroup meta, ControlPlane control, MigrationPace pace, long id)
+    ReplicaHost host, MetaGroup meta, ControlPlane control, MigrationTiming pace, long id)
 {
     private bool _waiting;
     private long _nextLookMicros;

@@ -1,18 +1,19 @@
 using ShardStore.Balancer;
 using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 
 namespace ShardStore.Node.Migration;
 
 /// <summary>Advances migrations on the meta leader, one observed step at a time. It keeps no state that matters: a
 /// successor reads the stage from the meta group, asks the shard's leader how things stand, and goes on.</summary>
-public sealed class MigrationRunner(ReplicaHosts hosts, MetaGroup meta, ControlPlane control, MigrationPace pace)
+public sealed class MigrationRunner(ReplicaHosts hosts, MetaGroup meta, ControlPlane control, MigrationTiming pace)
 {
     private readonly Dictionary<long, MigrationDriver> _running = [];
     private PolicyRecord? _policy;
 
     /// <summary>For the gate on reads.</summary>
-    public ClientLoad Clients { get; set; } = new();
+    public ClientLoad Clients { get; init; } = new();
 
     public void Tick(long nowMicros)
     {

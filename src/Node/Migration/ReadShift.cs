@@ -1,9 +1,11 @@
+using ShardStore.Node.Cluster;
+
 namespace ShardStore.Node.Migration;
 
 /// <summary>When the reads of a moving shard turn to the destination. A destination that answers well takes all of them
 /// at once, a busy one takes growing shares. Each share is watched for a step, and who suffers gives the reads back.
 /// </summary>
-public sealed class ReadShift(MigrationPace pace)
+public sealed class ReadShift(MigrationTiming pace)
 {
     /// <summary>Fewer reads than this would show nothing about the destination within a step.</summary>
     private const double ReadsPerSecondMin = 10;

@@ -31,10 +31,10 @@ internal sealed class DecisionFeed(
             var asked = await DecisionFrame.ReadAsync(input, token);
             var position = asked.Number;
             if (asked.Kind == DecisionKind.CopyOf)
-                await (await AskAsync(() => commands.WhenAt(position))).WaitAsync(token);
-            while (!await AskAsync(() => group.IsBroken))
+                await (await host.AskAsync(() => commands.WhenAt(position))).WaitAsync(token);
+            while (!await host.AskAsync(() => group.IsBroken))
             {
-                var (news, next) = await AskAsync(() => (commands.After(position, BatchBytes), commands.Next));
+                var (news, next) = await host.AskAsync(() => (commands.After(position, BatchBytes), commands.Next));
                 if (news is null || asked.Kind == DecisionKind.CopyOf)
                 {
                     await CopyAsync(output, token);
@@ -69,17 +69,17 @@ internal sealed class DecisionFeed(
     /// <summary>A checkpoint from now on, so that the commands that follow it are still kept.</summary>
     private async Task CopyAsync(Stream output, CancellationToken token)
     {
-        var from = await AskAsync(() =>
+        var from = await host.AskAsync(() =>
         {
             group.Checkpoints.Want();
             return group.Raft.AppliedIndex;
         });
-        while (!await AskAsync(() => group.Checkpoints.Checkpointed >= from && !group.Checkpoints.IsRunning))
+        while (!await host.AskAsync(() => group.Checkpoints.Checkpointed >= from && !group.Checkpoints.IsRunning))
         {
             await new DecisionFrame(DecisionKind.Wait, 0, default).WriteAsync(output, token);
             await Task.Delay(s_checkpointPause, token);
         }
-        using var source = await AskAsync(() => group.Machine.Store.OpenSnapshot())
+        using var source = await host.AskAsync(() => group.Machine.Store.OpenSnapshot())
             ?? throw new IOException("there is no checkpoint of the cluster metadata");
         await new DecisionFrame(DecisionKind.Copy, (ulong)source.ChunkCount, default).WriteAsync(output, token);
         var chunk = new ArrayBufferWriter<byte>();
@@ -89,12 +89,5 @@ internal sealed class DecisionFeed(
             source.ReadChunk(number, chunk);
             await new DecisionFrame(DecisionKind.Chunk, (ulong)number, chunk.WrittenMemory).WriteAsync(output, token);
         }
-    }
-
-    private Task<T> AskAsync<T>(Func<T> question)
-    {
-        var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        host.Post(() => answer.TrySetResult(question()));
-        return answer.Task;
     }
 }

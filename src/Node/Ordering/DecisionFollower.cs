@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
-using Microsoft.AspNetCore.Connections;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Transport;
 using ShardStore.Storage;
@@ -63,7 +62,7 @@ internal sealed class DecisionFollower(
             await using var stream = streams.Open(node, PeerService.Decisions);
             using var silence = CancellationTokenSource.CreateLinkedTokenSource(stop, stream.ConnectionClosed);
             var (input, output) = (stream.Transport.Input.AsStream(), stream.Transport.Output.AsStream());
-            var question = await AskAsync(() => IsDamaged()
+            var question = await host.AskAsync(() => IsDamaged()
                 ? new DecisionFrame(DecisionKind.CopyOf, replacement.Prepare(), default)
                 : new DecisionFrame(DecisionKind.After, commands.Position, default));
             await question.WriteAsync(output, silence.Token);
@@ -101,7 +100,7 @@ internal sealed class DecisionFollower(
 
     private async Task TakeAsync(DecisionFrame said, CancellationToken token)
     {
-        var before = await AskAsync(() =>
+        var before = await host.AskAsync(() =>
         {
             commands.Take(said.Number, said.Bytes.ToArray(), new MetaProposal(static _ => { }));
             return commands.WhenRoom();
@@ -111,7 +110,7 @@ internal sealed class DecisionFollower(
 
     private async Task CopyAsync(Stream input, int chunks, CancellationToken stop)
     {
-        var (directory, generation) = await AskAsync(() => replacement.Next);
+        var (directory, generation) = await host.AskAsync(() => replacement.Next);
         // Left by a copy that did not get through.
         host.Stores.Delete(directory);
         using (var silence = CancellationTokenSource.CreateLinkedTokenSource(stop))
@@ -134,12 +133,5 @@ internal sealed class DecisionFollower(
                 replaced.SetException(failure);
         }));
         await replaced.Task;
-    }
-
-    private Task<T> AskAsync<T>(Func<T> question)
-    {
-        var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        host.Post(() => answer.TrySetResult(question()));
-        return answer.Task;
     }
 }

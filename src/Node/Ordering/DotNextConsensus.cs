@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text.Json;
-using DotNext.Net.Cluster.Consensus.Raft;
+using ShardStore.Engine;
 using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Raft;
 
@@ -54,7 +55,7 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
     public static MetaGroup Open(ReplicaHost host, OrderSettings settings, ControlPlane control)
     {
         OrderedMachine? ordered = null;
-        var alone = new Configuration { Voters = [ClusterFounding.MetaReplica(host.Options.Node)] };
+        var alone = new Configuration { Voters = [BootstrapLayout.MetaReplica(host.Options.Node)] };
         var (group, machine) = new ReplicaFactory(host).OpenMeta(alone, inner => ordered = new OrderedMachine(inner));
         var consensus = new DotNextConsensus(host, group, ordered!, settings);
         return new MetaGroup(host.Options.Node, consensus, machine, control);
@@ -79,7 +80,7 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
     /// <summary>A leader of release 1.1 lacks <see cref="ReplicationRequest"/>, and is safe with three voters only.
     /// </summary>
     public int VotersMax =>
-        _machine.State.Level >= CommandLevel.Release12 ? ClusterFounding.MetaVotersMax : OrderGroup.InitialVotersMax;
+        _machine.State.Level >= CommandLevel.Release12 ? BootstrapLayout.MetaVotersMax : OrderGroup.InitialVotersMax;
 
     ulong IOrderedState.Position => _commands.Position;
 
@@ -187,10 +188,6 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
     Task IOrderedState.WaitForAsync(ulong position, CancellationToken token) =>
         AskAsync(() => _commands.WhenAt(position), token);
 
-    private Task AskAsync(Func<Task> question, CancellationToken token)
-    {
-        var answer = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _host.Post(() => answer.SetResult(question()));
-        return answer.Task.Unwrap().WaitAsync(token);
-    }
+    private Task AskAsync(Func<Task> question, CancellationToken token) =>
+        _host.AskAsync(question).Unwrap().WaitAsync(token);
 }

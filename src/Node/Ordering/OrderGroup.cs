@@ -7,7 +7,6 @@ using DotNext.Net.Cluster.Consensus.Raft.Membership;
 using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Sockets;
-using ShardStore.Storage;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Node.Ordering;

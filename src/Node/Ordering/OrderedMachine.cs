@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Storage;
 

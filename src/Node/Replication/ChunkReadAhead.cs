@@ -6,7 +6,7 @@ namespace ShardStore.Node.Replication;
 /// <summary>Reads and compresses a checkpoint's chunks in the background, several at a time, and gives them out in
 /// order. Its buffers are used again and again: memory that is touched for the first time costs more than the reading.
 /// </summary>
-public sealed class ChunkReadAhead(ReplicaHost host, SnapshotKey key, ISnapshotSource source)
+public sealed class ChunkReadAhead(IBackground background, SnapshotKey key, ISnapshotSource source)
 {
     /// <summary>Chunks that are being read, or wait to be sent.</summary>
     private const int ChunksMax = 12;
@@ -66,7 +66,7 @@ public sealed class ChunkReadAhead(ReplicaHost host, SnapshotKey key, ISnapshotS
         SnapshotMessages.Chunk(slot.Message, key, number);
         _ahead.Enqueue(slot);
         _reading++;
-        host.Background.RunAtLeisure(() => source.ReadChunk(number, slot.Message), failure => OnEnd(slot, failure));
+        background.RunAtLeisure(() => source.ReadChunk(number, slot.Message), failure => OnEnd(slot, failure));
     }
 
     private void OnEnd(Slot slot, Exception? failure)

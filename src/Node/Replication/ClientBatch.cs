@@ -1,4 +1,4 @@
-using ShardStore.Node.Commands;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Telemetry;
 
 namespace ShardStore.Node.Replication;

@@ -272,3 +272,20 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
         return host.Snapshots.IndexComingTo(group) is { } coming ? Math.Min(cut, coming.Value) : cut;
     }
 }
+
+/// <summary>Bounds the checkpoints that are written at the same time: all loops of a node share one disk. Any thread.
+/// </summary>
+public sealed class CheckpointSlots(int max)
+{
+    private int _taken;
+
+    public bool TryTake()
+    {
+        if (Interlocked.Increment(ref _taken) <= max)
+            return true;
+        Release();
+        return false;
+    }
+
+    public void Release() => Interlocked.Decrement(ref _taken);
+}

@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
+using ShardStore.Node.Requests;
 using ShardStore.Resp;
 using ShardStore.Storage;
 
@@ -8,7 +9,7 @@ namespace ShardStore.Node.Replication;
 /// <summary>Reads a shard's keys from disk into the read cache, many at a time, so that the commands that need them do
 /// not block the loop or each other. It affects only when a command runs, never its result. Owned by the loop.
 /// </summary>
-internal sealed class KeyPrefetch(ReplicaHost host, ReplicaGroup group)
+internal sealed class KeyPrefetch(IBackground background, ReplicaGroup group)
 {
     /// <summary>Keys that are examined for one fetch. The others are read when they are needed.</summary>
     private const int KeysMax = 4096;
@@ -34,19 +35,19 @@ internal sealed class KeyPrefetch(ReplicaHost host, ReplicaGroup group)
     /// <summary>The same for a log entry.</summary>
     public void Examine(ulong index, ReadOnlySpan<byte> payload)
     {
-        if (_examined >= KeysMax || payload is not [EntryCodec.FormatVersion, ..])
+        if (_examined >= KeysMax || EntryCodec.KindOf(payload) is null or ShardEntryKind.Marker)
             return;
         var entry = new EntryReader(index, payload);
         for (var i = 0; i < entry.Count && _examined < KeysMax; i++)
         {
-            if (entry.Kind == EntryCodec.KindExpiry)
+            if (entry.Kind == ShardEntryKind.Expiry)
             {
                 var key = entry.ReadKey(out var space);
                 Examine(space, key);
                 continue;
             }
             var arguments = entry.ReadCommand(ref _ends, out _);
-            Examine(CommandTable.Resolve(arguments), arguments);
+            Examine(ShardCommands.Table.Resolve(arguments), arguments);
         }
     }
 
@@ -70,12 +71,11 @@ internal sealed class KeyPrefetch(ReplicaHost host, ReplicaGroup group)
 
     private void Examine(CommandSpec? spec, ArgumentList arguments)
     {
-        if (spec?.Has(CommandFlags.MovableKeys) == true && spec.TakesCount(arguments.Count))
-            spec = CommandTable.Resolve(arguments = SessionCommands.InnerOf(arguments));
-        if (spec is null || spec.Keys.IsNone || !spec.TakesCount(arguments.Count))
+        if (spec?.TakesCount(arguments.Count) != true
+            || ShardCommands.Table.Unwrap(spec, ref arguments) is not { } inner)
             return;
-        for (var i = spec.Keys.First; i <= spec.Keys.LastIndex(arguments) && _examined < KeysMax; i += spec.Keys.Step)
-            Examine(KeySpace.User, arguments[i]);
+        for (var keys = inner.KeysOf(arguments); _examined < KeysMax && keys.MoveNext();)
+            Examine(KeySpace.User, arguments[keys.Current.Index]);
     }
 
     private void Examine(KeySpace space, ReadOnlySpan<byte> key)
@@ -103,7 +103,7 @@ internal sealed class KeyPrefetch(ReplicaHost host, ReplicaGroup group)
         _jobs++;
         var reader = TakeReader();
         var store = _store;
-        host.Background.RunDiskRead(() => Array.ForEach(keys, each => reader.Prefetch(each.Space, each.Key)), failure =>
+        background.RunDiskRead(() => Array.ForEach(keys, each => reader.Prefetch(each.Space, each.Key)), failure =>
         {
             if (failure is not null)
                 ExceptionDispatchInfo.Throw(failure);

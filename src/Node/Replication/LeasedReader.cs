@@ -1,5 +1,6 @@
 using System.Diagnostics;
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Telemetry;
 using ShardStore.Storage;
 
@@ -10,7 +11,7 @@ namespace ShardStore.Node.Replication;
 internal sealed class LeasedReader : IRecordReader
 {
     private readonly IStoreReader _store;
-    private readonly ShardContext _context;
+    private readonly ReadContext _context;
     private long _startedTicks;
     private StoreRead _last;
     private bool _mayWait;
@@ -19,7 +20,7 @@ internal sealed class LeasedReader : IRecordReader
     {
         _store = store;
         Meter = meter;
-        _context = new ShardContext(new Keyspace(this), new ScanCursors(0), ShardStateMachine.DefaultValueBytesMax);
+        _context = new ReadContext(new KeyReader(this));
     }
 
     public MeterPart Meter { get; }
@@ -39,12 +40,7 @@ internal sealed class LeasedReader : IRecordReader
         _mayWait = mayWait;
         _startedTicks = Stopwatch.GetTimestamp();
         _last = StoreRead.Missing;
-        var keys = _context.Keys;
-        keys.NowMs = Math.Max(nowMs, clockMs);
-        keys.AgreedMs = clockMs;
-        keys.RanAhead = false;
-        _context.Read(request);
-        return IsSure && !keys.RanAhead;
+        return CommandExecutor.Read(request, _context, Math.Max(nowMs, clockMs), clockMs) && IsSure;
     }
 
     public bool HoldsSlow(ReadOnlySpan<byte> key) => _store.IsSlow(KeySpace.User, key);

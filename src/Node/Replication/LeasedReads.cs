@@ -1,5 +1,5 @@
 using ShardStore.Node.Clocks;
-using ShardStore.Node.Commands;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Telemetry;
 using ShardStore.Storage;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ShardStore.Node.Commands;
+using ShardStore.Node.Requests;
 using ShardStore.Raft;
 
 namespace ShardStore.Node.Replication;
@@ -9,7 +9,8 @@ public readonly record struct PeerMessage(int FromNode, ulong Group, Message Mes
 
 /// <summary>Everything that reaches a host's loop from other threads. The loop alone takes out. Requests are bounded
 /// here; peer messages are bounded by the transport, work items by the few parts that post them.</summary>
-public sealed class Mailbox
+/// <param name="posted">Called after something was posted, on the thread that posted it.</param>
+public sealed class Mailbox(Action? posted = null)
 {
     /// <summary>Requests waiting for the loop; beyond it they are refused at once. Far above what a healthy loop
     /// leaves lying: a turn takes all that is there.</summary>
@@ -19,9 +20,6 @@ public sealed class Mailbox
     private readonly ConcurrentQueue<PeerMessage> _messages = new();
     private readonly ConcurrentQueue<Action> _work = new();
     private int _requestCount;
-
-    /// <summary>Called after something was posted, on the thread that did.</summary>
-    public Action Posted { get; set; } = () => { };
 
     public bool IsEmpty => _requests.IsEmpty && _messages.IsEmpty && _work.IsEmpty;
 
@@ -33,20 +31,20 @@ public sealed class Mailbox
             return false;
         }
         _requests.Enqueue(request);
-        Posted();
+        posted?.Invoke();
         return true;
     }
 
     public void Post(in PeerMessage message)
     {
         _messages.Enqueue(message);
-        Posted();
+        posted?.Invoke();
     }
 
     public void Post(Action work)
     {
         _work.Enqueue(work);
-        Posted();
+        posted?.Invoke();
     }
 
     public bool TryTake([System.Diagnostics.CodeAnalysis.MaybeNullWhen(false)] out ClientRequest request)

@@ -23,7 +23,7 @@ public sealed class ReplicaGroup
         Raft = new RaftNode(host.Options.Raft, start, _log, host.NextSeed(), host.NowMicros);
         _log.Applied = () => Raft.AppliedIndex;
         Applier = new GroupApplier(host, this);
-        Prefetch = new KeyPrefetch(host, this);
+        Prefetch = new KeyPrefetch(host.Background, this);
         Checkpoints = new GroupCheckpoints(host, this, start.Applied, appliedTerm);
     }
 

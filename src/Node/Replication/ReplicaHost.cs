@@ -1,7 +1,7 @@
 using System.Runtime.ExceptionServices;
+using ShardStore.Node.Channels;
 using ShardStore.Node.Clocks;
-using ShardStore.Node.Commands;
-using ShardStore.Node.Scrubbing;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Transport;
 using ShardStore.Raft;
 using ShardStore.Storage;
@@ -24,17 +24,17 @@ public sealed record HostSeams(
     public KeyEvents Events { get; init; } = new();
 
     /// <summary>How much all shards of the node together may hold.</summary>
-    public MemoryCeiling Memory { get; init; } = new();
+    public MemoryLimit Memory { get; init; } = new();
 
-    public Server.CommandFailures Failures { get; init; } = new();
+    public CommandFailures Failures { get; init; } = new();
 
     /// <summary>How work gets onto this host's loop from another one of the node.</summary>
     public Action<Action> Post { get; init; } = Mailbox.Post;
 }
 
 /// <summary>Replicas of one node that share a loop. Input arrives in the mailbox; <see cref="Turn"/> takes everything
-/// that is there, steps the groups, and hands one log batch and one frame per peer out. No thread, task or lock in
-/// here: whoever owns the host calls Turn, a thread in the node, the event queue in the simulator.</summary>
+/// that is there, steps the groups, and hands one log batch and one frame per peer out. It has no thread or lock of its
+/// own: whoever owns the host calls Turn, a thread in the node, the event queue in the simulator.</summary>
 public sealed class ReplicaHost
 {
     private const int MessagesPerTurnMax = 20_000;
@@ -81,7 +81,7 @@ public sealed class ReplicaHost
     public RequestDispatcher Requests { get; }
     public WriteAdmission Admission { get; }
     public Hibernation Hibernation { get; }
-    public DamageBoard Damage { get; } = new();
+    public CorruptionRegistry Damage { get; } = new();
     public TurnWatch Watch { get; }
     public AppendLog Log => _seams.Log;
     public IStoreEngine Stores => _seams.Stores;
@@ -91,7 +91,7 @@ public sealed class ReplicaHost
     public IClock Clock => _seams.Clock;
     public ReadBoard Reads => _seams.Reads;
     public KeyEvents Events => _seams.Events;
-    public Server.CommandFailures Failures => _seams.Failures;
+    public CommandFailures Failures => _seams.Failures;
     public long NowMicros => _seams.Clock.MonotonicMicros;
     public CheckpointSlots CheckpointSlots { get; }
     public ReplayBudget Replay { get; }
@@ -136,6 +136,17 @@ public sealed class ReplicaHost
 
     /// <summary>Work for this loop, from any thread.</summary>
     public void Post(Action work) => _seams.Post(work);
+
+    /// <summary>Evaluates a function on this loop, from any thread.</summary>
+    public Task<T> AskAsync<T>(Func<T> question) => CallAsync<T>(done => done(question()));
+
+    /// <summary>Starts an operation on this loop, from any thread, and completes when it calls back.</summary>
+    public Task<T> CallAsync<T>(Action<Action<T>> start)
+    {
+        var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Post(() => start(result => answer.TrySetResult(result)));
+        return answer.Task;
+    }
 
     /// <summary>A seed of its own for each group and incarnation.</summary>
     public ulong NextSeed() => _seed = (_seed * 6364136223846793005UL) + 1442695040888963407UL;

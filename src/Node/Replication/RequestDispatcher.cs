@@ -1,5 +1,5 @@
 using System.Buffers;
-using ShardStore.Node.Commands;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Telemetry;
 using ShardStore.Raft;

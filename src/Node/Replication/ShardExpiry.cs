@@ -1,5 +1,5 @@
 using System.Runtime.ExceptionServices;
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
 using ShardStore.Raft;
 using ShardStore.Storage;
 

@@ -1,5 +1,5 @@
 using System.Runtime.ExceptionServices;
-using ShardStore.Node.Commands;
+using ShardStore.Node.Requests;
 using ShardStore.Storage;
 
 namespace ShardStore.Node.Replication;
@@ -106,7 +106,7 @@ internal sealed class ShardReads(
     private void ServeInBackground(ClientRequest request)
     {
         slow.Reads.Begin(request);
-        if (!request.Spec.ReadsKeysOnly || request.Spec.Keys != KeyRange.One || group.Leased is not { } leased)
+        if (!request.Spec.ReadsKeysOnly || !request.Spec.HasSingleKey || group.Leased is not { } leased)
         {
             ServeAlone(request);
             return;

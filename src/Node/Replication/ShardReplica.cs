@@ -1,5 +1,7 @@
 using System.Diagnostics;
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
+using ShardStore.Node.Channels;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Telemetry;
 using ShardStore.Storage;
 
@@ -9,9 +11,6 @@ namespace ShardStore.Node.Replication;
 /// markers by which replicas prove that they are equal.</summary>
 public sealed class ShardReplica : IGroupMachine
 {
-    /// <summary>First byte of a payload that is not client commands but a hash marker.</summary>
-    public const byte HashMarker = 0xFE;
-
     private const int MarkersMax = 16;
     private readonly SortedDictionary<ulong, ulong> _hashes = [];
     private readonly KeyEvents? _events;
@@ -26,21 +25,13 @@ public sealed class ShardReplica : IGroupMachine
         _events = events;
         Meter = new ShardMeter(shardId);
         Store = store;
-        Commands = new ShardStateMachine(store, clockMs);
+        Commands = NewMachine(store, clockMs);
     }
 
     public int ShardId { get; }
     public IKeyValueStore Store { get; private set; }
 
-    public ShardStateMachine Commands
-    {
-        get;
-        private set
-        {
-            field = value;
-            value.Events = _events;
-        }
-    }
+    public ShardStateMachine Commands { get; private set; }
 
     public ShardMeter Meter { get; }
     public long ClockMs => Commands.ClockMs;
@@ -50,7 +41,7 @@ public sealed class ShardReplica : IGroupMachine
 
     public bool Apply(ulong index, ReadOnlySpan<byte> payload, IProposal? waiting, Func<bool>? isOutOfTime = null)
     {
-        if (payload.Length > 0 && payload[0] == HashMarker)
+        if (EntryCodec.KindOf(payload) == ShardEntryKind.Marker)
         {
             Remember(index);
             (waiting as HashProposal)?.OnApplied(index, Store.ContentHash);
@@ -96,11 +87,14 @@ public sealed class ShardReplica : IGroupMachine
     public void OnStoreReplaced(IKeyValueStore store, long clockMs)
     {
         Store = store;
-        Commands = new ShardStateMachine(store, clockMs);
+        Commands = NewMachine(store, clockMs);
     }
 
     /// <summary>The content hash as it was right after the marker at <paramref name="index"/> was applied.</summary>
     public bool TryGetHash(ulong index, out ulong hash) => _hashes.TryGetValue(index, out hash);
+
+    private ShardStateMachine NewMachine(IKeyValueStore store, long clockMs) =>
+        new(store, clockMs, seed: Random.Shared.Next()) { Events = _events };
 
     private void Remember(ulong index)
     {
@@ -108,4 +102,15 @@ public sealed class ShardReplica : IGroupMachine
         if (_hashes.Count > MarkersMax)
             _hashes.Remove(_hashes.Keys.First());
     }
+}
+
+/// <summary>Waits for a hash marker: the leader's content hash at the marker's index, or null when it was not
+/// applied.</summary>
+public sealed class HashProposal(Action<(ulong Index, ulong Hash)?> done) : IProposal
+{
+    public void OnApplied(ulong index, ulong hash) => done((index, hash));
+
+    public void OnLost() => done(null);
+
+    public void OnAbandoned() => done(null);
 }

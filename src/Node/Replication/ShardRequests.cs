@@ -1,4 +1,4 @@
-using ShardStore.Node.Commands;
+using ShardStore.Node.Requests;
 using ShardStore.Raft;
 
 namespace ShardStore.Node.Replication;

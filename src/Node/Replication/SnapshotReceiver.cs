@@ -1,5 +1,6 @@
 using ShardStore.Raft;
 using ShardStore.Storage;
+using ShardStore.Storage.Log;
 
 namespace ShardStore.Node.Replication;
 
@@ -66,8 +67,6 @@ public sealed class SnapshotReceiver
 
     /// <summary>When the sender last said anything.</summary>
     public long HeardMicros => _heardMicros;
-
-    public int ReceivedChunks => _files?.NextChunk ?? 0;
 
     public bool IsOver(long nowMicros) => _group.Stopped || nowMicros - _heardMicros > SilenceMicrosMax;
 
@@ -298,3 +297,47 @@ public sealed class SnapshotReceiver
 
 /// <summary>A chunk in the message that brought it.</summary>
 public readonly record struct ArrivedChunk(int Number, ReadOnlyMemory<byte> Bytes, PooledBytes Message);
+
+/// <summary>A membership as it was stored beside a checkpoint or in the log.</summary>
+public static class CheckedConfiguration
+{
+    public static Configuration Decode(string where, ReadOnlySpan<byte> bytes) =>
+        ConfigurationCodec.TryDecode(bytes, out var configuration) is { } problem
+            ? throw new StorageCorruptException(where, 0, $"a valid membership: {problem}")
+            : configuration;
+}
+
+/// <summary>Brings a received checkpoint, which is older than what this replica has applied, up to that from the
+/// replica's own log, beside the store that it will take the place of. Used by one thread at a time.</summary>
+public sealed class StoreCatchUp(ReplicaGroup group, AppendLog log, IKeyValueStore store, CheckpointState checkpoint)
+{
+    private const ulong NearEntries = 64;
+    private const long ReadBytes = 1 << 20;
+    private readonly IGroupMachine _machine = group.Machine.Beside(store, checkpoint.ClockMs);
+    private readonly List<LogRecord> _records = [];
+
+    public ulong Applied { get; private set; } = checkpoint.AppliedIndex;
+
+    /// <summary>The highest leader's clock applied. Unix milliseconds.</summary>
+    public long ClockMs => _machine.ClockMs;
+
+    /// <summary>So few entries are missing that the loop can wait for them.</summary>
+    public bool IsNear(ulong index) => index <= Applied + NearEntries;
+
+    /// <summary>Applies everything up to an index, which this replica's log must hold.</summary>
+    public void Advance(ulong index)
+    {
+        while (Applied < index)
+        {
+            _records.Clear();
+            if (log.Read(group.Id, Applied + 1, index, ReadBytes, _records) == 0)
+                throw new IOException($"the log of group {group.Id} no longer holds entry {Applied + 1}");
+            foreach (var record in _records)
+            {
+                if (record.Kind == (byte)EntryKind.Command)
+                    _machine.Apply(record.Position, record.Payload.Span, waiting: null);
+                Applied = record.Position;
+            }
+        }
+    }
+}

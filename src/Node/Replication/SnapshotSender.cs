@@ -118,7 +118,7 @@ public sealed class SnapshotSender(ReplicaHost host, ReplicaGroup group, Snapsho
             if (newest?.State.AppliedIndex >= least.Value)
             {
                 _source = newest;
-                _chunks = new ChunkReadAhead(host, key, newest) { OnRead = OnRead };
+                _chunks = new ChunkReadAhead(host.Background, key, newest) { OnRead = OnRead };
                 return true;
             }
             newest?.Dispose();

@@ -1,3 +1,4 @@
+using System.Buffers;
 using ShardStore.Balancer;
 using ShardStore.Raft;
 
@@ -223,3 +224,48 @@ public sealed class SnapshotTraffic(ReplicaHost host)
 /// <summary>Size of a copy, and what went over the wire for it: less where it was compressed, more where it was sent
 /// again.</summary>
 public readonly record struct SentCopy(long Bytes, long WireBytes);
+
+/// <summary>So many bytes a second, a little of it saved up: what is sent goes out evenly, not in one burst a tick.
+/// </summary>
+internal sealed class SendBudget
+{
+    private const double SecondsSaved = 0.05;
+    private double _bytes;
+    private long _filledMicros;
+
+    /// <summary>Whether anything may be sent now. A message may overdraw it, the next one then waits.</summary>
+    public bool IsLeft(long nowMicros, double bytesPerSecond)
+    {
+        var seconds = Math.Max(0, nowMicros - _filledMicros) / 1e6;
+        _filledMicros = nowMicros;
+        _bytes = Math.Min(SecondsSaved * bytesPerSecond, _bytes + (seconds * bytesPerSecond));
+        return _bytes > 0;
+    }
+
+    public void Spend(int bytes) => _bytes -= bytes;
+}
+
+/// <summary>A copy of bytes in an array that is used again once it is disposed. One that is forgotten is collected as
+/// any other.</summary>
+public sealed class PooledBytes : IDisposable
+{
+    private byte[]? _array;
+
+    public PooledBytes(ReadOnlySpan<byte> bytes)
+    {
+        _array = ArrayPool<byte>.Shared.Rent(bytes.Length);
+        bytes.CopyTo(_array);
+        Memory = _array.AsMemory(0, bytes.Length);
+    }
+
+    public ReadOnlyMemory<byte> Memory { get; private set; }
+
+    public void Dispose()
+    {
+        if (_array is null)
+            return;
+        Memory = default;
+        ArrayPool<byte>.Shared.Return(_array);
+        _array = null;
+    }
+}

@@ -1,11 +1,12 @@
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
+using ShardStore.Node.Requests;
 using ShardStore.Raft;
 
 namespace ShardStore.Node.Replication;
 
 /// <summary>Refuses writes above maxmemory, and before a disk is full: those that this node's disk has no room for, and
 /// those that most of the shard's copies have no room for, which would only wait. Owned by the loop.</summary>
-public sealed class WriteAdmission(IDiskSpace space, MemoryCeiling memory)
+public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory)
 {
     private const string ByOthers = "MISCONF the disks of most replicas of this shard are nearly full; writes are "
         + "rejected until space is freed, but reads and deletes still work";
@@ -16,16 +17,19 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryCeiling memory)
     /// <summary>Null when the write may be proposed by <paramref name="group"/>, which leads here.</summary>
     public string? RefusalOf(ClientRequest request, ReplicaGroup group)
     {
-        if (memory.IsReached && SpaceRule.NeedsRoom(request))
-            return MemoryCeiling.Refusal;
+        if (memory.IsReached && NeedsRoom(request))
+            return MemoryLimit.Refusal;
         if (!space.IsLow && LowNodes.Count == 0)
             return null;
-        if (!SpaceRule.NeedsRoom(request))
+        if (!NeedsRoom(request))
             return null;
         if (space.IsLow)
             return space.Refusal;
         return HasMajority(group.Raft.Configuration.Voters) ? null : ByOthers;
     }
+
+    private static bool NeedsRoom(ClientRequest request) =>
+        request.IsWrite && ShardCommands.MayGrow(request.Spec, request.Arguments.List);
 
     private bool HasMajority(IEnumerable<ReplicaId> voters)
     {

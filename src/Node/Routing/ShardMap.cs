@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardStore.Engine;
 
 namespace ShardStore.Node.Routing;
 
@@ -9,8 +10,8 @@ public sealed record NodeEntry(
     int Number, string Name, string HexId, string Host, int Port, int PeerPort, int AdminPort, string Zone,
     double CapacityCores, string PeerHost = "")
 {
-    /// <summary>Which commands it may find in a log: a <see cref="Cluster.CommandLevel"/>.</summary>
-    public int Level { get; init; } = Cluster.CommandLevel.Current;
+    /// <summary>Which commands it may find in a log: a <see cref="CommandLevel"/>.</summary>
+    public int Level { get; init; } = CommandLevel.Current;
 
     /// <summary>What clients dial to speak TLS; 0 = nothing.</summary>
     public int TlsPort { get; init; }
@@ -67,7 +68,7 @@ public sealed class ShardMap
     public string ClusterId { get; }
 
     /// <summary>Which commands every node may find in a log.</summary>
-    public int Level { get; } = Cluster.CommandLevel.Current;
+    public int Level { get; } = CommandLevel.Current;
 
     /// <summary>Sorted by number.</summary>
     public ImmutableArray<NodeEntry> Nodes { get; }

@@ -1,7 +1,6 @@
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Events;
 using ShardStore.Node.Replication;
-using ShardStore.Storage;
 using ShardStore.Storage.Log;
 
 namespace ShardStore.Node.Scrubbing;
@@ -71,7 +70,7 @@ public sealed class ScrubPart
         _teller.Tick(nowMicros);
     }
 
-    private void OnFound(ReplicaGroup group, StoreDamage damage)
+    private void OnFound(ReplicaGroup group, StoreCorruption damage)
     {
         _found++;
         var found = new EventFields(EventTypes.ReplicaCorrupt) { Replica = new((int)group.Id) };
@@ -87,7 +86,7 @@ public sealed class ScrubPart
     private void OnHopeless(ReplicaGroup group) =>
         Report(new EventFields(EventTypes.ReplicaUnrepairable) { Replica = new((int)group.Id) }, FoundDamage);
 
-    private void OnRepaired(ReplicaGroup group, StoreDamage damage, bool? hasEqualContent)
+    private void OnRepaired(ReplicaGroup group, StoreCorruption damage, bool? hasEqualContent)
     {
         _repaired++;
         var replica = new EventReplica((int)group.Id, (long)group.Raft.AppliedIndex.Value, hasEqualContent);

@@ -1,4 +1,5 @@
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
+using ShardStore.Node.Requests;
 
 namespace ShardStore.Node.Server;
 
@@ -24,7 +25,7 @@ internal struct AnswerCounts(ConnectionSession session)
         if (request.MissedKeys is { } missed)
         {
             foreach (var key in missed)
-                _server.Live.Events.Tell(KeyEventKinds.Missed, "keymiss"u8, key);
+                _server.Live.Events.Notify(KeyEventKinds.Missed, "keymiss"u8, key);
         }
         // Those that were refused have none.
         if (request.Called.Ordinal == 0)

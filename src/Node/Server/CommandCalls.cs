@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Numerics;
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Sockets;
 
 namespace ShardStore.Node.Server;
@@ -48,7 +49,7 @@ public sealed class CommandCalls
 
     internal IEnumerable<string> Lines()
     {
-        foreach (var spec in CommandTable.WithSubcommands)
+        foreach (var spec in AllCommands.Table.WithSubcommands)
         {
             var (calls, refused) = (Sum(spec, Calls), Sum(spec, Refused));
             if (calls + refused == 0)
@@ -86,7 +87,7 @@ public sealed class CommandCalls
         var part = Volatile.Read(ref _parts[place]);
         if (part is null)
         {
-            part = new long[CommandTable.OrdinalMax * Fields];
+            part = new long[(AllCommands.Table.WithSubcommands.Count + 1) * Fields];
             part = Interlocked.CompareExchange(ref _parts[place], part, null) ?? part;
         }
         return part.AsSpan(spec.Ordinal * Fields, Fields);

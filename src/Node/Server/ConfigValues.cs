@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Net;
 using Microsoft.Extensions.Logging;
+using ShardStore.Node.Channels;
 using ShardStore.Node.Replication;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Users;
 
 namespace ShardStore.Node.Server;
@@ -28,7 +30,7 @@ public sealed class ConfigValues
     /// </summary>
     public static ConfigValues Defaults() => new(
         new RespServerOptions { Listen = new IPEndPoint(IPAddress.Loopback, 0) },
-        new LiveSettings(new Commands.KeyEvents(), new Commands.MemoryCeiling()), new AccessLog());
+        new LiveSettings(new KeyEvents(), new MemoryLimit()), new AccessLog());
 
     /// <summary>All names and values, sorted by name.</summary>
     public IEnumerable<KeyValuePair<string, string>> All =>
@@ -91,10 +93,10 @@ public sealed class ConfigValues
                     ? $"argument(s) must be one of the following: {LogLevelSwitch.Names}" : null,
                 text => log.Level = LogLevelSwitch.Parse(text) ?? LogLevel.Information)
             : ConfigRow.Only("loglevel", "notice", "the program that hosts this node controls its logging"),
-        ConfigRow.Of("notify-keyspace-events", () => Commands.KeyEventLetters.Write(live.Events.Kinds),
-            static text => Commands.KeyEventLetters.TryParse(text, out _) ? null
+        ConfigRow.Of("notify-keyspace-events", () => KeyEventLetters.Write(live.Events.Kinds),
+            static text => KeyEventLetters.TryParse(text, out _) ? null
                 : "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.",
-            text => live.Events.Kinds = Commands.KeyEventLetters.TryParse(text, out var kinds) ? kinds : default),
+            text => live.Events.Kinds = KeyEventLetters.TryParse(text, out var kinds) ? kinds : default),
         ConfigRow.Number("slowlog-log-slower-than", (-1, long.MaxValue), () => live.SlowMicrosMin,
             value => live.SlowMicrosMin = value),
         ConfigRow.Number("slowlog-max-len", (0, SlowLogLengthMax), () => live.SlowLogLengthMax,

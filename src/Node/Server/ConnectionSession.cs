@@ -1,5 +1,6 @@
 using System.Net;
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Users;
 
 namespace ShardStore.Node.Server;
@@ -188,4 +189,13 @@ public sealed class ConnectionSession
         Transaction.Discard();
         Subscriptions?.Clear();
     }
+}
+
+/// <summary>CLIENT REPLY: whether a client wants to hear from us.</summary>
+public enum ReplyMode
+{
+    On,
+    Off,
+    /// <summary>The next command goes unanswered.</summary>
+    SkipNext,
 }

@@ -1,12 +1,13 @@
-using ShardStore.Node.Commands;
+using ShardStore.Node.Channels;
+using ShardStore.Node.Requests;
 
 namespace ShardStore.Node.Server;
 
 /// <summary>What CONFIG SET changes while the node runs, as those read it who act by it. Any thread.</summary>
-public sealed class LiveSettings(KeyEvents events, MemoryCeiling memory)
+public sealed class LiveSettings(KeyEvents events, MemoryLimit memory)
 {
     public KeyEvents Events { get; } = events;
-    public MemoryCeiling Memory { get; } = memory;
+    public MemoryLimit Memory { get; } = memory;
     public CommandFailures Failures { get; } = new();
 
     /// <summary>loglevel. Null where the node's host does not let clients change it.</summary>

@@ -1,4 +1,4 @@
-using ShardStore.Node.Commands;
+using ShardStore.Node.Requests;
 
 namespace ShardStore.Node.Server;
 

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
 using ShardStore.Node.Channels;
-using ShardStore.Node.Commands;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Sockets;
-using ShardStore.Node.Tls;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Server;

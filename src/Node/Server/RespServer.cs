@@ -2,7 +2,7 @@ using System.Net;
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using ShardStore.Node.Commands;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Sockets;
 using ShardStore.Node.Tls;

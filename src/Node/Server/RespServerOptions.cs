@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using ShardStore.Node.Channels;
-using ShardStore.Node.Commands;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Tls;
 using ShardStore.Node.Users;
 
@@ -33,14 +33,11 @@ public sealed record RespServerOptions
     public ServerLimits Limits { get; init; } = new();
 
     /// <summary>Shared with the node's shards, which act by some of them.</summary>
-    public LiveSettings Live { get; init; } = new(new KeyEvents(), new MemoryCeiling());
+    public LiveSettings Live { get; init; } = new(new KeyEvents(), new MemoryLimit());
 
     /// <summary>Initial values of CONFIG SET parameters, by name.</summary>
     public IReadOnlyDictionary<string, string> Parameters { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     /// <summary>Brings what clients publish to other nodes; null where there are none.</summary>
     public PublishRelay? Relay { get; init; }
-
-    /// <summary>Extra sections for INFO, filled by other parts of the node: name and "key:value" lines.</summary>
-    public Func<IEnumerable<KeyValuePair<string, IEnumerable<string>>>>? InfoSections { get; init; }
 }

@@ -1,9 +1,13 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Globalization;
 using System.Net;
+using System.Text;
 using ShardStore.Node.Channels;
 using ShardStore.Node.Clocks;
-using ShardStore.Node.Commands;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Users;
 
 namespace ShardStore.Node.Server;
@@ -20,7 +24,7 @@ public sealed class ServerState
     public ServerState(RespServerOptions options, IRequestRouter router, IClusterView cluster)
     {
         (Options, Router, Cluster) = (options, router, cluster);
-        Users = options.Users ?? UserDirectory.Alone(options.Password);
+        Users = options.Users ?? UserDirectory.Alone(AllCommands.Table, options.Password);
         Live = options.Live;
         Config = new ConfigValues(options, Live, Users.Log);
         Channels = Live.Events.Channels;
@@ -99,4 +103,51 @@ public sealed class ServerState
 
     /// <summary>Monotonic. Unit: microseconds.</summary>
     public static long NowMicros() => SystemClock.NowMicros;
+}
+
+/// <summary>Error replies by their first word, as ERR or MOVED. Any thread.</summary>
+public sealed class ErrorCounts
+{
+    /// <summary>Words come from us, but a bug must not fill the memory.</summary>
+    private const int WordsMax = 128;
+    private const int WordBytesMax = 32;
+
+    private readonly ConcurrentDictionary<string, long> _counts = new(StringComparer.Ordinal);
+
+    /// <summary>Takes the error line with its leading '-'.</summary>
+    internal void Count(ReadOnlySpan<byte> line)
+    {
+        var end = line.IndexOfAny(" \r"u8);
+        if (end is < 2 or > WordBytesMax)
+            return;
+        var word = Encoding.ASCII.GetString(line[1..end]);
+        if (_counts.Count < WordsMax || _counts.ContainsKey(word))
+            _counts.AddOrUpdate(word, 1, static (_, count) => count + 1);
+    }
+
+    internal void Reset() => _counts.Clear();
+
+    internal IEnumerable<string> Lines() => _counts.OrderBy(pair => pair.Key, StringComparer.Ordinal)
+        .Select(pair => string.Create(CultureInfo.InvariantCulture, $"errorstat_{pair.Key}:count={pair.Value}"));
+}
+
+/// <summary>What all clients together hold of this node's memory: requests that are not done and replies that are not
+/// taken. Any thread.</summary>
+public sealed class ClientMemory(long bytesMax)
+{
+    private long _bytes;
+    private long _evictedCount;
+
+    public long BytesMax => bytesMax;
+    public long Bytes => Interlocked.Read(ref _bytes);
+
+    /// <summary>No client may add to what it holds.</summary>
+    public bool IsFull => Bytes > bytesMax;
+
+    /// <summary>Clients closed because they did not take their replies.</summary>
+    public long EvictedCount => Interlocked.Read(ref _evictedCount);
+
+    public void Add(long bytes) => Interlocked.Add(ref _bytes, bytes);
+
+    public void CountEvicted() => Interlocked.Increment(ref _evictedCount);
 }

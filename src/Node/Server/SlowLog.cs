@@ -1,4 +1,5 @@
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
+using ShardStore.Node.Requests;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Server;

@@ -76,3 +76,11 @@ public sealed class Subscriptions(ChannelBoard board, ISubscriber subscriber)
     private static ChannelKind KindOf(SubscriptionKind kind) =>
         kind == SubscriptionKind.Sharded ? ChannelKind.Sharded : ChannelKind.Plain;
 }
+
+/// <summary>By which command a client listens.</summary>
+public enum SubscriptionKind
+{
+    Channel,
+    Pattern,
+    Sharded,
+}

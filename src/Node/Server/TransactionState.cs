@@ -1,4 +1,4 @@
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Server;

@@ -13,6 +13,7 @@ internal sealed unsafe partial class Epoll : IDisposable
     private const int NonBlocking = 0x800;
     private const int ControlAdd = 1;
     private const int ControlRemove = 2;
+    private const int ControlModify = 3;
     private const int WakeUp = -1;
     private const uint Readable = 0x1;
     private const uint Writable = 0x4;
@@ -44,6 +45,16 @@ internal sealed unsafe partial class Epoll : IDisposable
         return _count;
     }
 
+    /// <summary>As <see cref="Wait"/>, but also for less than a millisecond, which epoll_wait cannot express.</summary>
+    public int WaitNanos(long nanos)
+    {
+        // struct pollfd is the descriptor, the wanted events and the returned events. struct timespec is two longs.
+        var self = stackalloc int[] { _epoll, (int)Readable };
+        var time = stackalloc long[] { 0, nanos };
+        return nanos is > 0 and < 1_000_000 && Poll(self, 1, time, 0) == 0
+            ? 0 : Wait((int)Math.Min(nanos / 1_000_000, int.MaxValue));
+    }
+
     /// <summary>The descriptor an event is about, or -1 for a wake-up.</summary>
     public int At(int place, out SocketEvents events)
     {
@@ -56,6 +67,10 @@ internal sealed unsafe partial class Epoll : IDisposable
     }
 
     public void Watch(int descriptor) => Add(descriptor, Readable | Writable | PeerClosed, descriptor);
+
+    /// <summary>Watches level-triggered, and reports <paramref name="tag"/> instead of the descriptor.</summary>
+    public void WatchLevel(int descriptor, int tag, bool isNew, bool wantsRoom = false) =>
+        Set(isNew ? ControlAdd : ControlModify, descriptor, wantsRoom ? IoOnly : Readable, tag);
 
     public void Forget(int descriptor) => _ = Control(_epoll, ControlRemove, descriptor, null);
 
@@ -73,12 +88,14 @@ internal sealed unsafe partial class Epoll : IDisposable
         NativeMemory.Free(_events);
     }
 
-    private void Add(int descriptor, uint mask, int data)
+    private void Add(int descriptor, uint mask, int data) => Set(ControlAdd, descriptor, mask | EdgeTriggered, data);
+
+    private void Set(int change, int descriptor, uint mask, int data)
     {
         var interest = stackalloc byte[EventBytes];
-        *(uint*)interest = mask | EdgeTriggered;
+        *(uint*)interest = mask;
         *(long*)(interest + DataAt) = data;
-        Checked(Control(_epoll, ControlAdd, descriptor, interest), "epoll_ctl");
+        Checked(Control(_epoll, change, descriptor, interest), "epoll_ctl");
     }
 
     private static int Checked(int result, string call) => result >= 0
@@ -94,6 +111,9 @@ internal sealed unsafe partial class Epoll : IDisposable
     [LibraryImport("libc", EntryPoint = "epoll_wait")]
     private static partial int WaitFor(int epoll, byte* events, int eventsMax, int timeoutMs);
 
+    [LibraryImport("libc", EntryPoint = "ppoll")]
+    private static partial int Poll(int* descriptors, nuint count, long* time, nint signals);
+
     [LibraryImport("libc", EntryPoint = "eventfd")]
     private static partial int EventFd(uint value, int flags);
 
@@ -102,4 +122,24 @@ internal sealed unsafe partial class Epoll : IDisposable
 
     [LibraryImport("libc", EntryPoint = "close")]
     private static partial int Close(int descriptor);
+}
+
+/// <summary>What happened to a socket.</summary>
+[Flags]
+internal enum SocketEvents
+{
+    None = 0,
+    /// <summary>There may be something to read, or the end.</summary>
+    Readable = 1,
+    /// <summary>There is room to write again.</summary>
+    Writable = 2,
+    /// <summary>The other side has closed, or the connection broke: read to the end.</summary>
+    HungUp = 4,
+}
+
+/// <summary>A socket that an <see cref="EventLoop"/> watches. Called on the loop only, once for what has happened since
+/// the last call: who does not read to the end, or writes until there is no room, is not called again for it.</summary>
+internal interface ISocketHandler
+{
+    void OnEvents(SocketEvents events);
 }

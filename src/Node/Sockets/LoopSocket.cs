@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
-using ShardStore.Node.Tls;
 
 namespace ShardStore.Node.Sockets;
 

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using ShardStore.Node.Tls;
 
 namespace ShardStore.Node.Sockets;
 

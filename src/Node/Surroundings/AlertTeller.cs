@@ -1,8 +1,7 @@
 using Microsoft.Extensions.Logging;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Events;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Surroundings;
 
@@ -109,7 +108,7 @@ internal sealed class AlertTeller : IAsyncDisposable
             foreach (var (notice, endedMs) in told)
             {
                 await _source.ProposeAsync(
-                    LegacyEventWriter.Command(notice.ToEvent(isResolved: endedMs is not null)), _stop.Token);
+                    RecordEvent.Of(notice.ToEvent(isResolved: endedMs is not null)), _stop.Token);
             }
         }
         catch (TimeoutException)

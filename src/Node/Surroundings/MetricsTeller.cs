@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using OpenTelemetry.Metrics;
-using ShardStore.Node.Admin.Endpoints;
+using ShardStore.Node.Admin;
+using ShardStore.Node.Admin.Metrics;
 using ShardStore.Node.Sockets;
 
 namespace ShardStore.Node.Surroundings;
@@ -11,25 +12,25 @@ internal sealed class MetricsTeller : IAsyncDisposable
 {
     private const int PauseMsUsual = 60_000;
 
-    private readonly HealthEndpoints _endpoints;
+    private readonly AdminContext _admin;
     private readonly ILogger _logger;
 
     /// <summary>Without the user and the path, which may hold a secret.</summary>
     private readonly string _receiver;
-    private readonly PageMeter _meter;
+    private readonly NodeMeter _meter;
     private readonly OtlpSender _sender;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _work;
     private bool _isRefused;
 
     /// <summary>Begins at once.</summary>
-    public MetricsTeller(HealthEndpoints endpoints, OtlpTarget target, string node, ILogger logger)
+    public MetricsTeller(AdminContext admin, OtlpTarget target, string node, ILogger logger)
     {
-        (_endpoints, _logger) = (endpoints, logger);
+        (_admin, _logger) = (admin, logger);
         _receiver = $"{target.Endpoint.Scheme}://{target.Endpoint.Authority}";
         foreach (var warning in target.Warnings)
             SurroundingsLog.VariableIgnored(logger, warning);
-        _meter = new PageMeter(node);
+        _meter = new NodeMeter(node);
         _sender = new OtlpSender(target, _meter, node);
         _work = Task.Run(() => BackgroundLoop.RestartOnFailureAsync("OTLP export", RunAsync, logger, _stop.Token));
     }
@@ -57,7 +58,7 @@ internal sealed class MetricsTeller : IAsyncDisposable
     {
         try
         {
-            _meter.Show(await MetricsPage.ReadAsync(_endpoints, _stop.Token));
+            _meter.Show(await MetricSet.CollectAsync(_admin, _stop.Token));
             // The package waits for the receiver on the thread that it is called on.
             Note(await Task.Factory.StartNew(
                 _sender.Send, _stop.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default));

@@ -1,9 +1,7 @@
 using ShardStore.Balancer;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Views;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Migration;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Surroundings;
 

@@ -18,7 +18,7 @@ internal sealed class OtlpSender : IDisposable
     private readonly MeterProvider[] _providers;
     private readonly List<MetricReader> _readers = [];
 
-    public OtlpSender(OtlpTarget options, PageMeter meter, string node)
+    public OtlpSender(OtlpTarget options, NodeMeter meter, string node)
     {
         _options = options;
         _answers = new OtlpHttpHandler(options);
@@ -47,7 +47,7 @@ internal sealed class OtlpSender : IDisposable
                 TemporalityPreference = preference,
             };
             _readers.Add(reader);
-            return Sdk.CreateMeterProviderBuilder().SetResourceBuilder(resource).AddMeter(PageMeter.Name)
+            return Sdk.CreateMeterProviderBuilder().SetResourceBuilder(resource).AddMeter(NodeMeter.Name)
                 .AddView(instrument => meter.Owns(instrument) && isTaken(instrument)
                     ? new MetricStreamConfiguration { CardinalityLimit = meter.SeriesMaxOf(instrument) }
                     : MetricStreamConfiguration.Drop)

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Admin.Views;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Surroundings;
 

@@ -1,8 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Endpoints;
-using ShardStore.Node.Hosting;
+using ShardStore.Node.Sockets;
 
 namespace ShardStore.Node.Surroundings;
 
@@ -13,19 +12,18 @@ public sealed class SurroundingsPart : IAsyncDisposable
     private readonly AlertTeller? _alerts;
     private readonly MetricsTeller? _metrics;
 
-    public SurroundingsPart(NodeRuntime node, ILoggerFactory loggers)
+    public SurroundingsPart(NodeOptions node, AdminServer server, ILogger logger)
     {
-        var options = node.Options.Surroundings;
+        var options = node.Surroundings;
         // It may be refused, and then nothing else may run yet.
         var target = OtlpTarget.Of(options.OtlpEndpoint);
-        var admin = node.Admin!.Context;
-        var logger = loggers.CreateLogger($"shardstore.{node.Options.Id}");
+        var admin = server.Context;
         if (options.AgentListen is { } listen)
             _agent = Listen(listen, admin, logger);
         if (options.AlertUrl is { } url)
             _alerts = new AlertTeller(admin.Source, new AlertReceiver(url, options.AlertTokenFile), logger);
         if (target is not null)
-            _metrics = new MetricsTeller(new HealthEndpoints(admin), target, node.Options.Id, logger);
+            _metrics = new MetricsTeller(admin, target, node.Id, logger);
     }
 
     public async ValueTask DisposeAsync()
@@ -42,7 +40,7 @@ public sealed class SurroundingsPart : IAsyncDisposable
     {
         var reading = new AgentReading(admin.Source, new OwnOutlook(admin.Source, admin.Relay));
         AgentListener? agent = null;
-        Listening.Take("agent-listen", listen, () => agent = new AgentListener(listen, reading, logger));
+        PortBinding.Bind("agent-listen", listen, () => agent = new AgentListener(listen, reading, logger));
         return agent!;
     }
 }

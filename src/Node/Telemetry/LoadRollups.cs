@@ -315,3 +315,10 @@ public sealed class LoadRollups
     private long ExpiryOf(LoadBlock block) =>
         (block.EndBucket * block.WidthSeconds) + Levels[LevelOf(block.WidthSeconds)].KeptSeconds;
 }
+
+/// <summary>A copy of one series at one resolution. <paramref name="Values"/>: means, oldest first, NaN = not
+/// measured.</summary>
+public sealed record LoadSeries(int StepSeconds, long StartUnixMs, float[] Values)
+{
+    public static LoadSeries Empty(int stepSeconds) => new(stepSeconds, 0, []);
+}

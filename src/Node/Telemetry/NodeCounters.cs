@@ -10,16 +10,16 @@ public sealed class NodeCounters
     public LatencyHistogram RequestLatency { get; } = new();
 
     /// <summary>Bytes from and to clients and other nodes so far.</summary>
-    public Func<(long In, long Out)> Network { get; set; } = () => (0, 0);
+    public Func<(long In, long Out)> Network { get; init; } = () => (0, 0);
 
     /// <summary>Used part of the data directory's disk, and whether so little is left that writes are refused.
     /// </summary>
-    public Func<(double UsedShare, bool IsLow)> Disk { get; set; } = () => (0, false);
+    public Func<(double UsedShare, bool IsLow)> Disk { get; init; } = () => (0, false);
 
     /// <summary>Stores and log segments that are damaged and not repaired yet.</summary>
-    public Func<int> Damaged { get; set; } = () => 0;
+    public Func<int> Damaged { get; init; } = () => 0;
 
     /// <summary>Of the threads that serve the shards, since they started: the CPU time they got, and the time they were
     /// at work. Unit: microseconds.</summary>
-    public Func<(long CpuMicros, long BusyMicros)> ServingThreads { get; set; } = () => (0, 0);
+    public Func<(long CpuMicros, long BusyMicros)> ServingThreads { get; init; } = () => (0, 0);
 }

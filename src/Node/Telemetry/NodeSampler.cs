@@ -145,3 +145,29 @@ public sealed class NodeSampler
 
     private static float Rate(double amount, double per) => (float)Math.Max(0, amount / per);
 }
+
+/// <summary>One second of a node: its utilization and the demand on every shard it holds, sorted by shard id. The
+/// caller keeps those it leads before it publishes them.</summary>
+public sealed record NodeSample(NodeUtilization Node, ShardDemand[] Demands, long MonotonicMs)
+{
+    public static readonly NodeSample None = new(default, [], 0);
+}
+
+/// <summary>What a node may use. <paramref name="Node"/>: its number. <paramref name="Cores"/> may be a fraction.
+/// </summary>
+public sealed record NodeCapacity(int Node, double Cores, long MemoryBytes)
+{
+    /// <summary>All that the machine or the container gives.</summary>
+    public static NodeCapacity OfThisProcess(int node, double? coresConfigured = null)
+    {
+        var limits = CgroupLimits.Read();
+        var memoryBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+        return new NodeCapacity(
+            node, coresConfigured ?? CoresOf(limits), Math.Min(memoryBytes, limits.MemoryBytes ?? memoryBytes));
+    }
+
+    /// <summary>The runtime rounds a container's CPU quota up to whole processors; shares need the true fraction.
+    /// </summary>
+    public static double CoresOf(CgroupLimits limits) =>
+        Math.Min(Environment.ProcessorCount, limits.CpuCores ?? Environment.ProcessorCount);
+}

@@ -49,3 +49,17 @@ public sealed class ProcessReadings(string procDirectory = "/proc/self") : INode
         return long.TryParse(field, NumberStyles.None, CultureInfo.InvariantCulture, out var value) ? value : 0;
     }
 }
+
+/// <summary>Counters at one moment; rates are differences of two. <paramref name="MonotonicMicros"/> never jumps.
+/// </summary>
+public readonly record struct NodeReading(long MonotonicMicros, long CpuMicros, long MemoryBytes)
+{
+    public long DiskReadBytes { get; init; }
+    public long DiskWriteBytes { get; init; }
+}
+
+/// <summary>Counters that the machine keeps about this node. The seam that makes the sampler testable.</summary>
+public interface INodeReadings
+{
+    NodeReading Read();
+}

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using ShardStore.Node.Sockets;
 
 namespace ShardStore.Node.Tls;
 
@@ -21,7 +22,7 @@ public static class AdminTrust
         ? new()
         {
             // Only gathers what the node has sent; it is judged below.
-            CertificateChainPolicy = CertificateJudge.PolicyOf([]),
+            CertificateChainPolicy = CertificateValidator.PolicyOf([]),
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
                 Objection(path, certificate, chain, errors) is { } why ? throw new AuthenticationException(why) : true,
         }
@@ -35,10 +36,10 @@ public static class AdminTrust
             return $"certificate \"{certificate.Subject}\" does not match the host name";
         using var chain = new X509Chain
         {
-            ChainPolicy = CertificateJudge.PolicyOf(CertificateReader.ReadAuthorities("ca", path, ReadFile(path))),
+            ChainPolicy = CertificateValidator.PolicyOf(CertificateReader.ReadAuthorities("ca", path, ReadFile(path))),
         };
         chain.ChainPolicy.ExtraStore.AddRange(sent?.ChainPolicy.ExtraStore ?? []);
-        return chain.Build(certificate) ? null : CertificateJudge.ProblemOf(certificate, chain);
+        return chain.Build(certificate) ? null : CertificateValidator.ProblemOf(certificate, chain);
     }
 
     private static byte[] ReadFile(string path)

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using ShardStore.Node.Sockets;
 
 namespace ShardStore.Node.Tls;
 
@@ -26,7 +27,7 @@ internal static class CertificateReader
         var identity = new TlsIdentity(context, authorities);
         if ((options.Peers != TlsDemand.No || options.Admin) && identity.Problem() is { } problem)
             throw new CertificateException($"{Named(options)}: {problem}, so other nodes would reject it");
-        if (options is { Peers: not TlsDemand.No, Names.Count: > 0 } && !CertificateJudge.Bears(own, options.Names))
+        if (options is { Peers: not TlsDemand.No, Names.Count: > 0 } && !CertificateValidator.Bears(own, options.Names))
         {
             throw new CertificateException($"{Named(options)}: names neither {string.Join(" nor ", options.Names)}, so "
                 + "other nodes would reject it");
@@ -109,3 +110,6 @@ internal static class CertificateReader
         ? $"--tls-cert-file '{options.CertFile}'"
         : $"--tls-cert-file '{options.CertFile}' with --tls-key-file '{options.KeyFile}'";
 }
+
+/// <summary>Certificate files that cannot be used. One line: which file, why, and what it needs.</summary>
+public sealed class CertificateException(string message, Exception? cause = null) : IOException(message, cause);

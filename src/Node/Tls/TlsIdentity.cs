@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using ShardStore.Node.Sockets;
 
 namespace ShardStore.Node.Tls;
 
@@ -64,8 +65,8 @@ internal sealed class TlsIdentity(SslStreamCertificateContext certificate, X509C
         using var chain = new X509Chain { ChainPolicy = NewPolicy() };
         foreach (var between in certificate.IntermediateCertificates)
             chain.ChainPolicy.ExtraStore.Add(between);
-        return chain.Build(Certificate) ? null : CertificateJudge.ProblemOf(Certificate, chain);
+        return chain.Build(Certificate) ? null : CertificateValidator.ProblemOf(Certificate, chain);
     }
 
-    private X509ChainPolicy NewPolicy() => CertificateJudge.PolicyOf(authorities);
+    private X509ChainPolicy NewPolicy() => CertificateValidator.PolicyOf(authorities);
 }

@@ -48,7 +48,7 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
     /// <summary>Checks the first eight bytes; returns how many follow.</summary>
     public static int ReadPrefix(ReadOnlySpan<byte> prefix)
     {
-        if (prefix[0] == Tls.TlsSession.HandshakeRecord)
+        if (prefix[0] == Sockets.TlsSession.HandshakeRecord)
             throw new PeerProtocolException("it uses TLS, but --tls-peers is not enabled on this node");
         if (!prefix[..4].SequenceEqual(Magic))
             throw new PeerProtocolException(

@@ -4,8 +4,6 @@ using System.Net.Sockets;
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 using ShardStore.Node.Sockets;
-using ShardStore.Node.Tls;
-using ShardStore.Raft;
 
 namespace ShardStore.Node.Transport;
 
@@ -250,7 +248,7 @@ public sealed class TcpPeerTransport : IAsyncDisposable
     private static string? JudgeNames(LoopSocket socket, PeerGreeting other, PeerAddress? address)
     {
         string[] names = [other.Name, .. address is null ? [] : new[] { address.Host }];
-        return socket.Shown is not { } certificate || CertificateJudge.Bears(certificate, names)
+        return socket.Shown is not { } certificate || CertificateValidator.Bears(certificate, names)
             ? null
             : $"certificate \"{certificate.Subject}\" is not issued for {string.Join(" or ", names)}";
     }

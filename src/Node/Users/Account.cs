@@ -1,3 +1,5 @@
+using ShardStore.Engine;
+
 namespace ShardStore.Node.Users;
 
 /// <summary>A user as connections hold on to it: what it may do changes under them, with no look-up for a request.
@@ -7,10 +9,10 @@ public sealed class Account
     private volatile UserRights _rights;
     private volatile User _user;
 
-    internal Account(User user)
+    internal Account(User user, CommandTable commands)
     {
         _user = user;
-        _rights = new UserRights(user);
+        _rights = new UserRights(user, commands);
     }
 
     public string Name => _user.Name;
@@ -21,11 +23,11 @@ public sealed class Account
 
     internal User User => _user;
 
-    internal void Change(User user)
+    internal void Change(User user, CommandTable commands)
     {
         if (ReferenceEquals(user, _user))
             return;
-        _rights = user.IsOn ? new UserRights(user) : UserRights.None;
+        _rights = user.IsOn ? new UserRights(user, commands) : UserRights.None;
         _user = user;
     }
 }

@@ -1,19 +1,21 @@
 using System.Collections.Frozen;
+using ShardStore.Engine;
 
 namespace ShardStore.Node.Users;
 
 /// <summary>The users that connections log in as. Read by any thread; changed by one at a time.</summary>
 public sealed class Accounts
 {
+    private readonly CommandTable _commands;
     private volatile FrozenDictionary<string, Account> _byName;
     private volatile UserTable _table;
     private volatile TaskCompletionSource _changes = NewSignal();
 
-    internal Accounts(UserTable table)
+    internal Accounts(UserTable table, CommandTable commands)
     {
-        _table = table;
+        (_table, _commands) = (table, commands);
         _byName = table.Users.ToFrozenDictionary(
-            pair => pair.Key, pair => new Account(pair.Value), StringComparer.Ordinal);
+            pair => pair.Key, pair => new Account(pair.Value, commands), StringComparer.Ordinal);
     }
 
     /// <summary>Some have other rights now, or are gone. On the thread that changes them.</summary>
@@ -34,15 +36,15 @@ public sealed class Accounts
         var accounts = new Dictionary<string, Account>(StringComparer.Ordinal);
         foreach (var (name, user) in table.Users)
         {
-            var account = before.GetValueOrDefault(name) ?? new Account(user);
-            account.Change(user);
+            var account = before.GetValueOrDefault(name) ?? new Account(user, _commands);
+            account.Change(user, _commands);
             accounts[name] = account;
         }
-        accounts.TryAdd(User.DefaultName, new Account(new User(User.DefaultName)));
+        accounts.TryAdd(User.DefaultName, new Account(new User(User.DefaultName), _commands));
         foreach (var (name, account) in before)
         {
             if (!accounts.ContainsKey(name))
-                account.Change(account.User with { IsOn = false });
+                account.Change(account.User with { IsOn = false }, _commands);
         }
         _byName = accounts.ToFrozenDictionary(StringComparer.Ordinal);
         Changed?.Invoke();

@@ -1,4 +1,4 @@
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
 
 namespace ShardStore.Node.Users;
 
@@ -24,7 +24,7 @@ internal static class AdminRights
     public static AdminRoles Find(string name)
     {
         if (name.StartsWith('@'))
-            return (CategoryRules.Find(name[1..]) & Categories) != 0 ? AdminRoles.All : AdminRoles.None;
+            return (CategoryNames.Find(name[1..]) & Categories) != 0 ? AdminRoles.All : AdminRoles.None;
         return name.Equals(Command, StringComparison.OrdinalIgnoreCase) ? AdminRoles.All
             : s_each.FirstOrDefault(role => name.Equals(NameOf(role), StringComparison.OrdinalIgnoreCase));
     }
@@ -39,4 +39,22 @@ internal static class AdminRights
         }
         return roles == AdminRoles.None ? roles : roles | AdminRoles.View;
     }
+}
+
+/// <summary>What a user may do by the admin API.</summary>
+[Flags]
+public enum AdminRoles
+{
+    None = 0,
+
+    /// <summary>Read all but the content of shards. The others have it with them.</summary>
+    View = 1 << 0,
+
+    /// <summary>Change the cluster: moves, members, policy, models.</summary>
+    Operate = 1 << 1,
+
+    /// <summary>Read the content of shards.</summary>
+    Backup = 1 << 2,
+
+    All = View | Operate | Backup,
 }

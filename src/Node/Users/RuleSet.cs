@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardStore.Engine;
 
 namespace ShardStore.Node.Users;
 
@@ -17,7 +18,7 @@ internal sealed record RuleSet
     public ImmutableArray<KeyPattern> Keys { get; init; } = [];
     public ImmutableArray<string> Channels { get; init; } = [];
 
-    public bool HasAllKeys => Keys is [{ Pattern: "*", Permissions: Node.Commands.KeyPermissions.All }];
+    public bool HasAllKeys => Keys is [{ Pattern: "*", Permissions: KeyPermissions.All }];
     public bool HasAllChannels => Channels is ["*"];
 
     public string TellCommands() => string.Join(' ', Commands.Prepend(StartsWithAll ? "+@all" : "-@all"));
@@ -58,5 +59,18 @@ internal sealed record RuleSet
     public RuleSet WithChannel(string pattern) => this with
     {
         Channels = pattern == "*" ? ["*"] : Channels.Contains(pattern) ? Channels : Channels.Add(pattern),
+    };
+}
+
+/// <summary>Keys that a user may read, write or both.</summary>
+internal sealed record KeyPattern(string Pattern, KeyPermissions Permissions)
+{
+    public static readonly KeyPattern Every = new("*", KeyPermissions.All);
+
+    public override string ToString() => Permissions switch
+    {
+        KeyPermissions.Read => "%R~" + Pattern,
+        KeyPermissions.Write => "%W~" + Pattern,
+        _ => "~" + Pattern,
     };
 }

@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 using System.Text;
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Users;
@@ -9,18 +9,18 @@ namespace ShardStore.Node.Users;
 /// allocated to check one.</summary>
 internal sealed class SelectorRights
 {
-    private readonly ulong[] _commands = new ulong[(CommandTable.OrdinalMax / 64) + 1];
+    private readonly ulong[] _commands = new ulong[CommandTable.OrdinalMax / 64];
     private readonly FrozenDictionary<int, byte[][]> _firstArguments;
     private readonly (byte[] Pattern, KeyPermissions Permissions)[] _keys;
     private readonly byte[][] _channels;
 
-    public SelectorRights(RuleSet rules)
+    public SelectorRights(RuleSet rules, CommandTable table)
     {
         if (rules.StartsWithAll)
             Array.Fill(_commands, ulong.MaxValue);
         var firstArguments = new Dictionary<int, byte[][]>();
         foreach (var rule in rules.Commands)
-            Apply(rule[0] == '+', rule[1..], firstArguments);
+            Apply(rule[0] == '+', rule[1..], table, firstArguments);
         _firstArguments = firstArguments.ToFrozenDictionary();
         HasAllKeys = rules.HasAllKeys;
         HasAllChannels = rules.HasAllChannels;
@@ -69,10 +69,10 @@ internal sealed class SelectorRights
         || (spec.Name.Length > name.Length && spec.Name[name.Length] == '|'
             && spec.Name.StartsWith(name, StringComparison.Ordinal));
 
-    private void Apply(bool isAllowed, string name, Dictionary<int, byte[][]> firstArguments)
+    private void Apply(bool isAllowed, string name, CommandTable table, Dictionary<int, byte[][]> firstArguments)
     {
-        var category = name[0] == '@' ? CategoryRules.Find(name[1..]) : CommandCategories.None;
-        foreach (var spec in CommandTable.WithSubcommands)
+        var category = name[0] == '@' ? CategoryNames.Find(name[1..]) : CommandCategories.None;
+        foreach (var spec in table.WithSubcommands)
         {
             if (!Concerns(name, spec, category))
                 continue;
@@ -84,7 +84,7 @@ internal sealed class SelectorRights
         var bar = name.IndexOf('|', StringComparison.Ordinal);
         if (!isAllowed || bar < 0)
             return;
-        if (CommandTable.Find(Encoding.Latin1.GetBytes(name[..bar])) is not { Subcommands: [] } command)
+        if (table.Find(Encoding.Latin1.GetBytes(name[..bar])) is not { Subcommands: [] } command)
             return;
         firstArguments[command.Ordinal] =
             [.. firstArguments.GetValueOrDefault(command.Ordinal, []), Encoding.Latin1.GetBytes(name[(bar + 1)..])];
@@ -99,7 +99,7 @@ internal sealed class SelectorRights
             return false;
         foreach (var argument in allowed)
         {
-            if (Words.Is(arguments[1], argument))
+            if (Token.Is(arguments[1], argument))
                 return true;
         }
         return false;
@@ -107,12 +107,14 @@ internal sealed class SelectorRights
 
     private Refusal CheckKeys(CommandSpec spec, ArgumentList arguments)
     {
-        // Takes keys that it does not name, whichever there are.
-        if (spec.Name is "flushall" or "flushdb" or "randomkey")
-            return MayUseEvery(spec.Use.First) ? Refusal.None : new Refusal(RefusalKind.Key, 0);
-        for (var i = spec.Keys.First; i > 0 && i <= spec.Keys.LastIndex(arguments); i += spec.Keys.Step)
+        if (spec.Has(CommandFlags.ArbitraryKeys))
         {
-            if (!MayUse(arguments[i], KeyUses.Needed(spec, arguments, i)))
+            return MayUseEvery(spec.IsWrite ? KeyPermissions.Write : KeyPermissions.Read)
+                ? Refusal.None : new Refusal(RefusalKind.Key, 0);
+        }
+        foreach (var (i, keys) in spec.KeysOf(arguments))
+        {
+            if (!MayUse(arguments[i], keys.NeedsOf?.Invoke(arguments) ?? keys.Needs))
                 return new Refusal(RefusalKind.Key, i);
         }
         return Refusal.None;

@@ -1,4 +1,4 @@
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
 
 namespace ShardStore.Node.Users;
 
@@ -11,9 +11,9 @@ internal static class SelectorRules
     /// <summary>Null, and the new rules, when the word is right; else what is wrong with it.</summary>
     /// <param name="rules">As they were; then as they are.</param>
     /// <param name="word">One rule.</param>
-    /// <param name="knowsAll">False: what another release has written may name commands that this one does not have.
+    /// <param name="known">The commands that a rule may name. Null accepts any, as another release may have more.
     /// </param>
-    public static string? Apply(ref RuleSet rules, string word, bool knowsAll)
+    public static string? Apply(ref RuleSet rules, string word, CommandTable? known)
     {
         switch (word.ToLowerInvariant())
         {
@@ -40,7 +40,7 @@ internal static class SelectorRules
         {
             '~' or '%' => ApplyKeys(ref rules, word),
             '&' => ApplyChannel(ref rules, word[1..]),
-            '+' or '-' => ApplyCommand(ref rules, word[0], word[1..], knowsAll),
+            '+' or '-' => ApplyCommand(ref rules, word[0], word[1..], known),
             _ => Syntax,
         };
     }
@@ -86,23 +86,23 @@ internal static class SelectorRules
     private static bool IsPattern(string word) =>
         word.Length <= Glob.PatternBytesMax && !word.Any(c => c is ' ' or '\0' or >= '\t' and <= '\r');
 
-    private static string? ApplyCommand(ref RuleSet rules, char sign, string name, bool knowsAll)
+    private static string? ApplyCommand(ref RuleSet rules, char sign, string name, CommandTable? known)
     {
-        if (knowsAll && !IsKnown(sign, name))
+        if (known is not null && !IsKnown(sign, name, known))
             return UnknownCommand;
         rules = rules.WithCommand(sign, name);
         return null;
     }
 
-    private static bool IsKnown(char sign, string name)
+    private static bool IsKnown(char sign, string name, CommandTable known)
     {
         if (name.StartsWith('@'))
-            return CategoryRules.Find(name[1..]) != CommandCategories.None || RedisCommandNames.IsCategory(name[1..]);
+            return CategoryNames.Find(name[1..]) != CommandCategories.None || RedisCommandNames.IsCategory(name[1..]);
         if (AdminRights.Find(name) != AdminRoles.None || RedisCommandNames.IsCommand(name))
             return true;
         var bar = name.IndexOf('|', StringComparison.Ordinal);
         var command = bar < 0 ? name : name[..bar];
-        var spec = CommandTable.Find(System.Text.Encoding.Latin1.GetBytes(command));
+        var spec = known.Find(System.Text.Encoding.Latin1.GetBytes(command));
         var exists = spec is null ? RedisCommandNames.IsCommand(command) : !spec.Has(CommandFlags.Internal);
         if (!exists || bar < 0)
             return exists;

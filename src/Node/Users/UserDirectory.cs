@@ -1,8 +1,10 @@
 using System.Diagnostics;
 using System.Text;
+using System.Text.Json;
 using Microsoft.Extensions.Logging;
+using ShardStore.Engine;
 using ShardStore.Node.Cluster;
-using ShardStore.Node.Hosting;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Users;
 
@@ -27,28 +29,29 @@ public sealed class UserDirectory
     private volatile bool _isCurrent;
 
     /// <exception cref="UsageException">A file with users cannot be used.</exception>
-    public UserDirectory(NodeCore core, AccessOptions options, ILogger log)
+    public UserDirectory(MetadataAccess access, AccessOptions options, CommandTable commands, ILogger log)
     {
-        var recorded = RecoveredUsers.Find(core) is { } known ? UserTable.Read(known, UserTable.Founding) : null;
-        _files = new UserFileSync(options, recorded, log);
-        _rollout = new UserRollout(core, log);
+        var recorded = RecoveredUsers.Find(access.Meta) is { } known
+            ? UserTable.Read(known, UserTable.Founding) : null;
+        _files = new UserFileSync(options, commands, recorded, log);
+        _rollout = new UserRollout(access, log);
         _isPasswordRequired = options.IsPasswordRequired;
-        Accounts = new Accounts(_files.Protect(_files.Initial));
-        _propose = command => ProposeAsync(core, command);
-        core.Meta.Machine.Changed += command =>
+        Accounts = new Accounts(_files.Protect(_files.Initial), commands);
+        _propose = command => ProposeAsync(access, command);
+        access.Meta.Machine.Changed += command =>
         {
             if (_isSettled && (command is null or SetUsers))
-                Follow(core.Meta.State.Users);
+                Follow(access.Meta.State.Users);
         };
-        var catchUp = new FirstCatchUp(core);
+        var catchUp = new FirstCatchUp(access);
         var before = Accounts.Version;
-        core.Hosts.First.Ticked += nowMicros =>
+        access.Host.Ticked += nowMicros =>
         {
-            Settle(core);
+            Settle(access);
             catchUp.Tick(nowMicros);
             if (!_isSettled || !catchUp.IsDone)
                 return;
-            var areFilesApplied = core.Meta.State.Users is null || _files.Tick(this, nowMicros);
+            var areFilesApplied = access.Meta.State.Users is null || _files.Tick(this, nowMicros);
             if (_isCurrent || !areFilesApplied)
                 return;
             if (Accounts.Version != before)
@@ -56,12 +59,12 @@ public sealed class UserDirectory
             _isCurrent = true;
         };
         if (options != new AccessOptions())
-            core.Hosts.First.Ticked += nowMicros => Found(core, nowMicros);
+            access.Host.Ticked += nowMicros => Found(access, nowMicros);
     }
 
-    private UserDirectory(UserTable table)
+    private UserDirectory(UserTable table, CommandTable commands)
     {
-        Accounts = new Accounts(table);
+        Accounts = new Accounts(table, commands);
         _isSettled = _isCurrent = true;
         _propose = command =>
         {
@@ -83,11 +86,13 @@ public sealed class UserDirectory
     internal PasswordDesk Desk { get; } = new(TimeProvider.System);
     internal AccessLog Log { get; } = new();
 
-    /// <summary>Of a server that belongs to no cluster: it has its users in memory.</summary>
-    /// <param name="password">Of the default user; null: it needs none.</param>
-    public static UserDirectory Alone(string? password = null) => new(password is null ? UserTable.Founding
-        : UserTable.Founding.With(UserRules.Apply(
-            User.Everybody, [">" + Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(password))], out _)!));
+    /// <summary>For a server that belongs to no cluster and keeps its users in memory. The password is that of the
+    /// default user, who needs none if it is null.</summary>
+    public static UserDirectory Alone(CommandTable commands, string? password = null)
+    {
+        string[] rules = password is null ? [] : [">" + Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(password))];
+        return new(UserTable.Founding.With(UserRules.Apply(User.Everybody, rules, commands, out _)!), commands);
+    }
 
     /// <summary>Changes users everywhere. Null once all reachable nodes act by it; else the error to answer.
     /// </summary>
@@ -124,35 +129,33 @@ public sealed class UserDirectory
         return null;
     }
 
-    private static Task<MetaResult> ProposeAsync(NodeCore core, SetUsers command)
+    private static Task<MetaResult> ProposeAsync(MetadataAccess access, SetUsers command)
     {
-        if (core.Routing.Map.Level < CommandLevel.Release11)
+        if (access.Routing.Map.Level < CommandLevel.Release11)
             return Task.FromResult(MetaResult.Refused("all nodes must run release 1.1.0 or later"));
-        var done = new TaskCompletionSource<MetaResult>(TaskCreationOptions.RunContinuationsAsynchronously);
-        core.Hosts.First.Post(() => core.Meta.Propose(command, done.SetResult));
-        return done.Task;
+        return access.Host.CallAsync<MetaResult>(done => access.Meta.Propose(command, done));
     }
 
     /// <summary>On the first loop: once what was in the log at the start is applied, or overwritten, the state tells
     /// who the users are.</summary>
-    private void Settle(NodeCore core)
+    private void Settle(MetadataAccess access)
     {
-        if (_isSettled || !core.Meta.Consensus.HasRecovered)
+        if (_isSettled || !access.Meta.Consensus.HasRecovered)
             return;
         _isSettled = true;
-        Follow(core.Meta.State.Users);
+        Follow(access.Meta.State.Users);
     }
 
     /// <summary>On the first loop: the cluster gets the users that this node was started with, unless it has some.
     /// </summary>
-    private void Found(NodeCore core, long nowMicros)
+    private void Found(MetadataAccess access, long nowMicros)
     {
-        if (core.Meta.State.Users is not null || core.Meta.State.Cluster is null || nowMicros < _nextFoundingMicros
-            || core.Routing.Map.Level < CommandLevel.Release11)
+        if (access.Meta.State.Users is not null || access.Meta.State.Cluster is null || nowMicros < _nextFoundingMicros
+            || access.Routing.Map.Level < CommandLevel.Release11)
             return;
         _nextFoundingMicros = nowMicros + FoundingPeriodMicros;
         // Whoever is first has named them; the others are refused, and follow.
-        core.Meta.Propose(new SetUsers(Accounts.Table.Tell(), 0), static _ => { });
+        access.Meta.Propose(new SetUsers(Accounts.Table.Tell(), 0), static _ => { });
     }
 
     private void Follow(UserRecords? records)
@@ -161,5 +164,54 @@ public sealed class UserDirectory
             return;
         var table = UserTable.Read(records, Accounts.Table);
         Accounts.Change(_files?.Protect(table) ?? table);
+    }
+}
+
+/// <summary>What the end of a starting node's log says about users. Whether it counts is known once the meta group has
+/// a leader. Until then it is taken as said: a password that was just set must not be missing for a moment.</summary>
+internal static class RecoveredUsers
+{
+    public static UserRecords? Find(MetaGroup meta)
+    {
+        var found = meta.State.Users;
+        foreach (var payload in meta.Consensus.ReadPending())
+        {
+            // Most of the log is about load and never read here.
+            if (payload.Span.IndexOf("\"users\""u8) < 0)
+                continue;
+            var envelope = JsonSerializer.Deserialize(payload.Span, MetaJson.Default.MetaEnvelope);
+            if (envelope?.Command is SetUsers users && users.Replaces == (found?.Version ?? 0))
+                found = new UserRecords(users.Replaces + 1, users.Rules);
+        }
+        return found;
+    }
+}
+
+/// <summary>Finds out when a starting node has applied all that the cluster had decided by then: what it missed may be
+/// that somebody is no user any more. On the first loop.</summary>
+internal sealed class FirstCatchUp(MetadataAccess access)
+{
+    private const long AskPeriodMicros = 100_000;
+    private long _nextAskMicros;
+    private ulong _needed = ulong.MaxValue;
+
+    public bool IsDone { get; private set; }
+
+    public void Tick(long nowMicros)
+    {
+        if (IsDone)
+            return;
+        if (access.Meta.IsLeader || access.Meta.Consensus.Applied >= _needed)
+        {
+            IsDone = true;
+            return;
+        }
+        var leader = access.Meta.LeaderNode;
+        if (_needed != ulong.MaxValue || leader == 0 || nowMicros < _nextAskMicros)
+            return;
+        _nextAskMicros = nowMicros + AskPeriodMicros;
+        const int meta = (int)BootstrapLayout.MetaGroup;
+        var question = new ControlRequest { Id = 0, Kind = ControlKind.ShardStatus, Shard = meta };
+        access.Control.Ask(leader, question, reply => _needed = reply.Status?.Applied ?? _needed);
     }
 }

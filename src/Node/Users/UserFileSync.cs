@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using ShardStore.Engine;
 
 namespace ShardStore.Node.Users;
 
@@ -22,15 +23,16 @@ internal sealed class UserFileSync
     private volatile bool _hasTried;
 
     /// <param name="options">Names the files.</param>
+    /// <param name="commands">Those that the rules may name.</param>
     /// <param name="recorded">The users on this node's disk; null if the cluster has none yet.</param>
     /// <param name="log">For warnings.</param>
     /// <exception cref="UsageException">A file cannot be used, and the node must not run without it.</exception>
-    public UserFileSync(AccessOptions options, UserTable? recorded, ILogger log)
+    public UserFileSync(AccessOptions options, CommandTable commands, UserTable? recorded, ILogger log)
     {
         (_options, _log) = (options, log);
         try
         {
-            _files = UserFiles.Read(options);
+            _files = UserFiles.Read(options, commands);
         }
         catch (UsageException unusable) when (recorded is { Default.IsOpen: false } && !options.ResetUsers)
         {

@@ -1,4 +1,6 @@
 using System.Text;
+using ShardStore.Engine;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Users;
 
@@ -11,11 +13,11 @@ internal sealed class UserFiles
     private readonly Dictionary<string, string[]> _rules = new(StringComparer.Ordinal);
     private readonly bool _hasUsersFile;
 
-    private UserFiles(AccessOptions options)
+    private UserFiles(AccessOptions options, CommandTable commands)
     {
         _hasUsersFile = options.UsersFile is not null;
         if (options.UsersFile is { } users)
-            ReadUsers(users);
+            ReadUsers(users, commands);
         if (_rules.Count == 0 && options.PasswordFile is null)
         {
             throw new UsageException($"--users-file '{options.UsersFile}': defines no users, so no password would be "
@@ -33,13 +35,13 @@ internal sealed class UserFiles
 
     /// <summary>Returns null if the options name no file.</summary>
     /// <exception cref="UsageException">Names the file, the line and what is wrong.</exception>
-    public static UserFiles? Read(AccessOptions options) =>
-        options is { UsersFile: null, PasswordFile: null } ? null : new UserFiles(options);
+    public static UserFiles? Read(AccessOptions options, CommandTable commands) =>
+        options is { UsersFile: null, PasswordFile: null } ? null : new UserFiles(options, commands);
 
     /// <summary>One user of the files. Slow. Reuses the salt that the user has in <paramref name="current"/>, so that
     /// equal passwords have equal hashes.</summary>
     public User Build(string name, UserTable current) => UserRules.Apply(
-        new User(name), _rules[name], out _,
+        new User(name), _rules[name], known: null, out _,
         saltOf: current.Users.GetValueOrDefault(name)?.Passwords.FirstOrDefault())!;
 
     /// <summary>The users after a reset. A users file replaces all of them; a password file alone restores only the
@@ -72,7 +74,7 @@ internal sealed class UserFiles
         Passwords = [.. user.Passwords.OrderBy(password => password.Hash, StringComparer.Ordinal)],
     }).TellRules();
 
-    private void ReadUsers(string path)
+    private void ReadUsers(string path, CommandTable commands)
     {
         var (number, length) = (0, 0);
         foreach (var line in ReadFile("users-file", path).Split('\n'))
@@ -85,7 +87,7 @@ internal sealed class UserFiles
                 throw Invalid(path, number, "a line must be empty or begin with 'user' and a name");
             if (!_rules.TryAdd(name, rules))
                 throw Invalid(path, number, $"user '{name}' is defined twice");
-            var user = UserRules.Apply(new User(name), rules, out var error, saltOf: StoredPassword.ForValidation)
+            var user = UserRules.Apply(new User(name), rules, commands, out var error, StoredPassword.ForValidation)
                 ?? throw Invalid(path, number, error!);
             length += name.Length + user.TellRules().Length;
         }

@@ -1,4 +1,4 @@
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Users;
@@ -6,13 +6,15 @@ namespace ShardStore.Node.Users;
 /// <summary>All that a user may do, made ready for requests.</summary>
 public sealed class UserRights
 {
-    public static readonly UserRights None = new(new User(""));
+    public static readonly UserRights None = new(new User(""), ShardCommands.Table);
 
+    private readonly CommandTable _table;
     private readonly SelectorRights[] _selectors;
 
-    internal UserRights(User user)
+    internal UserRights(User user, CommandTable table)
     {
-        _selectors = [new SelectorRights(user.Root), .. user.Selectors.Select(rules => new SelectorRights(rules))];
+        _table = table;
+        _selectors = [.. user.Selectors.Prepend(user.Root).Select(rules => new SelectorRights(rules, table))];
         HasAll = _selectors.Any(selector => selector.HasAll);
         HasAllKeys = _selectors.Any(selector => selector.HasAllKeys);
         AdminRoles = user.Selectors.Aggregate(
@@ -30,16 +32,16 @@ public sealed class UserRights
     public Refusal Check(CommandSpec spec, ArgumentList arguments)
     {
         var refusal = CheckOne(spec, arguments);
-        if (!refusal.IsNone || !spec.Has(CommandFlags.MovableKeys))
+        if (!refusal.IsNone || spec.InnerAt == 0)
             return refusal;
-        var inner = SessionCommands.InnerOf(arguments);
+        var inner = arguments;
         // One that cannot be carried out is refused for that.
-        if (CommandTable.Resolve(inner) is not { } called || !called.TakesCount(inner.Count))
+        if (_table.Unwrap(spec, ref inner) is not { } called)
             return refusal;
         refusal = CheckOne(called, inner);
         return refusal.IsNone ? refusal : refusal with
         {
-            Index = refusal.Index + arguments.Count - inner.Count,
+            Index = refusal.Index + spec.InnerAt,
             Inner = called,
         };
     }

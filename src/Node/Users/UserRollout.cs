@@ -1,13 +1,13 @@
 using Microsoft.Extensions.Logging;
+using ShardStore.Engine;
 using ShardStore.Node.Cluster;
-using ShardStore.Node.Hosting;
 using ShardStore.Node.Routing;
 
 namespace ShardStore.Node.Users;
 
 /// <summary>Waits until the other nodes have applied a change of the users. A follower learns of a commit slightly
 /// after the leader, and would honor a revoked permission in between.</summary>
-internal sealed class UserRollout(NodeCore core, ILogger log)
+internal sealed class UserRollout(MetadataAccess access, ILogger log)
 {
     /// <summary>A node that hangs must not prevent the users from being changed.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
@@ -15,7 +15,7 @@ internal sealed class UserRollout(NodeCore core, ILogger log)
 
     public Task WaitAsync(long version)
     {
-        var map = core.Routing.Map;
+        var map = access.Routing.Map;
         return map.Level < CommandLevel.Release12 ? Task.CompletedTask
             : Task.WhenAll(map.Nodes.Select(node => WaitAsync(node, version)));
     }
@@ -38,11 +38,6 @@ internal sealed class UserRollout(NodeCore core, ILogger log)
         }
     }
 
-    private Task<ControlReply> AskAsync(int node)
-    {
-        var reply = new TaskCompletionSource<ControlReply>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var request = new ControlRequest { Id = 0, Kind = ControlKind.UsersVersion };
-        core.Hosts.First.Post(() => core.Control.Ask(node, request, reply.SetResult));
-        return reply.Task;
-    }
+    private Task<ControlReply> AskAsync(int node) => access.Host.CallAsync<ControlReply>(
+        done => access.Control.Ask(node, new ControlRequest { Id = 0, Kind = ControlKind.UsersVersion }, done));
 }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using ShardStore.Engine;
 
 namespace ShardStore.Node.Users;
 
@@ -17,13 +18,13 @@ internal static class UserRules
     /// <summary>The user after all of the words, or null and the error. The user's first password gets the salt of
     /// <paramref name="saltOf"/>, or a random one.</summary>
     public static User? Apply(
-        User user, IEnumerable<string> words, out string? error, bool knowsAll = true, StoredPassword? saltOf = null)
+        User user, IEnumerable<string> words, CommandTable? known, out string? error, StoredPassword? saltOf = null)
     {
         if (!TryMerge(words, out var merged, out error))
             return null;
         foreach (var word in merged)
         {
-            error = Apply(ref user, word, knowsAll, saltOf);
+            error = Apply(ref user, word, known, saltOf);
             if (error is null)
                 continue;
             error = $"Error in ACL SETUSER modifier '{Shown(word)}': {error}";
@@ -34,7 +35,7 @@ internal static class UserRules
 
     /// <summary>What <see cref="User.TellRules"/> has written, perhaps in another release.</summary>
     public static User Read(string name, string rules) =>
-        Apply(new User(name), rules.Split(' ', StringSplitOptions.RemoveEmptyEntries), out _, knowsAll: false)
+        Apply(new User(name), rules.Split(' ', StringSplitOptions.RemoveEmptyEntries), known: null, out _)
             ?? new User(name);
 
     /// <summary>A selector may come in several words, from one that begins with a parenthesis to one that ends so.
@@ -56,7 +57,7 @@ internal static class UserRules
         return open is null;
     }
 
-    private static string? Apply(ref User user, string word, bool knowsAll, StoredPassword? saltOf)
+    private static string? Apply(ref User user, string word, CommandTable? known, StoredPassword? saltOf)
     {
         switch (word.ToLowerInvariant())
         {
@@ -98,20 +99,20 @@ internal static class UserRules
             case '$':
                 return StoredPassword.Parse(word) is { } stored ? Add(ref user, stored) : SelectorRules.Syntax;
             case '(':
-                return AddSelector(ref user, word, knowsAll);
+                return AddSelector(ref user, word, known);
         }
         var root = user.Root;
-        var error = SelectorRules.Apply(ref root, word, knowsAll);
+        var error = SelectorRules.Apply(ref root, word, known);
         user = user with { Root = root };
         return error;
     }
 
-    private static string? AddSelector(ref User user, string word, bool knowsAll)
+    private static string? AddSelector(ref User user, string word, CommandTable? known)
     {
         var rules = RuleSet.Nothing;
         foreach (var part in word[1..^1].Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
-            if (SelectorRules.Apply(ref rules, part, knowsAll) is { } error)
+            if (SelectorRules.Apply(ref rules, part, known) is { } error)
                 return error;
         }
         user = user with { Selectors = user.Selectors.Add(rules) };

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Text.Json;
 using ShardStore.Cli.Backup;
-using ShardStore.Cli.Tests;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Backup;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Node.Users;
 
@@ -108,7 +108,8 @@ public sealed class BackupOverHttpTests : IAsyncLifetime
         _first.Backups = (shard, known) =>
         {
             var accounts = _first.Users.Accounts;
-            accounts.Change(accounts.Table.With(UserRules.Apply(accounts.Table.Default, ["-admin|backup"], out _)!));
+            accounts.Change(accounts.Table.With(
+                UserRules.Apply(accounts.Table.Default, ["-admin|backup"], AllCommands.Table, out _)!));
             return Offer(shard, known);
         };
         await Assert.ThrowsAsync<HttpRequestException>(

@@ -1,5 +1,5 @@
 using ShardStore.Cli.Demo;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Cli.Tests.Demo;
 
@@ -12,7 +12,7 @@ public class DemoKeysTests
     public void A_page_of_a_shard_lies_in_a_slot_of_that_shard(int shards)
     {
         var keys = new DemoKeys(shards);
-        var layout = ClusterFounding.Shards(new FoundCluster("demo", 1, shards, 1));
+        var layout = BootstrapLayout.Shards(new FoundCluster("demo", 1, shards, 1));
         foreach (var shard in layout)
         {
             for (var drawn = 0.0; drawn < 1; drawn += 0.25)

@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using ShardStore.Balancer.Forecasting;
+using ShardStore.Engine;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Migration;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Node.Tests.Recommendations;
 using static System.Net.Http.HttpMethod;

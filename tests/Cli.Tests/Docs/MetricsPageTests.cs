@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using ShardStore.Node.Cluster;
 using ShardStore.Node.Events;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Tests.Admin;
 
 namespace ShardStore.Cli.Tests.Docs;

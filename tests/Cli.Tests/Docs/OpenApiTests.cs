@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Node.Users;
 
@@ -20,7 +21,7 @@ public sealed class OpenApiTests
     {
         var cluster = new TestCluster();
         await using var bench = await AdminBench.StartAsync(
-            new TestSource(cluster, 1) { Users = UserDirectory.Alone(ApiRecorder.Password) });
+            new TestSource(cluster, 1) { Users = UserDirectory.Alone(AllCommands.Table, ApiRecorder.Password) });
         var recorder = new ApiRecorder(bench);
         await new ApiWalkthrough(cluster, recorder).RunAsync();
         var path = GeneratedDocs.PathOf("openapi.json");

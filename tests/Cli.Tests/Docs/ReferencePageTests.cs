@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using ShardStore.Balancer;
 using ShardStore.Cli.Settings;
-using ShardStore.Node.Commands;
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Tests.Admin;
 
 namespace ShardStore.Cli.Tests.Docs;
@@ -37,7 +37,7 @@ public sealed partial class ReferencePageTests
     [
         ("settings", [.. Heads("Setting"), .. NodeSettings.All.Select(Row)]),
         ("policy", [.. Heads("Field"), .. PolicyChecks.Numbers.Select(Row)]),
-        ("commands", ["| Group | Commands |", "| --- | --- |", .. CommandTable.Listed
+        ("commands", ["| Group | Commands |", "| --- | --- |", .. AllCommands.Table.Listed
             .Where(spec => !spec.Name.StartsWith("shardstore.", StringComparison.Ordinal)).GroupBy(spec => spec.Group)
             .Select(group => $"| {group.Key} | {Names(group.Select(spec => spec.Name.ToUpperInvariant()))} |")]),
     ];

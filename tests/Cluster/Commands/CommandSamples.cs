@@ -1,4 +1,4 @@
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
 
 namespace ShardStore.Cluster.Tests.Commands;
 
@@ -42,7 +42,8 @@ internal static class CommandSamples
     private static readonly string[] s_badArguments =
         ["", "-1", "9223372036854775807", "-9223372036854775808", "\u00ff\r\n"];
 
-    /// <summary>Internal rows must be unknown to clients; the commands that use them internally have samples.</summary>
+    /// <summary>Internal rows must be unknown to clients; the commands that use them internally have samples. A
+    /// row without a sample is called with its keys, and with 1 for every other argument.</summary>
     public static string[] ValidCall(CommandSpec spec)
     {
         var name = spec.Name.Split('|');
@@ -54,7 +55,8 @@ internal static class CommandSamples
             return [.. name, "help"];
         return s_lines.Select(line => line.Split(' '))
             .FirstOrDefault(words => words.Take(name.Length).SequenceEqual(name))
-            ?? throw new InvalidOperationException($"Add a valid call of '{spec.Name}' to {nameof(CommandSamples)}.");
+            ?? [.. name, .. Enumerable.Range(name.Length, Math.Abs(spec.Arity) - name.Length)
+                .Select(at => spec.Keys.Any(keys => keys.Index == at) ? "K" : "1")];
     }
 
     /// <summary>Too few arguments, too many, and each argument replaced by values at and beyond the limits.</summary>

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text;
 using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Tests.Commands;
 using ShardStore.Resp;
 
@@ -55,7 +56,7 @@ public sealed class EveryCommandTests : IAsyncLifetime
     {
         Call[] calls =
         [
-            .. from spec in CommandTable.WithSubcommands
+            .. from spec in AllCommands.Table.WithSubcommands
                from route in s_routes
                where spec.Scope != CommandScope.Connection || route.IsMulti || route.Name is "leased" or "resp3"
                from call in CallsOf(spec, route)
@@ -106,7 +107,7 @@ public sealed class EveryCommandTests : IAsyncLifetime
         Assert.False(faults.Any(fault => reply.Contains(fault, Ordinal)) && spec.Name != "info", what);
         if (!call.IsValid || route == s_large || (route.IsMulti && spec.Has(CommandFlags.NotQueued)))
             return;
-        if (route.IsFollower && spec.Scope == CommandScope.Shard && !spec.Keys.IsNone
+        if (route.IsFollower && spec.Scope == CommandScope.Shard && spec.Keys.Length > 0
             && (spec.IsWrite || route.Before.Length == 0) && !spec.Has(CommandFlags.Internal))
         {
             Assert.True(reply.StartsWith("-MOVED ", Ordinal), what);
@@ -114,7 +115,7 @@ public sealed class EveryCommandTests : IAsyncLifetime
         }
         var isRefused = !spec.IsListed || spec.Name is "exec" or "discard"
             || (route.IsMulti && (spec.Has(CommandFlags.NoMulti) || spec.Name is "acl|setuser" or "acl|deluser"))
-            || (route.IsFollower && spec.Has(CommandFlags.MovableKeys));
+            || (route.IsFollower && spec.InnerAt > 0);
         var result = route.IsMulti && reply.StartsWith('[')
             ? reply[(route.Before.Length == 1 ? "[" : "[+OK, ").Length..^1] : reply;
         Assert.True(isRefused == result.StartsWith('-'), what);

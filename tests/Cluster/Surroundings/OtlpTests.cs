@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
 using System.Net;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Builder;
@@ -8,6 +9,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry.Exporter;
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Admin.Metrics;
 using ShardStore.Node.Surroundings;
 
 namespace ShardStore.Cluster.Tests.Surroundings;
@@ -83,9 +85,9 @@ public sealed partial class OtlpTests
         var target = OtlpTarget.Of(new Uri("http://127.0.0.1:4317"))!;
         Assert.Equal(OtlpExportProtocol.Grpc, target.Protocol);
         target.Endpoint = new Uri(receiver.Urls.Single());
-        using var meter = new PageMeter("n1");
+        using var meter = new NodeMeter("n1");
         using var sender = new OtlpSender(target, meter, "n1");
-        meter.Show(MetricsPage.Parse("# HELP up It is.\n# TYPE up gauge\nup 1\n"));
+        meter.Show(new MetricSet(prefix: "").Gauge("up", "It is.").Sample(1));
         Assert.Null(sender.Send());
         Assert.Contains("/opentelemetry.proto.collector.metrics.v1.MetricsService/Export", heard);
     }
@@ -95,31 +97,53 @@ public sealed partial class OtlpTests
     public async Task A_gauge_that_has_no_value_any_more_is_no_longer_sent()
     {
         await using var receiver = new OtlpReceiver("");
-        using var meter = new PageMeter("n1");
+        using var meter = new NodeMeter("n1");
         using var sender = new OtlpSender(OtlpTarget.Of(new Uri(receiver.Url))!, meter, "n1");
-        const string always = "# HELP up It is.\n# TYPE up gauge\nup 1\n";
-        const string alert = "# HELP alerts Now.\n# TYPE alerts gauge\n";
-        meter.Show(MetricsPage.Parse(always + alert + "alerts{kind=\"nodeDown\"} 1\n"));
+        static MetricSet Metrics() => new MetricSet(prefix: "").Gauge("up", "It is.").Sample(1).Gauge("alerts", "Now.");
+        meter.Show(Metrics().Sample(1, ("kind", "nodeDown")));
         Assert.Null(sender.Send());
         Assert.Equal(["alerts", "up"], receiver.LatestGauges.Order());
-        meter.Show(MetricsPage.Parse(always + alert));
+        meter.Show(Metrics());
         Assert.Null(sender.Send());
         Assert.Equal(["up"], receiver.LatestGauges);
     }
 
     [Fact]
-    public void A_page_is_read_as_it_was_written()
+    public void Prometheus_and_the_meter_get_the_same_samples()
     {
-        var text = new Node.Admin.Metrics.PrometheusText();
-        text.Gauge("odd", "Of \\ odd names.").Sample(1.5, ("name", "a\\n\"b\",\n{c}"), ("other", ""));
-        text.Histogram("time_seconds", "Time.").Sample("_bucket", 3, ("le", "+Inf")).Sample("_count", 3);
-        var metrics = MetricsPage.Parse(text.ToString());
+        const string odd = "a\\n\"b\",\n{c}";
+        var metrics = new MetricSet().Gauge("odd", "Odd names.").Sample(1.5, ("name", odd), ("other", ""))
+            .Histogram("time_seconds", "Time.").Sample("_bucket", 3, ("le", "+Inf")).Sample("_count", 3);
+        using var meter = new NodeMeter("n1");
+        using var listener = new MeterListener();
+        var heard = new List<string>();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (meter.Owns(instrument))
+                listener.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<double>(
+            (instrument, value, tags, _) => heard.Add($"{instrument.Name} {string.Join("", tags.ToArray())} {value}"));
+        listener.Start();
+
+        meter.Show(metrics);
+        listener.RecordObservableInstruments();
+
         Assert.Equal(
-            ["odd gauge", "time_seconds_bucket histogram", "time_seconds_count histogram"],
-            metrics.Select(metric => $"{metric.Name["shardstore_".Length..]} {metric.Type}"));
-        var odd = Assert.Single(metrics[0].Samples);
-        Assert.Equal(1.5, odd.Value);
+            [
+                $"shardstore_odd [name, {odd}][other, ] 1.5", "shardstore_time_seconds_bucket [le, +Inf] 3",
+                "shardstore_time_seconds_count  3",
+            ], heard.Order());
         Assert.Equal(
-            [("name", "a\\n\"b\",\n{c}"), ("other", "")], odd.Tags.ToArray().Select(tag => (tag.Key, tag.Value)));
+            """
+            # HELP shardstore_odd Odd names.
+            # TYPE shardstore_odd gauge
+            shardstore_odd{name="a\\n\"b\",\n{c}",other=""} 1.5
+            # HELP shardstore_time_seconds Time.
+            # TYPE shardstore_time_seconds histogram
+            shardstore_time_seconds_bucket{le="+Inf"} 3
+            shardstore_time_seconds_count 3
+
+            """, PrometheusText.Of(metrics));
     }
 }

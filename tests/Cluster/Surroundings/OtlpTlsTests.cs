@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
+using ShardStore.Node.Admin.Metrics;
 using ShardStore.Node.Surroundings;
 using ShardStore.Node.Tls;
 
@@ -29,11 +30,11 @@ public sealed class OtlpTlsTests : IDisposable
         var variables = $"_METRICS_ENDPOINT={collector.Urls.Single()}{(protocol == "grpc" ? "" : path)} "
             + $"_PROTOCOL={protocol} _HEADERS=x-tenant=general _METRICS_HEADERS=x-tenant=a%2Cb=c _COMPRESSION=gzip "
             + $"_CLIENT_CERTIFICATE={_folder}/n1.crt _METRICS_CLIENT_KEY={_folder}/n1.key";
-        using var meter = new PageMeter("n1");
+        using var meter = new NodeMeter("n1");
         using var distrustful = new OtlpSender(OtlpVariablesTests.TargetOf(variables)!, meter, "n1");
         using var sender = new OtlpSender(
             OtlpVariablesTests.TargetOf($"{variables} _CERTIFICATE={_folder}/ca.crt")!, meter, "n1");
-        meter.Show(MetricsPage.Parse("# HELP up It is.\n# TYPE up gauge\nup 1\n"));
+        meter.Show(new MetricSet(prefix: "").Gauge("up", "It is.").Sample(1));
 
         Assert.Contains("certificate", distrustful.Send());
         Assert.Empty(_requests);

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using ShardStore.Client;
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Sockets;
 using ShardStore.Node.Tls;
 
 namespace ShardStore.Cluster.Tests.Tls;
@@ -108,7 +109,7 @@ internal sealed class TlsCluster : IAsyncDisposable
             Tls = new SslClientAuthenticationOptions
             {
                 ClientCertificateContext = SslStreamCertificateContext.Create(own, null, offline: true),
-                CertificateChainPolicy = CertificateJudge.PolicyOf(
+                CertificateChainPolicy = CertificateValidator.PolicyOf(
                     [X509CertificateLoader.LoadCertificateFromFile(Authority)]),
             },
         });

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using ShardStore.Balancer;
 using ShardStore.Node.Cluster;
-using ShardStore.Node.Migration;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Fuzz.Targets;
 
@@ -17,7 +17,7 @@ internal sealed class ControlTarget : IFuzzTarget
         Of(new SetPolicy("{}")), Of(new ReportLeaders([new LeaderReport(1, 2, 3)])),
         JsonSerializer.SerializeToUtf8Bytes(
             new ControlReply { Id = 4, Ok = false, Error = "no", Meta = MetaResult.Refused("no") },
-            MetaJson.Default.ControlReply),
+            ControlJson.Default.ControlReply),
     ];
 
     public void Seal(byte[] input)
@@ -27,8 +27,8 @@ internal sealed class ControlTarget : IFuzzTarget
 
     public bool Read(byte[] input)
     {
-        var request = ControlPlane.Read(input, MetaJson.Default.ControlRequest);
-        var reply = ControlPlane.Read(input, MetaJson.Default.ControlReply);
+        var request = ControlPlane.Read(input, ControlJson.Default.ControlRequest);
+        var reply = ControlPlane.Read(input, ControlJson.Default.ControlReply);
         return request is not null || reply is not null;
     }
 
@@ -36,5 +36,5 @@ internal sealed class ControlTarget : IFuzzTarget
 
     private static byte[] Of(MetaCommand command) => JsonSerializer.SerializeToUtf8Bytes(
         new ControlRequest { Id = 4, Kind = ControlKind.ProposeMeta, Command = command },
-        MetaJson.Default.ControlRequest);
+        ControlJson.Default.ControlRequest);
 }

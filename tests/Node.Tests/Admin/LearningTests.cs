@@ -5,8 +5,7 @@ using ShardStore.Balancer.Learning.Backtesting;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
-using Xunit;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Tests.Admin;
 

@@ -4,7 +4,7 @@ using ShardStore.Balancer;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Admin.Views;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Tests.Admin;
 

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Balancing;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Tests.Admin;
 

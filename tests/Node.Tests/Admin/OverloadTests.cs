@@ -1,6 +1,6 @@
 using ShardStore.Balancer;
 using ShardStore.Node.Admin.Overloads;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Tests.Recommendations;
 
 namespace ShardStore.Node.Tests.Admin;

@@ -1,8 +1,9 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Admin;
+using ShardStore.Engine;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Events;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Transport;
 
 namespace ShardStore.Node.Tests.Admin;
@@ -128,7 +129,7 @@ public sealed class PlacementEndpointTests : IAsyncLifetime
         Assert.Null(watch.Look(_cluster.State, _cluster.WallMs));
         Assert.Equal(
             "3 shards elected a new leader; they were led by n1 (2), n4 (1) and are now led by n2 (2), n3 (1)",
-            EventText.Of(watch.Look(_cluster.State, _cluster.WallMs + 2_000)!, new NodeNames(_cluster.ViewOf(1))));
+            EventText.Of(watch.Look(_cluster.State, _cluster.WallMs + 2_000)!, _cluster.ViewOf(1).Names()));
         Assert.Null(watch.Look(_cluster.State, _cluster.WallMs + 4_000));
     }
 

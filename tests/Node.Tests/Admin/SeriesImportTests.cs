@@ -1,7 +1,7 @@
 using System.Text.Json;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
 
 namespace ShardStore.Node.Tests.Admin;

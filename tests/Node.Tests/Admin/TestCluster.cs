@@ -2,12 +2,12 @@ using System.Net;
 using System.Text.Json;
 using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
+using ShardStore.Engine.Tests;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Clocks;
-using ShardStore.Node.Cluster;
 using ShardStore.Node.Hosting;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
-using ShardStore.Node.Tests.Commands;
 using ShardStore.Storage;
 
 namespace ShardStore.Node.Tests.Admin;

@@ -1,11 +1,11 @@
 using ShardStore.Balancer;
 using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Access;
 using ShardStore.Node.Backup;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Cluster;
-using ShardStore.Node.Migration;
+using ShardStore.Node.Metadata;
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Transport;
 using ShardStore.Node.Users;
@@ -22,7 +22,7 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
     public string PeerClusterId => "peers";
     public IClock Clock => cluster;
     public long StartedMs { get; set; }
-    public UserDirectory Users { get; init; } = UserDirectory.Alone();
+    public UserDirectory Users { get; init; } = UserDirectory.Alone(AllCommands.Table);
     public ClusterTelemetry Telemetry => cluster.Telemetry;
     public LoadKeeper Loads => cluster.Loads;
     public ControllerRound? LatestRound => cluster.LeaderNode == node ? cluster.Round : null;
@@ -60,7 +60,7 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
         Task.FromResult(Status);
 
     public Task<string?> AskerAsync(int node, string ticket, string request, CancellationToken cancellation) =>
-        Task.FromResult(PassedOn.Redeem(ticket, request));
+        Task.FromResult(ForwardingTicket.Redeem(ticket, request));
 
     public Task<BackupAnswer> OpenBackupAsync(int shard, KnownContent known, CancellationToken cancellation) =>
         AnswerAsync(Backups(shard, known));

@@ -1,6 +1,7 @@
 using System.Text;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Users;
 
 namespace ShardStore.Node.Tests.Admin;
@@ -21,7 +22,7 @@ internal sealed class UsersBench : IAsyncDisposable
     public static async Task<UsersBench> StartAsync()
     {
         var cluster = new TestCluster();
-        var users = UserDirectory.Alone("secret");
+        var users = UserDirectory.Alone(AllCommands.Table, "secret");
         var controller = await AdminBench.StartAsync(new TestSource(cluster, 1) { Users = users });
         var other = await AdminBench.StartAsync(new TestSource(cluster, 2) { Users = users });
         cluster.Apply(new ReportNode(cluster.State.Nodes[1] with { AdminPort = controller.Server.EndPoint.Port }));
@@ -39,7 +40,8 @@ internal sealed class UsersBench : IAsyncDisposable
     /// <summary>As ACL SETUSER does.</summary>
     public async Task SetAsync(string name, params string[] rules) => Assert.Null(await Users.ChangeAsync(
         table => (table.With(
-            UserRules.Apply(table.Users.GetValueOrDefault(name) ?? new User(name), rules, out _)!), null)));
+            UserRules.Apply(table.Users.GetValueOrDefault(name) ?? new User(name), rules,
+                AllCommands.Table, out _)!), null)));
 
     public async Task DeleteAsync(string name) =>
         Assert.Null(await Users.ChangeAsync(table => (table.Without(name), null)));

@@ -1,9 +1,8 @@
 using ShardStore.Balancer;
 using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Tests.Admin;
-using Xunit;
 
 namespace ShardStore.Node.Tests.Balancing;
 

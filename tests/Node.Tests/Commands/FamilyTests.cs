@@ -7,64 +7,6 @@ namespace ShardStore.Node.Tests.Commands;
 public sealed class FamilyTests
 {
     [Fact]
-    public async Task Floats_have_the_digits_of_redis()
-    {
-        await Script.RunAsync(
-            """
-            incrbyfloat novar 1 -> "1"
-            incrbyfloat novar 1.5 -> "2.5"
-            set novar 3 -> +OK
-            incrbyfloat novar 1.1 -> "4.1"
-            set novar 17179869184 -> +OK
-            incrbyfloat novar 1.5 -> "17179869185.5"
-            set foo 1 -> +OK
-            incrbyfloat foo 1e-17 -> "1.00000000000000001"
-            incrbyfloat foo inf -> -ERR increment would produce NaN or Infinity
-            incrbyfloat foo nan -> -ERR value is not a valid float
-            incrbyfloat foo 0x -> -ERR value is not a valid float
-            incrbyfloat bar 0x10 -> "16"
-            incrbyfloat bar -0x.8p1 -> "15"
-            set foo 5.0e3 -> +OK
-            incrbyfloat foo 2.0e2 -> "5200"
-            set foo 0.1 -> +OK
-            incrbyfloat foo 0.2 -> "0.3"
-            incrbyfloat foo -0.3 -> "0"
-            incrbyfloat foo 3.0e-5 -> "0.00003"
-            set foo " 1" -> +OK
-            incrbyfloat foo 1 -> -ERR value is not a valid float
-            """);
-    }
-
-    [Fact]
-    public async Task Times_are_told_and_conditions_kept()
-    {
-        await Script.RunAsync(
-            """
-            set k v -> +OK
-            ttl k -> :-1
-            ttl none -> :-2
-            expire k 100 xx -> :0
-            expire k 100 gt -> :0
-            expire k 100 nx -> :1
-            expire k 200 nx -> :0
-            expire k 50 gt -> :0
-            expire k 200 lt -> :0
-            expire k 300 gt -> :1
-            ttl k -> :300
-            expireat k 4102444800 -> :1
-            expiretime k -> :4102444800
-            pexpiretime k -> :4102444800000
-            persist k -> :1
-            persist k -> :0
-            expire k 9223370399119966 -> -ERR invalid expire time in 'expire' command
-            expire k "" -> -ERR value is not an integer or out of range
-            expire k 10 ab -> -ERR Unsupported option ab
-            expire k -1 -> :1
-            exists k -> :0
-            """);
-    }
-
-    [Fact]
     public async Task Keys_of_all_shards_are_listed_counted_and_flushed()
     {
         await using var cluster = LocalCluster.Start(shardCount: 7);
@@ -244,4 +186,11 @@ public sealed class FamilyTests
         while (cursor != "0");
         return found;
     }
+
+    [Fact]
+    public Task The_number_of_arguments_is_checked_before_a_command_reaches_its_shard() => Script.RunAsync(
+        """
+        set a -> -ERR wrong number of arguments for 'set' command
+        mset x -> -ERR wrong number of arguments for 'mset' command
+        """);
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
-using ShardStore.Node.Commands;
+using ShardStore.Node.Channels;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Server;
 
@@ -33,7 +34,7 @@ internal sealed class LocalCluster : IClusterView, IAsyncDisposable
     public static LocalCluster Start(
         int shardCount = 1, string? password = null, ServerLimits? limits = null, IRequestRouter? router = null)
     {
-        var live = new LiveSettings(new KeyEvents(), new MemoryCeiling());
+        var live = new LiveSettings(new KeyEvents(), new MemoryLimit());
         var options = new RespServerOptions
         {
             Live = live,

@@ -1,6 +1,9 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
+using ShardStore.Engine.Tests;
+using ShardStore.Node.Channels;
+using ShardStore.Node.Requests;
 
 namespace ShardStore.Node.Tests.Commands;
 

@@ -1,12 +1,13 @@
 using System.Text.Json;
 using ShardStore.Balancer;
+using ShardStore.Engine;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Admin.Overloads;
 using ShardStore.Node.Admin.Views;
-using ShardStore.Node.Cluster;
 using ShardStore.Node.Events;
 using ShardStore.Node.Hosting;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Node.Tests.Recommendations;
 
@@ -142,7 +143,7 @@ public sealed class EventTests
     {
         _cluster.Apply(new RecordEvent(kind, text));
         Assert.Equal((kind, shown), (Views()[^1].Kind, Views()[^1].Text));
-        var command = LegacyEventWriter.Command(LegacyEventReader.Parse(kind, text)!);
+        var command = RecordEvent.Of(LegacyEventReader.Parse(kind, text)!);
         Assert.Equal((kind, text), (command.Kind, command.Text));
     }
 

@@ -1,5 +1,5 @@
-using ShardStore.Node.Cluster;
 using ShardStore.Node.Hosting;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Tests.Hosting;
 
@@ -13,7 +13,7 @@ public sealed class InitialPlacementTests
     [InlineData("aabbcc", 5, 2)]
     public void No_zone_holds_more_replicas_of_a_shard_than_it_must(string zones, int replicas, int most)
     {
-        var shards = ClusterFounding.Shards(
+        var shards = BootstrapLayout.Shards(
             new FoundCluster("c", zones.Length, 36, replicas) { Zones = [.. zones.Select(zone => $"{zone}")] });
         Assert.All(shards, shard =>
         {
@@ -27,7 +27,7 @@ public sealed class InitialPlacementTests
     [Fact]
     public void Without_zones_the_placement_is_that_of_earlier_releases()
     {
-        var shards = ClusterFounding.Shards(new FoundCluster("c", 4, 4, 3));
+        var shards = BootstrapLayout.Shards(new FoundCluster("c", 4, 4, 3));
         Assert.Equal(
             ["123", "234", "341", "412"], shards.Select(shard => string.Concat(shard.Replicas.Select(r => r.Node))));
     }
@@ -36,10 +36,10 @@ public sealed class InitialPlacementTests
     public void A_stopping_node_gives_its_shards_to_the_nodes_that_lead_least()
     {
         // Node 1 leads six shards, node 2 four and node 3 none.
-        var shards = ClusterFounding.Shards(new FoundCluster("c", 3, 10, 3))
+        var shards = BootstrapLayout.Shards(new FoundCluster("c", 3, 10, 3))
             .ToDictionary(shard => shard.Id, shard => shard with { LeaderNode = shard.Id <= 6 ? 1 : 2 });
         var tally = new LeaderTally();
-        var (second, third) = (ClusterFounding.ReplicaIdOf(1, 2), ClusterFounding.ReplicaIdOf(1, 3));
+        var (second, third) = (BootstrapLayout.ReplicaIdOf(1, 2), BootstrapLayout.ReplicaIdOf(1, 3));
         var chosen = Enumerable.Range(1, 6).Select(shard => tally.Assign(shard, [second, third], shards)).ToArray();
         Assert.Equal(5, chosen.Count(replica => replica == third));
     }

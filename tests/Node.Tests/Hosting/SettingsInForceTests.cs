@@ -1,4 +1,6 @@
+using ShardStore.Engine.Tests;
 using ShardStore.Node.Hosting;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Tests.Admin;
 
 namespace ShardStore.Node.Tests.Hosting;
@@ -63,10 +65,10 @@ public sealed class SettingsInForceTests : IAsyncLifetime
     [Fact]
     public async Task A_cluster_of_fewer_nodes_than_copies_starts_again_with_what_it_was_founded_with()
     {
-        var alone = new Cluster.MetaStateMachine(new Commands.DictionaryStore(), 0);
-        var founding = new Cluster.MetaEnvelope(1, new Cluster.FoundCluster("cafe", 1, 4, Replicas: 3));
+        var alone = new MetaStateMachine(new DictionaryStore(), 0);
+        var founding = new MetaEnvelope(1, new FoundCluster("cafe", 1, 4, Replicas: 3));
         alone.Apply(1, System.Text.Json.JsonSerializer.SerializeToUtf8Bytes(
-            founding, Cluster.MetaJson.Default.MetaEnvelope), null);
+            founding, MetaJson.Default.MetaEnvelope), null);
         var options = TestCluster.OptionsOf("n1") with { Demands = new SettingDemands { Replicas = 3 } };
         await SettingsInForce.CheckAsync(options, alone.State, CancellationToken.None);
         options = options with { Demands = new SettingDemands { Shards = 5 } };

@@ -1,4 +1,4 @@
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 
 namespace ShardStore.Node.Tests.Loops;
@@ -16,7 +16,7 @@ public sealed class LoopSpreadTests
     {
         for (var nodes = 1; nodes <= 12; nodes++)
         {
-            var founded = ClusterFounding.Shards(new FoundCluster("loops", nodes, shards, 3));
+            var founded = BootstrapLayout.Shards(new FoundCluster("loops", nodes, shards, 3));
             for (var node = 1; node <= nodes; node++)
             {
                 var led = founded.Where(shard => shard.Replicas[0].Node == node);
@@ -36,7 +36,7 @@ public sealed class LoopSpreadTests
     [InlineData(4)]
     public void In_a_cluster_of_default_size_no_loop_leads_more_than_another(int nodes)
     {
-        var founded = ClusterFounding.Shards(new FoundCluster("loops", nodes, 48, 3));
+        var founded = BootstrapLayout.Shards(new FoundCluster("loops", nodes, 48, 3));
         foreach (var loops in new[] { 2, 4, 8 })
         {
             Assert.All(
@@ -49,7 +49,7 @@ public sealed class LoopSpreadTests
     {
         for (var loops = 1; loops <= NodeOptions.LoopsMax; loops++)
         {
-            Assert.Equal(0, LoopSpread.LoopOf(ClusterFounding.MetaGroup, loops));
+            Assert.Equal(0, LoopSpread.LoopOf(BootstrapLayout.MetaGroup, loops));
             var used = Enumerable.Range(0, 4097).Select(id => LoopSpread.LoopOf((ulong)id, loops)).Distinct().Order();
             Assert.Equal(Enumerable.Range(0, loops), used);
         }

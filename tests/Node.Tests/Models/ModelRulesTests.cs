@@ -1,5 +1,4 @@
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Tests.Admin;
 
 namespace ShardStore.Node.Tests.Models;

@@ -1,7 +1,7 @@
 using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Tests.Admin;
 
 namespace ShardStore.Node.Tests.Models;

@@ -1,5 +1,6 @@
 using ShardStore.Balancer;
 using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Migration;
 
 namespace ShardStore.Node.Tests.Moves;
@@ -72,6 +73,6 @@ public sealed class MembershipStepsTests
             StartedMs = 0,
             StageSinceMs = 0,
         };
-        return new MembershipSteps(migration, status, new MigrationPace(), node => node != down);
+        return new MembershipSteps(migration, status, new MigrationTiming(), node => node != down);
     }
 }

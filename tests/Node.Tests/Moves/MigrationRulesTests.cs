@@ -1,5 +1,5 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Migration;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Tests.Moves;
 

@@ -1,3 +1,4 @@
+using ShardStore.Node.Cluster;
 using ShardStore.Node.Migration;
 
 namespace ShardStore.Node.Tests.Moves;
@@ -6,7 +7,7 @@ namespace ShardStore.Node.Tests.Moves;
 public sealed class ReadShiftTests
 {
     private const long Step = 1_000_000;
-    private readonly ReadShift _reads = new(new MigrationPace());
+    private readonly ReadShift _reads = new(new MigrationTiming());
 
     [Fact]
     public void Where_nobody_reads_there_is_nothing_to_wait_for()

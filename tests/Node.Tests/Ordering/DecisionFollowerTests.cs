@@ -1,4 +1,4 @@
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Ordering;
 using ShardStore.Node.Transport;
 
@@ -20,7 +20,7 @@ public sealed class DecisionFollowerTests
         var follower = await OrderedNodes.ReadAsync(nodes[1], _ =>
         {
             var host = nodes[1].Core.Hosts.First;
-            var group = host.Group(ClusterFounding.MetaGroup)!;
+            var group = host.Group(BootstrapLayout.MetaGroup)!;
             var commands = new DecidedCommands(group, (OrderedMachine)group.Machine, []);
             return new DecisionFollower(host, commands, new StateReplacement(host, group, commands), streams)
             {

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Balancer;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Hosting;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Tests.Ordering;
 

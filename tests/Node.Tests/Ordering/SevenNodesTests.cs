@@ -1,5 +1,5 @@
 using System.Buffers;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
 using Xunit.Abstractions;
 

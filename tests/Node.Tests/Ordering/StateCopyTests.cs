@@ -1,6 +1,6 @@
 using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Cluster;
 using ShardStore.Node.Hosting;
+using ShardStore.Node.Metadata;
 using ShardStore.Storage;
 using Xunit.Abstractions;
 

@@ -1,8 +1,7 @@
 using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Tests.Admin;
 using static ShardStore.Node.Tests.Recommendations.Rows;
 

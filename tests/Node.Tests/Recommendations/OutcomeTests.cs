@@ -1,6 +1,5 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Tests.Admin;
 using static ShardStore.Node.Tests.Recommendations.Rows;
 

@@ -1,8 +1,8 @@
 using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
+using ShardStore.Engine;
 using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Migration;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Tests.Admin;
 
 namespace ShardStore.Node.Tests.Recommendations;

@@ -1,7 +1,6 @@
 using System.Text;
 using ShardStore.Balancer;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Storage;
 using static ShardStore.Node.Tests.Recommendations.Rows;

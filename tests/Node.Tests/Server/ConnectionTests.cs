@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Server;
 using ShardStore.Node.Tests.Commands;
 using Xunit.Abstractions;
@@ -213,7 +214,8 @@ public sealed class ConnectionTests(ITestOutputHelper output)
     [Fact]
     public void Completing_a_request_twice_is_refused()
     {
-        var request = Replicas.Request("get a");
+        var request = new ClientRequest(DetachedOwner.Instance);
+        request.Prepare(protocol: 2);
         request.Fail("-MOVED 1 host:1");
         Assert.Equal("-MOVED 1 host:1\r\n", Encoding.ASCII.GetString(request.Reply.Written));
         Assert.Throws<InvalidOperationException>(request.Complete);

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ShardStore.Node.Commands;
+using ShardStore.Node.Requests;
 
 namespace ShardStore.Node.Tests.Server;
 

@@ -44,9 +44,9 @@ public sealed class ForecastMetricsTests
 
     private string Write(int node)
     {
-        var text = new PrometheusText();
+        var metrics = new MetricSet();
         var source = _cluster.SourceOf(node);
-        ForecastMetrics.Write(text, new ClusterReading(source, _cluster.ViewOf(node)), source.LatestRound);
-        return text.ToString();
+        ForecastMetrics.Write(metrics, new ClusterReading(source, _cluster.ViewOf(node)), source.LatestRound);
+        return PrometheusText.Of(metrics);
     }
 }

@@ -1,7 +1,6 @@
 using ShardStore.Balancer;
 using ShardStore.Node.Admin;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Surroundings;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Node.Tests.Recommendations;

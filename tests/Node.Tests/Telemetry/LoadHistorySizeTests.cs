@@ -1,8 +1,7 @@
 using System.Diagnostics;
-using ShardStore.Node.Cluster;
+using ShardStore.Engine.Tests;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
-using ShardStore.Node.Tests.Commands;
-using Xunit;
 using Xunit.Abstractions;
 
 namespace ShardStore.Node.Tests.Telemetry;

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using ShardStore.Node.Telemetry;
-using Xunit;
 
 namespace ShardStore.Node.Tests.Telemetry;
 
@@ -8,14 +7,16 @@ namespace ShardStore.Node.Tests.Telemetry;
 public class NodeSamplerTests
 {
     private readonly FakeReadings _readings = new();
-    private readonly NodeCounters _counters = new();
+    private NodeCounters _counters = new();
 
     [Fact]
     public void Shares_are_of_the_configured_capacity()
     {
+        var network = (0L, 0L);
+        _counters = new NodeCounters { Network = () => network };
         var sampler = Sampler(cores: 2);
         _readings.Pass(seconds: 1, cpuMicros: 500_000, diskWriteBytes: 4096);
-        _counters.Network = () => (1000, 3000);
+        network = (1000, 3000);
         var node = sampler.Sample()!.Node;
         Assert.Equal(0.25f, node.CpuShare, 3);
         Assert.Equal(4096f, node.DiskWriteBytesPerSecond);
@@ -55,7 +56,7 @@ public class NodeSamplerTests
     public void A_wait_for_a_core_in_the_middle_of_its_work_is_no_cpu_of_a_shard()
     {
         var (cpuMicros, busyMicros) = (1_000_000L, 4_000_000L);
-        _counters.ServingThreads = () => (cpuMicros, busyMicros);
+        _counters = new NodeCounters { ServingThreads = () => (cpuMicros, busyMicros) };
         var meter = new ShardMeter(1);
         var sampler = Sampler(cores: 1);
         sampler.AddMeter(meter);

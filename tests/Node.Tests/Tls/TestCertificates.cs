@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using ShardStore.Node.Sockets;
 using ShardStore.Node.Tls;
 
 namespace ShardStore.Node.Tests.Tls;
@@ -51,7 +52,7 @@ internal sealed class TestCertificates : IDisposable
         {
             TargetHost = "127.0.0.1",
             EnabledSslProtocols = protocols,
-            CertificateChainPolicy = CertificateJudge.PolicyOf([authority]),
+            CertificateChainPolicy = CertificateValidator.PolicyOf([authority]),
         };
         if (name is not null)
         {

@@ -3,8 +3,8 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
+using ShardStore.Node.Sockets;
 using ShardStore.Node.Tests.Commands;
-using ShardStore.Node.Tls;
 
 namespace ShardStore.Node.Tests.Tls;
 

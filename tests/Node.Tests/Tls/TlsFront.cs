@@ -2,7 +2,8 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using ShardStore.Node.Commands;
+using ShardStore.Node.Channels;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Server;
 using ShardStore.Node.Tests.Commands;
@@ -24,7 +25,7 @@ internal sealed class TlsFront : IClusterView, IAsyncDisposable
 
     private TlsFront(TestCertificates certificates, TlsDemand demand)
     {
-        var live = new LiveSettings(new KeyEvents(), new MemoryCeiling());
+        var live = new LiveSettings(new KeyEvents(), new MemoryLimit());
         _router = new LocalRouter(2, events: live.Events);
         _store = TlsStore.Open(certificates.OptionsOf("n1") with { AuthClients = demand }, _log)!;
         Tls = new TlsClients(_store, new IPEndPoint(IPAddress.Loopback, 0));

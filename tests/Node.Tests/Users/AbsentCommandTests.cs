@@ -1,5 +1,5 @@
 using System.Text;
-using ShardStore.Node.Commands;
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Tests.Commands;
 using ShardStore.Node.Users;
 
@@ -34,7 +34,7 @@ public sealed class AbsentCommandTests
     [InlineData("+")]
     public void A_typo_is_still_rejected(string rule)
     {
-        Assert.Null(UserRules.Apply(new User("app"), [rule], out var error));
+        Assert.Null(UserRules.Apply(new User("app"), [rule], AllCommands.Table, out var error));
         Assert.EndsWith("Unknown command or category name in ACL", error);
     }
 
@@ -42,5 +42,5 @@ public sealed class AbsentCommandTests
     [Fact]
     public void A_command_that_has_subcommands_in_redis_has_them_here() => Assert.DoesNotContain(
         RedisCommandNames.All.Where(name => name.Contains('|')),
-        name => CommandTable.Find(Encoding.ASCII.GetBytes(name.Split('|')[0])) is { Subcommands: [] });
+        name => AllCommands.Table.Find(Encoding.ASCII.GetBytes(name.Split('|')[0])) is { Subcommands: [] });
 }

@@ -1,3 +1,4 @@
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Users;
 
 namespace ShardStore.Node.Tests.Users;
@@ -20,10 +21,10 @@ public sealed class AdminRightsTests
     [InlineData("+get (+admin|view) (+admin|backup ~*)", AdminRoles.View | AdminRoles.Backup)]
     public void Rules_give_roles(string rules, AdminRoles roles)
     {
-        var user = UserRules.Apply(new User("ops"), rules.Split(' '), out var error);
+        var user = UserRules.Apply(new User("ops"), rules.Split(' '), AllCommands.Table, out var error);
         Assert.Null(error);
-        Assert.Equal(roles, new UserRights(user!).AdminRoles);
-        Assert.Equal(roles, new UserRights(UserRules.Read("ops", user!.TellRules())).AdminRoles);
+        Assert.Equal(roles, RightsOf(user!).AdminRoles);
+        Assert.Equal(roles, RightsOf(UserRules.Read("ops", user!.TellRules())).AdminRoles);
     }
 
     [Theory]
@@ -31,8 +32,10 @@ public sealed class AdminRightsTests
     [InlineData("+administer")]
     public void Other_names_are_refused(string rule)
     {
-        Assert.Null(UserRules.Apply(new User("ops"), [rule], out var error));
+        Assert.Null(UserRules.Apply(new User("ops"), [rule], AllCommands.Table, out var error));
         Assert.Equal(
             $"Error in ACL SETUSER modifier '{rule}': Unknown command or category name in ACL", error);
     }
+
+    private static UserRights RightsOf(User user) => new(user, AllCommands.Table);
 }

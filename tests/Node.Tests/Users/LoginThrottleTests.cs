@@ -1,3 +1,4 @@
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Users;
 using ShardStore.Resp;
 
@@ -64,7 +65,8 @@ public sealed class LoginThrottleTests
     public async Task A_flood_cannot_probe_the_cache_of_verified_passwords()
     {
         var desk = new PasswordDesk(_time);
-        var user = UserRules.Apply(new User("app"), ["on", ">right"], out _, saltOf: StoredPassword.ForValidation)!;
+        var user = UserRules.Apply(
+            new User("app"), ["on", ">right"], AllCommands.Table, out _, saltOf: StoredPassword.ForValidation)!;
         Assert.Null(await desk.CheckAsync("app", user, Sha256("right"), Address));
         // Occupies every thread of the verifier, so that the queue only grows.
         using var release = new ManualResetEventSlim();

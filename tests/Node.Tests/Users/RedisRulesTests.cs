@@ -1,4 +1,5 @@
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Tests.Commands;
 using Xunit.Abstractions;
 
@@ -79,9 +80,9 @@ public sealed class RedisRulesTests(ITestOutputHelper output)
         using var theirs = await RespClient.ConnectAsync(redis.Port);
         await using var cluster = LocalCluster.Start();
         using var ours = await cluster.ConnectAsync();
-        var known = CommandTable.WithSubcommands.Where(spec => spec.IsListed)
+        var known = AllCommands.Table.WithSubcommands.Where(spec => spec.IsListed)
             .Select(spec => $"\"{spec.Name}\"").ToHashSet();
-        Assert.All(CategoryRules.Names, category =>
+        Assert.All(CategoryNames.All, category =>
         {
             var expected = Items(theirs.Call($"acl cat {category}")).Where(known.Contains).Order();
             var actual = Items(ours.Call($"acl cat {category}")).Where(name => !IsOurs(name)).Order();

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Node.Users;
 
@@ -50,7 +51,7 @@ public sealed class ReplicatedUsersTests
             "on", ">one", ">two", "~a*", "%R~b*", "%W~c*", "&news*", "+@read", "-get", "+client|id", "+select|0",
             "(+set ~x*)", "(+@all -@dangerous ~* &*)",
         ];
-        var user = UserRules.Apply(new User("app"), words, out var error)!;
+        var user = UserRules.Apply(new User("app"), words, AllCommands.Table, out var error)!;
         Assert.Null(error);
         var again = UserRules.Read("app", user.TellRules());
         Assert.Equal(user.TellRules(), again.TellRules());

@@ -1,4 +1,5 @@
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Users;
 using ShardStore.Resp;
 using ShardStore.Tests;
@@ -13,14 +14,14 @@ public sealed class RightsTests
         var user = UserRules.Apply(
             new User("app"),
             ["on", "%R~r*", "~a?[0-9]*", "&news*", "+@read", "+set", "+@pubsub", "+select|0", "(+incr ~n*)"],
-            out _)!;
-        var rights = new UserRights(user);
+            AllCommands.Table, out _)!;
+        var rights = RightsOf(user);
         RespArguments[] requests =
         [
             Request("get", "r1"), Request("set", "ab1", "x", "get"), Request("set", "b", "x"), Request("incr", "n"),
             Request("publish", "news", "x"), Request("select", "0"), Request("mget", "r1", "ab2", "r3"),
         ];
-        CommandSpec[] specs = [.. requests.Select(request => CommandTable.Resolve(request.List)!)];
+        CommandSpec[] specs = [.. requests.Select(request => AllCommands.Table.Resolve(request.List)!)];
         Assert.Equal(1, Count());
         Assert.Equal(0, Allocation.Bytes(() =>
         {
@@ -40,14 +41,14 @@ public sealed class RightsTests
     [Fact]
     public void Who_may_do_everything_is_known_at_once()
     {
-        Assert.True(new UserRights(User.Everybody).HasAll);
-        Assert.True(new UserRights(Of("(allkeys allchannels allcommands)")).HasAll);
-        Assert.False(new UserRights(Of("~*", "&*", "+@all", "-debug")).HasAll);
-        Assert.False(new UserRights(Of("~*", "+@all")).HasAll);
-        Assert.False(new UserRights(Of("%R~*", "&*", "+@all")).HasAll);
+        Assert.True(RightsOf(User.Everybody).HasAll);
+        Assert.True(RightsOf(Of("(allkeys allchannels allcommands)")).HasAll);
+        Assert.False(RightsOf(Of("~*", "&*", "+@all", "-debug")).HasAll);
+        Assert.False(RightsOf(Of("~*", "+@all")).HasAll);
+        Assert.False(RightsOf(Of("%R~*", "&*", "+@all")).HasAll);
     }
 
-    private static User Of(params string[] rules) => UserRules.Apply(new User("app"), rules, out _)!;
+    private static User Of(params string[] rules) => UserRules.Apply(new User("app"), rules, AllCommands.Table, out _)!;
 
     private static RespArguments Request(params string[] words)
     {
@@ -56,4 +57,6 @@ public sealed class RightsTests
             request.Add(System.Text.Encoding.ASCII.GetBytes(word));
         return request;
     }
+
+    private static UserRights RightsOf(User user) => new(user, AllCommands.Table);
 }

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Microsoft.Extensions.Logging;
-using ShardStore.Node.Cluster;
 using ShardStore.Node.Hosting;
+using ShardStore.Node.Metadata;
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Node.Tests.Commands;
 using ShardStore.Node.Tests.Transport;
@@ -52,7 +53,8 @@ public sealed class UserFileSyncTests : IAsyncLifetime
         Assert.Equal("+OK", await CallAsync("acl setuser watcher on >w +ping"));
         await StopAsync();
         Assert.Throws<UsageException>(() => new UserFileSync(
-            new AccessOptions { PasswordFile = Path.Combine(_folder.FullName, "missing") }, UserTable.Founding, _log));
+            new AccessOptions { PasswordFile = Path.Combine(_folder.FullName, "missing") }, AllCommands.Table,
+            UserTable.Founding, _log));
 
         await RestartAsync(new AccessOptions { UsersFile = Write("user default off\nuser admin on >a ~* +@all") });
         Assert.Equal($"{NoLogin} +OK +OK", await CallAsync("ping", "auth admin a", "auth watcher w"));

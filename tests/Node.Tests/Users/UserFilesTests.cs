@@ -1,3 +1,4 @@
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Users;
 
 namespace ShardStore.Node.Tests.Users;
@@ -87,12 +88,13 @@ public sealed class UserFilesTests : IDisposable
         var options = new AccessOptions { UsersFile = _path };
         File.WriteAllText(_path, "user default off\nuser same on >a +get\nuser password on >a\nuser extra on");
         var current = Read(options);
-        Assert.Empty(UserFiles.Read(options)!.Differences(current));
+        Assert.Empty(UserFiles.Read(options, AllCommands.Table)!.Differences(current));
         File.WriteAllText(_path, "user default off\nuser same on >a +get\nuser password on >b\nuser added on");
-        Assert.Equal(["added", "extra", "password"], UserFiles.Read(options)!.Differences(current));
+        Assert.Equal(["added", "extra", "password"], UserFiles.Read(options, AllCommands.Table)!.Differences(current));
     }
 
     public void Dispose() => File.Delete(_path);
 
-    private static UserTable Read(AccessOptions options) => UserFiles.Read(options)!.Overwrite(UserTable.Founding);
+    private static UserTable Read(AccessOptions options) =>
+        UserFiles.Read(options, AllCommands.Table)!.Overwrite(UserTable.Founding);
 }

@@ -1,5 +1,5 @@
-using ShardStore.Node.Cluster;
 using ShardStore.Node.Hosting;
+using ShardStore.Node.Metadata;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
 using ShardStore.Storage;
@@ -122,7 +122,7 @@ public sealed class Convergence(SimulatedCluster cluster)
         var voters = configuration.Voters.Select(voter => voter.Value).Order().ToArray();
         if (members.Length > 0 && !voters.SequenceEqual(members))
             return $"group {id}: voters {string.Join(',', voters)}, on record {string.Join(',', members)}";
-        if (members.Length == 0 && !voters.SequenceEqual(holders.Select(n => ClusterFounding.MetaReplica(n).Value)))
+        if (members.Length == 0 && !voters.SequenceEqual(holders.Select(n => BootstrapLayout.MetaReplica(n).Value)))
             return $"the metadata group has the voters {string.Join(',', voters)}";
         return configuration.VotersOutgoing.Length > 0 || (members.Length > 0 && configuration.Learners.Length > 0)
             ? $"group {id}: a change of members is not finished: {configuration}"

@@ -1,4 +1,4 @@
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
 using ShardStore.Node.Replication;
 using ShardStore.Raft;
 using ShardStore.Simulation.Nodes;
@@ -142,8 +142,8 @@ public sealed class StateChecker(SimulatedCluster cluster)
 
     private void CountExpiry(ReplicaGroup group, LogRecord record)
     {
-        if (group.Id != 0 && record.Kind == (byte)EntryKind.Command && record.Payload.Length > 1
-            && record.Payload.Span[0] == EntryCodec.FormatVersion && record.Payload.Span[1] == EntryCodec.KindExpiry)
+        if (group.Id != 0 && record.Kind == (byte)EntryKind.Command
+            && EntryCodec.KindOf(record.Payload.Span) == ShardEntryKind.Expiry)
             _world.Counters.Count("keys expired");
     }
 

@@ -1,4 +1,5 @@
-using ShardStore.Node.Cluster;
+using ShardStore.Engine;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Raft;
 using ShardStore.Simulation.Nodes;
@@ -25,14 +26,14 @@ public sealed class OldTermPlay(SimulatedCluster cluster) : Play(cluster)
     public void Strike()
     {
         // Markers are for shards; the meta group's machine does not know them.
-        if (_step != Step.None || PickLeader() is not { } picked || picked.Group.Id == ClusterFounding.MetaGroup)
+        if (_step != Step.None || PickLeader() is not { } picked || picked.Group.Id == BootstrapLayout.MetaGroup)
             return;
         (_group, _first, _step) = (picked.Group.Id, picked.Node.Number, Step.FirstCutOff);
         foreach (var other in OtherVoters(picked.Group))
             Disconnect(_first, other);
         // A marker is an entry as any other, and no client waits for it.
         picked.Node.OnLoopOf(_group, host => host.Group(_group)?.Propose(
-            new byte[] { ShardReplica.HashMarker }, new HashProposal(_ => { }), out _));
+            EntryCodec.Marker, new HashProposal(_ => { }), out _));
         World.Counters.Count("fault: figure 8 begun");
         var number = ++_number;
         World.Events.After(LengthMicros, () => End(number));

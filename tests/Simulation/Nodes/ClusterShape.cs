@@ -1,5 +1,5 @@
 using ShardStore.Node.Cluster;
-using ShardStore.Node.Migration;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Raft;
 using ShardStore.Storage.Log;
@@ -65,7 +65,7 @@ public sealed record ClusterShape(int Nodes, int Replicas, int Shards, AppendLog
         },
     };
 
-    public static MigrationPace Pace => new()
+    public static MigrationTiming Pace => new()
     {
         PollMs = 30,
         LagEntriesMax = 10,
@@ -77,7 +77,7 @@ public sealed record ClusterShape(int Nodes, int Replicas, int Shards, AppendLog
     /// <param name="node">Its number.</param>
     /// <param name="move">How often it has come back under another address.</param>
     public static NodeRecord RecordOf(int node, int move = 0) => new(
-        node, $"n{node}", ClusterFounding.HexIdOf(ClusterId, $"n{node}"), "sim", 7000 + (100 * move) + node,
+        node, $"n{node}", BootstrapLayout.HexIdOf(ClusterId, $"n{node}"), "sim", 7000 + (100 * move) + node,
         7100 + node, 8000 + node, $"z{node % 3}", 1, Draining: false);
 
     /// <summary>The node that has, or had, a client port.</summary>

@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.Text;
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Replication;
+using ShardStore.Node.Requests;
+using ShardStore.Node.Routing;
 using ShardStore.Raft;
 using ShardStore.Resp;
 using ShardStore.Simulation.World;
@@ -28,7 +30,7 @@ public sealed class PendingRequest(SimulatedWorld world, string[] words, bool fr
         foreach (var word in words)
             request.Arguments.Add(Encoding.ASCII.GetBytes(word));
         var arguments = request.Arguments.List;
-        request.Spec = CommandTable.Resolve(arguments)!;
+        request.Spec = ShardCommands.Table.Resolve(arguments)!;
         request.ReadOnlyConnection = fromReplica;
         if (ShardTarget.Find(core.Routing.Map, request.Spec, arguments, out var target) is { } error)
         {

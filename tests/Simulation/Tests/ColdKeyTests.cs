@@ -1,6 +1,7 @@
 using System.Text;
-using ShardStore.Node.Commands;
+using ShardStore.Engine;
 using ShardStore.Node.Replication;
+using ShardStore.Node.Requests;
 using ShardStore.Simulation.Nodes;
 using Xunit;
 
@@ -84,7 +85,7 @@ public sealed class ColdKeyTests
             request.Prepare(2);
             foreach (var word in line.Split(' '))
                 request.Arguments.Add(Encoding.ASCII.GetBytes(word));
-            request.Spec = CommandTable.Resolve(request.Arguments.List)!;
+            request.Spec = ShardCommands.Table.Resolve(request.Arguments.List)!;
             (request.ShardId, request.IsWrite) = (CalmCluster.Shard, request.Spec.IsWrite);
             request.Follow(_inFlight);
             return request;

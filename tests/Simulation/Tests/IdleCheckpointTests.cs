@@ -1,3 +1,4 @@
+using ShardStore.Engine;
 using Xunit;
 
 namespace ShardStore.Simulation.Tests;
@@ -13,7 +14,7 @@ public sealed class IdleCheckpointTests
         var host = _calm.NodeOf(leader).Core!.Hosts.Of(leader.Id);
         // A hash marker may have any length. These are fewer entries and bytes than a busy shard needs.
         var marker = new byte[3000];
-        marker[0] = Node.Replication.ShardReplica.HashMarker;
+        marker[0] = (byte)ShardEntryKind.Marker;
         var last = leader.Raft.LastIndex;
         for (var entry = 0; entry < 4; entry++)
             leader.Propose(marker, host.Requests.NewBatch(), out last);

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Raft;
 using ShardStore.Simulation.Nodes;
 using Xunit;
@@ -16,7 +16,7 @@ public sealed class MembershipKeeperTests
     [InlineData(MembershipStepKind.AddVoter)]
     public void A_member_that_no_record_names_is_removed(MembershipStepKind kind)
     {
-        var stranger = ClusterFounding.ReplicaIdOf(1, 4);
+        var stranger = BootstrapLayout.ReplicaIdOf(1, 4);
         Change(kind, stranger);
         _calm.WaitUntil(() => Has(stranger));
         _calm.WaitUntil(() => !Has(stranger) && _calm.IsAtRest);
@@ -36,7 +36,7 @@ public sealed class MembershipKeeperTests
     public void A_voter_is_not_brought_back_while_no_controller_can_confirm_the_record()
     {
         foreach (var node in _calm.Cluster.Nodes)
-            _calm.Cluster.Network.Mute.Add((node.Number, ClusterFounding.MetaGroup));
+            _calm.Cluster.Network.Mute.Add((node.Number, BootstrapLayout.MetaGroup));
         _calm.WaitUntil(() => !_calm.Cluster.Nodes.Any(node => node.Core!.Meta.IsLeader));
         var leader = _calm.Leader!.Raft;
         var follower = leader.Configuration.Voters.First(voter => voter != leader.Self);
@@ -51,7 +51,7 @@ public sealed class MembershipKeeperTests
     [Fact]
     public void A_member_that_this_nodes_record_cannot_know_yet_stays()
     {
-        var newer = ClusterFounding.ReplicaIdOf(1_000, 4);
+        var newer = BootstrapLayout.ReplicaIdOf(1_000, 4);
         Change(MembershipStepKind.AddLearner, newer);
         _calm.WaitUntil(() => Has(newer));
         _calm.Run(4_000L * ClusterShape.Pace.StrayMs);

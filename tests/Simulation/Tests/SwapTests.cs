@@ -1,7 +1,5 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Migration;
+using ShardStore.Node.Metadata;
 using ShardStore.Simulation.Nodes;
 using Xunit;
 

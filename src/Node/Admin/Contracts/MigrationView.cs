@@ -47,3 +47,7 @@ public sealed record MigrationView
 
     public double? SecondsLeft { get; init; }
 }
+
+/// <summary>POST /api/v1/migrations: move a shard from one node to another, by name. Answers a
+/// <see cref="MigrationView"/>.</summary>
+public sealed record MigrateRequest(int Shard, string From, string To);

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ShardStore.Node.Admin.Contracts;
 
 /// <summary>GET /api/v1/nodes: one member.</summary>
@@ -39,4 +41,14 @@ public sealed record NodeView
     /// <summary>Utilization blocks of this node received inside consensus frames since the answering node started.
     /// 0 for itself.</summary>
     public required long InConsensusFrames { get; init; }
+}
+
+/// <summary>POST /api/v1/nodes/{name}/maintenance: how long the maintenance lasts. The body is optional.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record MaintenanceRequest(int Minutes = MaintenanceRequest.MinutesDefault)
+{
+    public const int MinutesDefault = 30;
+
+    /// <summary>One week.</summary>
+    public const int MinutesMax = 10_080;
 }

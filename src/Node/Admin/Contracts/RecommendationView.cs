@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ShardStore.Node.Admin.Contracts;
 
 /// <summary>GET /api/v1/recommendations: the ranked proposals of the controller's last round, then what it does not
@@ -78,3 +80,14 @@ public sealed record UrgencyTermView(string Name, double Value);
 
 /// <summary>A move that was weighed and not taken.</summary>
 public sealed record RejectionView(int Shard, string To, string Code, string Reason);
+
+/// <summary>POST /api/v1/recommendations/{id}/veto: for how long the shard stays, and why, for others to read. A body
+/// is optional; a misspelt field is refused, or the shard would stay for another time than was meant.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record VetoRequest(int Minutes = VetoRequest.MinutesDefault, string? Reason = null)
+{
+    public const int MinutesDefault = 60;
+
+    /// <summary>Unit: characters.</summary>
+    public const int ReasonMax = 200;
+}

@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Admin.Views;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin.Endpoints;
 

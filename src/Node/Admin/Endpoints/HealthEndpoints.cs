@@ -61,16 +61,9 @@ internal sealed class HealthEndpoints(AdminContext context)
 
     public async Task MetricsAsync(HttpContext http)
     {
-        var figures = await context.Source.FiguresAsync(http.RequestAborted);
-        var reading = await context.ReadAsync(http.RequestAborted);
-        var text = new PrometheusText();
-        NodeMetrics.Write(text, reading, figures);
-        ClusterMetrics.Write(text, reading, figures, context.AlertsOf(reading));
-        ForecastMetrics.Write(text, reading, context.Source.LatestRound);
-        text.Counter("admin_logins_refused_total", "Failed logins to the admin API.")
-            .Sample(context.Gate.Logins.Refused);
+        var metrics = await MetricSet.CollectAsync(context, http.RequestAborted);
         http.Response.ContentType = PrometheusText.ContentType;
-        await http.Response.WriteAsync(text.ToString(), http.RequestAborted);
+        await http.Response.WriteAsync(PrometheusText.Of(metrics), http.RequestAborted);
     }
 
     private async Task<List<string>> ReasonsAsync(bool allowsLeaderless, CancellationToken cancellation)

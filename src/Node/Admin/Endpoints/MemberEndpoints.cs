@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin.Endpoints;
 

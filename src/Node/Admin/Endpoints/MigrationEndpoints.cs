@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http;
 using ShardStore.Balancer;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Admin.Views;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Routing;
 
 namespace ShardStore.Node.Admin.Endpoints;

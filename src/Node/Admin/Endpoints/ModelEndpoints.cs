@@ -3,8 +3,7 @@ using Microsoft.AspNetCore.Http;
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Admin.Views;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin.Endpoints;
 

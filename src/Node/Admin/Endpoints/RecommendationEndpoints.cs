@@ -1,9 +1,10 @@
 using Microsoft.AspNetCore.Http;
 using ShardStore.Balancer;
+using ShardStore.Engine;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Admin.Views;
 using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin.Endpoints;
 

@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using ShardStore.Node.Admin.Access;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Commands;
+using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Users;
 using ShardStore.Resp;
 
@@ -41,7 +41,7 @@ internal sealed class UserEndpoints(UserDirectory users)
         command.Add("acl"u8);
         command.Add("setuser"u8);
         var rights = users.Accounts.Find(caller.Name)?.Rights ?? UserRights.None;
-        if (rights.Check(CommandTable.Resolve(command.List)!, command.List).IsNone)
+        if (rights.Check(AllCommands.Table.Resolve(command.List)!, command.List).IsNone)
             return;
         throw new AdminProblem(StatusCodes.Status403Forbidden, "role", "Permission missing",
             $"user '{caller.ShownName}' may not restore users, because it lacks the permission +acl|setuser");
@@ -51,7 +51,8 @@ internal sealed class UserEndpoints(UserDirectory users)
     {
         if (!User.IsValidName(name) || rules is null || (name + rules).Any(letter => letter > byte.MaxValue))
             throw AdminProblem.BadBody($"user '{name}': must have a name and rules as GET /api/v1/users returns them");
-        return UserRules.Apply(new User(name), rules.Split(' ', StringSplitOptions.RemoveEmptyEntries), out var error)
+        var words = rules.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        return UserRules.Apply(new User(name), words, AllCommands.Table, out var error)
             ?? throw AdminProblem.BadBody(User.Display($"user '{name}': {error}"));
     }
 }

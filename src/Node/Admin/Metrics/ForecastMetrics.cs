@@ -13,10 +13,10 @@ internal static class ForecastMetrics
     private static readonly (string Name, int Seconds)[] s_horizons =
         [("10s", 10), ("1m", 60), ("5m", 300), ("15m", 900), ("1h", 3_600), ("2h", 7_200), ("1d", 86_400)];
 
-    /// <param name="text">The page.</param>
+    /// <param name="set">Receives the metrics.</param>
     /// <param name="reading">Names of the nodes.</param>
     /// <param name="round">The controller's last; null on other nodes.</param>
-    public static void Write(PrometheusText text, ClusterReading reading, ControllerRound? round)
+    public static void Write(MetricSet set, ClusterReading reading, ControllerRound? round)
     {
         if (round is null)
             return;
@@ -24,7 +24,7 @@ internal static class ForecastMetrics
             .ToArray();
         var level = PrometheusText.Number(
             Math.Max(OverloadOutlook.HighLevelMin, round.Snapshot.Policy.Triggers.ActQuantile));
-        text.Gauge("node_forecast_cpu_share", "Forecast CPU usage as a fraction of the node's capacity.");
+        set.Gauge("node_forecast_cpu_share", "Forecast CPU usage as a fraction of the node's capacity.");
         foreach (var (node, outlook) in outlooks)
         {
             foreach (var (name, seconds) in s_horizons)
@@ -33,40 +33,40 @@ internal static class ForecastMetrics
                 var step = (int)(seconds / outlook.StepSeconds) - 1;
                 if (step < 0 || step >= outlook.Median.Length)
                     continue;
-                text.Sample(outlook.Median[step], ("node", node), ("horizon", name), ("quantile", "0.5"));
-                text.Sample(outlook.High[step], ("node", node), ("horizon", name), ("quantile", level));
+                set.Sample(outlook.Median[step], ("node", node), ("horizon", name), ("quantile", "0.5"));
+                set.Sample(outlook.High[step], ("node", node), ("horizon", name), ("quantile", level));
             }
         }
-        text.Gauge("node_cpu_limit_share",
+        set.Gauge("node_cpu_limit_share",
             "CPU threshold of the balancing policy, as a fraction of the node's capacity.");
         foreach (var (node, outlook) in outlooks)
-            text.Sample(outlook.Threshold, ("node", node));
-        text.Gauge("node_overload_probability",
+            set.Sample(outlook.Threshold, ("node", node));
+        set.Gauge("node_overload_probability",
             "Probability that the node exceeds its CPU threshold within the forecast horizon.");
         foreach (var (node, outlook) in outlooks)
-            text.Sample(outlook.Probability, ("node", node));
-        text.Gauge("node_overload_timestamp_seconds", "Unix time by which the node has a 50% probability of exceeding "
+            set.Sample(outlook.Probability, ("node", node));
+        set.Gauge("node_overload_timestamp_seconds", "Unix time by which the node has a 50% probability of exceeding "
             + "its threshold. Absent if that is not expected.");
         foreach (var (node, outlook) in outlooks)
         {
             if (outlook.BreachMsP50 is { } breachMs)
-                text.Sample(breachMs / 1000.0, ("node", node));
+                set.Sample(breachMs / 1000.0, ("node", node));
         }
-        text.Gauge("node_forecast_peak_share",
+        set.Gauge("node_forecast_peak_share",
             "Forecast peak usage of a limited resource, as a fraction of its capacity.");
         foreach (var (node, outlook) in outlooks)
         {
             foreach (var one in outlook.Others.Prepend(outlook))
-                text.Sample(one.PeakFraction, ("node", node), ("resource", Words.Of(one.Resource)));
+                set.Sample(one.PeakFraction, ("node", node), ("resource", Words.Of(one.Resource)));
         }
-        WriteTally(text, reading);
+        WriteTally(set, reading);
     }
 
-    private static void WriteTally(PrometheusText text, ClusterReading reading)
+    private static void WriteTally(MetricSet set, ClusterReading reading)
     {
         if (OverloadTally.Of(reading.View.Events) is not { } tally)
             return;
-        text.Counter("overloads_total", "Overloads and overload forecasts by outcome: avoided, foreseen (occurred as "
+        set.Counter("overloads_total", "Overloads and overload forecasts by outcome: avoided, foreseen (occurred as "
             + "forecast), missed (occurred without a forecast) and inVain (false alarm).")
             .Sample(tally.Avoided, ("outcome", "avoided"))
             .Sample(tally.Foreseen, ("outcome", "foreseen"))

@@ -1,6 +1,4 @@
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Migration;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin.Overloads;
 

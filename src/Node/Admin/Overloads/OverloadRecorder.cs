@@ -1,8 +1,8 @@
 using ShardStore.Balancer;
 using ShardStore.Node.Admin.Views;
 using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
 using ShardStore.Node.Events;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin.Overloads;
 
@@ -80,7 +80,7 @@ internal sealed class OverloadRecorder(IAdminSource source)
 
     private async Task RecordAsync(EventFields data, OverloadTally tally, CancellationToken stop)
     {
-        var result = await source.ProposeAsync(LegacyEventWriter.Command(data with { Overloads = tally.Counts }), stop);
+        var result = await source.ProposeAsync(RecordEvent.Of(data with { Overloads = tally.Counts }), stop);
         if (!result.Ok)
             throw new TimeoutException(result.Error);
         _tally = tally;

@@ -2,8 +2,8 @@ using System.Reflection;
 using ShardStore.Balancer;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Admin.Overloads;
-using ShardStore.Node.Cluster;
 using ShardStore.Node.Events;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Routing;
 
 namespace ShardStore.Node.Admin.Views;

@@ -1,6 +1,6 @@
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin.Views;
 

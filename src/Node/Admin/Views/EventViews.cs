@@ -1,7 +1,6 @@
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Cluster;
 using ShardStore.Node.Events;
-using ShardStore.Node.Hosting;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin.Views;
 

@@ -2,7 +2,7 @@ using ShardStore.Balancer;
 using ShardStore.Balancer.Learning;
 using ShardStore.Balancer.Learning.Backtesting;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Balancing;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin.Views;
 

@@ -1,6 +1,7 @@
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Balancing;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin.Views;
 

@@ -1,7 +1,7 @@
 using ShardStore.Balancer;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin.Views;
 

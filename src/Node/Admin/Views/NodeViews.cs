@@ -1,5 +1,5 @@
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin.Views;
 

@@ -1,7 +1,6 @@
 using ShardStore.Balancer;
 using ShardStore.Node.Balancing;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Migration;
+using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin.Views;
 

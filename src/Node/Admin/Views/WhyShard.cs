@@ -1,5 +1,6 @@
 using ShardStore.Balancer;
 using ShardStore.Node.Balancing;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Routing;
 
 namespace ShardStore.Node.Admin.Views;

@@ -1,0 +1,45 @@
+using ShardStore.Resp;
+
+namespace ShardStore.Engine;
+
+/// <summary>One call of a command: its arguments, its reply, and what its execution observed.</summary>
+public class Invocation
+{
+    /// <summary>The first argument is the command's name.</summary>
+    public RespArguments Arguments { get; } = new();
+
+    /// <summary>Empty before the execution. Its <see cref="RespWriter.Protocol"/> is the client's.</summary>
+    public RespWriter Reply { get; } = new();
+
+    public CommandSpec Spec { get; set; } = CommandSpec.None;
+
+    /// <summary>The call goes through the log. For a transaction, this depends on its commands.</summary>
+    public bool IsWrite { get; set; }
+
+    /// <summary>The cluster's <see cref="CommandLevel"/> when the call arrived.</summary>
+    public int Level { get; set; }
+
+    /// <summary>The numbers of keys that a read found and did not find.</summary>
+    public int KeysFound { get; set; }
+
+    public int KeysMissed { get; set; }
+
+    /// <summary>Receives the keys that were not found, unless it is null.</summary>
+    public List<byte[]>? MissedKeys { get; set; }
+
+    /// <summary>The unexpected exception that the reply reports. The caller logs and counts it.</summary>
+    public Exception? Failure { get; set; }
+
+    /// <summary>The key whose whole value the call reads or rewrites. Empty if there is none.</summary>
+    public ReadOnlySpan<byte> ValueKey
+    {
+        get
+        {
+            if (!IsWrite)
+                return Spec.HasSingleKey ? Arguments[1] : [];
+            var arguments = Arguments.List;
+            return ShardCommands.Table.Unwrap(Spec, ref arguments) is { Keys: [var first, ..] } spec
+                && spec.Has(CommandFlags.Rewrites) ? arguments[first.Index] : [];
+        }
+    }
+}

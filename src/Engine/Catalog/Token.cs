@@ -1,0 +1,44 @@
+using System.Buffers.Text;
+using System.Text;
+using ShardStore.Resp;
+
+namespace ShardStore.Engine;
+
+/// <summary>Parses the option words and integers among a command's arguments.</summary>
+public static class Token
+{
+    public static bool Is(ReadOnlySpan<byte> argument, ReadOnlySpan<byte> word) =>
+        argument.Length == word.Length && Ascii.EqualsIgnoreCase(argument, word);
+
+    /// <summary>A whole number exactly as Redis writes it: no sign '+', no leading zeros, no blanks.</summary>
+    public static bool TryInteger(ReadOnlySpan<byte> argument, out long value)
+    {
+        value = 0;
+        if (argument.Length is 0 or > 20)
+            return false;
+        var digits = argument[0] == '-' ? argument[1..] : argument;
+        if (digits.Length == 0 || (digits[0] == '0' && argument.Length > 1))
+            return false;
+        return digits[0] != '+' && Utf8Parser.TryParse(argument, out value, out var used) && used == argument.Length;
+    }
+
+    /// <summary>False, with the error written, when it is not a whole number.</summary>
+    public static bool TryInteger(RespWriter reply, ReadOnlySpan<byte> argument, out long value)
+    {
+        if (TryInteger(argument, out value))
+            return true;
+        reply.WriteError(RespErrorText.NotAnInteger);
+        return false;
+    }
+
+    /// <summary>Returns the index of the first such word at or after <paramref name="from"/>, or -1.</summary>
+    public static int IndexOf(ArgumentList arguments, int from, ReadOnlySpan<byte> word)
+    {
+        for (var i = from; i < arguments.Count; i++)
+        {
+            if (Is(arguments[i], word))
+                return i;
+        }
+        return -1;
+    }
+}

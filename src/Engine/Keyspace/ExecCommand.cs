@@ -1,0 +1,94 @@
+using ShardStore.Resp;
+
+namespace ShardStore.Engine;
+
+/// <summary>Executes a transaction on its shard. The arguments are the number of watched keys, each key with its
+/// version, the number of commands, and each command as its argument count and its arguments. A count of 0 is followed
+/// by a reply that the connection has already produced.</summary>
+public static class ExecCommand
+{
+    public const string Name = "shardstore.exec";
+
+    /// <summary>Every replica builds the reply. Without a bound, a transaction that returns a large value many times
+    /// would overflow the buffer and stop all of them.</summary>
+    private const int ReplyBytesMax = 512 << 20;
+
+    /// <summary>Replies such as OK or a counter are kept beyond the bound.</summary>
+    private const int ShortReplyBytesMax = 128;
+
+    internal static CommandSpec Row => new(Name, -3, CommandFlags.Write | CommandFlags.Internal)
+    {
+        OnShard = (context, arguments) => Run(context, arguments, ReplyBytesMax),
+    };
+
+    /// <summary>The reply that crosses the limit is kept, so that any single value can be returned.</summary>
+    internal static void Run(ShardContext context, ArgumentList arguments, int replyBytesMax)
+    {
+        var at = 1;
+        if (!WatchesHold(context, arguments, ref at))
+        {
+            context.Reply.WriteNullArray();
+            return;
+        }
+        var commandCount = TakeNumber(arguments, ref at);
+        context.Reply.WriteArrayHeader((int)commandCount);
+        var reply = context.Reply;
+        for (var i = 0; i < commandCount; i++)
+        {
+            var start = reply.Length;
+            RunNext(context, arguments, ref at);
+            if (start <= replyBytesMax || reply.Length - start <= ShortReplyBytesMax)
+                continue;
+            reply.Truncate(start);
+            reply.WriteError("ERR the command was executed, but its reply was dropped because the replies of this "
+                + $"transaction exceed {replyBytesMax} bytes");
+        }
+    }
+
+    private static void RunNext(ShardContext context, ArgumentList arguments, ref int at)
+    {
+        var count = (int)TakeNumber(arguments, ref at);
+        if (count == 0)
+        {
+            context.Reply.WriteRaw(arguments[at++]);
+            return;
+        }
+        var command = arguments.Slice(at, count);
+        at += count;
+        CommandExecutor.Execute(ShardCommands.Table.Resolve(command)!, context, command);
+    }
+
+    /// <summary>Whether any command of the transaction matches.</summary>
+    internal static bool Any(ArgumentList arguments, Predicate<ArgumentList> matches)
+    {
+        var at = 1;
+        var watched = (int)TakeNumber(arguments, ref at);
+        at += 2 * watched;
+        for (var left = TakeNumber(arguments, ref at); left > 0; left--)
+        {
+            var count = (int)TakeNumber(arguments, ref at);
+            if (count > 0 && matches(arguments.Slice(at, count)))
+                return true;
+            at += Math.Max(count, 1);
+        }
+        return false;
+    }
+
+    private static bool WatchesHold(ShardContext context, ArgumentList arguments, ref int at)
+    {
+        var holds = true;
+        for (var left = TakeNumber(arguments, ref at); left > 0; left--)
+        {
+            var version = context.Keys.VersionOf(arguments[at++]);
+            holds &= version == (ulong)TakeNumber(arguments, ref at);
+        }
+        return holds;
+    }
+
+    private static long TakeNumber(ArgumentList arguments, ref int at)
+    {
+        if (!Token.TryInteger(arguments[at++], out var number))
+            throw new InvalidDataException($"Argument {at - 1} of a transaction is not a number.");
+        return number;
+    }
+}

@@ -1,0 +1,58 @@
+using ShardStore.Resp;
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>Takes the live user keys of a scan that match, already as RESP.</summary>
+internal sealed class KeyCollector : IRecordVisitor
+{
+    private readonly Keyspace _keys;
+    private readonly byte[]? _pattern;
+    private readonly bool _takesNone;
+    private readonly RespWriter _found = new(1024);
+    private readonly List<int> _starts = [];
+
+    public KeyCollector(Keyspace keys, ArgumentList arguments, ScanOptions options)
+    {
+        _keys = keys;
+        _takesNone = options.OnlyOtherTypes;
+        var pattern = options.PatternIndex > 0 ? arguments[options.PatternIndex] : "*"u8;
+        _pattern = pattern.SequenceEqual("*"u8) ? null : pattern.ToArray();
+    }
+
+    public int Count => _starts.Count;
+
+    /// <summary>Only keys of this slot; -1 = all.</summary>
+    public int Slot { get; init; } = -1;
+
+    public void Visit(
+        KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
+    {
+        if (space != KeySpace.User || _takesNone || _keys.IsExpired(expireAtMs))
+            return;
+        if (_pattern != null && !Glob.IsMatch(_pattern, key))
+            return;
+        if (Slot >= 0 && HashSlot.Of(key) != Slot)
+            return;
+        _starts.Add(_found.Length);
+        _found.WriteBulk(key);
+    }
+
+    public void WriteTo(RespWriter reply, int countMax = int.MaxValue)
+    {
+        reply.WriteArrayHeader(Math.Min(Count, countMax));
+        reply.WriteRaw(countMax < Count ? _found.Written[.._starts[countMax]] : _found.Written);
+    }
+
+    public void WriteOne(RespWriter reply, Random random)
+    {
+        if (Count == 0)
+        {
+            reply.WriteNull();
+            return;
+        }
+        var place = random.Next(Count);
+        var end = place + 1 < Count ? _starts[place + 1] : _found.Length;
+        reply.WriteRaw(_found.Written[_starts[place]..end]);
+    }
+}

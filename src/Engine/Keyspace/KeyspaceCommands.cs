@@ -1,0 +1,184 @@
+using ShardStore.Resp;
+using static ShardStore.Engine.KeySpec;
+
+namespace ShardStore.Engine;
+
+/// <summary>Keys as such: whether they exist, their names, what is known about them.</summary>
+internal static class KeyspaceCommands
+{
+    private const CommandFlags Read = CommandFlags.ReadOnly | CommandFlags.Fast;
+    private const CommandFlags Write = CommandFlags.Write;
+    private const int EmbeddedBytesMax = 44;
+
+    /// <summary>What a record costs beside its key and value: header, index entry, alignment. Unit: bytes.</summary>
+    private const int RecordOverheadBytes = 64;
+
+    public static CommandSpec[] All =>
+    [
+        new("del", -2, Write, "Delete keys of one shard")
+            { Keys = [KeysFrom(1, KeyPermissions.Write)], OnShard = Delete },
+        new("unlink", -2, Write | CommandFlags.Fast, "Delete keys of one shard")
+            { Keys = [KeysFrom(1, KeyPermissions.Write)], OnShard = Delete },
+        new("exists", -2, Read, "Count how many of the keys exist")
+            { Keys = [KeysFrom(1, KeyPermissions.Any)], OnKeys = Count },
+        new("touch", -2, Read, "Count how many of the keys exist")
+            { Keys = [KeysFrom(1, KeyPermissions.Any)], OnKeys = Count },
+        new("type", 2, Read, "Return the type of a value") { Keys = [Key(1, KeyPermissions.Any)], OnKeys = Type },
+        new("rename", 3, Write | CommandFlags.Rewrites, "Rename a key within its shard")
+        {
+            Keys = [Key(1, KeyPermissions.All), Key(2, KeyPermissions.Write)],
+            OnShard = (c, a) => Rename(c, a, false),
+        },
+        new("renamenx", 3, Write | CommandFlags.Fast | CommandFlags.Rewrites,
+            "Rename a key within its shard if the new name is free")
+        {
+            Keys = [Key(1, KeyPermissions.All), Key(2, KeyPermissions.Write)],
+            OnShard = (c, a) => Rename(c, a, true),
+        },
+        new("copy", -3, Write | CommandFlags.DenyOutOfMemory | CommandFlags.Rewrites, "Copy a key within its shard")
+            { Keys = [Key(1, KeyPermissions.Read), Key(2, KeyPermissions.Write)], OnShard = Copy },
+        new("object", -2, CommandFlags.None) { Subcommands = ObjectCommands },
+        new("memory", -2, CommandFlags.None) { Subcommands = MemoryCommands },
+        new("shardstore.versions", -2, Read | CommandFlags.Internal)
+            { Keys = [KeysFrom(1, KeyPermissions.Read)], OnKeys = Versions },
+    ];
+
+    private static CommandSpec[] ObjectCommands =>
+    [
+        new("object|encoding", 3, CommandFlags.ReadOnly) { Keys = [Key(2, KeyPermissions.Any)], OnKeys = Encoding },
+        new("object|refcount", 3, CommandFlags.ReadOnly)
+            { Keys = [Key(2, KeyPermissions.Any)], OnKeys = ReferenceCount },
+        new("object|idletime", 3, CommandFlags.ReadOnly | CommandFlags.Unsupported)
+            { Keys = [Key(2, KeyPermissions.Any)], OnKeys = Untracked },
+        new("object|freq", 3, CommandFlags.ReadOnly | CommandFlags.Unsupported)
+            { Keys = [Key(2, KeyPermissions.Any)], OnKeys = Untracked },
+        CommandSpec.Help("object", "ENCODING <key>", "REFCOUNT <key>") with { Categories = CommandCategories.Keyspace },
+    ];
+
+    private static CommandSpec[] MemoryCommands =>
+    [
+        new("memory|usage", -3, CommandFlags.ReadOnly) { Keys = [Key(2, KeyPermissions.Any)], OnKeys = Usage },
+        CommandSpec.Help("memory", "USAGE <key> [SAMPLES <count>]"),
+    ];
+
+    private static void Delete(ShardContext context, ArgumentList arguments)
+    {
+        var count = 0;
+        for (var i = 1; i < arguments.Count; i++)
+        {
+            if (!context.Keys.Delete(arguments[i]))
+                continue;
+            count++;
+            context.NotifyGeneric("del"u8, arguments[i]);
+        }
+        context.Reply.WriteInteger(count);
+    }
+
+    private static void Count(ReadContext context, ArgumentList arguments)
+    {
+        var count = 0;
+        for (var i = 1; i < arguments.Count; i++)
+            count += context.Keys.TryRead(arguments[i]) ? 1 : 0;
+        context.Reply.WriteInteger(count);
+    }
+
+    private static void Type(ReadContext context, ArgumentList arguments) =>
+        context.Reply.WriteSimple(context.Keys.TryRead(arguments[1]) ? "string" : "none");
+
+    private static void Rename(ShardContext context, ArgumentList arguments, bool onlyIfFree)
+    {
+        if (!context.Keys.TryRead(arguments[1]))
+        {
+            context.Reply.WriteError(RespErrorText.NoSuchKey);
+            return;
+        }
+        var isSame = arguments[1].SequenceEqual(arguments[2]);
+        var isTaken = onlyIfFree && (isSame || context.Keys.TryRead(arguments[2]));
+        if (!isSame && !isTaken)
+        {
+            // Read again: looking at the target has overwritten the record.
+            context.Keys.TryRead(arguments[1]);
+            context.Keys.Replace(arguments[2], context.Keys.Record.Value, context.Keys.Record.ExpireAtMs);
+            context.Keys.Delete(arguments[1]);
+            context.NotifyGeneric("rename_from"u8, arguments[1]);
+            context.NotifyGeneric("rename_to"u8, arguments[2]);
+        }
+        if (onlyIfFree)
+            context.Reply.WriteInteger(isTaken ? 0 : 1);
+        else
+            context.Reply.WriteOk();
+    }
+
+    private static void Copy(ShardContext context, ArgumentList arguments)
+    {
+        var replaces = false;
+        for (var i = 3; i < arguments.Count; i++)
+        {
+            if (Token.Is(arguments[i], "REPLACE"u8))
+                replaces = true;
+            else if (!Token.Is(arguments[i], "DB"u8) || ++i >= arguments.Count || !arguments[i].SequenceEqual("0"u8))
+            {
+                context.Reply.WriteError(RespErrorText.Syntax);
+                return;
+            }
+        }
+        if (arguments[1].SequenceEqual(arguments[2]))
+        {
+            context.Reply.WriteError("ERR source and destination objects are the same");
+            return;
+        }
+        var isTaken = !replaces && context.Keys.TryRead(arguments[2]);
+        var copies = context.Keys.TryRead(arguments[1]) && !isTaken;
+        if (copies)
+        {
+            context.Keys.Replace(arguments[2], context.Keys.Record.Value, context.Keys.Record.ExpireAtMs);
+            context.NotifyGeneric("copy_to"u8, arguments[2]);
+        }
+        context.Reply.WriteInteger(copies ? 1 : 0);
+    }
+
+    private static void Encoding(ReadContext context, ArgumentList arguments)
+    {
+        if (!context.Keys.TryRead(arguments[2]))
+            context.Reply.WriteNull();
+        else if (Token.TryInteger(context.Keys.Record.Value, out _))
+            context.Reply.WriteBulk("int"u8);
+        else
+            context.Reply.WriteBulk(context.Keys.Record.Length <= EmbeddedBytesMax ? "embstr"u8 : "raw"u8);
+    }
+
+    private static void ReferenceCount(ReadContext context, ArgumentList arguments)
+    {
+        if (context.Keys.TryRead(arguments[2]))
+            context.Reply.WriteInteger(1);
+        else
+            context.Reply.WriteNull();
+    }
+
+    private static void Untracked(ReadContext context, ArgumentList arguments)
+    {
+        if (context.Keys.TryRead(arguments[2]))
+            context.Reply.WriteError("ERR access time and frequency are not tracked, because keys are never evicted");
+        else
+            context.Reply.WriteNull();
+    }
+
+    private static void Usage(ReadContext context, ArgumentList arguments)
+    {
+        var isValid = arguments.Count == 3
+            || (arguments.Count == 5 && Token.Is(arguments[3], "SAMPLES"u8) && Token.TryInteger(arguments[4], out _));
+        if (!isValid)
+            context.Reply.WriteError(RespErrorText.Syntax);
+        else if (!context.Keys.TryRead(arguments[2]))
+            context.Reply.WriteNull();
+        else
+            context.Reply.WriteInteger(arguments[2].Length + context.Keys.Record.Length + RecordOverheadBytes);
+    }
+
+    private static void Versions(ReadContext context, ArgumentList arguments)
+    {
+        context.Reply.WriteArrayHeader(arguments.Count - 1);
+        for (var i = 1; i < arguments.Count; i++)
+            context.Reply.WriteInteger((long)context.Keys.VersionOf(arguments[i]));
+    }
+}

@@ -1,0 +1,70 @@
+using ShardStore.Resp;
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>All that a command can reach of its shard. Each replica has one, which only its own thread uses.</summary>
+public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : ReadContext(keys)
+{
+    private readonly RecordBuffer _scratch = new();
+
+    public new Keyspace Keys => (Keyspace)base.Keys;
+
+    /// <summary>The <see cref="CommandLevel"/> at which the command was accepted. Entries of older releases must have
+    /// the effect that they had there.</summary>
+    public int Level { get; internal set; } = CommandLevel.Current;
+
+    /// <summary>The longest value that a command may build. It is the same on every replica. Unit: bytes.</summary>
+    public int ValueBytesMax { get; } = valueBytesMax;
+
+    // These three differ between replicas, so only reads may use them.
+    internal ScanCursors Cursors { get; } = new(seed);
+    internal Random Random => field ??= new Random(seed);
+    internal ulong RandomCursor { get; set; }
+
+    /// <summary>Room to build a value in; valid until the next call.</summary>
+    public Span<byte> Scratch(int length) => _scratch.Reset(length, expireAtMs: 0, sequence: 0);
+
+    /// <summary>Sends a keyspace notification.</summary>
+    public void Notify(KeyEventKinds kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) =>
+        Keys.Events?.Notify(kind, name, key);
+
+    public void NotifyString(ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) =>
+        Notify(KeyEventKinds.String, name, key);
+
+    public void NotifyGeneric(ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) =>
+        Notify(KeyEventKinds.Generic, name, key);
+
+    /// <summary>Copies what a key holds to where it can be changed, with zeros behind it up to
+    /// <paramref name="bytesMin"/>. False, with the error written, when that would be too long.</summary>
+    public bool TryCopyValue(ReadOnlySpan<byte> key, long bytesMin, out ValueCopy copy)
+    {
+        copy = default;
+        var exists = Keys.TryRead(key);
+        if (bytesMin > ValueBytesMax)
+        {
+            Reply.WriteError(RespErrorText.StringTooLong);
+            return false;
+        }
+        var old = exists ? Keys.Record.Value : [];
+        copy = new ValueCopy
+        {
+            Bytes = Scratch(Math.Max(old.Length, (int)bytesMin)),
+            ExpireAtMs = exists ? Keys.Record.ExpireAtMs : 0,
+            HasGrown = bytesMin > old.Length,
+        };
+        old.CopyTo(copy.Bytes);
+        copy.Bytes[old.Length..].Clear();
+        return true;
+    }
+}
+
+/// <summary>What a key holds, to be changed and put back.</summary>
+public readonly ref struct ValueCopy
+{
+    public Span<byte> Bytes { get; init; }
+    public long ExpireAtMs { get; init; }
+
+    /// <summary>It is longer than what the key holds.</summary>
+    public bool HasGrown { get; init; }
+}

@@ -1,0 +1,102 @@
+using ShardStore.Resp;
+
+namespace ShardStore.Engine;
+
+/// <summary>Commands that cover all keys of a shard. A node sends them to each shard that it leads.</summary>
+internal static class WholeShardCommands
+{
+    private const int RandomRecords = 32;
+    private const int ScanSliceRecords = 1024;
+    private const CommandFlags Read = CommandFlags.ReadOnly | CommandFlags.AllShards;
+    private const CommandFlags Internal = CommandFlags.ReadOnly | CommandFlags.Internal;
+
+    public static CommandSpec[] All =>
+    [
+        new("dbsize", 1, Read | CommandFlags.Fast, "Return the number of keys on this node")
+            { OnShard = DbSize, Group = "server", Categories = CommandCategories.Keyspace },
+        Flush("flushall"),
+        Flush("flushdb"),
+        new("keys", 2, Read, "Find all keys matching the given pattern")
+            { OnShard = Keys, Categories = CommandCategories.Dangerous },
+        new("randomkey", 1, Read | CommandFlags.ArbitraryKeys, "Return a random key") { OnShard = RandomKey },
+        new("shardstore.keycount", 1, Internal) { OnShard = KeyCount },
+        new("shardstore.scan", -2, Internal) { OnShard = ScanShard },
+        new("shardstore.slotkeys", 3, Internal) { OnShard = SlotKeys },
+    ];
+
+    private static CommandSpec Flush(string name) =>
+        new(name, -1, CommandFlags.Write | CommandFlags.AllShards | CommandFlags.ArbitraryKeys,
+            "Remove all keys of the shards this node leads")
+        {
+            OnShard = FlushAll,
+            Group = "server",
+            Categories = CommandCategories.Keyspace | CommandCategories.Dangerous,
+        };
+
+    private static void DbSize(ShardContext context, ArgumentList arguments) =>
+        context.Reply.WriteInteger(context.Keys.Store.KeyCount);
+
+    private static void KeyCount(ShardContext context, ArgumentList arguments)
+    {
+        context.Reply.WriteArrayHeader(2);
+        context.Reply.WriteInteger(context.Keys.Store.KeyCount);
+        context.Reply.WriteInteger(context.Keys.Store.ExpiringCount);
+    }
+
+    private static void FlushAll(ShardContext context, ArgumentList arguments)
+    {
+        context.Keys.Clear();
+        context.Reply.WriteOk();
+    }
+
+    /// <summary>Returns the token of the next page, followed by the keys of the page at the given token.</summary>
+    private static void ScanShard(ShardContext context, ArgumentList arguments)
+    {
+        ScanOptions.TryParse(arguments, out var options);
+        Token.TryInteger(arguments[1], out var token);
+        var collector = new KeyCollector(context.Keys, arguments, options);
+        var next = context.Keys.Store.ScanKeys(context.Cursors.Recall((ulong)token), options.Count, collector);
+        context.Reply.WriteInteger((long)context.Cursors.Remember(next));
+        collector.WriteTo(context.Reply);
+    }
+
+    private static void Keys(ShardContext context, ArgumentList arguments)
+    {
+        var collector = new KeyCollector(context.Keys, arguments, new ScanOptions(PatternIndex: 1));
+        ulong cursor = 0;
+        do
+        {
+            cursor = context.Keys.Store.Scan(cursor, ScanSliceRecords, collector);
+        }
+        while (cursor != 0);
+        collector.WriteTo(context.Reply);
+    }
+
+    /// <summary>One of some records from where the last call stopped: cheap, and every key gets its turn. If that
+    /// part holds only expired keys, another is tried.</summary>
+    private static void RandomKey(ShardContext context, ArgumentList arguments)
+    {
+        var collector = new KeyCollector(context.Keys, arguments, new ScanOptions());
+        var wraps = 0;
+        while (collector.Count == 0 && wraps < 2)
+        {
+            context.RandomCursor = context.Keys.Store.Scan(context.RandomCursor, RandomRecords, collector);
+            wraps += context.RandomCursor == 0 ? 1 : 0;
+        }
+        collector.WriteOne(context.Reply, context.Random);
+    }
+
+    private static void SlotKeys(ShardContext context, ArgumentList arguments)
+    {
+        Token.TryInteger(arguments[1], out var slot);
+        Token.TryInteger(arguments[2], out var countMax);
+        var collector = new KeyCollector(context.Keys, arguments, new ScanOptions()) { Slot = (int)slot };
+        ulong cursor = 0;
+        do
+        {
+            cursor = context.Keys.Store.Scan(cursor, ScanOptions.CountMax, collector);
+        }
+        while (cursor != 0 && collector.Count < countMax);
+        collector.WriteTo(context.Reply, (int)Math.Min(countMax, int.MaxValue));
+    }
+}

@@ -1,0 +1,16 @@
+namespace ShardStore.Engine;
+
+/// <summary>Numbers the sets of commands that a log may contain. A replica stops at a command that it does not know, so
+/// a new one is written only once every node has reported its level. Each release that adds commands adds a level.
+/// </summary>
+public static class CommandLevel
+{
+    /// <summary>1: SETBIT, BITOP, BITFIELD, RESTORE; INCRBYFLOAT reads hexadecimal numbers.</summary>
+    public const int Current = Release12;
+
+    /// <summary>Users, and reasons for vetoes.</summary>
+    public const int Release11 = 2;
+
+    /// <summary>The replica count, maintenance, hibernation, and moves that repair or even out the placement.</summary>
+    public const int Release12 = 3;
+}

@@ -1,0 +1,107 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>What an entry in a shard's log contains. The values are stored.</summary>
+public enum ShardEntryKind : byte
+{
+    Commands = 1,
+    Expiry = 2,
+
+    /// <summary>Changes nothing. The replicas record their content hashes at its index.</summary>
+    Marker = 0xFE,
+}
+
+/// <summary>Encodes the entries of a shard's log: the format version, the kind, the leader's time and a count, followed
+/// by the expired keys or by the commands (flags, argument lengths and argument bytes). A marker is its kind alone.
+/// </summary>
+public static class EntryCodec
+{
+    public const byte FormatVersion = 1;
+
+    // The flags of a command. Release 1.1 reads only whether the level is at least 1, and 1.0 only the protocol.
+    internal const int FlagResp3 = 1;
+    internal const int FlagLevel1 = 2;
+    internal const int LevelShift = 2;
+
+    public static ReadOnlyMemory<byte> Marker { get; } = new[] { (byte)ShardEntryKind.Marker };
+
+    /// <summary>Returns null if the payload is not a shard's entry in this format.</summary>
+    public static ShardEntryKind? KindOf(ReadOnlySpan<byte> payload) => payload switch
+    {
+        [(byte)ShardEntryKind.Marker, ..] => ShardEntryKind.Marker,
+        [FormatVersion, var kind, ..] => (ShardEntryKind)kind,
+        _ => null,
+    };
+
+    /// <summary>Reads among the requests keep their place in the order but take no room: only the proposer serves
+    /// them.</summary>
+    internal static void WriteCommands(IReadOnlyList<Invocation> requests, long nowMs, IBufferWriter<byte> into)
+    {
+        var writes = 0;
+        for (var i = 0; i < requests.Count; i++)
+            writes += requests[i].IsWrite ? 1 : 0;
+        WriteHead(ShardEntryKind.Commands, nowMs, writes, into);
+        for (var i = 0; i < requests.Count; i++)
+        {
+            if (requests[i].IsWrite)
+                WriteCommand(requests[i], into);
+        }
+    }
+
+    internal static void WriteExpiry(
+        IReadOnlyList<(KeySpace Space, byte[] Key)> keys, long nowMs, IBufferWriter<byte> into)
+    {
+        WriteHead(ShardEntryKind.Expiry, nowMs, keys.Count, into);
+        for (var i = 0; i < keys.Count; i++)
+        {
+            WriteByte((byte)keys[i].Space, into);
+            WriteNumber(keys[i].Key.Length, into);
+            into.Write(keys[i].Key);
+        }
+    }
+
+    private static void WriteHead(ShardEntryKind kind, long nowMs, int count, IBufferWriter<byte> into)
+    {
+        var head = into.GetSpan(10);
+        head[0] = FormatVersion;
+        head[1] = (byte)kind;
+        BinaryPrimitives.WriteInt64LittleEndian(head[2..], nowMs);
+        into.Advance(10);
+        WriteNumber(count, into);
+    }
+
+    private static void WriteCommand(Invocation request, IBufferWriter<byte> into)
+    {
+        var arguments = request.Arguments.List;
+        var level = (request.Level << LevelShift) | (request.Level >= 1 ? FlagLevel1 : 0);
+        WriteByte((byte)((request.Reply.Protocol >= 3 ? FlagResp3 : 0) | level), into);
+        WriteNumber(arguments.Count, into);
+        for (var i = 0; i < arguments.Count; i++)
+            WriteNumber(arguments.LengthOf(i), into);
+        into.Write(arguments.Bytes);
+    }
+
+    private static void WriteByte(byte value, IBufferWriter<byte> into)
+    {
+        into.GetSpan(1)[0] = value;
+        into.Advance(1);
+    }
+
+    /// <summary>Seven bits a byte, lowest first; the top bit says that more follow.</summary>
+    private static void WriteNumber(int value, IBufferWriter<byte> into)
+    {
+        var span = into.GetSpan(5);
+        var rest = (uint)value;
+        var count = 0;
+        while (rest >= 0x80)
+        {
+            span[count++] = (byte)(rest | 0x80);
+            rest >>= 7;
+        }
+        span[count++] = (byte)rest;
+        into.Advance(count);
+    }
+}

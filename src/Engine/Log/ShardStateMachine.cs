@@ -1,0 +1,210 @@
+using System.Buffers;
+using ShardStore.Resp;
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>The state behind one shard replica. Deterministic: the same entries in the same order give the same
+/// records, replies and clock on every replica. It reads no clock; time comes in with the leader's entries, and only
+/// grows. Used by the group's thread only.</summary>
+public sealed class ShardStateMachine
+{
+    /// <summary>Commands in one entry, at most: the place of a command in its entry is part of the version it
+    /// writes.</summary>
+    public const int CommandsPerEntryMax = 1 << OrdinalBits;
+
+    /// <summary>The limit of Redis. Unit: bytes.</summary>
+    private const int ValueBytesMax = 512 * 1024 * 1024;
+
+    private const int OrdinalBits = 12;
+
+    private readonly ShardContext _context;
+    private readonly RespWriter _unseen = new();
+    private readonly EntryTime _time = new();
+    private int[] _ends = new int[16];
+    // Of an entry that is applied in several calls: its commands that are done, and up to where the reads among the
+    // requests are served.
+    private int _doneOfEntry;
+    private int _servedOfEntry;
+
+    /// <param name="store">The replica's records.</param>
+    /// <param name="clockMs">Of the checkpoint the store was opened from; 0 for a new one.</param>
+    /// <param name="seed">Should differ for each replica and start, so that their SCAN cursors differ.</param>
+    public ShardStateMachine(IKeyValueStore store, long clockMs = 0, int seed = 0)
+    {
+        Store = store;
+        ClockMs = clockMs;
+        _context = new ShardContext(new Keyspace(store), seed, ValueBytesMax);
+    }
+
+    public IKeyValueStore Store { get; }
+
+    /// <summary>Receives the keyspace notifications of the entries that this replica proposed.</summary>
+    public IKeyEvents? Events { get; set; }
+
+    /// <summary>Highest leader time applied; part of every checkpoint. Unit: Unix milliseconds.</summary>
+    public long ClockMs { get; private set; }
+
+    /// <summary>By how much the shard's time is ahead of the clock, because clocks were wrong.</summary>
+    public long AheadMs => _time.AheadMs;
+
+    /// <summary>The shard's time on its leader, whose clock shows <paramref name="nowMs"/>.</summary>
+    public long TimeAt(long nowMs) => _time.At(nowMs, ClockMs);
+
+    /// <summary>Executes a read into its reply. See <see cref="CommandExecutor.Read"/> for the result.</summary>
+    public bool Read(Invocation read, long nowMs) => CommandExecutor.Read(read, _context, TimeAt(nowMs), ClockMs);
+
+    /// <summary>Many requests become one entry, at most <see cref="CommandsPerEntryMax"/>. Reads among them are not in
+    /// its bytes: <see cref="Apply"/> serves them at their place. <paramref name="timeMs"/>: see <see cref="TimeAt"/>.
+    /// </summary>
+    public static void Encode(IReadOnlyList<Invocation> requests, long timeMs, IBufferWriter<byte> into)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(requests.Count, CommandsPerEntryMax);
+        EntryCodec.WriteCommands(requests, timeMs, into);
+    }
+
+    /// <summary>Executes an entry's commands in order. On the leader that proposed it <paramref name="waiting"/> holds
+    /// the requests it was encoded from, reads included, and gets the replies; the caller completes them. False when
+    /// <paramref name="isOutOfTime"/> was true after one of them: the next call, with the same entry, goes
+    /// on.</summary>
+    public bool Apply(
+        ulong index, ReadOnlySpan<byte> payload, IReadOnlyList<Invocation>? waiting, Func<bool>? isOutOfTime = null)
+    {
+        var reader = new EntryReader(index, payload);
+        ClockMs = Math.Max(ClockMs, reader.ClockMs);
+        _context.Keys.NowMs = ClockMs;
+        _context.Keys.Version = index << OrdinalBits;
+        // Only the node that proposed it tells: once, and after a majority has it.
+        _context.Keys.Events = waiting is null ? null : Events;
+        var isWhole = reader.Kind == ShardEntryKind.Expiry
+            ? ApplyExpiry(ref reader, isOutOfTime)
+            : ApplyCommands(ref reader, index, waiting, isOutOfTime);
+        if (!isWhole)
+            return false;
+        reader.ExpectEnd();
+        return true;
+    }
+
+    private bool ApplyCommands(
+        ref EntryReader reader, ulong index, IReadOnlyList<Invocation>? waiting, Func<bool>? isOutOfTime)
+    {
+        if (reader.Count > CommandsPerEntryMax)
+            reader.Throw($"holds {reader.Count} commands; at most {CommandsPerEntryMax} are allowed");
+        var next = 0;
+        for (var i = 0; i < reader.Count; i++)
+        {
+            if (!ServeReads(waiting, ref next, isOutOfTime))
+            {
+                _doneOfEntry = i;
+                return false;
+            }
+            var arguments = reader.ReadCommand(ref _ends, out var protocol);
+            if (i < _doneOfEntry)
+            {
+                next++;
+                continue;
+            }
+            // The name is looked up anew: an entry outlives the process and the version that wrote it.
+            var spec = ShardCommands.Table.Resolve(arguments);
+            if (spec is not { RunsOnShard: true } || !spec.TakesCount(arguments.Count))
+                reader.Throw($"contains a command that this node does not know: {RespErrorText.Show(arguments[0])}");
+            _context.Keys.Version = (index << OrdinalBits) | (uint)i;
+            _context.Level = reader.Level;
+            _context.Reply = ReplyFor(waiting, next++, protocol);
+            _context.Failure = null;
+            CommandExecutor.Execute(spec, _context, arguments);
+            waiting?[next - 1].Failure = _context.Failure;
+            if (isOutOfTime?.Invoke() != true || i == reader.Count - 1)
+                continue;
+            _doneOfEntry = i + 1;
+            return false;
+        }
+        if (!ServeReads(waiting, ref next, isOutOfTime))
+        {
+            _doneOfEntry = reader.Count;
+            return false;
+        }
+        _doneOfEntry = _servedOfEntry = 0;
+        return true;
+    }
+
+    /// <summary>Those up to the next write. False when time is over.</summary>
+    private bool ServeReads(IReadOnlyList<Invocation>? waiting, ref int next, Func<bool>? isOutOfTime)
+    {
+        for (; waiting != null && next < waiting.Count && !waiting[next].IsWrite; next++)
+        {
+            if (next < _servedOfEntry)
+                continue;
+            CommandExecutor.Read(waiting[next], _context, ClockMs, ClockMs);
+            _servedOfEntry = next + 1;
+            if (isOutOfTime?.Invoke() == true)
+                return false;
+        }
+        return true;
+    }
+
+    private RespWriter ReplyFor(IReadOnlyList<Invocation>? waiting, int place, int protocol)
+    {
+        if (waiting != null)
+            return waiting[place].Reply;
+        _unseen.Clear();
+        _unseen.Protocol = protocol;
+        return _unseen;
+    }
+
+    private bool ApplyExpiry(ref EntryReader reader, Func<bool>? isOutOfTime)
+    {
+        for (var i = 0; i < reader.Count; i++)
+        {
+            var key = reader.ReadKey(out var space);
+            if (i < _doneOfEntry)
+                continue;
+            DeleteIfExpired(space, key);
+            if (i == reader.Count - 1 || isOutOfTime?.Invoke() != true)
+                continue;
+            _doneOfEntry = i + 1;
+            return false;
+        }
+        _doneOfEntry = 0;
+        return true;
+    }
+
+    private void DeleteIfExpired(KeySpace space, ReadOnlySpan<byte> key)
+    {
+        var keys = _context.Keys;
+        if (!Store.TryRead(space, key, keys.Record) || !keys.IsExpired(keys.Record.ExpireAtMs))
+            return;
+        Store.Delete(space, key, keys.Version);
+        if (space == KeySpace.User)
+            keys.Events?.NotifyExpired(key);
+    }
+}
+
+/// <summary>The time that a leader puts into its entries: never before what the log has reached. Where the log is
+/// ahead, because clocks were wrong, time runs on from there, a little slower until the clocks have caught up. If it
+/// stood still, no key would expire.</summary>
+internal sealed class EntryTime
+{
+    /// <summary>What an hour ahead takes as many hours to make good.</summary>
+    private const int Slowness = 8;
+
+    private long _sinceMs;
+    private long _aheadThenMs;
+
+    /// <summary>By how much the last time was ahead of the clock.</summary>
+    public long AheadMs { get; private set; }
+
+    /// <param name="nowMs">The clock.</param>
+    /// <param name="reachedMs">The highest time in the log.</param>
+    public long At(long nowMs, long reachedMs)
+    {
+        var ahead = _aheadThenMs - ((nowMs - _sinceMs) / Slowness);
+        if (nowMs < _sinceMs || reachedMs - nowMs > ahead)
+        {
+            ahead = Math.Max(0, reachedMs - nowMs);
+            (_sinceMs, _aheadThenMs) = (nowMs, ahead);
+        }
+        AheadMs = Math.Max(0, ahead);
+        return nowMs + AheadMs;
+    }
+}

@@ -1,0 +1,25 @@
+using ShardStore.Resp;
+
+namespace ShardStore.Engine;
+
+/// <summary>The commands that run on a shard. Only these can appear in a log entry.</summary>
+public static class ShardCommands
+{
+    public static CommandTable Table { get; } = new(
+        extended: null, ("string", StringCommands.All), ("string", RangeCommands.All), ("string", CounterCommands.All),
+        ("string", VersionCommands.All), ("bitmap", BitCommands.All), ("generic", DumpCommands.All),
+        ("generic", ExpiryCommands.All), ("generic", KeyspaceCommands.All), ("generic", WholeShardCommands.All),
+        ("generic", [OnceCommand.Row]), ("transactions", [ExecCommand.Row]));
+
+    /// <summary>Whether a write may increase the stored data. Only such writes are rejected when the memory or the disk
+    /// is full, because deletes are how an operator makes room.</summary>
+    public static bool MayGrow(CommandSpec? spec, ArgumentList arguments) => spec switch
+    {
+        null => false,
+        { InnerAt: > 0 } => MayGrow(arguments.Slice(spec.InnerAt)),
+        { Name: ExecCommand.Name } => ExecCommand.Any(arguments, MayGrow),
+        _ => spec.Has(CommandFlags.DenyOutOfMemory | CommandFlags.Internal),
+    };
+
+    private static bool MayGrow(ArgumentList arguments) => MayGrow(Table.Resolve(arguments), arguments);
+}

@@ -1,0 +1,18 @@
+namespace ShardStore.Node;
+
+/// <summary>The users and the password that a node is started with.</summary>
+public sealed record AccessOptions
+{
+    /// <summary>Holds the password of the default user; null: it needs none.</summary>
+    public string? PasswordFile { get; init; }
+
+    /// <summary>An ACL file of Redis; null: there is the default user alone.</summary>
+    public string? UsersFile { get; init; }
+
+    /// <summary>The files overwrite the users that the cluster has.</summary>
+    public bool ResetUsers { get; init; }
+
+    /// <summary>Only the password protects an address that other machines can reach, so it must never be removed.
+    /// </summary>
+    public bool IsPasswordRequired { get; init; }
+}

@@ -1,0 +1,193 @@
+using System.Diagnostics;
+using ShardStore.Balancer;
+using ShardStore.Node.Admin;
+using ShardStore.Node.Backup;
+using ShardStore.Node.Balancing;
+using ShardStore.Node.Clocks;
+using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
+using ShardStore.Node.Replication;
+using ShardStore.Node.Telemetry;
+using ShardStore.Node.Users;
+using ShardStore.Raft;
+
+namespace ShardStore.Node.Hosting;
+
+/// <summary>The admin API's view of a running node. Everything of a host is read on its loop, where a question must
+/// never throw: that would stop the node.</summary>
+public sealed class NodeAdminSource : IAdminSource
+{
+    private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Longer than the meta leader's own time-out, so that its answer is the one that is heard.</summary>
+    private static readonly TimeSpan ProposeTimeout = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan ElectionWaitMax = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan ProposePause = TimeSpan.FromMilliseconds(50);
+
+    private readonly NodeRuntime _node;
+    private readonly ShardBackups _backups;
+    private long _leaderChanges;
+
+    public NodeAdminSource(NodeRuntime node)
+    {
+        _node = node;
+        _backups = new ShardBackups(node.Core.Hosts);
+        StartedMs = node.Clock.MonotonicMicros / 1000;
+        foreach (var host in node.Core.Hosts.All)
+            host.LeadershipChanged += _ => Interlocked.Increment(ref _leaderChanges);
+    }
+
+    public NodeOptions Options => _node.Options;
+    public int SelfNode => _node.Identity.Number;
+
+    public string PeerClusterId => _node.Identity.ClusterId;
+    public IClock Clock => _node.Clock;
+    public long StartedMs { get; }
+    public UserDirectory Users => _node.Resp.State.Users;
+    public ClusterTelemetry Telemetry => _node.Telemetry;
+    public LoadKeeper Loads => _node.Loads;
+    public ControllerRound? LatestRound => _node.Balancer.Latest;
+    public BalancingPolicy DefaultPolicy => _node.Balancer.DefaultPolicy;
+
+    public Task<MetaView> ViewAsync(CancellationToken cancellation) =>
+        _node.Loops.AskFirstAsync(() => _node.Core.Meta.View(_node.Core.Routing.Map), AskTimeout, cancellation);
+
+    public async Task<NodeFigures> FiguresAsync(CancellationToken cancellation)
+    {
+        var loops = await _node.Loops.AskEachAsync(Read, AskTimeout, cancellation);
+        return NodeFigures.Sum(loops) with
+        {
+            LeaderChanges = Interlocked.Read(ref _leaderChanges),
+            Links = ReadLinks(),
+            Transport = _node.Transport.Counters,
+            Clients = ReadClients(),
+            Log = ReadLog(),
+        };
+    }
+
+    /// <summary>Waits through an election of the controller, which even a planned stop of that node causes.</summary>
+    public async Task<MetaResult> ProposeAsync(MetaCommand command, CancellationToken cancellation)
+    {
+        var began = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            var left = TimeSpan.FromTicks(Math.Max(0, (ProposeTimeout - Stopwatch.GetElapsedTime(began)).Ticks));
+            var result = await HearAsync<MetaResult>(
+                done => _node.Core.Meta.Propose(command, done), left, cancellation);
+            if (!result.WasNotProposed || Stopwatch.GetElapsedTime(began) > ElectionWaitMax)
+                return result;
+            await Task.Delay(ProposePause, cancellation);
+        }
+    }
+
+    public Task<MetaResult> CancelAsync(long migration, CancellationToken cancellation) =>
+        HearAsync<MetaResult>(done => _node.Core.Migrations.Cancel(migration, done), ProposeTimeout, cancellation);
+
+    public async Task<ShardStatus?> StatusAsync(int shard, int leaderNode, CancellationToken cancellation)
+    {
+        var request = new ControlRequest { Id = 0, Kind = ControlKind.ShardStatus, Shard = shard };
+        try
+        {
+            var reply = await HearAsync<ControlReply>(
+                done => _node.Core.Control.Ask(leaderNode, request, done), AskTimeout, cancellation);
+            return reply.Status;
+        }
+        catch (TimeoutException)
+        {
+            // Progress is good to have; the rest of the answer does not wait for it.
+            return null;
+        }
+    }
+
+    public async Task<string?> AskerAsync(int node, string ticket, string request, CancellationToken cancellation) =>
+        ForwardedUser.Read(await HearAsync<ControlReply>(
+            done => _node.Core.Control.Ask(node, ForwardedUser.Question(ticket, request), done), AskTimeout,
+            cancellation));
+
+    public Task<BackupAnswer> OpenBackupAsync(int shard, KnownContent known, CancellationToken cancellation) =>
+        _backups.OpenAsync(shard, known, cancellation);
+
+    private Task<T> HearAsync<T>(Action<Action<T>> ask, TimeSpan timeout, CancellationToken cancellation) =>
+        _node.Core.Hosts.First.CallAsync(ask).WaitAsync(timeout, cancellation);
+
+    private NodeFigures Read(LoopCore loop)
+    {
+        var host = loop.Host;
+        var groups = host.Groups;
+        return ReadShards(host) with
+        {
+            GroupsByRole = groups.CountBy(group => group.Raft.Role).ToDictionary(),
+            GroupsWithoutLeader = [.. groups.Where(HasNoLeader).Select(group => group.Id)],
+            ApplyLagEntries = groups.Select(LagOf).DefaultIfEmpty().Max(),
+            ReplicasBehind = loop.CatchUp.Behind,
+            GroupsAsleep = groups.Count(group => group.Raft.IsAsleep),
+            ProposalsPending = groups.Sum(group => group.Proposals.Count),
+            EntriesCommitted = host.EntriesCommitted,
+            EntriesApplied = host.EntriesApplied,
+            RequestsHeldNow = host.Requests.HeldNow,
+            RequestsHeld = host.Requests.HeldTotal,
+            RequestsRedirected = host.Requests.RedirectedTotal,
+            SnapshotBytesSent = host.Snapshots.SentBytes,
+            SnapshotBytesReceived = host.Snapshots.ReceivedBytes,
+            Scrub = _node.Core.ScrubFiguresOf(loop),
+        };
+    }
+
+    /// <summary>Who leads the meta group is for its consensus to say.</summary>
+    private bool HasNoLeader(ReplicaGroup group) =>
+        group.Id == BootstrapLayout.MetaGroup ? _node.Core.Meta.LeaderNode == 0 : group.Raft.Leader.IsNone;
+
+    private static NodeFigures ReadShards(ReplicaHost host)
+    {
+        var shards = new List<ShardFigures>();
+        var latency = new LatencyCounts();
+        var one = new LatencyCounts();
+        latency.Add(host.Requests.LatencyBefore);
+        foreach (var shard in host.Requests.Shards)
+        {
+            var meter = shard.Shard.Meter;
+            meter.CopyLatencyTo(one);
+            latency.Add(one);
+            shards.Add(new ShardFigures(
+                shard.Shard.ShardId, shard.Group.Raft.Role == RaftRole.Leader, meter.Totals()));
+        }
+        return new NodeFigures { Shards = shards, RequestLatency = latency };
+    }
+
+    private List<LinkFigures> ReadLinks()
+    {
+        var links = new List<LinkFigures>();
+        foreach (var peer in _node.Peers)
+        {
+            if (_node.Transport.Link(peer.Node) is { } link)
+                links.Add(new LinkFigures(peer.Node, link));
+        }
+        return links;
+    }
+
+    private ClientFigures ReadClients()
+    {
+        var state = _node.Resp.State;
+        return new ClientFigures(
+            _node.Resp.ConnectionCount, state.ConnectionCount, state.RejectedCount, state.CommandCount,
+            state.Memory.Bytes, state.Memory.EvictedCount)
+        {
+            InternalErrors = state.Live.Failures.Count,
+            MessagesDropped = state.Options.Relay?.DroppedCount ?? 0,
+            SubscribersDisconnected = state.Options.Relay?.ClosedCount ?? 0,
+        };
+    }
+
+    private LogFigures ReadLog()
+    {
+        var counters = _node.Log.Counters;
+        return new LogFigures(counters.Syncs, counters.BytesWritten, _node.Log.DiskBytes)
+        {
+            SyncMicrosP50 = counters.SyncMicros(0.5),
+            SyncMicrosP99 = counters.SyncMicros(0.99),
+        };
+    }
+
+    private static ulong LagOf(ReplicaGroup group) =>
+        group.Raft.Commit.Value - Math.Min(group.Raft.Commit.Value, group.Raft.AppliedIndex.Value);
+}

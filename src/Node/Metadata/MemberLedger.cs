@@ -1,0 +1,91 @@
+using ShardStore.Node.Events;
+
+namespace ShardStore.Node.Metadata;
+
+/// <summary>Applies the commands that change the cluster's members.</summary>
+internal static class MemberLedger
+{
+    public static MetaResult Report(MetaChange change, NodeRecord reported)
+    {
+        if (change.State.Removed.ContainsKey(reported.Number))
+            return MetaResult.Refused($"{reported.Name} (node {reported.Number}) was removed from this cluster");
+        var known = change.State.Nodes.GetValueOrDefault(reported.Number);
+        if (known is { DiskId.Length: > 0 } && known.DiskId != reported.DiskId)
+        {
+            return MetaResult.Refused(
+                $"{known.Name} is registered with disk {known.DiskId}, but reported disk {reported.DiskId}");
+        }
+        change.Set(Merge(reported, known));
+        return MetaResult.Success;
+    }
+
+    /// <summary>What a node reports about itself, with the fields that only the cluster knows.</summary>
+    public static NodeRecord Merge(NodeRecord reported, NodeRecord? known) => reported with
+    {
+        Draining = known?.Draining ?? false,
+        EntryNonce = known?.EntryNonce ?? "",
+        MaintenanceUntilMs = known?.MaintenanceUntilMs ?? 0,
+    };
+
+    public static MetaResult Admit(MetaChange change, NodeRecord joining, string nonce)
+    {
+        var (state, name) = (change.State, joining.Name);
+        if (state.Nodes.Values.FirstOrDefault(node => node.Name == name) is { } known)
+        {
+            return known.EntryNonce == nonce
+                ? new MetaResult(true, "", known.Number)
+                : MetaResult.Refused($"{name} is already a member; start it with its data, or use another --id. "
+                    + $"If its data is lost, join under another --id, then run ctl drain {name} and ctl remove {name}");
+        }
+        var number = state.NextNode;
+        var hexId = BootstrapLayout.HexIdOf(state.Cluster!.ClusterId, name, number);
+        change.Set(joining with { Number = number, HexId = hexId, Draining = false, EntryNonce = nonce });
+        change.Record(new EventFields(EventTypes.NodeJoined) { Node = name, NodeNumber = number });
+        return new MetaResult(true, "", number);
+    }
+
+    public static MetaResult Remove(MetaChange change, int number)
+    {
+        var state = change.State;
+        if (!state.Nodes.TryGetValue(number, out var node))
+            return Unknown(number);
+        var held = state.Shards.Values.Count(shard => shard.Replicas.Any(replica => replica.Node == number));
+        if (held > 0)
+        {
+            return MetaResult.Refused(
+                $"{node.Name} holds replicas of {held} shards; drain it first: ctl drain {node.Name}");
+        }
+        if (state.Nodes.Count == 1)
+            return MetaResult.Refused($"{node.Name} is the last member");
+        state.Remove(change.Store, change.Index, node);
+        return change.Record(new EventFields(EventTypes.NodeRemoved) { Node = node.Name, NodeNumber = number });
+    }
+
+    public static MetaResult Drain(MetaChange change, SetDraining drain)
+    {
+        if (!change.State.Nodes.TryGetValue(drain.Node, out var node))
+            return Unknown(drain.Node);
+        change.Set(node with { Draining = drain.Draining });
+        var type = drain.Draining ? EventTypes.DrainStarted : EventTypes.DrainStopped;
+        return change.Record(new EventFields(type) { Node = node.Name });
+    }
+
+    public static MetaResult Maintain(MetaChange change, SetMaintenance maintenance)
+    {
+        if (!change.State.Nodes.TryGetValue(maintenance.Node, out var node))
+            return Unknown(maintenance.Node);
+        if (maintenance.DurationMs > 0)
+        {
+            change.Set(node with { MaintenanceUntilMs = change.NowMs + maintenance.DurationMs });
+            var minutes = (int)(maintenance.DurationMs / 60_000);
+            return change.Record(
+                new EventFields(EventTypes.MaintenanceStarted) { Node = node.Name, Minutes = minutes });
+        }
+        change.Set(node with { MaintenanceUntilMs = 0 });
+        return node.IsInMaintenance(change.NowMs)
+            ? change.Record(new EventFields(EventTypes.MaintenanceEnded) { Node = node.Name })
+            : MetaResult.Success;
+    }
+
+    private static MetaResult Unknown(int number) => MetaResult.Refused($"node {number} does not exist");
+}

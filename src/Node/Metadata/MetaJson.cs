@@ -1,0 +1,19 @@
+using System.Text.Json.Serialization;
+using ShardStore.Node.Events;
+
+namespace ShardStore.Node.Metadata;
+
+/// <summary>Records and commands of the meta group as JSON: rare, small, and readable in a dump.</summary>
+[JsonSourceGenerationOptions(DefaultIgnoreCondition = JsonIgnoreCondition.Never)]
+[JsonSerializable(typeof(MetaEnvelope))]
+[JsonSerializable(typeof(ClusterRecord))]
+[JsonSerializable(typeof(NodeRecord))]
+[JsonSerializable(typeof(ShardRecord))]
+[JsonSerializable(typeof(MigrationRecord))]
+[JsonSerializable(typeof(EventRecord))]
+[JsonSerializable(typeof(PolicyRecord))]
+[JsonSerializable(typeof(ModelSet))]
+[JsonSerializable(typeof(LearningRecord))]
+[JsonSerializable(typeof(RecommendationRecord))]
+[JsonSerializable(typeof(UserRecords))]
+internal sealed partial class MetaJson : JsonSerializerContext;

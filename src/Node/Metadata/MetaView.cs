@@ -1,0 +1,52 @@
+using System.Collections.Immutable;
+using ShardStore.Node.Events;
+using ShardStore.Node.Routing;
+
+namespace ShardStore.Node.Metadata;
+
+/// <summary>A copy of what the controller and the admin API need of the meta group, taken on the loop.</summary>
+public sealed record MetaView
+{
+    public required bool IsLeader { get; init; }
+    public required int LeaderNode { get; init; }
+
+    /// <summary>The nodes that vote on the metadata.</summary>
+    public IReadOnlyList<int> Voters { get; init; } = [];
+
+    public required ShardMap Map { get; init; }
+    public required ImmutableArray<NodeRecord> Nodes { get; init; }
+    public required ImmutableArray<ShardRecord> Shards { get; init; }
+
+    /// <summary>Those in progress and the newest others, oldest first.</summary>
+    public required ImmutableArray<MigrationRecord> Migrations { get; init; }
+
+    /// <summary>All that the metadata still has, oldest first.</summary>
+    public ImmutableArray<MigrationRecord> RecordedMigrations { get; init; } = [];
+
+    /// <inheritdoc cref="MetaState.ReplicaCount"/>
+    public int ReplicaCount { get; init; }
+
+    /// <inheritdoc cref="MetaState.Level"/>
+    public int Level { get; init; }
+
+    public required ImmutableArray<EventRecord> Events { get; init; }
+    public required PolicyRecord? Policy { get; init; }
+
+    /// <summary>The newest versions, oldest first.</summary>
+    public required ImmutableArray<PolicyRecord> Policies { get; init; }
+
+    /// <summary>What is known of the agent that turns the policy's knobs.</summary>
+    public LearningRecord? Learning { get; init; }
+
+    public required ModelSet Models { get; init; }
+
+    /// <summary>Open ones and the newest that ended, by number.</summary>
+    public ImmutableArray<RecommendationRecord> Recommendations { get; init; } = [];
+
+    /// <summary>Bytes of the models, by number.</summary>
+    public required ImmutableDictionary<long, ReadOnlyMemory<byte>> ModelBytes { get; init; }
+
+    public IEnumerable<MigrationRecord> Active => Migrations.Where(migration => !migration.IsOver);
+
+    internal NodeNames Names() => new(Events, Nodes.Select(node => (node.Number, node.Name)));
+}

@@ -1,0 +1,50 @@
+using ShardStore.Engine;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Routing;
+
+/// <summary>The one shard that a command's keys live on. Redis asks for one slot; one shard is enough here, because a
+/// shard is what executes atomically.</summary>
+internal readonly record struct ShardTarget(int ShardId, int Slot)
+{
+    /// <summary>Longest key that every store takes. Unit: bytes.</summary>
+    public const int KeyBytesMax = 65_535;
+
+    /// <summary>Null when there is one; else the error to answer.</summary>
+    public static string? Find(ShardMap map, CommandSpec spec, ArgumentList arguments, out ShardTarget target)
+    {
+        target = default;
+        if (spec.InnerAt > 0)
+        {
+            if (ShardCommands.Table.Unwrap(spec, ref arguments) is not { Keys.Length: > 0 } inner)
+                return OnceCommand.InnerRefused;
+            spec = inner;
+        }
+        if (spec.Level > map.Level)
+            return $"ERR '{spec.Name}' requires all nodes to be upgraded first";
+        foreach (var (i, _) in spec.KeysOf(arguments))
+        {
+            var error = target.Join(map, arguments[i], out target);
+            if (error != null)
+                return error;
+        }
+        return null;
+    }
+
+    /// <summary>Adds a key; the default target joins any shard.</summary>
+    public string? Join(ShardMap map, ReadOnlySpan<byte> key, out ShardTarget joined)
+    {
+        joined = this;
+        if (key.Length > KeyBytesMax)
+            return $"ERR key is too long: {key.Length} bytes; at most {KeyBytesMax} are allowed";
+        var slot = HashSlot.Of(key);
+        var shard = map.ShardOfSlot(slot);
+        if (shard == null)
+            return RespErrorText.SlotNotServed;
+        if (ShardId != 0 && ShardId != shard.Id)
+            return RespErrorText.CrossSlot;
+        if (ShardId == 0)
+            joined = new ShardTarget(shard.Id, slot);
+        return null;
+    }
+}

@@ -1,0 +1,64 @@
+using System.Text;
+using ShardStore.Engine;
+using ShardStore.Node.Users;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Server.Commands;
+
+/// <summary>Asks the rules about a user whether it may send a command, and notes what was refused.</summary>
+internal static class AccessCheck
+{
+    /// <summary>Null when it may; else the error to answer.</summary>
+    public static string? Refuse(ConnectionSession session, CommandSpec spec, ArgumentList arguments)
+    {
+        var refusal = Check(session, spec, arguments, session.Transaction.IsOpen);
+        if (refusal.IsNone)
+            return null;
+        Note(session, refusal, spec, arguments);
+        return refusal.Tell(spec);
+    }
+
+    /// <summary>As <see cref="Refuse"/>, for a command that was queued when the user may have had other rules.
+    /// </summary>
+    public static string? RefuseQueued(ConnectionSession session, QueuedCommand command)
+    {
+        if (session.Account is not { Rights.HasAll: false })
+            return null;
+        var arguments = command.Arguments.List;
+        var refusal = Check(session, command.Spec, arguments, isInTransaction: true);
+        if (refusal.IsNone)
+            return null;
+        Note(session, refusal, command.Spec, arguments);
+        return "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This "
+            + "command is no longer allowed for the following reason: " + refusal.Kind switch
+            {
+                RefusalKind.Command => "no permission to execute the command or subcommand",
+                RefusalKind.Key => "no permission to touch the specified keys",
+                _ => "no permission to access one of the channels used as arguments",
+            };
+    }
+
+    public static void NoteLogin(ConnectionSession session, string command, string user) =>
+        Note(session, RefusalKind.Login, command, user);
+
+    private static Refusal Check(
+        ConnectionSession session, CommandSpec spec, ArgumentList arguments, bool isInTransaction)
+    {
+        var rights = session.Account!.Rights;
+        var refusal = rights.Check(spec, arguments);
+        // KEYS answers for all keys then; alone, the forbidden ones are left out.
+        return refusal.IsNone && isInTransaction && spec.Name == "keys" && !rights.HasAllKeys
+            ? new Refusal(RefusalKind.Key, 1) : refusal;
+    }
+
+    private static void Note(ConnectionSession session, Refusal refusal, CommandSpec spec, ArgumentList arguments)
+    {
+        var about = refusal.Kind == RefusalKind.Command ? (refusal.Inner ?? spec).Name
+            : Encoding.Latin1.GetString(arguments[refusal.Index]);
+        Note(session, refusal.Kind, about, session.Account!.Name);
+    }
+
+    private static void Note(ConnectionSession session, RefusalKind kind, string about, string user) =>
+        session.Server.Users.Log.Add(
+            kind, session.Transaction.IsOpen, about, user, () => ClientCommands.Describe(session).TrimEnd());
+}

@@ -1,0 +1,138 @@
+using System.Text;
+using ShardStore.Engine;
+using ShardStore.Node.Requests;
+using ShardStore.Node.Routing;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Server.Commands;
+
+/// <summary>Checks a request the way Redis does, in the same order (known, arity, login, transaction, keys), and
+/// hands it to who executes it.</summary>
+internal static class CommandDispatcher
+{
+    /// <summary>Not before it is known who the users are: what tells of other clients or changes the node. Requests for
+    /// data are refused by the session, behind the redirections.</summary>
+    private const CommandCategories NeedsUsers =
+        CommandCategories.Admin | CommandCategories.Dangerous | CommandCategories.PubSub;
+
+    /// <summary>EXEC compares versions that WATCH may still be fetching: it must wait for all before it. So must
+    /// SUBSCRIBE, or its first messages would come before replies that are still owed.</summary>
+    public static bool NeedsIdle(ConnectionSession session, ClientRequest next) =>
+        (session.Transaction.HasWatches && Ascii.EqualsIgnoreCase(next.Arguments[0], "exec"u8))
+        || PubSubCommands.IsSubscribe(next.Arguments[0]);
+
+    public static void Dispatch(ConnectionSession session, ClientRequest request)
+    {
+        session.Server.CountCommand();
+        request.SubmittedMicros = request.ReceivedMicros = session.LastUsedMicros = ServerState.NowMicros();
+        request.Asking = session.IsAsking;
+        session.IsAsking = false;
+        if (session.IsHeld)
+            session.EndHold();
+        ApplyReplyMode(session, request);
+        var arguments = request.Arguments.List;
+        var error = FindSpec(session, arguments, out var spec);
+        if (error != null)
+        {
+            session.Server.Calls.CountRefused(spec);
+            session.Transaction.Break();
+            request.Fail(spec.Name == "exec" ? TransactionExec.Abort(session, error) : error);
+            return;
+        }
+        session.Server.Calls.CountCall(spec);
+        request.Spec = request.Called = spec;
+        session.LastCommand = spec.Name;
+        if (session.Transaction.IsOpen && !spec.Has(CommandFlags.NotQueued))
+            TransactionCommands.Queue(session, request);
+        else
+            ExecuteGuarded(session, request);
+    }
+
+    /// <summary>A request that was already handed to another thread cannot be failed here, because it would be
+    /// completed twice. In that case the exception closes the connection.</summary>
+    internal static void ExecuteGuarded(ConnectionSession session, ClientRequest request)
+    {
+        var submitted = session.SubmittedCount;
+        try
+        {
+            Execute(session, request);
+        }
+        catch (Exception failure) when (!request.IsDone && !session.IsHeld && session.SubmittedCount == submitted)
+        {
+            request.Fail(failure);
+        }
+    }
+
+    /// <summary>Null when the command may run; else the error to answer.</summary>
+    private static string? FindSpec(ConnectionSession session, ArgumentList arguments, out CommandSpec spec)
+    {
+        var found = AllCommands.Table.Find(arguments[0]);
+        spec = found ?? CommandSpec.None;
+        if (found == null || found.Has(CommandFlags.Internal))
+            return RespErrorText.UnknownCommand(arguments);
+        if (found.Subcommands.Length > 0 && arguments.Count > 1)
+        {
+            var sub = CommandTable.FindSubcommand(found, arguments[1]);
+            if (sub == null)
+                return RespErrorText.UnknownSubcommand(RespErrorText.Show(arguments[1]), found.Name.ToUpperInvariant());
+            spec = sub;
+        }
+        if (!spec.TakesCount(arguments.Count))
+            return RespErrorText.WrongArity(spec.Name);
+        if (session.Account is not { } account)
+            return spec.Has(CommandFlags.NoAuthentication) ? null : RespErrorText.NoAuthentication;
+        if ((spec.Categories & NeedsUsers) != 0 && !session.Server.Users.IsCurrent)
+            return ConnectionSession.UsersUnknown;
+        if (!account.Rights.HasAll && AccessCheck.Refuse(session, spec, arguments) is { } refusal)
+            return refusal;
+        if (session.IsListening && session.Protocol == 2 && !PubSubCommands.MayCallWhileListening(spec))
+            return $"ERR Can't execute '{spec.Name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are "
+                + "allowed in this context";
+        return null;
+    }
+
+    private static void Execute(ConnectionSession session, ClientRequest request)
+    {
+        if (request.Spec is ServerCommand command)
+            command.Handler(session, request);
+        else if (request.Spec.Scope == CommandScope.Shard)
+            Route(session, request);
+        else if (request.Spec.Scope == CommandScope.Node)
+            NodeWideCommands.Run(session, request);
+        else
+            CommandReplies.Help(request);
+    }
+
+    private static void Route(ConnectionSession session, ClientRequest request)
+    {
+        var error = ShardTarget.Find(
+            session.Server.Cluster.Map, request.Spec, request.Arguments.List, out var target);
+        if (error != null)
+        {
+            request.Fail(error);
+            return;
+        }
+        request.ShardId = target.ShardId;
+        request.Slot = target.Slot;
+        request.IsWrite = request.Spec.IsWrite;
+        session.Submit(request);
+    }
+
+    /// <summary>The redirection for a slot that another node is known to lead; null when it is ours or held by the
+    /// router until that is known.</summary>
+    public static string? MovedElsewhere(ConnectionSession session, ShardTarget target)
+    {
+        var cluster = session.Server.Cluster;
+        var leader = cluster.Map.Shard(target.ShardId)?.LeaderNode ?? 0;
+        if (leader == 0 || leader == cluster.SelfNode || cluster.Map.Node(leader) is not { } node)
+            return null;
+        return RespErrorText.Moved(target.Slot, node.Host, node.Port);
+    }
+
+    private static void ApplyReplyMode(ConnectionSession session, ClientRequest request)
+    {
+        request.IsSilent = session.ReplyMode != ReplyMode.On;
+        if (session.ReplyMode == ReplyMode.SkipNext)
+            session.ReplyMode = ReplyMode.On;
+    }
+}

@@ -1,0 +1,116 @@
+using System.Globalization;
+using ShardStore.Engine;
+using ShardStore.Node.Requests;
+using ShardStore.Resp;
+using static ShardStore.Node.Server.Commands.ServerCommand;
+
+namespace ShardStore.Node.Server.Commands;
+
+/// <summary>The node as a whole.</summary>
+internal static class ServerCommands
+{
+    private const CommandFlags Open = CommandFlags.Loading | CommandFlags.Stale | CommandFlags.Fast;
+
+    public static CommandSpec[] All =>
+    [
+        Row("info", -1, CommandFlags.Loading | CommandFlags.Stale | CommandFlags.NoMulti, StatusReportCommand.Run,
+            "Return information and statistics about the node") with { Categories = CommandCategories.Dangerous },
+        Row("time", 1, Open, Time, "Return the cluster time, by which keys expire"),
+        Row("role", 1, Open | CommandFlags.NoScript, Role, "Return the node's role and its replicas") with
+            { Categories = Administration },
+        Row("wait", 3, CommandFlags.NoScript, Wait, "Count the replicas known to have the preceding writes") with
+            { Categories = CommandCategories.Connection },
+        Row("lolwut", -1, CommandFlags.ReadOnly | CommandFlags.Fast, LolWut, "Return the version"),
+        Unsupported("debug", -2, CommandFlags.Admin, RespErrorText.DebugRefused),
+        Unsupported("shutdown", -1, CommandFlags.Admin | CommandFlags.NoMulti,
+            "ERR SHUTDOWN is not supported; send SIGTERM to the node's process to stop it gracefully"),
+        new("function", -2, CommandFlags.None,
+            "Manage functions; the list is always empty, because functions are not supported")
+        {
+            Subcommands =
+            [
+                Row("function|flush", -2, CommandFlags.NoScript, FlushFunctions) with
+                    { Categories = CommandCategories.Scripting | CommandCategories.Write },
+                Row("function|list", -2, CommandFlags.NoScript, static (_, request) => Empty(request)) with
+                    { Categories = CommandCategories.Scripting },
+                CommandSpec.Help("function", "FLUSH [ASYNC|SYNC]", "LIST") with
+                    { Categories = CommandCategories.Scripting },
+            ],
+        },
+    ];
+
+    private static void FlushFunctions(ConnectionSession session, ClientRequest request)
+    {
+        if (NodeWideCommands.IsFlushMode(request.Arguments.List.Slice(1)))
+            ConnectionCommands.Ok(request);
+        else
+            request.Fail("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
+    }
+
+    private static void Empty(ClientRequest request)
+    {
+        request.Reply.WriteArrayHeader(0);
+        request.Complete();
+    }
+
+    private static void Time(ConnectionSession session, ClientRequest request)
+    {
+        var micros = session.Server.Options.Time();
+        request.Reply.WriteArrayHeader(2);
+        request.Reply.WriteBulkInteger(micros / 1_000_000);
+        request.Reply.WriteBulkInteger(micros % 1_000_000);
+        request.Complete();
+    }
+
+    /// <summary>Every node leads some shards. How far a follower is differs from shard to shard: told is the map's
+    /// epoch, as in INFO.</summary>
+    private static void Role(ConnectionSession session, ClientRequest request)
+    {
+        var cluster = session.Server.Cluster;
+        var followers = FollowerNodes.Of(cluster);
+        request.Reply.WriteArrayHeader(3);
+        request.Reply.WriteBulk("master"u8);
+        request.Reply.WriteInteger(cluster.Map.Epoch);
+        request.Reply.WriteArrayHeader(followers.Length);
+        foreach (var node in followers)
+        {
+            request.Reply.WriteArrayHeader(3);
+            request.Reply.WriteBulk(node.Host);
+            request.Reply.WriteBulkInteger(node.Port);
+            request.Reply.WriteBulkInteger(cluster.Map.Epoch);
+        }
+        request.Complete();
+    }
+
+    /// <summary>Every acknowledged write is on a majority, and replies keep their order: when this one arrives, the
+    /// answer holds. It never has to wait.</summary>
+    private static void Wait(ConnectionSession session, ClientRequest request)
+    {
+        if (!Token.TryInteger(request.Arguments[1], out _))
+        {
+            request.Fail(RespErrorText.NotAnInteger);
+            return;
+        }
+        if (!Token.TryInteger(request.Arguments[2], out var timeoutMs))
+        {
+            request.Fail("ERR timeout is not an integer or out of range");
+            return;
+        }
+        if (timeoutMs < 0)
+        {
+            request.Fail("ERR timeout is negative");
+            return;
+        }
+        var followers = session.Server.Cluster.Map.Shards
+            .Select(shard => shard.Replicas.Count(replica => replica.IsVoter) / 2).DefaultIfEmpty(0).Min();
+        request.Reply.WriteInteger(followers);
+        request.Complete();
+    }
+
+    private static void LolWut(ConnectionSession session, ClientRequest request)
+    {
+        request.Reply.WriteVerbatim(string.Create(
+            CultureInfo.InvariantCulture, $"ShardStore, speaking Redis ver. {ConnectionCommands.RedisVersion}\n"));
+        request.Complete();
+    }
+}

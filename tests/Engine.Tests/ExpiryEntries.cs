@@ -1,0 +1,16 @@
+using System.Buffers;
+
+namespace ShardStore.Engine.Tests;
+
+internal static class ExpiryEntries
+{
+    /// <summary>Writes the entry that a leader would propose. False if nothing has expired.</summary>
+    public static bool TryEncodeExpiry(
+        this ShardStateMachine leader, long nowMs, int keysMax, IBufferWriter<byte> into)
+    {
+        var keys = new ExpiredKeys(leader.Store, leader.TimeAt(nowMs), keysMax);
+        if (keys.Count > 0)
+            keys.Encode(into);
+        return keys.Count > 0;
+    }
+}
