@@ -45,9 +45,9 @@ internal sealed class FakeNode : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _listener.Stop();
+        await _accepting;
         foreach (var connection in _connections)
             connection.Close();
-        await _accepting;
         await Task.WhenAll(_serving);
     }
 
@@ -63,7 +63,7 @@ internal sealed class FakeNode : IAsyncDisposable
                 _serving.Add(ServeAsync(connection));
             }
         }
-        catch (Exception error) when (error is SocketException or ObjectDisposedException)
+        catch (Exception error) when (error is SocketException or InvalidOperationException)
         {
             // The listener was stopped: that is how a node ends.
             return;
