@@ -139,17 +139,16 @@ public sealed record SettingDemands
     public ControlPlaneKind? ControlPlane { get; init; }
 }
 
-/// <summary>Whom a node tells how it and its cluster are.</summary>
+/// <summary>The external systems to which a node reports its health, alerts and metrics.</summary>
 public sealed record IntegrationOptions
 {
     /// <summary>Where HAProxy asks for the node's weight; null: nowhere.</summary>
     public IPEndPoint? AgentListen { get; init; }
 
-    /// <summary>What takes alerts as Alertmanager's webhooks send them; null: nobody is told. The path may be a secret.
-    /// </summary>
+    /// <summary>Webhook URL for alerts, in Alertmanager format, or null. Its path may be a secret.</summary>
     public Uri? AlertUrl { get; init; }
 
-    /// <summary>File with the bearer token for it, read anew for each message; null: none is sent.</summary>
+    /// <summary>File with the webhook's bearer token, or null. It is read again for each message.</summary>
     public string? AlertTokenFile { get; init; }
 
     /// <summary>What takes metrics by OTLP; null: what OpenTelemetry's own variables name, or nobody. The path may be a

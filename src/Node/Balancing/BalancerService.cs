@@ -138,9 +138,8 @@ public sealed class BalancerService(
     }
 }
 
-/// <summary>The policy that applies, and what its profiles say of each shard. Read anew only when the document or the
-/// map has changed: profiles are held against each other, which takes its time. Owned by one caller at a
-/// time.</summary>
+/// <summary>The effective policy, and the usage profiles of each shard. Comparing profiles is slow, so this is
+/// recomputed only when the document or the map changes. Not thread-safe.</summary>
 internal sealed class PolicyInForce
 {
     private (string? Json, long Version, long Epoch, BalancingPolicy Default)? _read;

@@ -174,6 +174,6 @@ public sealed class ClusterClock(IClock machine) : IClock
     private readonly record struct Heard(long Machine, long? Settled, long AtMicros);
 }
 
-/// <summary>What a member tells of its clocks, in Unix milliseconds: that of its machine, and the time it lives by; 0
-/// while it has not settled on one.</summary>
+/// <summary>The times that a member reports, in Unix milliseconds: its machine's clock and its cluster time. The latter
+/// is 0 until it has settled.</summary>
 public readonly record struct ClockReading(long MachineMs, long SettledMs);

@@ -69,9 +69,8 @@ public sealed class LogPump
     }
 }
 
-/// <summary>Makes a batch durable somewhere else than on the loop and then calls <c>done</c> there, or never when the
-/// node is stopping. Each loop has at most one under way. The seam where the simulator decides how long a disk
-/// takes.</summary>
+/// <summary>Makes a batch durable in the background and then calls <c>done</c>, unless the node is stopping. Each loop
+/// has at most one batch in progress. The simulator implements this to control the latency of the disk.</summary>
 public interface ILogCommitter
 {
     void Begin(LogBatch batch, Action done);
