@@ -148,4 +148,23 @@ public sealed class BeyondThePaperTests
         replica.Node.Step(vote, replica.NowMicros);
         Assert.Equal(0UL, replica.Node.Term.Value);
     }
+
+    [Fact]
+    public void Leader_woken_by_a_proposal_gives_its_followers_a_full_timeout_to_answer()
+    {
+        var replica = new SoloReplica(options: new RaftOptions { Quiesce = true, QuiesceAfterHeartbeats = 1 });
+        replica.Lead();
+        replica.Step(SoloReplica.From(3, MessageType.AppendReply, 1) with { Index = replica.Node.LastIndex });
+        replica.Tick(100);
+        replica.Tick(100);
+        Assert.True(replica.Node.IsAsleep);
+
+        replica.Pass(1900);
+        Assert.Equal(ProposeResult.Ok, replica.Node.Propose(new byte[] { 1 }, out _));
+        replica.Tick(1);
+        replica.Tick(999);
+        Assert.Equal(RaftRole.Leader, replica.Node.Role);
+        replica.Tick(2);
+        Assert.Equal(RaftRole.Follower, replica.Node.Role);
+    }
 }

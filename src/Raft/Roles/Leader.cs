@@ -128,6 +128,12 @@ internal sealed class Leader(
             return;
         }
 
+        if (leading.HasJustWoken)
+        {
+            leading.HasJustWoken = false;
+            RestartTimeouts(leading);
+        }
+
         Touch(leading);
         ulong heardAt = leading.Members.Agreed(replica.Configuration, RepliedAt);
         if (replica.Now - (long)heardAt > replica.Options.ElectionTimeoutMicros)
@@ -185,12 +191,18 @@ internal sealed class Leader(
         }
 
         replica.IsAsleep = false;
+        leading.HasJustWoken = true;
+        RestartTimeouts(leading);
+
+        replicator.SendHeartbeats(leading, sleep: false);
+    }
+
+    private void RestartTimeouts(LeaderState leading)
+    {
         foreach (FollowerProgress member in leading.Members.Members)
         {
             member.LastReplyMicros = replica.Now;
         }
-
-        replicator.SendHeartbeats(leading, sleep: false);
     }
 
     private void Beat(LeaderState leading)

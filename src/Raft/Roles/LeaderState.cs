@@ -34,6 +34,10 @@ internal sealed class LeaderState(RaftOptions options)
 
     public int IdleBeats { get; set; }
 
+    /// <summary>The group has woken since the last tick. A proposal carries no time, so the last known time may be as
+    /// old as the sleep.</summary>
+    public bool HasJustWoken { get; set; }
+
     public bool IsTransferring => !TransferTo.IsNone;
 
     /// <summary>All members hear the commit index with the next appends, even if it has to go alone.</summary>
