@@ -46,9 +46,16 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
             throw new StorageCorruptException(generation, 0, "the log of the newest checkpoint, but it is missing");
         if (_received.TryRemove(directory, out ShardLog? received))
             return new FasterKeyValueStore(directory, _options, _budget, received, newest);
-        PageChecks.Verify(generation, newest);
-        PageChecks.Trim(generation, newest);
         ShardLog log = ShardLog.Recover(generation, newest, LogShape.Reopened(_options, newest), _budget);
+        try
+        {
+            PageChecks.Trim(generation, newest);
+        }
+        catch
+        {
+            log.Dispose();
+            throw;
+        }
         return new FasterKeyValueStore(directory, _options, _budget, log, newest);
     }
 

@@ -29,15 +29,6 @@ internal static class PageChecks
         return crcs;
     }
 
-    public static void Verify(string directory, CheckpointManifest manifest)
-    {
-        using SegmentFiles files = new(directory, manifest.SegmentBytes);
-        byte[] page = ArrayPool<byte>.Shared.Rent(manifest.PageBytes);
-        for (int index = 0; index < manifest.PageCrcs.Length; index++)
-            Verify(files, manifest, index, page);
-        ArrayPool<byte>.Shared.Return(page);
-    }
-
     /// <summary>The pages of one segment.</summary>
     public static void Verify(string directory, CheckpointManifest manifest, int segment)
     {
@@ -52,7 +43,7 @@ internal static class PageChecks
     }
 
     /// <summary>One page, by its place in the manifest.</summary>
-    public static void Verify(SegmentFiles files, CheckpointManifest manifest, int index, byte[] buffer) =>
+    public static void Verify(SegmentFiles files, CheckpointManifest manifest, int index, Span<byte> buffer) =>
         Compare(files, manifest, index, CrcOf(files, manifest, index, buffer));
 
     /// <summary>Bytes of a page that belong to the checkpoint: the last one may end early.</summary>
@@ -100,9 +91,9 @@ internal static class PageChecks
             $"a log page with CRC32C {manifest.PageCrcs[index]:x8}, found {found:x8}");
     }
 
-    private static uint CrcOf(SegmentFiles files, CheckpointManifest manifest, int index, byte[] buffer)
+    private static uint CrcOf(SegmentFiles files, CheckpointManifest manifest, int index, Span<byte> buffer)
     {
-        Span<byte> page = buffer.AsSpan(0, LengthOf(manifest, index));
+        Span<byte> page = buffer[..LengthOf(manifest, index)];
         files.Read((manifest.FirstPage + index) * manifest.PageBytes, page);
         return Crc32C.Compute(page);
     }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using FASTER.core;
 using ShardStore.Storage.Checkpoints;
@@ -10,52 +11,41 @@ namespace ShardStore.Storage.Faster;
 /// none.</summary>
 internal static class CheckpointRecovery
 {
-    /// <summary>Reads the files once to build the hash index and the expiry index.</summary>
-    public static void BuildIndexes(ShardLog log, CheckpointManifest manifest, Action<int>? waitForSegment)
+    /// <summary>Reads each page once to verify it and to build the hash index and the expiry index. As many of the
+    /// newest pages as the budget allows are read straight into the log's memory.</summary>
+    public static void Run(ShardLog log, CheckpointManifest manifest, Action<int>? waitForSegment)
     {
+        long head = log.Memory.ReserveNewest(manifest.BeginAddress, manifest.TailAddress);
         byte[] buffer = ArrayPool<byte>.Shared.Rent(manifest.PageBytes);
-        for (long from = manifest.BeginAddress; from < manifest.TailAddress;)
+        int index = 0;
+        for (int segment = manifest.FirstSegment; segment <= manifest.LastSegment; segment++)
         {
-            waitForSegment?.Invoke((int)(from / manifest.SegmentBytes));
-            Span<byte> bytes = buffer.AsSpan(0, RestOfPage(manifest, from));
-            log.Device.ReadAt(from, bytes);
-            PageWalk walk = new(bytes, from, log.Directory);
-            while (walk.TryNext(out RawRecord record))
+            waitForSegment?.Invoke(segment);
+            bool exists = File.Exists(LogDevice.PathOf(log.Directory, segment));
+            using SegmentFiles files = new(log.Directory, manifest.SegmentBytes, exists ? [segment] : []);
+            long end = Math.Min(manifest.TailAddress, (segment + 1) * manifest.SegmentBytes);
+            for (long start; (start = (manifest.FirstPage + index) * manifest.PageBytes) < end; index++)
             {
-                if (!record.Info.Invalid)
-                    log.Index.Add(HashIndex.HashOf(record.Key), record.Address);
-                if (record.ExpireAtMs is var expireAtMs and not 0)
-                    log.Expiries.Add(record.Address, expireAtMs);
+                bool isKept = start + manifest.PageBytes > head;
+                Span<byte> page = (isKept ? log.Pages.Allocate(start) : buffer)[..PageChecks.LengthOf(manifest, index)];
+                PageChecks.Verify(files, manifest, index, page);
+                long from = Math.Max(start, manifest.BeginAddress);
+                AddRecords(log, page[(int)(from - start)..], from, isKept);
             }
-            from = walk.Next;
         }
         ArrayPool<byte>.Shared.Return(buffer);
-        waitForSegment?.Invoke(manifest.LastSegment);
-    }
-
-    /// <summary>Loads as many of the newest pages as the budget allows.</summary>
-    public static void LoadPages(ShardLog log, CheckpointManifest manifest)
-    {
-        long head = log.Memory.InitialHead(manifest.BeginAddress, manifest.TailAddress);
-        try
-        {
-            log.Pages.Restore(manifest.BeginAddress, head, manifest.TailAddress);
-        }
-        catch (FasterException refused)
-        {
-            throw new StorageCorruptException(log.Directory, head, "a log that FASTER can load", refused);
-        }
-        log.Device.ThrowIfFailed();
-        for (long from = head; from < manifest.TailAddress; from += RestOfPage(manifest, from))
-        {
-            // A header may have been written to disk with flags that are valid only in the process that set them.
-            PageWalk walk = new(log.Memory.From(from)[..RestOfPage(manifest, from)], from, log.Directory);
-            while (walk.TryNext(out RawRecord record))
-                MemoryMarshal.AsRef<RecordInfo>(log.Memory.From(record.Address)).ClearBitsForDiskImages();
-        }
+        log.Pages.Restore(manifest.BeginAddress, head, manifest.TailAddress);
         log.Memory.OnRestored();
     }
 
-    private static int RestOfPage(CheckpointManifest manifest, long from) =>
-        (int)Math.Min(manifest.PageBytes - (from % manifest.PageBytes), manifest.TailAddress - from);
+    // A start is over before tiered compilation would optimize these loops.
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private static void AddRecords(ShardLog log, Span<byte> bytes, long address, bool isKept)
+    {
+        PageWalk walk = new(bytes, address, log.Directory);
+        log.Index.AddAll(walk, log.Expiries);
+        // A header may have been written to disk with flags that are valid only in the process that set them.
+        while (isKept && walk.TryNext(out RawRecord record))
+            MemoryMarshal.AsRef<RecordInfo>(bytes[(int)(record.Address - address)..]).ClearBitsForDiskImages();
+    }
 }

@@ -1,6 +1,7 @@
 using System.Numerics;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics.X86;
 using FASTER.core;
 using ShardStore.Storage.Files;
 
@@ -19,6 +20,7 @@ internal sealed unsafe class HashIndex
     private const int TagShift = 48;
     private const long AddressMask = (1L << TagShift) - 1;
     private const int HashToTagShift = 50;
+    private const int PrefetchedRecords = 32;
 
     /// <summary>FASTER allocates overflow buckets in blocks of this size, always one block ahead.</summary>
     private const int BlockBytes = 65_536 * BucketBytes;
@@ -62,7 +64,35 @@ internal sealed unsafe class HashIndex
 
     public long BucketOf(long hash) => hash & (Buckets - 1);
 
+    /// <summary>Makes the records of a walk the newest of their chains, and returns the address that follows them.
+    /// The buckets of a group of records are prefetched together, so that their cache misses overlap.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    public long AddAll(PageWalk walk, ExpiryIndex? expiries = null)
+    {
+        Span<(long Hash, long Address)> group = stackalloc (long, long)[PrefetchedRecords];
+        int count;
+        do
+        {
+            for (count = 0; count < group.Length && walk.TryNext(out RawRecord record);)
+            {
+                if (record.Info.Invalid)
+                    continue;
+                long hash = HashOf(record.Key);
+                if (Sse.IsSupported)
+                    Sse.Prefetch0(Bucket(BucketOf(hash)));
+                group[count++] = (hash, record.Address);
+                if (expiries is not null && record.ExpireAtMs is var expireAtMs and not 0)
+                    expiries.Add(record.Address, expireAtMs);
+            }
+            foreach (var (hash, address) in group[..count])
+                Add(hash, address);
+        }
+        while (count == group.Length);
+        return walk.Next;
+    }
+
     /// <summary>Makes a record the newest of its chain.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Add(long hash, long address)
     {
         long tag = hash >>> HashToTagShift;

@@ -27,13 +27,7 @@ internal sealed class IndexGrowth(ShardLog log)
         if (_position < log.TailAddress)
         {
             using RawLog raw = new(log);
-            PageWalk walk = raw.WalkPage(_position, newest);
-            while (walk.TryNext(out RawRecord record))
-            {
-                if (!record.Info.Invalid)
-                    next.Add(HashIndex.HashOf(record.Key), record.Address);
-            }
-            _position = walk.Next;
+            _position = next.AddAll(raw.WalkPage(_position, newest));
         }
         if (_position == log.TailAddress)
             log.SwitchIndex();

@@ -119,7 +119,7 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
             foreach (int segment in _dirty.Keys)
             {
                 if (_dirty.TryRemove(segment, out _))
-                    LibC.SyncFile(Open(segment), PathOf(directory, segment));
+                    LibC.SyncFileInPieces(Open(segment), PathOf(directory, segment));
             }
             if (!_directoryDirty)
                 return;
@@ -208,7 +208,7 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
         {
             if (_segments.TryRemove(segment, out SafeFileHandle? open))
                 open.Dispose();
-            File.Delete(PathOf(directory, segment));
+            DiskFileSystem.Unlink(PathOf(directory, segment));
         }
     }
 

@@ -37,9 +37,14 @@ internal sealed class LogMemory : IDisposable
 
     public bool IsEvicting { get; private set; }
 
-    /// <summary>The first address to load of a log that is being opened.</summary>
-    public long InitialHead(long begin, long tail) =>
-        Math.Max(begin, ((tail / _pageBytes) - OlderPagesFor(_budget.InitialBytes)) * _pageBytes);
+    /// <summary>Returns the first address to load of a log that is being opened. The memory counts at once, because
+    /// other logs may be opened at the same time.</summary>
+    public long ReserveNewest(long begin, long tail)
+    {
+        long head = Math.Max(begin, ((tail / _pageBytes) - OlderPagesFor(_budget.InitialBytes)) * _pageBytes);
+        Count(tail - head, _countedIndexBytes);
+        return head;
+    }
 
     public void OnRestored()
     {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using System.Runtime.InteropServices;
 using FASTER.core;
 using ShardStore.Storage.Files;
 
@@ -79,10 +80,25 @@ internal sealed class LogPages
         Release(((tail / _pageBytes) + 1) * _pageBytes);
     }
 
-    /// <summary>Loads the pages from <paramref name="head"/> to <paramref name="tail"/> into an empty log.</summary>
+    /// <summary>Returns the memory for a page of a log that is being opened, which the caller must fill. FASTER's own
+    /// allocation would clear it twice, with a page fault for every 4 KiB.</summary>
+    public Span<byte> Allocate(long address)
+    {
+        long slot = address / _pageBytes % _pointers.Length;
+        if (_arrays[slot] is null)
+        {
+            byte[] array = GC.AllocateUninitializedArray<byte>(_pageBytes + (2 * (int)LogDevice.Sector), pinned: true);
+            nint first = Marshal.UnsafeAddrOfPinnedArrayElement(array, 0);
+            LibC.Populate(first, array.Length);
+            (_arrays[slot], _pointers[slot]) = (array, (first + LogDevice.Sector - 1) & -LogDevice.Sector);
+        }
+        return From(address);
+    }
+
+    /// <summary>Sets the addresses of a new log whose pages from <paramref name="head"/> on have been filled. FASTER
+    /// clears the rest of the last page.</summary>
     public void Restore(long begin, long head, long tail) =>
-        FasterInternals.Method<Action<long, long, long, long, int>>(_allocator, "RestoreHybridLog")(
-            begin, head, tail - 1, tail, -1);
+        FasterInternals.Method<Action<long, long, long, long>>(_allocator, "RecoveryReset")(tail, head, begin, tail);
 
     /// <summary>Must precede the disposal of FASTER, which would otherwise close the shared pool.</summary>
     public void LeavePool() => FasterInternals.Set(_allocator, PoolField, _ownPool);

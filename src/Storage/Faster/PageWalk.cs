@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace ShardStore.Storage.Faster;
@@ -10,6 +11,7 @@ internal ref struct PageWalk(ReadOnlySpan<byte> bytes, long address, string dire
     /// <summary>The address that follows the last record returned, or the end of the part.</summary>
     public long Next { get; private set; } = address;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool TryNext(out RawRecord record)
     {
         record = default;

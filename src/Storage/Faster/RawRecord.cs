@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using FASTER.core;
 
@@ -24,6 +25,7 @@ internal readonly ref struct RawRecord
 
     /// <summary>Returns the number of bytes that are needed. If that is more than were given, there is no record
     /// yet, and the caller may try again with more.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static long TryParse(ReadOnlySpan<byte> bytes, long address, out RawRecord record)
     {
         record = default;

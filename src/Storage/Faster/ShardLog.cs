@@ -75,16 +75,15 @@ internal sealed class ShardLog : IDisposable
         return log;
     }
 
-    /// <summary>Rebuilds the indexes from the log up to the manifest's end. The files are checked before this, or each
-    /// segment by the time that <paramref name="await"/> returns.</summary>
+    /// <summary>Verifies the files and rebuilds the indexes from them. If the files are still arriving,
+    /// <paramref name="await"/> returns once a segment is complete.</summary>
     public static ShardLog Recover(
         string directory, CheckpointManifest manifest, LogShape shape, StoreBudget budget, Action<int>? await = null)
     {
         ShardLog log = new(directory, manifest.Generation, shape, budget);
         try
         {
-            CheckpointRecovery.BuildIndexes(log, manifest, await);
-            CheckpointRecovery.LoadPages(log, manifest);
+            CheckpointRecovery.Run(log, manifest, await);
             log._device.UseCache(budget.Cache, () => log.HeadAddress);
             return log;
         }

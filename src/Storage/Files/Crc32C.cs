@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace ShardStore.Storage.Files;
 
@@ -16,6 +17,8 @@ public static class Crc32C
 
     public static uint Finish(uint running) => ~running;
 
+    // Precompiled code would make a call for every eight bytes, and a start verifies all data.
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static uint Append(uint running, ReadOnlySpan<byte> bytes)
     {
         while (bytes.Length >= sizeof(ulong))

@@ -3,57 +3,70 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ShardStore.Storage.Files;
 
-/// <summary>Writes large blocks past the system's cache: what nobody reads again soon need not be copied there, and a
+/// <summary>Writes whole blocks past the system's cache: what nobody reads again soon need not be copied there, and a
 /// sync finds it written already. Opened when it is first needed. Used by one thread at a time.</summary>
-internal sealed unsafe class DirectWriter(string path) : IDisposable
+internal sealed class DirectWriter(string path) : IDisposable
 {
     /// <summary>Below it the copy costs less than the wait.</summary>
     public const int BytesMin = 1 << 20;
 
     /// <summary>Place, length and memory must be multiples of the disk's block size, which is at most that.</summary>
-    private const int BlockBytes = 4096;
+    public const int BlockBytes = 4096;
 
-    private const int PieceBytes = 1 << 20;
+    public const int PieceBytes = 1 << 20;
     private const int InvalidArgument = 22;
 
+    [ThreadStatic]
+    private static byte[]? t_pinned;
+
     private SafeFileHandle? _handle;
-    private bool _isRefused;
+
+    /// <summary>The calling thread's aligned buffer of <see cref="PieceBytes"/>.</summary>
+    public static Span<byte> Buffer
+    {
+        get
+        {
+            t_pinned ??= GC.AllocateUninitializedArray<byte>(PieceBytes + BlockBytes, pinned: true);
+            long address = Marshal.UnsafeAddrOfPinnedArrayElement(t_pinned, 0);
+            return t_pinned.AsSpan((int)(Align(address) - address), PieceBytes);
+        }
+    }
+
+    /// <summary>The file system or its disk does not support direct writes.</summary>
+    public bool IsRefused { get; private set; }
 
     public static long Align(long offset) => AlignDown(offset + BlockBytes - 1);
 
     public static long AlignDown(long offset) => offset & -BlockBytes;
 
-    /// <summary>False where the file system or its disk does not take it; then nothing is written.</summary>
+    /// <summary>False if direct writes are refused. The caller then writes the same bytes through the cache.</summary>
     public bool TryWrite(long offset, ReadOnlySpan<byte> bytes)
     {
-        _handle ??= _isRefused ? null : LibC.TryOpenDirect(path);
-        if (_handle is null)
+        for (var done = 0; done < bytes.Length && !IsRefused; done += PieceBytes)
         {
-            _isRefused = true;
-            return false;
+            var piece = bytes.Slice(done, Math.Min(PieceBytes, bytes.Length - done));
+            piece.CopyTo(Buffer);
+            TryWriteBuffer(offset + done, piece.Length);
         }
-        var memory = NativeMemory.AlignedAlloc(PieceBytes, BlockBytes);
+        return !IsRefused;
+    }
+
+    /// <summary>The same for the first bytes of <see cref="Buffer"/>.</summary>
+    public bool TryWriteBuffer(long offset, int length)
+    {
+        _handle ??= IsRefused ? null : LibC.TryOpenDirect(path);
+        IsRefused |= _handle is null;
         try
         {
-            for (var done = 0; done < bytes.Length; done += PieceBytes)
-            {
-                var piece = new Span<byte>(memory, Math.Min(PieceBytes, bytes.Length - done));
-                bytes.Slice(done, piece.Length).CopyTo(piece);
-                RandomAccess.Write(_handle, piece, offset + done);
-            }
-            return true;
+            if (!IsRefused)
+                RandomAccess.Write(_handle!, Buffer[..length], offset);
         }
         catch (IOException failure) when (failure.HResult == InvalidArgument)
         {
-            // Larger blocks, or none at all: what the cache is given instead covers the same bytes.
-            Dispose();
-            (_handle, _isRefused) = (null, true);
-            return false;
+            // The disk has larger blocks.
+            IsRefused = true;
         }
-        finally
-        {
-            NativeMemory.AlignedFree(memory);
-        }
+        return !IsRefused;
     }
 
     public void Dispose() => _handle?.Dispose();

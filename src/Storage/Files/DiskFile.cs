@@ -5,6 +5,7 @@ namespace ShardStore.Storage.Files;
 internal sealed class DiskFile(string path, SafeFileHandle handle) : IFile
 {
     private readonly DirectWriter _direct = new(path);
+    private DirectAppender? _appender;
 
     public string Path { get; } = path;
 
@@ -27,6 +28,7 @@ internal sealed class DiskFile(string path, SafeFileHandle handle) : IFile
 
     public void WriteAt(long offset, ReadOnlySpan<byte> bytes)
     {
+        _appender?.Forget();
         var start = DirectWriter.Align(offset);
         var end = DirectWriter.AlignDown(offset + bytes.Length);
         if (end - start < DirectWriter.BytesMin
@@ -39,7 +41,18 @@ internal sealed class DiskFile(string path, SafeFileHandle handle) : IFile
         RandomAccess.Write(handle, bytes[(int)(end - offset)..], end);
     }
 
-    public void SetLength(long length) => RandomAccess.SetLength(handle, length);
+    public void Append(long offset, ReadOnlySpan<byte> bytes)
+    {
+        _appender ??= new DirectAppender(handle, _direct);
+        if (!_appender.TryAppend(offset, bytes))
+            WriteAt(offset, bytes);
+    }
+
+    public void SetLength(long length)
+    {
+        _appender?.Forget();
+        RandomAccess.SetLength(handle, length);
+    }
 
     public void Preallocate(long length) => LibC.Preallocate(handle, Path, length);
 

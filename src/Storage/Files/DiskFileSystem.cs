@@ -33,7 +33,16 @@ public sealed class DiskFileSystem : IFileSystem
         // File.Delete is silent about a missing file; a caller that deletes what is not there has lost its way.
         if (!File.Exists(path))
             throw new FileNotFoundException($"cannot delete {path}: it does not exist", path);
+        Unlink(path);
+    }
+
+    /// <summary>Removes a file's name now and frees its blocks and cached pages in the background, which happens when
+    /// the last handle is closed and can take tens of milliseconds.</summary>
+    internal static void Unlink(string path)
+    {
+        var handle = LibC.TryOpenForReading(path);
         File.Delete(path);
+        ThreadPool.QueueUserWorkItem(static handle => handle?.Dispose(), handle, preferLocal: false);
     }
 
     public void CreateDirectory(string path) => Directory.CreateDirectory(path);

@@ -21,6 +21,10 @@ public interface IFile : IDisposable
     /// <summary>Writes all bytes or throws. Not durable before <see cref="Sync"/>.</summary>
     void WriteAt(long offset, ReadOnlySpan<byte> bytes);
 
+    /// <summary>Like <see cref="WriteAt"/>, for a file that holds only zeros from <paramref name="offset"/> on and is
+    /// synced after each write. That allows a cheaper sync.</summary>
+    void Append(long offset, ReadOnlySpan<byte> bytes) => WriteAt(offset, bytes);
+
     /// <summary>Cuts the file, or extends it by zeros that take no space yet.</summary>
     void SetLength(long length);
 

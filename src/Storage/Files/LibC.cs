@@ -13,7 +13,12 @@ internal static partial class LibC
     private const int LockNonBlocking = 4;
     private const int ReadOnly = 0;
     private const int WriteOnly = 1;
+    private const int WillNeed = 3;
     private const int DontNeed = 4;
+    private const int PopulateWrite = 23;
+    private const int WriteRangeAndWait = 7;
+    private const int NotImplemented = 38;
+    private const long WriteBackBytes = 512 << 10;
     private const int PunchHoleAndKeepSize = 3;
     private const int CloseOnExec = 0x80000;
 
@@ -28,6 +33,21 @@ internal static partial class LibC
     {
         while (Fdatasync(handle) != 0)
             EndUnlessInterrupted("fdatasync", path);
+    }
+
+    /// <summary>Like <see cref="SyncFile"/>, but hands the disk only a small piece at a time, so that the syncs of the
+    /// Raft log do not queue behind megabytes. sync_file_range(2) consumes a write error, so its failure is final too.
+    /// </summary>
+    public static void SyncFileInPieces(SafeFileHandle handle, string path)
+    {
+        var length = RandomAccess.GetLength(handle);
+        for (long offset = 0; length - offset > WriteBackBytes; offset += WriteBackBytes)
+        {
+            while (SyncFileRange(handle, offset, WriteBackBytes, WriteRangeAndWait) != 0
+                && Marshal.GetLastPInvokeError() != NotImplemented)
+                EndUnlessInterrupted("sync_file_range", path);
+        }
+        SyncFile(handle, path);
     }
 
     /// <summary>Makes a directory's entries durable: files created, renamed and deleted in it.</summary>
@@ -58,11 +78,9 @@ internal static partial class LibC
     }
 
     /// <summary>For writes past the system's cache; null where the file system has no such thing.</summary>
-    public static SafeFileHandle? TryOpenDirect(string path)
-    {
-        var descriptor = Open(path, WriteOnly | CloseOnExec | s_direct);
-        return descriptor < 0 ? null : new SafeFileHandle(descriptor, ownsHandle: true);
-    }
+    public static SafeFileHandle? TryOpenDirect(string path) => TryOpen(path, WriteOnly | s_direct);
+
+    public static SafeFileHandle? TryOpenForReading(string path) => TryOpen(path, ReadOnly);
 
     /// <summary>Reserves space without a failed sync's consequences: nothing was promised yet.</summary>
     public static void Preallocate(SafeFileHandle handle, string path, long length)
@@ -86,6 +104,10 @@ internal static partial class LibC
     public static void ForgetCached(SafeFileHandle handle, long offset, long length) =>
         _ = PosixFadvise(handle, offset, length, DontNeed);
 
+    /// <summary>Starts to read a part of a file into the system's cache, without waiting for it.</summary>
+    public static void ReadAhead(SafeFileHandle handle, long offset, long length) =>
+        _ = PosixFadvise(handle, offset, length, WillNeed);
+
     /// <summary>Gives the memory of a pinned array back to the system, but for its ends; it reads as zeros then. Advice
     /// only, as above.</summary>
     public static unsafe void GiveBack(byte[] pinned)
@@ -96,6 +118,9 @@ internal static partial class LibC
 
     /// <summary>The same for the whole pages within a range of memory.</summary>
     public static void GiveBack(nint address, long length) => Advise(address, length, DontNeed);
+
+    /// <summary>Makes a range of memory resident in one call. Kernels before 5.14 ignore this advice.</summary>
+    public static void Populate(nint address, long length) => Advise(address, length, PopulateWrite);
 
     public static void Advise(nint address, long length, int advice)
     {
@@ -108,6 +133,9 @@ internal static partial class LibC
     /// <summary>Frees the disk space of the first bytes of a file, if the file system supports that.</summary>
     public static void PunchHole(SafeFileHandle handle, long length) =>
         _ = Fallocate(handle, PunchHoleAndKeepSize, 0, length);
+
+    private static SafeFileHandle? TryOpen(string path, int flags) =>
+        Open(path, flags | CloseOnExec) is >= 0 and var descriptor ? new(descriptor, ownsHandle: true) : null;
 
     private static void EndUnlessInterrupted(string call, string path)
     {
@@ -124,6 +152,9 @@ internal static partial class LibC
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     private static partial int Fdatasync(SafeFileHandle handle);
+
+    [LibraryImport("libc", EntryPoint = "sync_file_range", SetLastError = true)]
+    private static partial int SyncFileRange(SafeFileHandle handle, long offset, long length, int flags);
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     private static partial int Fsync(SafeFileHandle handle);

@@ -60,6 +60,11 @@ internal sealed class LogFrame(ulong salt)
 
     public void WriteTo(IFile file, long offset)
     {
+        if (_apart.Count == 0)
+        {
+            file.Append(offset, _bytes.AsSpan(0, _used));
+            return;
+        }
         var from = 0;
         foreach (var (at, payload) in _apart)
         {
