@@ -9,6 +9,7 @@ internal sealed class MemoryGroup
     private readonly RaftNode[] _nodes;
     private readonly RingLog[] _logs;
     private readonly Queue<Message> _wire = new();
+    private readonly Ready _ready = new();
     private long _nowMicros = 10_000_000;
 
     public MemoryGroup(int replicas)
@@ -54,7 +55,7 @@ internal sealed class MemoryGroup
 
     private void Take(RaftNode node, RingLog log)
     {
-        var ready = node.TakeReady();
+        var ready = node.TakeReady(_ready);
         foreach (var message in ready.SendNow)
             _wire.Enqueue(message);
         foreach (var entry in ready.Entries)

@@ -114,7 +114,6 @@ public sealed class RaftNode
     public void Tick(long nowMicros)
     {
         _replica.Observe(nowMicros);
-        _readies.Settle();
         if (_replica.Role == RaftRole.Leader)
         {
             _leader.Tick();
@@ -223,7 +222,9 @@ public sealed class RaftNode
     public long LastHeardFrom(ReplicaId peer) =>
         peer == Leader ? _replica.HeardLeaderAt : _replica.Leading?.Members.Find(peer)?.LastReplyMicros ?? 0;
 
-    public Ready TakeReady()
+    /// <summary>Replaces the contents of <paramref name="into"/>, or of a new Ready, with the work that is due. The
+    /// replica keeps no reference to it, so many groups can share one that stays in the processor's cache.</summary>
+    public Ready TakeReady(Ready? into = null)
     {
         if (_replica.Role == RaftRole.Leader)
         {
@@ -234,7 +235,9 @@ public sealed class RaftNode
             _follower.Flush();
         }
 
-        return _readies.Build();
+        into ??= new Ready();
+        _readies.Build(into);
+        return into;
     }
 
     /// <summary>Everything in this Ready and all before it is on stable storage.</summary>

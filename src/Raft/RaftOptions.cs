@@ -32,6 +32,11 @@ public sealed record RaftOptions
     /// Default 256 KiB: does not hold up other groups on the same connection. Range 0-64 MiB.</summary>
     public int MaxAppendBytes { get; init; } = 256 << 10;
 
+    /// <summary>Entry bytes that a leader has passed to its disk and its followers but that are not durable here yet.
+    /// Further entries wait, so that one group cannot hold up the others that share the disk and the network. One entry
+    /// may go beyond it. Unit: bytes. Default 512 KiB. Range 1-1 GiB.</summary>
+    public long MaxUnsyncedBytes { get; init; } = 512 << 10;
+
     /// <summary>Proposed bytes that were not yet handed out for apply; beyond it proposals are Overloaded. One entry
     /// is always let in. Unit: bytes. Default 64 MiB. Range 1-4 GiB.</summary>
     public long MaxUncommittedBytes { get; init; } = 64L << 20;
@@ -83,6 +88,7 @@ public sealed record RaftOptions
         Require(nameof(MaxInflightMessages), MaxInflightMessages, 1, 4096);
         Require(nameof(MaxInflightBytes), MaxInflightBytes, 1, 1L << 30);
         Require(nameof(MaxAppendBytes), MaxAppendBytes, 0, 64 << 20);
+        Require(nameof(MaxUnsyncedBytes), MaxUnsyncedBytes, 1, 1L << 30);
         Require(nameof(MaxUncommittedBytes), MaxUncommittedBytes, 1, 4L << 30);
         Require(nameof(MaxUncommittedEntries), MaxUncommittedEntries, 1, 16_777_216);
         Require(nameof(MaxCommittedBytes), MaxCommittedBytes, 0, 1L << 30);

@@ -12,8 +12,7 @@ public readonly record struct ReadState(ulong ReadId, LogIndex Index, bool Serve
 /// <summary>Numbered work for the caller. Order: send <see cref="SendNow"/>; make <see cref="SnapshotBase"/>,
 /// <see cref="Entries"/> and <see cref="HardState"/> durable; then send <see cref="SendAfterPersist"/> and call
 /// <c>Persisted(Number)</c>. <see cref="Committed"/> may be applied at once: it only holds entries that are already
-/// durable here. Several may be outstanding; <c>Persisted(n)</c> covers all up to n. Its lists are owned by the
-/// caller until <c>Persisted</c> of it.</summary>
+/// durable here. Several may be outstanding; <c>Persisted(n)</c> covers all up to n.</summary>
 public sealed class Ready
 {
     public ulong Number { get; set; }
@@ -33,6 +32,19 @@ public sealed class Ready
 
     /// <summary>True when something must be made durable before <see cref="SendAfterPersist"/> may leave.</summary>
     public bool MustPersist => HardState is not null || SnapshotBase is not null || Entries.Count > 0;
+
+    public void Clear()
+    {
+        HardState = null;
+        SnapshotBase = null;
+        Entries.Clear();
+        SendNow.Clear();
+        SendAfterPersist.Clear();
+        Committed.Clear();
+        Reads.Clear();
+        SnapshotsWanted.Clear();
+        Events.Clear();
+    }
 }
 
 /// <summary>A trace event for the caller to log; the core itself has no logger.</summary>

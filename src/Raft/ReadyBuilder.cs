@@ -5,24 +5,27 @@ internal sealed class ReadyBuilder(Replica replica, MembershipDriver membership)
 {
     private const ulong CommitLagMax = 1000;
 
-    private readonly ReadyPool _pool = new();
     private ulong _number;
 
     /// <summary>An installed checkpoint that the log has yet to be restarted from.</summary>
     public bool IsBaseDue { get; set; }
 
-    public bool HasAny => IsBaseDue || replica.Outbox.HasAny || replica.Log.HasNewEntries || HasCommitted
-        || IsHardStateNew || replica.ReadResults.Count > 0 || replica.Events.Count > 0
+    public bool HasAny => IsBaseDue || replica.Outbox.HasAny || replica.Log.HasNewEntries(UnsyncedBytesMax)
+        || HasCommitted || IsHardStateNew || replica.ReadResults.Count > 0 || replica.Events.Count > 0
         || replica.SnapshotsWanted.Count > 0;
+
+    // A follower's acknowledgements are sent after the next Ready, which must therefore hold all of its entries.
+    private long UnsyncedBytesMax => replica.Leading is null ? long.MaxValue : replica.Options.MaxUnsyncedBytes;
 
     private bool HasCommitted => replica.Log.HasCommitted && !replica.HoldsCommitted;
 
     private bool IsHardStateNew =>
         replica.Ledger.HandedOut.Term != replica.Term || replica.Ledger.HandedOut.Vote != replica.Vote;
 
-    public Ready Build()
+    public void Build(Ready ready)
     {
-        Ready ready = _pool.Take(++_number);
+        ready.Clear();
+        ready.Number = ++_number;
         AddWrites(ready);
         replica.Outbox.MoveInto(ready);
         if (ready.MustPersist)
@@ -34,17 +37,13 @@ internal sealed class ReadyBuilder(Replica replica, MembershipDriver membership)
         Drain(replica.ReadResults, ready.Reads);
         Drain(replica.SnapshotsWanted, ready.SnapshotsWanted);
         Drain(replica.Events, ready.Events);
-        return ready;
     }
 
     public void OnPersisted(ulong number)
     {
         replica.Ledger.OnPersisted(number, replica.Log);
         replica.Outbox.OnPersisted(number, replica.Term);
-        _pool.Return(number);
     }
-
-    public void Settle() => _pool.Settle();
 
     private void AddWrites(Ready ready)
     {
@@ -55,7 +54,7 @@ internal sealed class ReadyBuilder(Replica replica, MembershipDriver membership)
             IsBaseDue = false;
         }
 
-        log.HandOutEntries(ready.Entries);
+        log.HandOutEntries(ready.Entries, UnsyncedBytesMax);
 
         if (IsHardStateNew || (ready.Entries.Count > 0 && IsCommitDue(log)) || ready.SnapshotBase is not null)
         {

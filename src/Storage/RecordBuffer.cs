@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace ShardStore.Storage;
 
 /// <summary>A record read from a store. Reused by its owner; holds the value until the next read into it.</summary>
@@ -9,6 +7,9 @@ public sealed class RecordBuffer
 
     // Larger ones are rented: a rare large value must not hold its memory for ever.
     private const int OwnBytesMax = 1 << 20;
+
+    // Weak, so that any full collection frees them. The shared ArrayPool would keep them for minutes.
+    private static readonly WeakReference<byte[]?>[] s_spare = [new(null), new(null), new(null), new(null)];
 
     private byte[] _bytes = new byte[BytesMin];
 
@@ -33,13 +34,42 @@ public sealed class RecordBuffer
         return _bytes.AsSpan(0, length);
     }
 
+    /// <summary>Forgets the value if it is a large one.</summary>
+    public void Release()
+    {
+        if (_bytes.Length > OwnBytesMax)
+            Reset(0, expireAtMs: 0, sequence: 0);
+    }
+
     private void Resize(int length)
     {
         var isRented = _bytes.Length > OwnBytesMax;
         var grown = isRented ? BytesMin : Math.Min(_bytes.Length * 2, OwnBytesMax);
         if (isRented)
-            ArrayPool<byte>.Shared.Return(_bytes);
-        _bytes = length > OwnBytesMax ? ArrayPool<byte>.Shared.Rent(length) : new byte[Math.Max(length, grown)];
+            Return(_bytes);
+        _bytes = length > OwnBytesMax ? Rent(length) : new byte[Math.Max(length, grown)];
+    }
+
+    private static byte[] Rent(int length)
+    {
+        lock (s_spare)
+        {
+            foreach (var slot in s_spare)
+            {
+                if (!slot.TryGetTarget(out var spare) || spare.Length < length)
+                    continue;
+                slot.SetTarget(null);
+                return spare;
+            }
+        }
+        // The room to grow is not resident until it is used.
+        return GC.AllocateUninitializedArray<byte>((int)Math.Min(length + (length / 2L), Array.MaxLength));
+    }
+
+    private static void Return(byte[] bytes)
+    {
+        lock (s_spare)
+            s_spare.MinBy(slot => slot.TryGetTarget(out var spare) ? spare.Length : 0)!.SetTarget(bytes);
     }
 
     /// <summary>The value from a place on, to be filled in parts.</summary>

@@ -167,4 +167,24 @@ public sealed class BeyondThePaperTests
         replica.Tick(2);
         Assert.Equal(RaftRole.Follower, replica.Node.Role);
     }
+
+    [Fact]
+    public void Leader_writes_and_sends_a_backlog_in_portions()
+    {
+        var replica = new SoloReplica(options: new RaftOptions { MaxUnsyncedBytes = 20 });
+        replica.Lead();
+        for (int i = 0; i < 5; i++)
+        {
+            replica.Node.Propose(new byte[10], out _);
+        }
+
+        foreach (int expected in new[] { 2, 2, 1 })
+        {
+            var sent = new List<Message>();
+            replica.Disk.TakeReady(sent.Add);
+            Assert.Equal(expected, sent.Where(it => it.To.Value == 2).Sum(it => it.Entries?.Length ?? 0));
+            Assert.False(replica.Node.HasReady);
+            replica.Disk.Sync(sent.Add);
+        }
+    }
 }

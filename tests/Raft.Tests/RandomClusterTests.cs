@@ -20,6 +20,7 @@ public sealed class RandomClusterTests(ITestOutputHelper output)
         MaxAppendBytes = 16,
         MaxInflightMessages = 2,
         MaxCommittedBytes = 20,
+        MaxUnsyncedBytes = 10,
         MaxUncommittedEntries = 20,
         MaxPendingReads = 3,
     });

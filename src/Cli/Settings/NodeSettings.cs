@@ -141,7 +141,8 @@ public static class NodeSettings
         "Election timeout: how long a follower waits to hear from its leader before it starts an election.");
 
     public static readonly Setting<int> HeartbeatMs = Whole("heartbeat-ms", "ms", 100, (10, 10_000),
-        "Interval between a leader's heartbeats. It can be at most a third of election-ms.");
+        "Interval between a leader's heartbeats. It can be at most a third of election-ms. For the dotnext control "
+        + "plane, it is at least a fifth of election-ms.");
 
     // Bounds both the log to replay after a crash and the bytes rewritten for checkpoints.
     public static readonly Setting<int> CheckpointMb = Whole("checkpoint-mb", "MiB", 64, (1, 65_536),

@@ -27,6 +27,7 @@ public static class CommandExecutor
         context.Keys.BeginRead(read, nowMs, agreedMs);
         CallGuarded(read.Spec, context, read.Arguments.List);
         read.Failure = context.Failure;
+        context.Keys.Record.Release();
         return context.Keys.EndRead(read);
     }
 

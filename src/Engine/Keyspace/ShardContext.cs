@@ -25,6 +25,13 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
     /// <summary>Room to build a value in; valid until the next call.</summary>
     public Span<byte> Scratch(int length) => _scratch.Reset(length, expireAtMs: 0, sequence: 0);
 
+    /// <summary>Gives up the memory of a large value, which an idle shard would otherwise keep.</summary>
+    internal void ReleaseBuffers()
+    {
+        Keys.Record.Release();
+        _scratch.Release();
+    }
+
     /// <summary>Sends a keyspace notification.</summary>
     public void Notify(KeyEventKinds kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) =>
         Keys.Events?.Notify(kind, name, key);

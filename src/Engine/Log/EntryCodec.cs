@@ -10,6 +10,9 @@ public enum ShardEntryKind : byte
     Commands = 1,
     Expiry = 2,
 
+    /// <summary>A piece of a large entry. See <see cref="EntryParts"/>.</summary>
+    Part = 3,
+
     /// <summary>Changes nothing. The replicas record their content hashes at its index.</summary>
     Marker = 0xFE,
 }

@@ -82,6 +82,7 @@ public sealed class ShardStateMachine
         if (!isWhole)
             return false;
         reader.ExpectEnd();
+        _context.ReleaseBuffers();
         return true;
     }
 

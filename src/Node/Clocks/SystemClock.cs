@@ -33,6 +33,7 @@ public sealed partial class SystemClock : IClock
     public long WallMs => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
     [LibraryImport("libc", EntryPoint = "clock_gettime")]
+    [SuppressGCTransition]
     private static partial int ClockGetTime(int clock, out Timespec time);
 
     [StructLayout(LayoutKind.Sequential)]

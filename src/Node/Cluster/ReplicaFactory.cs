@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Raft;
@@ -61,14 +62,21 @@ public sealed class ReplicaFactory(ReplicaHost host)
     /// <summary>Every shard replica of this loop that the log knows.</summary>
     public void RecoverShards()
     {
-        foreach (var group in host.Log.Streams())
+        var identities = host.Log.Streams()
+            .Where(group => group != BootstrapLayout.MetaGroup && host.IsFor(group) && !host.Log.State(group).IsEmpty)
+            .Select(group => ReplicaIdentity.Of(group, ReplicaState.Decode(group, host.Log.State(group)))).ToArray();
+        var recovered = new (IKeyValueStore, RaftStart, Term, long)[identities.Length];
+        try
         {
-            if (group == BootstrapLayout.MetaGroup || !host.IsFor(group) || host.Log.State(group).IsEmpty)
-                continue;
-            var identity = ReplicaIdentity.Of(group, ReplicaState.Decode(group, host.Log.State(group)));
-            var (store, start, term, clockMs) = Recover(identity);
-            Attach(identity, new ShardReplica((int)group, store, clockMs, host.Events), start, term);
+            var threads = new ParallelOptions { MaxDegreeOfParallelism = host.Options.RecoveryThreads };
+            Parallel.For(0, identities.Length, threads, at => recovered[at] = Recover(identities[at]));
         }
+        catch (AggregateException failures)
+        {
+            ExceptionDispatchInfo.Throw(failures.InnerExceptions[0]);
+        }
+        foreach (var (identity, (store, start, term, clockMs)) in identities.Zip(recovered))
+            Attach(identity, new ShardReplica((int)identity.Group, store, clockMs, host.Events), start, term);
     }
 
     private ReplicaGroup Attach(

@@ -90,7 +90,7 @@ internal sealed class ControllerLoop(ControllerParts parts, NodeSampler sampler,
         if (sampler.Sample() is not { } sample)
             return;
         parts.Stalls.NoteRequests((long)sample.Node.RequestMicrosP99);
-        IdleCollector.OfProcess.Look(sample.Node);
+        IdleCollector.OfProcess.Look(sample.Node, parts.Core.Hosts.First.Log);
         var led = parts.Core.Routing.LedShards;
         var demands = sample.Demands.Where(demand => led.AsSpan().BinarySearch(demand.ShardId) >= 0).ToArray();
         var nowMs = clock.MonotonicMicros / 1000;

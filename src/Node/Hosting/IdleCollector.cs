@@ -1,4 +1,5 @@
 using ShardStore.Node.Telemetry;
+using ShardStore.Storage.Log;
 
 namespace ShardStore.Node.Hosting;
 
@@ -28,7 +29,7 @@ internal sealed class IdleCollector
     public static IdleCollector OfProcess { get; } = new();
 
     /// <summary>Called by each node once a second.</summary>
-    public void Look(in NodeUtilization node)
+    public void Look(in NodeUtilization node, AppendLog log)
     {
         var isUsed = node.ReadsPerSecond > 0 || node.WritesPerSecond > 0
             || node.NetworkInBytesPerSecond > IdleBytesPerSecondMax;
@@ -37,6 +38,9 @@ internal sealed class IdleCollector
             var (nowMs, allocated) = (Environment.TickCount64, GC.GetTotalAllocatedBytes());
             if (isUsed)
                 (_usedMs, _allocatedAtUse) = (nowMs, Math.Max(_allocatedAtUse, allocated));
+            // Every node of the process gets its turn before the collection.
+            if (nowMs - _usedMs >= IdleMs / 2)
+                log.TryReleaseCache();
             if (nowMs - _usedMs >= IdleMs)
                 Collect(allocated);
         }

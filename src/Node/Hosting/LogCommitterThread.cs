@@ -17,6 +17,9 @@ public sealed class LogCommitterThread : ILogCommitter, IDisposable
     /// <summary>So long a full disk is left alone before it is tried again. Unit: milliseconds.</summary>
     private const int RoomPauseMs = 50;
 
+    /// <summary>Reading the thread's CPU time is a system call, and it is sampled only once a second.</summary>
+    private const int CpuPeriodMs = 10;
+
     /// <summary>Batches that come to more are not held up for each other. Unit: bytes.</summary>
     private const long TogetherBytesMax = 8 << 20;
 
@@ -36,6 +39,7 @@ public sealed class LogCommitterThread : ILogCommitter, IDisposable
     private long _fullAtMs;
     private bool _isSaid;
     private long _committingSince;
+    private long _cpuReadMs;
 
     public LogCommitterThread(AppendLog log, LogCommitterWorld world, string nodeName, Action<Exception> onFatal)
     {
@@ -140,7 +144,8 @@ public sealed class LogCommitterThread : ILogCommitter, IDisposable
 
     private void TellLoops()
     {
-        CpuMicros = ThreadCpu.Micros();
+        if (Environment.TickCount64 - _cpuReadMs >= CpuPeriodMs)
+            (CpuMicros, _cpuReadMs) = (ThreadCpu.Micros(), Environment.TickCount64);
         // Both lists are in the order of arrival.
         var told = 0;
         var left = 0;

@@ -70,6 +70,7 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
     {
         Node = identity.Number,
         Seed = ((ulong)Environment.TickCount64 << 20) ^ (ulong)identity.Number,
+        RecoveryThreads = Environment.ProcessorCount,
         CheckpointBytes = (long)options.CheckpointMb << 20,
         ScrubBytesPerSecond = (long)options.ScrubMbPerSecond << 20,
         Raft = new RaftOptions

@@ -29,6 +29,7 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
     private const int CatchUpRequestsMax = 100;
     private const int RetryMs = 5_000;
     private const int SpareThreads = 6;
+    private const double HeartbeatShareMin = 0.2;
     private const int ChunkBytes = 4 << 20;
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(20);
@@ -214,7 +215,8 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
             // A voter rejects candidates until its own timeout has passed, so the longest timeouts decide.
             UpperElectionTimeout = settings.ElectionMs * 3 / 2,
             WarmupRounds = CatchUpRequestsMax,
-            HeartbeatThreshold = (double)settings.HeartbeatMs / settings.ElectionMs,
+            // These heartbeats are the largest part of an idle node's CPU time. Commits do not wait for them.
+            HeartbeatThreshold = Math.Max(HeartbeatShareMin, (double)settings.HeartbeatMs / settings.ElectionMs),
             RequestTimeout = TimeSpan.FromMilliseconds(2 * settings.ElectionMs),
         };
 

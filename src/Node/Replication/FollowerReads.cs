@@ -12,7 +12,7 @@ internal sealed class FollowerReads(ReplicaHost host, ReplicaGroup group, Func<C
     private List<ClientRequest> _new = [];
     private ulong _nextId;
 
-    public bool HasNew => _new.Count > 0;
+    public bool AnyWaits => _new.Count + _asked.Count + _answered.Count > 0;
 
     public IEnumerable<ClientRequest> Waiting =>
         _new.Concat(_asked.Values.SelectMany(list => list)).Concat(_answered.SelectMany(item => item.Requests));

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using ShardStore.Engine;
 using ShardStore.Raft;
 using ShardStore.Storage;
 
@@ -17,6 +18,7 @@ public sealed class GroupApplier
     private readonly ReplicaGroup _group;
     private readonly Queue<LogEntry> _entries = new();
     private readonly Queue<Action> _whenFree = new();
+    private readonly EntryParts _parts = new();
     private readonly Func<bool> _isSlow;
     private readonly object _atWork = new();
     private bool _isAtWork;
@@ -66,6 +68,7 @@ public sealed class GroupApplier
     public void Clear()
     {
         _entries.Clear();
+        _parts.Discard();
         _group.Raft.HoldsCommitted = false;
     }
 
@@ -144,6 +147,18 @@ public sealed class GroupApplier
 
     private void Apply(in LogEntry entry, IProposal? waiting)
     {
+        ReadOnlyMemory<byte>[]? pieces = null;
+        if (entry.Kind != EntryKind.Command || _group.Machine is not ShardReplica
+            || !EntryParts.IsPart(entry.Payload.Span))
+        {
+            _parts.Discard();
+        }
+        else if ((pieces = _parts.Add(entry.Index.Value, entry.Payload)) is null)
+        {
+            AppliedBytes += entry.Payload.Length;
+            OnApplied(entry, isComplete: false);
+            return;
+        }
         if (entry.Kind != EntryKind.Command || _group.IsBroken)
         {
             if (entry.Kind == EntryKind.Command)
@@ -152,10 +167,10 @@ public sealed class GroupApplier
             return;
         }
         _group.Leased?.BeginChange();
-        if (_group.Machine.MayRunInBackground && (_wasSlow || waiting is { IsSlow: true }
+        if (_group.Machine.MayRunInBackground && (_wasSlow || pieces is not null || waiting is { IsSlow: true }
             || entry.Payload.Length >= _host.Options.SlowEntryBytes))
         {
-            ApplyInBackground(entry, waiting);
+            ApplyInBackground(entry, waiting, pieces);
             return;
         }
         Exception? damage = null;
@@ -174,12 +189,14 @@ public sealed class GroupApplier
         End(entry, waiting, damage);
     }
 
-    private void ApplyInBackground(LogEntry entry, IProposal? waiting) => RunInBackground(() =>
-    {
-        _slowAtMicros = _host.Clock.MonotonicMicros + SlowMicros;
-        _group.Machine.Apply(entry.Index.Value, entry.Payload.Span, waiting);
-        _wasSlow = _isSlow();
-    }, failure => End(entry, waiting, failure));
+    private void ApplyInBackground(LogEntry entry, IProposal? waiting, ReadOnlyMemory<byte>[]? pieces = null) =>
+        RunInBackground(() =>
+        {
+            _slowAtMicros = _host.Clock.MonotonicMicros + SlowMicros;
+            var payload = pieces is null ? entry.Payload.Span : EntryParts.Join(pieces);
+            _group.Machine.Apply(entry.Index.Value, payload, waiting);
+            _wasSlow = _isSlow();
+        }, failure => End(entry, waiting, failure));
 
     /// <summary>False when it takes long: a part of it is done.</summary>
     private bool TryRun(in LogEntry entry, IProposal? waiting)
@@ -207,12 +224,12 @@ public sealed class GroupApplier
         OnApplied(entry);
     }
 
-    private void OnApplied(in LogEntry entry)
+    private void OnApplied(in LogEntry entry, bool isComplete = true)
     {
         if (_group.Stopped)
             return;
         _host.EntriesApplied++;
         _group.Raft.Applied(entry.Index);
-        _group.Checkpoints.OnApplied(entry);
+        _group.Checkpoints.OnApplied(entry, isComplete);
     }
 }

@@ -42,9 +42,13 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
     private long _begunMicros = host.NowMicros;
     private ulong _cutWanted;
     private long _nextCutMicros;
+    private long _nextLookMicros;
 
     /// <summary>Newest durable checkpoint's index, 0 when there is none.</summary>
     public LogIndex Checkpointed => _checkpointed;
+
+    /// <summary>Where a checkpoint would stand now. It never falls between the parts of a large entry.</summary>
+    public LogIndex Applied { get; private set; } = recovered;
 
     public bool IsRunning => _running;
 
@@ -66,9 +70,10 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
     /// this replica.</summary>
     public ulong CutPosition { get; private set; } = host.Log.Base(group.Id).Position;
 
-    public void OnApplied(in LogEntry entry)
+    public void OnApplied(in LogEntry entry, bool isComplete)
     {
-        _appliedTerm = entry.Term;
+        if (isComplete)
+            (Applied, _appliedTerm) = (entry.Index, entry.Term);
         _bytesSince += entry.Payload.Length;
         _bytesTotal += entry.Payload.Length;
         _entriesSince++;
@@ -77,7 +82,7 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
 
     public void OnSnapshotInstalled(LogIndex index, Term term)
     {
-        _checkpointed = index;
+        _checkpointed = Applied = index;
         _appliedTerm = term;
         _bytesSince = 0;
         _entriesSince = 0;
@@ -124,8 +129,9 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
         if (_hasApplied)
             (_appliedMicros, _hasApplied) = (nowMicros, false);
         IsIdle = nowMicros - _appliedMicros >= IdleMicros;
-        if (group.Applier.IsBusy)
+        if (group.Applier.IsBusy || (!HasWork && nowMicros < _nextLookMicros))
             return;
+        _nextLookMicros = nowMicros + host.Options.StoreLookMicros;
         if (_running)
             PollRunning();
         MeasureStore();
@@ -156,8 +162,7 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
         (2 * Math.Max(_bytesSince, group.Machine.Store.Maintenance?.UncheckpointedBytes ?? 0)) + LowSpaceBytes);
 
     /// <summary>Compaction changes the store's files without any entry.</summary>
-    private bool HasChanged => group.Raft.AppliedIndex > _checkpointed
-        || (group.Raft.AppliedIndex == _checkpointed && _storeBytes > 0);
+    private bool HasChanged => Applied > _checkpointed || (Applied == _checkpointed && _storeBytes > 0);
 
     private bool IsDue(long nowMicros)
     {
@@ -192,7 +197,7 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
         // entry.
         if (IsIdle)
             group.RewriteState();
-        _marks.Enqueue((group.Raft.AppliedIndex.Value, _bytesTotal));
+        _marks.Enqueue((Applied.Value, _bytesTotal));
         _running = true;
         _wanted = false;
         _begunMicros = host.NowMicros;
@@ -201,9 +206,8 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
 
     private bool TryBeginInStore()
     {
-        var applied = group.Raft.AppliedIndex;
         var configuration = ConfigurationCodec.Encode(group.Raft.Configuration);
-        var state = new CheckpointState(applied.Value, _appliedTerm.Value, configuration, group.Machine.ClockMs);
+        var state = new CheckpointState(Applied.Value, _appliedTerm.Value, configuration, group.Machine.ClockMs);
         return group.Machine.Store.TryBeginCheckpoint(state);
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using ShardStore.Raft;
 using ShardStore.Storage.Log;
 
@@ -10,12 +11,8 @@ public sealed class LogPump
 {
     private readonly ILogCommitter _committer;
     private readonly Action _tellLoop;
-    private LogBatch _filling = new();
-    private LogBatch _committing = new();
-    private List<(ReplicaGroup Group, Ready Ready)> _fillingReadies = [];
-    private List<(ReplicaGroup Group, Ready Ready)> _committingReadies = [];
-    private List<Action> _fillingCallbacks = [];
-    private List<Action> _committingCallbacks = [];
+    private Round _filling = new();
+    private Round _committing = new();
     private bool _busy;
     private long _busySinceMicros;
 
@@ -29,43 +26,60 @@ public sealed class LogPump
     }
 
     /// <summary>Where groups write; taken away at the next <see cref="Submit"/>.</summary>
-    public LogBatch Batch => _filling;
+    public LogBatch Batch => _filling.Batch;
 
     public long CommittedBatches { get; private set; }
 
     /// <summary>How long the batch under way has taken; 0 when there is none. A disk that hangs shows here.</summary>
     public long BusyMicros(long nowMicros) => _busy ? nowMicros - _busySinceMicros : 0;
 
-    /// <summary>Raised on the loop before the groups hear of it.</summary>
-    public void Add(ReplicaGroup group, Ready ready) => _fillingReadies.Add((group, ready));
+    /// <summary>Once <see cref="Batch"/> is durable, sends the acknowledgements of <paramref name="ready"/> and
+    /// notifies its group.</summary>
+    public void Add(ReplicaGroup group, Ready ready)
+    {
+        _filling.Readies.Add((group, ready.Number, ready.SendAfterPersist.Count));
+        _filling.Messages.AddRange(ready.SendAfterPersist);
+    }
 
     /// <summary>Calls back on the loop once all that is in <see cref="Batch"/> now is durable.</summary>
-    public void WhenDurable(Action callback) => _fillingCallbacks.Add(callback);
+    public void WhenDurable(Action callback) => _filling.Callbacks.Add(callback);
 
     /// <summary>Hands the gathered batch over unless one is still under way. Called at the end of each turn.</summary>
     public void Submit(long nowMicros)
     {
-        if (_busy || (_filling.Count == 0 && _fillingReadies.Count == 0 && _fillingCallbacks.Count == 0))
+        if (_busy || (Batch.Count == 0 && _filling.Readies.Count == 0 && _filling.Callbacks.Count == 0))
             return;
         (_filling, _committing) = (_committing, _filling);
-        (_fillingReadies, _committingReadies) = (_committingReadies, _fillingReadies);
-        (_fillingCallbacks, _committingCallbacks) = (_committingCallbacks, _fillingCallbacks);
         _busy = true;
         _busySinceMicros = nowMicros;
-        _committer.Begin(_committing, _tellLoop);
+        _committer.Begin(_committing.Batch, _tellLoop);
     }
 
     private void OnCommitted()
     {
         _busy = false;
         CommittedBatches++;
-        _committing.Clear();
-        foreach (var (group, ready) in _committingReadies)
-            group.OnPersisted(ready);
-        _committingReadies.Clear();
-        foreach (var callback in _committingCallbacks)
+        _committing.Batch.Clear();
+        var messages = CollectionsMarshal.AsSpan(_committing.Messages);
+        foreach (var (group, number, count) in _committing.Readies)
+        {
+            group.OnPersisted(number, messages[..count]);
+            messages = messages[count..];
+        }
+        _committing.Readies.Clear();
+        _committing.Messages.Clear();
+        foreach (var callback in _committing.Callbacks)
             callback();
-        _committingCallbacks.Clear();
+        _committing.Callbacks.Clear();
+    }
+
+    /// <summary>A batch and what waits for it.</summary>
+    private sealed class Round
+    {
+        public LogBatch Batch { get; } = new();
+        public List<(ReplicaGroup Group, ulong Number, int Messages)> Readies { get; } = [];
+        public List<Message> Messages { get; } = [];
+        public List<Action> Callbacks { get; } = [];
     }
 }
 

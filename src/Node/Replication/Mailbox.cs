@@ -16,28 +16,23 @@ public sealed class Mailbox(Action? posted = null)
     /// leaves lying: a turn takes all that is there.</summary>
     public const int RequestsMax = 200_000;
 
-    private readonly ConcurrentQueue<ClientRequest> _requests = new();
-    private readonly ConcurrentQueue<PeerMessage> _messages = new();
+    private readonly SwapQueue<ClientRequest> _requests = new();
+    private readonly SwapQueue<PeerMessage> _messages = new();
     private readonly ConcurrentQueue<Action> _work = new();
-    private int _requestCount;
 
     public bool IsEmpty => _requests.IsEmpty && _messages.IsEmpty && _work.IsEmpty;
 
     public bool TryPost(ClientRequest request)
     {
-        if (Interlocked.Increment(ref _requestCount) > RequestsMax)
-        {
-            Interlocked.Decrement(ref _requestCount);
+        if (!_requests.TryAdd(request, RequestsMax))
             return false;
-        }
-        _requests.Enqueue(request);
         posted?.Invoke();
         return true;
     }
 
     public void Post(in PeerMessage message)
     {
-        _messages.Enqueue(message);
+        _messages.TryAdd(message);
         posted?.Invoke();
     }
 
@@ -47,15 +42,10 @@ public sealed class Mailbox(Action? posted = null)
         posted?.Invoke();
     }
 
-    public bool TryTake([System.Diagnostics.CodeAnalysis.MaybeNullWhen(false)] out ClientRequest request)
-    {
-        if (!_requests.TryDequeue(out request))
-            return false;
-        Interlocked.Decrement(ref _requestCount);
-        return true;
-    }
+    public bool TryTake([System.Diagnostics.CodeAnalysis.MaybeNullWhen(false)] out ClientRequest request) =>
+        _requests.TryTake(out request);
 
-    public bool TryTake(out PeerMessage message) => _messages.TryDequeue(out message);
+    public bool TryTake(out PeerMessage message) => _messages.TryTake(out message);
 
     public bool TryTakeWork([System.Diagnostics.CodeAnalysis.MaybeNullWhen(false)] out Action work) =>
         _work.TryDequeue(out work);

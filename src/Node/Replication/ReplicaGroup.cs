@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using ShardStore.Raft;
 using ShardStore.Storage;
 
@@ -61,6 +62,9 @@ public sealed class ReplicaGroup
 
     internal KeyPrefetch Prefetch { get; }
 
+    /// <summary>The host has listed this group for its next round of work.</summary>
+    internal bool IsDirty { get; set; }
+
     /// <summary>Both belong to the <see cref="TickSchedule"/>.</summary>
     internal bool IsTicked { get; set; }
     internal bool IsVisitQueued { get; set; }
@@ -108,8 +112,8 @@ public sealed class ReplicaGroup
     {
         if (Stopped || !Raft.HasReady)
             return false;
-        var ready = Raft.TakeReady();
-        foreach (var message in ready.SendNow)
+        var ready = Raft.TakeReady(_host.RentReady());
+        foreach (ref readonly var message in CollectionsMarshal.AsSpan(ready.SendNow))
             _host.Send(this, message);
         foreach (var follower in ready.SnapshotsWanted)
             _host.Snapshots.StartSending(this, follower);
@@ -120,18 +124,19 @@ public sealed class ReplicaGroup
         foreach (var read in ready.Reads)
             OnReadState?.Invoke(read);
         Applier.Add(ready.Committed);
+        _host.ReturnReady(ready);
         return true;
     }
 
-    /// <summary>The log holds what <paramref name="ready"/> promised: its acknowledgements may leave.</summary>
-    public void OnPersisted(Ready ready)
+    /// <summary>The log holds what a Ready promised, so its acknowledgements may leave.</summary>
+    public void OnPersisted(ulong readyNumber, ReadOnlySpan<Message> acknowledgements)
     {
         _readiesInLog--;
         if (Stopped)
             return;
-        foreach (var message in ready.SendAfterPersist)
+        foreach (ref readonly var message in acknowledgements)
             _host.Send(this, message);
-        Raft.Persisted(ready.Number);
+        Raft.Persisted(readyNumber);
         _host.MarkDirty(this);
     }
 

@@ -44,12 +44,13 @@ public sealed class ReplicaHost
     private const long TurnMicrosMax = 10_000;
 
     private readonly SortedDictionary<ulong, ReplicaGroup> _groups = [];
+    private readonly Dictionary<ulong, ReplicaGroup> _groupsById = [];
     private readonly List<ReplicaGroup> _dirty = [];
-    private readonly HashSet<ReplicaGroup> _dirtySet = [];
     private readonly HostSeams _seams;
     private readonly StorageMaintenance _maintenance;
     private readonly TickSchedule _schedule;
     private readonly Dictionary<int, bool> _reachable = [];
+    private Ready? _ready;
     private bool _hasLeadershipChanged;
     private ulong _seed;
     private long _turnEndsMicros = long.MaxValue;
@@ -119,7 +120,7 @@ public sealed class ReplicaHost
     /// <summary>On the loop: trace events of the consensus core.</summary>
     public event Action<ReplicaGroup, RaftEvent>? RaftEvents;
 
-    public ReplicaGroup? Group(ulong id) => _groups.GetValueOrDefault(id);
+    public ReplicaGroup? Group(ulong id) => _groupsById.GetValueOrDefault(id);
 
     /// <summary>Whether a group belongs on this loop.</summary>
     public bool IsFor(ulong group) => LoopSpread.LoopOf(group, Options.Loops) == Options.Loop;
@@ -154,6 +155,7 @@ public sealed class ReplicaHost
     public void Add(ReplicaGroup group)
     {
         _groups.Add(group.Id, group);
+        _groupsById.Add(group.Id, group);
         MarkDirty(group);
     }
 
@@ -161,6 +163,7 @@ public sealed class ReplicaHost
     public void Remove(ReplicaGroup group)
     {
         _groups.Remove(group.Id);
+        _groupsById.Remove(group.Id);
         Requests.OnGroupRemoved(group);
         Damage.OnRemoved(group);
         group.Stop();
@@ -183,9 +186,25 @@ public sealed class ReplicaHost
 
     public void MarkDirty(ReplicaGroup group)
     {
-        if (_dirtySet.Add(group))
+        if (!group.IsDirty)
             _dirty.Add(group);
+        group.IsDirty = true;
         _schedule.Activate(group);
+    }
+
+    /// <summary>The groups share one Ready. Applying an entry may process another group, which then gets a new one.
+    /// </summary>
+    internal Ready RentReady()
+    {
+        var ready = _ready ?? new Ready();
+        _ready = null;
+        return ready;
+    }
+
+    internal void ReturnReady(Ready ready)
+    {
+        ready.Clear();
+        _ready = ready;
     }
 
     public void Send(ReplicaGroup group, in Message message) =>
@@ -264,7 +283,7 @@ public sealed class ReplicaHost
         for (var taken = 0; taken < MessagesPerTurnMax && Mailbox.TryTake(out PeerMessage item); taken++)
         {
             // A message for a replica this node no longer, or not yet, holds: the sender finds out by itself.
-            if (!_groups.TryGetValue(item.Group, out var group) || group.Identity.Replica != item.Message.To)
+            if (!_groupsById.TryGetValue(item.Group, out var group) || group.Identity.Replica != item.Message.To)
                 continue;
             // The clock is read for each message: a follower's promise to its leader counts from it, and this
             // process may have been stopped since the turn began.
@@ -319,7 +338,7 @@ public sealed class ReplicaHost
         for (var next = 0; next < _dirty.Count; next++)
         {
             var group = _dirty[next];
-            _dirtySet.Remove(group);
+            group.IsDirty = false;
             group.Applier.GoOn();
             while (group.ProcessReady())
             {

@@ -14,13 +14,19 @@ public sealed record ReplicaHostOptions
 
     public RaftOptions Raft { get; init; } = new();
 
+    /// <summary>How many stores are opened at the same time when the node starts. Default 1.</summary>
+    public int RecoveryThreads { get; init; } = 1;
+
     /// <summary>Seed of everything random in the groups (election jitter).</summary>
     public ulong Seed { get; init; } = 1;
 
     /// <summary>How often groups look at the clock. Unit: ms. Default 20: a fifth of a heartbeat.</summary>
     public int TickMs { get; init; } = 20;
 
-    /// <summary>The same for groups that are asleep. Unit: ms. Default 2,000.</summary>
+    /// <summary>How often a store without pending work is checked for a due checkpoint or compaction.</summary>
+    internal long StoreLookMicros => 5_000L * TickMs;
+
+    /// <summary>How often groups that are asleep look at the clock. Unit: ms. Default 2,000.</summary>
     public int RestMs { get; init; } = 2_000;
 
     /// <summary>Bytes of entries, of store growth or of reclaimable space after which a shard is checkpointed. Default

@@ -15,6 +15,8 @@ internal sealed class ShardProposals(
     /// <summary>Of a command's entry, before its arguments.</summary>
     private const int EntryHeadBytesMax = 64;
 
+    private const int PartsPerSlowEntry = 4;
+
     private readonly List<ClientRequest> _waiting = [];
 
     public void Add(ClientRequest request) => _waiting.Add(request);
@@ -83,29 +85,41 @@ internal sealed class ShardProposals(
         Propose(batch, EntryMemory.Copy(payload.WrittenSpan));
     }
 
-    /// <summary>In an entry of its own, whose bytes are copied beside the loop.</summary>
+    /// <summary>Proposes a request in an entry of its own, whose bytes are copied in the background.</summary>
     private void ProposeAlone(ClientRequest request)
     {
         var batch = host.Requests.NewBatch();
         batch.Requests.Add(request);
         batch.IsSlow = true;
-        var payload = new ArrayBufferWriter<byte>(request.PayloadBytes + EntryHeadBytesMax);
+        ReadOnlyMemory<byte>[] parts = [];
         var timeMs = shard.Commands.TimeAt(host.Clock.WallMs);
         slow.Writes.Begin(request);
-        host.Background.Run(() => ShardStateMachine.Encode(batch.Requests, timeMs, payload), failure =>
+        host.Background.Run(() => parts = EncodeAlone(batch, timeMs), failure =>
         {
             if (failure is not null)
                 ExceptionDispatchInfo.Throw(failure);
-            slow.Writes.End(Propose(batch, payload.WrittenMemory));
+            slow.Writes.End(Propose(batch, parts));
             activate();
         });
     }
 
-    /// <summary>Where the log will have them; 0 when they must be tried elsewhere.</summary>
-    private LogIndex Propose(ClientBatch batch, ReadOnlyMemory<byte> payload)
+    private ReadOnlyMemory<byte>[] EncodeAlone(ClientBatch batch, long timeMs)
     {
-        if (!group.Stopped && group.Raft.Role == RaftRole.Leader
-            && group.Propose(payload, batch, out var index) == ProposeResult.Ok)
+        var request = batch.Requests[0];
+        var payload = new ArrayBufferWriter<byte>(request.PayloadBytes + EntryHeadBytesMax);
+        ShardStateMachine.Encode(batch.Requests, timeMs, payload);
+        return request.Level >= CommandLevel.Release12 && payload.WrittenCount >= host.Options.SlowEntryBytes
+            ? EntryParts.Split(payload.WrittenSpan, host.Options.SlowEntryBytes / PartsPerSlowEntry)
+            : [payload.WrittenMemory];
+    }
+
+    /// <summary>Returns the index at which the requests take effect, or 0 if they must be tried elsewhere.</summary>
+    private LogIndex Propose(ClientBatch batch, params ReadOnlySpan<ReadOnlyMemory<byte>> parts)
+    {
+        var isAccepted = !group.Stopped && group.Raft.Role == RaftRole.Leader;
+        for (var i = 0; isAccepted && i < parts.Length - 1; i++)
+            isAccepted = group.Raft.Propose(parts[i], out _) == ProposeResult.Ok;
+        if (isAccepted && group.Propose(parts[^1], batch, out var index) == ProposeResult.Ok)
             return index;
         batch.OnLost();
         return default;

@@ -19,6 +19,9 @@ public sealed class ShardRequests
     // Those that must not overtake a read that waits, in their order.
     private readonly List<ClientRequest> _following = [];
 
+    // False on a follower that has no requests waiting, which spares it the search for them after each message.
+    private bool _mayHaveRequests;
+
     public ShardRequests(ReplicaHost host, ReplicaGroup group, ShardReplica shard)
     {
         _host = host;
@@ -46,6 +49,7 @@ public sealed class ShardRequests
     /// <summary>Takes a request that this replica, as it stands, can serve.</summary>
     public void Add(ClientRequest request)
     {
+        _mayHaveRequests = true;
         if (Cold.TryAdd(request))
             return;
         if (_group.Raft.Role != RaftRole.Leader)
@@ -104,13 +108,20 @@ public sealed class ShardRequests
             _host.Requests.Hold(request);
     }
 
-    private void Activate() => _host.Requests.Activate(this);
+    private void Activate()
+    {
+        _mayHaveRequests = true;
+        _host.Requests.Activate(this);
+    }
 
     private void OnProcessed()
     {
-        if (_group.Applier.IsBusy)
+        var isLeader = _group.Raft.Role == RaftRole.Leader;
+        if (!(_mayHaveRequests || isLeader) || _group.Applier.IsBusy)
             return;
         _followerReads.AfterApply();
+        _mayHaveRequests = isLeader || _followerReads.AnyWaits || _reads.AnyWaits || _following.Count > 0
+            || _slow.AnyWaits || IsActive;
         if (_reads.AnyWaits || _following.Count > 0 || _slow.CanGoOn || _expiry.CanContinue)
             Activate();
     }

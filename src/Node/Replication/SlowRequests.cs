@@ -20,6 +20,8 @@ internal sealed class SlowRequests(ReplicaGroup group)
     public bool IsUnderWay => _isAtWork || (group.Raft.Role == RaftRole.Leader && group.Raft.Term == _term
         && group.Raft.AppliedIndex < _written);
 
+    public bool AnyWaits => _waiting.Count > 0;
+
     /// <summary>Some wait, and the next one may go.</summary>
     public bool CanGoOn => _waiting.Count > 0 && !IsUnderWay;
 
@@ -73,6 +75,8 @@ internal sealed class SlowLanes(ReplicaGroup group)
     public SlowRequests Reads { get; } = new(group);
 
     public SlowRequests Writes { get; } = new(group);
+
+    public bool AnyWaits => Reads.AnyWaits || Writes.AnyWaits;
 
     public bool CanGoOn => Reads.CanGoOn || Writes.CanGoOn;
 

@@ -25,7 +25,7 @@ public sealed class SnapshotSender(ReplicaHost host, ReplicaGroup group, Snapsho
     private long _offeredMicros;
     private long _heardMicros = host.NowMicros;
     private readonly long _beganMicros = host.NowMicros;
-    private readonly LogIndex _wished = group.Checkpoints.IsOutdated ? group.Raft.AppliedIndex : new LogIndex(0);
+    private readonly LogIndex _wished = group.Checkpoints.IsOutdated ? group.Checkpoints.Applied : default;
 
     public SnapshotKey Key => key;
 

@@ -17,6 +17,7 @@ internal sealed class StorageMaintenance(ReplicaHost host)
     private ulong _lastGroup;
     private long _batchesSeen;
     private long _nextCleaningMicros;
+    private long _nextLookMicros;
 
     /// <summary>The live data of all stores of the loop.</summary>
     public long LiveBytes { get; private set; }
@@ -38,16 +39,19 @@ internal sealed class StorageMaintenance(ReplicaHost host)
     public void Tick(long nowMicros)
     {
         ReplicaGroup? chosen = null;
+        var isLooking = !_isRunning && nowMicros >= _nextLookMicros;
         for (var i = 0; i < host.TickedGroups.Count; i++)
         {
             var group = host.TickedGroups[i];
             if (group.Applier.IsBusy || group.IsBroken || group.Machine.Store.Maintenance is not { } store)
                 continue;
             store.Tick(nowMicros / 1000);
-            if (!_isRunning && (chosen is null || PlaceOf(group) < PlaceOf(chosen))
+            if (isLooking && (chosen is null || PlaceOf(group) < PlaceOf(chosen))
                 && store.HasWork(group.Checkpoints.IsIdle))
                 chosen = group;
         }
+        if (isLooking && chosen is null)
+            _nextLookMicros = nowMicros + host.Options.StoreLookMicros;
         // Compaction writes before it frees anything.
         if (chosen is not null && host.Space.HasRoomFor(2 * chosen.Checkpoints.PendingBytes))
             RunSlice(chosen, chosen.Machine.Store.Maintenance!);

@@ -16,6 +16,7 @@ internal sealed class LoopSocket : ISocketHandler, IDisposable
     private TlsSession? _tls;
     private ISocketHandler? _taker;
     private bool _isForgotten;
+    private bool _isHungUp;
 
     /// <summary>The socket is this one's from now on.</summary>
     public LoopSocket(Socket socket, EventLoop loop)
@@ -35,7 +36,10 @@ internal sealed class LoopSocket : ISocketHandler, IDisposable
     /// <summary>For its taker, on the loop. Does not block.</summary>
     public int Receive(Memory<byte> into, out SocketError error) => _wire.Receive(into, out error);
 
-    /// <summary>The same. After WouldBlock the next call must begin with the same bytes.</summary>
+    /// <summary>Whether an event will announce whatever follows a read that returned so many bytes.</summary>
+    public bool IsEmptied(int count, int room) => _wire.IsEmptied(count, room) && !_isHungUp;
+
+    /// <summary>Does not block. After WouldBlock the next call must begin with the same bytes.</summary>
     public int Send(ReadOnlyMemory<byte> bytes, out SocketError error) => _wire.Send(bytes, out error);
 
     /// <summary>Connects to the first address that answers.</summary>
@@ -152,6 +156,7 @@ internal sealed class LoopSocket : ISocketHandler, IDisposable
 
     void ISocketHandler.OnEvents(SocketEvents events)
     {
+        _isHungUp |= events.HasFlag(SocketEvents.HungUp);
         if (_taker is not null)
         {
             _taker.OnEvents(events);

@@ -111,6 +111,7 @@ internal sealed class PeerConnection(
                 throw new SocketException((int)error);
             if (count == 0)
                 return false;
+            _isReadable = !socket.IsEmptied(count, room.Length);
             reader.Received(count);
             if (!TryReadFrames())
                 return true;

@@ -42,8 +42,6 @@ internal sealed class RaftLog
     /// <summary>No entry behind this index changes the membership.</summary>
     public LogIndex LastMembership { get; private set; }
 
-    public bool HasNewEntries => _unstable.HasNew;
-
     public LogIndex FirstIndex => PendingBase is { } point ? point.Index.Next : _stable.FirstIndex;
 
     public LogIndex LastIndex => new(Durable.Value + (ulong)_unstable.Count);
@@ -205,7 +203,14 @@ internal sealed class RaftLog
         }
     }
 
-    public void HandOutEntries(List<LogEntry> into) => _unstable.HandOut(into);
+    public bool HasNewEntries(long unsyncedBytesMax) => _unstable.HasNew(unsyncedBytesMax);
+
+    /// <summary>The last entry that is durable, is being made durable, or goes with the next Ready.</summary>
+    public LogIndex LastWithin(long unsyncedBytesMax) =>
+        new(Durable.Value + (ulong)_unstable.CountWithin(unsyncedBytesMax));
+
+    public void HandOutEntries(List<LogEntry> into, long unsyncedBytesMax = long.MaxValue) =>
+        _unstable.HandOut(into, unsyncedBytesMax);
 
     public void HandOutCommitted(List<LogEntry> into, long bytesMax)
     {

@@ -9,11 +9,14 @@ internal sealed class Replicator(Replica replica)
 
     // Followers at the same place share one array: its entries are never changed.
     private LogEntry[] _shared = [];
-    private LogIndex _sharedLast;
+
+    // Entries go to the followers in step with the leader's own writes.
+    private LogIndex _last;
 
     public void SendAppends(LeaderState leading)
     {
         leading.AppendsDue = false;
+        _last = _log.LastWithin(replica.Options.MaxUnsyncedBytes);
         foreach (FollowerProgress member in leading.Members.Members)
         {
             if (member.Peer != replica.Self)
@@ -93,7 +96,7 @@ internal sealed class Replicator(Replica replica)
                 return;
             }
 
-            bool isEmpty = member.IsWindowFull || member.Next > _log.LastIndex;
+            bool isEmpty = member.IsWindowFull || member.Next > _last;
             LogEntry[] entries = isEmpty ? [] : ReadFrom(member.Next);
             if (!isEmpty && entries.Length == 0)
             {
@@ -130,15 +133,14 @@ internal sealed class Replicator(Replica replica)
 
     private LogEntry[] ReadFrom(LogIndex from)
     {
-        if (_shared.Length > 0 && _shared[0].Index == from && _sharedLast == _log.LastIndex)
+        if (_shared.Length > 0 && _shared[0].Index == from)
         {
             return _shared;
         }
 
         _read.Clear();
-        _log.Read(from, _log.LastIndex, replica.Options.MaxAppendBytes, _read);
+        _log.Read(from, _last, replica.Options.MaxAppendBytes, _read);
         _shared = [.. _read];
-        _sharedLast = _log.LastIndex;
         _read.Clear();
         return _shared;
     }

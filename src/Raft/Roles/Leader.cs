@@ -161,7 +161,7 @@ internal sealed class Leader(
     {
         LeaderState leading = replica.Leading!;
         reads.Flush(leading);
-        if (leading.AppendsDue)
+        if (leading.AppendsDue || _log.HasNewEntries(replica.Options.MaxUnsyncedBytes))
         {
             replicator.SendAppends(leading);
         }

@@ -91,6 +91,22 @@ public sealed class AppendLog : IDisposable
         }
     }
 
+    /// <summary>Frees the memory of the cached entries, unless a commit is in progress.</summary>
+    public void TryReleaseCache()
+    {
+        if (!_commitGate.TryEnter())
+            return;
+        try
+        {
+            lock (_gate)
+                _index.ReleaseCache();
+        }
+        finally
+        {
+            _commitGate.Exit();
+        }
+    }
+
     /// <summary>The streams that hold entries, a base or a state, in ascending order.</summary>
     public IReadOnlyList<ulong> Streams()
     {

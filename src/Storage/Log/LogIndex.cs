@@ -59,6 +59,13 @@ internal sealed class LogIndex(long cacheBytesMax)
         }
     }
 
+    public void ReleaseCache()
+    {
+        EvictBeyond(0);
+        _cached.TrimExcess();
+        _slots.Clear();
+    }
+
     private LogStream FindOrAdd(ulong id)
     {
         if (!_streams.TryGetValue(id, out var stream))
@@ -89,7 +96,12 @@ internal sealed class LogIndex(long cacheBytesMax)
     {
         _cached.Enqueue(new CachedPayload(stream, position, bytes));
         _cachedBytes += bytes;
-        while (_cachedBytes > cacheBytesMax)
+        EvictBeyond(cacheBytesMax);
+    }
+
+    private void EvictBeyond(long bytesMax)
+    {
+        while (_cachedBytes > bytesMax)
         {
             var oldest = _cached.Dequeue();
             _cachedBytes -= oldest.Bytes;

@@ -24,6 +24,11 @@ internal sealed class LogSlots(LogSlotPool pool)
     {
         if (Holds(position))
             return;
+        if (Count > 0 && position == Last + 1 && NumberOf(position) == NumberOf(Last))
+        {
+            Count++;
+            return;
+        }
         var first = Count == 0 ? position : Math.Min(First, position);
         var last = Count == 0 ? position : Math.Max(Last, position);
         EnsureRoom(NumberOf(last) - NumberOf(first) + 1);
@@ -90,6 +95,8 @@ internal sealed class LogSlotPool
     private readonly Stack<LogSlot[]> _free = new();
 
     public LogSlot[] Take() => _free.TryPop(out var block) ? block : new LogSlot[BlockSlots];
+
+    public void Clear() => _free.Clear();
 
     public void Return(LogSlot[] block)
     {

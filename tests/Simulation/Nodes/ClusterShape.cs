@@ -59,6 +59,7 @@ public sealed record ClusterShape(int Nodes, int Replicas, int Shards, AppendLog
             HeartbeatMs = 50,
             PromiseMs = 200,
             MaxAppendBytes = AppendBytesMax,
+            MaxUnsyncedBytes = seed % 5 < 2 ? 30 : 512 << 10,
             Quiesce = true,
             // A third of the processes sleep so readily that faults meet sleeping groups while the clients run.
             QuiesceAfterHeartbeats = seed % 3 == 0 ? 1 : 9,

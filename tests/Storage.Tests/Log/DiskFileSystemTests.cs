@@ -37,6 +37,46 @@ public sealed class DiskFileSystemTests : IDisposable
     }
 
     [Fact]
+    public void Entries_are_read_from_the_disk_after_the_cache_was_released()
+    {
+        using var log = AppendLog.Open(_files, _directory, new AppendLogOptions { SegmentBytes = 64 * 1024 });
+        CommitOne(log, 1);
+        var cached = LogModel.Describe(log);
+        Assert.Equal(0, log.Counters.DiskReads);
+
+        log.TryReleaseCache();
+
+        Assert.Equal(cached, LogModel.Describe(log));
+        Assert.Equal(1, log.Counters.DiskReads);
+    }
+
+    [Theory]
+    [InlineData(1, 3 << 20)]
+    [InlineData(2, (1 << 20) + 777)]
+    [InlineData(3, 5000)]
+    public void Appends_of_any_size_are_readable_at_once_and_leave_zeros_behind_them(int seed, int fileBytes)
+    {
+        var random = new Random(seed);
+        var (expected, found) = (new byte[fileBytes], new byte[fileBytes]);
+        using var file = _files.Create(Path.Combine(_directory, "appended"));
+        file.Preallocate(fileBytes);
+        for (var end = 0; end < fileBytes;)
+        {
+            var length = random.Next(8) switch { 0 => 4096 - (end % 4096), 1 => 40_000, _ => random.Next(1, 9000) };
+            var record = expected.AsSpan(end, Math.Min(length, fileBytes - end));
+            random.NextBytes(record);
+            file.Append(end, record);
+            end += record.Length;
+
+            var around = Math.Max(0, end - 50_000)..Math.Min(fileBytes, end + 50_000);
+            file.ReadAt(around.Start.Value, found.AsSpan(around));
+            Assert.True(expected.AsSpan(around).SequenceEqual(found.AsSpan(around)), $"after {end} bytes");
+        }
+        file.Sync();
+        Assert.Equal(expected, File.ReadAllBytes(file.Path));
+    }
+
+    [Fact]
     public void A_large_write_at_any_place_leaves_its_neighbours_as_they_were()
     {
         const int fileBytes = 8 << 20;

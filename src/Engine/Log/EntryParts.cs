@@ -1,0 +1,67 @@
+namespace ShardStore.Engine;
+
+/// <summary>Splits a large entry into consecutive small ones, so that it does not hold up the other shards that share
+/// the log file and the peer connections, and puts it together again. It takes effect at the index of its last part.
+/// Any other entry discards the parts before it, which a leader has left unfinished.
+/// <code>version:1 kind:1 flags:1 bytes</code></summary>
+public sealed class EntryParts
+{
+    private const int HeadBytes = 3;
+    private const byte FlagFirst = 1;
+    private const byte FlagLast = 2;
+
+    private readonly List<ReadOnlyMemory<byte>> _parts = [];
+
+    public static bool IsPart(ReadOnlySpan<byte> payload) => EntryCodec.KindOf(payload) == ShardEntryKind.Part;
+
+    public static ReadOnlyMemory<byte>[] Split(ReadOnlySpan<byte> payload, int partBytes)
+    {
+        var parts = new ReadOnlyMemory<byte>[(payload.Length + partBytes - 1) / partBytes];
+        var rest = GC.AllocateUninitializedArray<byte>(payload.Length + (parts.Length * HeadBytes)).AsMemory();
+        for (var i = 0; i < parts.Length; i++)
+        {
+            var length = Math.Min(partBytes, payload.Length);
+            var part = rest.Span;
+            (part[0], part[1]) = (EntryCodec.FormatVersion, (byte)ShardEntryKind.Part);
+            part[2] = (byte)((i == 0 ? FlagFirst : 0) | (i == parts.Length - 1 ? FlagLast : 0));
+            payload[..length].CopyTo(part[HeadBytes..]);
+            parts[i] = rest[..(HeadBytes + length)];
+            rest = rest[parts[i].Length..];
+            payload = payload[length..];
+        }
+        return parts;
+    }
+
+    /// <summary>Copies what <see cref="Add"/> has returned into one payload.</summary>
+    public static byte[] Join(ReadOnlyMemory<byte>[] pieces)
+    {
+        var payload = GC.AllocateUninitializedArray<byte>(pieces.Sum(piece => piece.Length));
+        var at = 0;
+        foreach (var piece in pieces)
+        {
+            piece.CopyTo(payload.AsMemory(at));
+            at += piece.Length;
+        }
+        return payload;
+    }
+
+    /// <summary>Keeps a part, which must never change. Returns all pieces after the last part, and null before it.
+    /// </summary>
+    public ReadOnlyMemory<byte>[]? Add(ulong index, ReadOnlyMemory<byte> part)
+    {
+        if (part.Span is not [_, _, <= (FlagFirst | FlagLast) and var flags, ..])
+            throw new InvalidDataException($"Raft entry {index} is a part without valid flags.");
+        if ((flags & FlagFirst) != 0)
+            _parts.Clear();
+        else if (_parts.Count == 0)
+            throw new InvalidDataException($"Raft entry {index} is a part that follows no first part.");
+        _parts.Add(part[HeadBytes..]);
+        if ((flags & FlagLast) == 0)
+            return null;
+        ReadOnlyMemory<byte>[] pieces = [.. _parts];
+        _parts.Clear();
+        return pieces;
+    }
+
+    public void Discard() => _parts.Clear();
+}
