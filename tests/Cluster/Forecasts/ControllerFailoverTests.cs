@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Tests.Ordering;
 
 namespace ShardStore.Cluster.Tests.Forecasts;
 
@@ -20,7 +21,7 @@ public sealed class ControllerFailoverTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact]
+    [LongFact]
     public async Task The_next_controller_forecasts_the_same_with_the_same_model()
     {
         await using var cluster = await ClusterProcess.StartAsync(Shape);
