@@ -14,18 +14,19 @@ public sealed class ProposalTracker
 
     public void Add(LogIndex index, Term term, IProposal proposal, long nowMicros)
     {
-        // A leader that was deposed and elected again may reuse indexes it proposed at before: what waits there lost.
+        // A leader that was deposed and elected again may reuse indexes that it proposed at before. With five replicas,
+        // a later leader can still commit the old entries (figure 8 of the Raft paper), so their outcome is unknown.
         if (_waiting.Count > 0 && _newest.Index >= index && _newest.Term < term)
             DropFrom(index);
         _newest = (index, term);
         _waiting.Enqueue((index, term, proposal, nowMicros));
     }
 
-    /// <summary>The proposal that waits for exactly this entry, or null. Older ones that can no longer be applied
-    /// are told.</summary>
+    /// <summary>The proposal that waits for exactly this entry, or null. Those that can no longer be applied are
+    /// notified. That includes later indexes of an earlier term, because the terms in a log never decrease.</summary>
     public IProposal? Take(LogIndex index, Term term)
     {
-        while (_waiting.TryPeek(out var first) && first.Index <= index)
+        while (_waiting.TryPeek(out var first) && (first.Index <= index || first.Term < term))
         {
             _waiting.Dequeue();
             if (first.Index == index && first.Term == term)
@@ -62,7 +63,7 @@ public sealed class ProposalTracker
         {
             var item = _waiting.Dequeue();
             if (item.Index >= index)
-                item.Proposal.OnLost();
+                item.Proposal.OnAbandoned();
             else
                 _waiting.Enqueue(item);
         }
