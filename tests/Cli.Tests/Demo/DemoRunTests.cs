@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text.Json;
 using ShardStore.Cli.Demo;
 using ShardStore.Node;
+using ShardStore.Node.Tests.Ordering;
 
 namespace ShardStore.Cli.Tests.Demo;
 
@@ -24,7 +25,7 @@ public class DemoRunTests
 
     /// <summary>Everything for real, only short: four nodes, a second a step. Who wins is not asked, since so short a
     /// run on a machine that runs other tests too shows nothing of it.</summary>
-    [Fact]
+    [LongFact]
     public async Task A_short_demo_asks_both_runs_the_same_and_reports_both()
     {
         var port = FreePorts();

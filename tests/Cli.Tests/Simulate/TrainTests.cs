@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ShardStore.Balancer.Learning;
 using ShardStore.Cli.Tests.Evaluate;
+using ShardStore.Node.Tests.Ordering;
 
 namespace ShardStore.Cli.Tests.Simulate;
 
@@ -12,7 +13,7 @@ public class TrainTests
         "--scenario", "bursts,office", "--shards", "9", "--nodes", "4", "--tick", "300", "--forecasters", "baselines",
     ];
 
-    [Fact]
+    [LongFact]
     public async Task Training_writes_an_agent_that_simulate_takes_and_tells_what_it_is_worth_on_loads_left_out()
     {
         using var folder = new TraceFolder();
