@@ -24,6 +24,10 @@ public sealed record CheckpointState(ulong AppliedIndex, ulong AppliedTerm, byte
 public interface IRecordVisitor
 {
     void Visit(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence);
+
+    /// <summary>Receives a record whose value the scan has not read.</summary>
+    void VisitKey(KeySpace space, ReadOnlySpan<byte> key, int valueBytes, long expireAtMs, ulong sequence) =>
+        Visit(space, key, [], expireAtMs, sequence);
 }
 
 /// <summary>One shard replica's data: the state behind its Raft group. Used by one thread, the group's, except that a
@@ -70,8 +74,8 @@ public interface IKeyValueStore : IRecordReader, IDisposable
     /// restart.</summary>
     ulong Scan(ulong cursor, int recordsMax, IRecordVisitor visitor);
 
-    /// <summary>Like <see cref="Scan"/>, but it ends regardless of writes, and the visitor may get empty values.
-    /// </summary>
+    /// <summary>Like <see cref="Scan"/>, but it ends regardless of writes, and it may call
+    /// <see cref="IRecordVisitor.VisitKey"/> instead of reading a value.</summary>
     KeyCursor ScanKeys(KeyCursor cursor, int keysMax, IRecordVisitor visitor);
 
     /// <summary>No record of either key space expires before this time, although there may be none that expires at

@@ -32,6 +32,8 @@ internal static class CtlVerb
             verb.Add(ViewCommand(view, Open));
         verb.Add(HealthCommand.Build(Open));
         verb.Add(ForecastCommand.Build(Open));
+        verb.Add(KeyCommands.BuildHot(Open));
+        verb.Add(KeyCommands.BuildBig(Open));
         verb.Add(MigrateCommand.Build(Open));
         verb.Add(ApproveCommand.Build(Open));
         verb.Add(VetoCommand.Build(Open));

@@ -22,7 +22,7 @@ internal sealed class AdminRoutes
     public AdminRoutes(AdminContext context)
     {
         _gate = context.Gate;
-        _routes = [.. OfCluster(context), .. OfPlacement(context), .. OfBalancing(context)];
+        _routes = [.. OfCluster(context), .. OfKeys(context), .. OfPlacement(context), .. OfBalancing(context)];
     }
 
     public void Map(IEndpointRouteBuilder routes)
@@ -82,6 +82,16 @@ internal sealed class AdminRoutes
                 "Get the load forecast of one node.", loads.NodeForecastAsync),
             View("GET", $"{Api}/forecasts/{{shard}}", "Get the demand forecast of one shard.", loads.ForecastAsync),
             View("GET", $"{Api}/costs", "Get the estimated CPU cost of requests.", loads.CostsAsync),
+        ];
+    }
+
+    private static AdminRoute[] OfKeys(AdminContext context)
+    {
+        var keys = new KeyEndpoints(context);
+        return
+        [
+            View("GET", $"{Api}/keys/hot", "List the most requested keys: ?limit=COUNT", keys.HotAsync),
+            View("GET", $"{Api}/keys/big", "Scan the shards and list the biggest keys: ?limit=COUNT", keys.BigAsync),
         ];
     }
 

@@ -42,6 +42,12 @@ public interface IAdminSource
 
     Task<NodeFigures> FiguresAsync(CancellationToken cancellation);
 
+    /// <summary>The keys that this node's clients have requested most often in the last seconds.</summary>
+    IReadOnlyList<HotKey> HotKeys(int countMax);
+
+    /// <summary>Scans the shards that this node leads. The scan continues if the caller stops waiting.</summary>
+    Task<KeyInventory> InventoryAsync();
+
     /// <summary>Changes the cluster's state, from whichever node.</summary>
     Task<MetaResult> ProposeAsync(MetaCommand command, CancellationToken cancellation);
 

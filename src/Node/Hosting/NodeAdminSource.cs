@@ -65,6 +65,10 @@ public sealed class NodeAdminSource : IAdminSource
         };
     }
 
+    public IReadOnlyList<HotKey> HotKeys(int countMax) => _node.Resp.State.KeyTraffic.HotKeys(countMax);
+
+    public Task<KeyInventory> InventoryAsync() => _node.Resp.State.InventoryAsync();
+
     /// <summary>Waits through an election of the controller, which even a planned stop of that node causes.</summary>
     public async Task<MetaResult> ProposeAsync(MetaCommand command, CancellationToken cancellation)
     {

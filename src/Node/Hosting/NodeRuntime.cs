@@ -107,6 +107,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         {
             Live = live,
             Relay = inbox.Relay,
+            Inventory = new KeyInventoryScanner(Core.Hosts).GetAsync,
             Parameters = options.Parameters,
             Time = () => Clock.WallMicros,
             Users = new UserDirectory(Core.Metadata, options.Access, AllCommands.Table, _logger),

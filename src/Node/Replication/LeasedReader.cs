@@ -48,7 +48,8 @@ internal sealed class LeasedReader : IRecordReader
     public void Count(ClientRequest request, long nowMicros)
     {
         Meter.AddRead(request.PayloadBytes, request.Reply.Length);
-        Meter.AddCpuTicks(Stopwatch.GetTimestamp() - _startedTicks);
+        request.CpuTicks = Stopwatch.GetTimestamp() - _startedTicks;
+        Meter.AddCpuTicks(request.CpuTicks);
         Meter.Latency.Record(nowMicros - request.SubmittedMicros);
     }
 

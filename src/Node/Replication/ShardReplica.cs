@@ -50,9 +50,15 @@ public sealed class ShardReplica : IGroupMachine
         var started = Stopwatch.GetTimestamp();
         var batch = waiting as ClientBatch;
         var isWhole = Commands.Apply(index, payload, batch?.Requests, isOutOfTime);
-        Meter.AddCpuTicks(Stopwatch.GetTimestamp() - started);
-        if (batch is null || !isWhole)
+        var ticks = Stopwatch.GetTimestamp() - started;
+        Meter.AddCpuTicks(ticks);
+        if (batch is null)
             return isWhole;
+        // The commands of an entry are not timed one by one.
+        foreach (var request in batch.Requests)
+            request.CpuTicks += ticks / batch.Requests.Count;
+        if (!isWhole)
+            return false;
         foreach (var request in batch.Requests)
             Count(request);
         batch.CompleteAll(Meter);
@@ -65,7 +71,8 @@ public sealed class ShardReplica : IGroupMachine
     {
         var started = Stopwatch.GetTimestamp();
         var stands = Commands.Read(request, nowMs);
-        Meter.AddCpuTicks(Stopwatch.GetTimestamp() - started);
+        request.CpuTicks = Stopwatch.GetTimestamp() - started;
+        Meter.AddCpuTicks(request.CpuTicks);
         if (stands)
             Count(request);
         else

@@ -52,6 +52,9 @@ public sealed class ClientRequest : Invocation
     /// <summary>When it was read from its connection; same clock.</summary>
     public long ReceivedMicros { get; internal set; }
 
+    /// <summary>The time that executing it took on this node. Unit: Stopwatch ticks.</summary>
+    public long CpuTicks { get; internal set; }
+
     /// <summary>To be done once a transaction was carried out; its connection does it.</summary>
     internal List<Action>? Afterwards { get; set; }
 
@@ -118,7 +121,7 @@ public sealed class ClientRequest : Invocation
         FollowsAny = false;
         IsSlow = false;
         Level = 0;
-        SubmittedMicros = ReceivedMicros = 0;
+        SubmittedMicros = ReceivedMicros = CpuTicks = 0;
         KeysFound = KeysMissed = 0;
         MissedKeys = null;
         Afterwards = null;

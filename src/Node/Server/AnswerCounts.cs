@@ -18,6 +18,8 @@ internal struct AnswerCounts(ConnectionSession session)
         var isError = request.Reply.Length > 0 && request.Reply.Written[0] == (byte)'-';
         if (isError)
             _server.CountError(request.Reply.Written);
+        else
+            _server.KeyTraffic.Add(request, _nowMicros);
         if (request.Failure is { } failure)
             _server.Live.Failures.Report(request.Called.Name, failure);
         _hits += request.KeysFound;

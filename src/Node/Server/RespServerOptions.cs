@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using ShardStore.Node.Channels;
 using ShardStore.Node.Requests;
+using ShardStore.Node.Telemetry;
 using ShardStore.Node.Tls;
 using ShardStore.Node.Users;
 
@@ -37,6 +38,10 @@ public sealed record RespServerOptions
 
     /// <summary>Initial values of CONFIG SET parameters, by name.</summary>
     public IReadOnlyDictionary<string, string> Parameters { get; init; } = ImmutableDictionary<string, string>.Empty;
+
+    /// <summary>Scans the given shards of this node.</summary>
+    public Func<ImmutableArray<int>, Task<KeyInventory>> Inventory { get; init; } =
+        _ => Task.FromResult(new KeyInventory());
 
     /// <summary>Brings what clients publish to other nodes; null where there are none.</summary>
     public PublishRelay? Relay { get; init; }

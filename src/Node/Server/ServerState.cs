@@ -8,6 +8,7 @@ using ShardStore.Node.Clocks;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Server.Commands;
+using ShardStore.Node.Telemetry;
 using ShardStore.Node.Users;
 
 namespace ShardStore.Node.Server;
@@ -48,6 +49,7 @@ public sealed class ServerState
     public CommandCalls Calls { get; } = new();
     public ErrorCounts Errors { get; } = new();
     public ClientTraffic Traffic { get; } = new();
+    public KeyTraffic KeyTraffic { get; } = new();
     public SlowLog SlowLog { get; } = new();
     public LatencyEvents Latency { get; } = new();
     public LiveSettings Live { get; }
@@ -68,6 +70,9 @@ public sealed class ServerState
     public long CommandCount => Interlocked.Read(ref _commandCount);
     public long ConnectionCount => Interlocked.Read(ref _connectionCount);
     public long RejectedCount => Interlocked.Read(ref _rejectedCount);
+
+    /// <summary>Scans the shards that this node leads.</summary>
+    public Task<KeyInventory> InventoryAsync() => Options.Inventory(Cluster.LedShards);
 
     internal void CountCommand() => Interlocked.Increment(ref _commandCount);
 
@@ -94,6 +99,7 @@ public sealed class ServerState
         Calls.Reset();
         Errors.Reset();
         Traffic.Reset();
+        KeyTraffic.Reset();
         Live.Events.Reset();
     }
 

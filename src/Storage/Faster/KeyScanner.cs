@@ -106,7 +106,8 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
     private void Visit(in RawRecord record, IRecordVisitor visitor)
     {
         _keysLeft--;
-        RecordStamp stamp = record.ReadHeader(log.Directory).Stamp;
-        visitor.Visit(stamp.Space, record.Key[1..], [], stamp.ExpireAtMs, stamp.Sequence);
+        RecordHeader header = record.ReadHeader(log.Directory);
+        RecordStamp stamp = header.Stamp;
+        visitor.VisitKey(stamp.Space, record.Key[1..], header.ValueBytes, stamp.ExpireAtMs, stamp.Sequence);
     }
 }

@@ -25,6 +25,7 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         await PolicyAsync();
         await ModelsAsync();
         await ClusterAsync();
+        await KeysAsync();
         await AccessAsync();
         // A successful backup needs a real shard store; BackupOverHttpTests covers this route.
         api.Calls.Add(new ApiCall("GET", "/api/v1/shards/1/backup", 200) { ContentType = "application/octet-stream" });
@@ -118,6 +119,14 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         });
         await api.GetAsync<IReadOnlyList<AlertView>>("alerts");
         await api.CallAsync(Delete, "/api/v1/nodes/n5");
+    }
+
+    /// <summary>The other nodes have no admin server, so they must be down, or they would be asked.</summary>
+    private async Task KeysAsync()
+    {
+        cluster.Pass(60, heard: [1]);
+        await api.GetAsync<HotKeysView>("keys/hot");
+        await api.GetAsync<BigKeysView>("keys/big");
     }
 
     private async Task AccessAsync()

@@ -29,6 +29,7 @@ internal static class CommandSamples
         "config set slowlog-max-len 128", "config resetstat", "config rewrite", "cluster slots", "cluster shards",
         "cluster nodes", "cluster info", "cluster myid", "cluster keyslot a", "cluster countkeysinslot 1",
         "cluster getkeysinslot 1 1", "cluster replicas NODE", "cluster slaves NODE", "cluster links", "cluster reset",
+        "cluster slot-stats orderby key-count limit 1",
         "subscribe a", "psubscribe a*", "ssubscribe a", "unsubscribe a", "punsubscribe a*", "sunsubscribe a",
         "publish a b", "spublish a b", "pubsub channels a*", "pubsub numpat", "pubsub numsub a",
         "pubsub shardchannels a*", "pubsub shardnumsub a", "slowlog get 1", "slowlog len", "slowlog reset",

@@ -1,3 +1,4 @@
+using System.Text;
 using ShardStore.Balancer;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Backup;
@@ -10,6 +11,7 @@ using ShardStore.Node.Telemetry;
 using ShardStore.Node.Transport;
 using ShardStore.Node.Users;
 using ShardStore.Raft;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Tests.Admin;
 
@@ -39,6 +41,22 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
         (_, _) => new BackupAnswer(BackupAnswerKind.NotNow) { Reason = "no backups here" };
 
     public NodeFigures Figures { get; set; } = FiguresOf();
+
+    public IReadOnlyList<HotKey> Hot { get; set; } = [new HotKey(KeyName.Of("cart:42"u8), 1200, 30, 0.06)];
+
+    public Task<KeyInventory> Inventory { get; set; } = InventoryOf(("report:2026", 4_000_000));
+
+    public static Task<KeyInventory> InventoryOf(params (string Key, int ValueBytes)[] keys)
+    {
+        var inventory = new KeyInventory();
+        foreach (var (key, valueBytes) in keys)
+            inventory.VisitKey(KeySpace.User, Encoding.UTF8.GetBytes(key), valueBytes, expireAtMs: 0, sequence: 1);
+        return Task.FromResult(inventory);
+    }
+
+    public IReadOnlyList<HotKey> HotKeys(int countMax) => [.. Hot.Take(countMax)];
+
+    public Task<KeyInventory> InventoryAsync() => Inventory;
 
     public Task<MetaView> ViewAsync(CancellationToken cancellation) => AnswerAsync(cluster.ViewOf(node));
 

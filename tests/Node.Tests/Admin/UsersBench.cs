@@ -16,6 +16,10 @@ internal sealed class UsersBench : IAsyncDisposable
 
     public AdminBench Controller { get; }
     public AdminBench Other { get; }
+    public required TestSource ControllerSource { get; init; }
+
+    public required TestSource OtherSource { get; init; }
+
     public TestCluster Cluster { get; }
     public UserDirectory Users { get; }
 
@@ -23,12 +27,17 @@ internal sealed class UsersBench : IAsyncDisposable
     {
         var cluster = new TestCluster();
         var users = UserDirectory.Alone(AllCommands.Table, "secret");
-        var controller = await AdminBench.StartAsync(new TestSource(cluster, 1) { Users = users });
-        var other = await AdminBench.StartAsync(new TestSource(cluster, 2) { Users = users });
+        TestSource[] sources = [new(cluster, 1) { Users = users }, new(cluster, 2) { Users = users }];
+        var controller = await AdminBench.StartAsync(sources[0]);
+        var other = await AdminBench.StartAsync(sources[1]);
         cluster.Apply(new ReportNode(cluster.State.Nodes[1] with { AdminPort = controller.Server.EndPoint.Port }));
         cluster.Pass(60, heard: [1, 2, 3, 4]);
         cluster.Decide();
-        var bench = new UsersBench(controller, other, cluster, users);
+        var bench = new UsersBench(controller, other, cluster, users)
+        {
+            ControllerSource = sources[0],
+            OtherSource = sources[1],
+        };
         await bench.SetAsync("viewer", "on", ">" + Password, "+admin|view");
         await bench.SetAsync("operator", "on", ">" + Password, "+admin|operate");
         await bench.SetAsync("saver", "on", ">" + Password, "+admin|backup");

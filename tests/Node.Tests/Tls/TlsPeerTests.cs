@@ -31,6 +31,8 @@ public sealed class TlsPeerTests : IDisposable
         two.Transport.SetPeers([one.Address]);
         await one.Log.Until("Connected to n2 ");
         await two.Log.Until("Connected to n1 ");
+        // The connection is logged just before its queue opens.
+        Assert.True(SpinWait.SpinUntil(() => one.Transport.Link(2) is { Connected: true }, TimeSpan.FromSeconds(20)));
         const int chunks = 64;
         var chunk = new byte[TransportLimits.BulkChunkBytesMax];
         Random.Shared.NextBytes(chunk);

@@ -116,5 +116,6 @@ public sealed class RedisRulesTests(ITestOutputHelper output)
     /// <summary>Newer than the server that this is compared with, or only here.</summary>
     private static bool IsOurs(string name) => name.StartsWith("\"shardstore", StringComparison.Ordinal)
         || name.StartsWith("\"admin|", StringComparison.Ordinal)
-        || name is "\"client|setinfo\"" or "\"client|no-touch\"" or "\"client|maint_notifications\"";
+        || name is "\"client|setinfo\"" or "\"client|no-touch\"" or "\"client|maint_notifications\""
+            or "\"cluster|slot-stats\"";
 }

@@ -36,6 +36,8 @@ namespace ShardStore.Node.Admin.Contracts;
 [JsonSerializable(typeof(ModelUpload))]
 [JsonSerializable(typeof(MigrateRequest))]
 [JsonSerializable(typeof(CanStopView))]
+[JsonSerializable(typeof(HotKeysView))]
+[JsonSerializable(typeof(BigKeysView))]
 [JsonSerializable(typeof(MaintenanceRequest))]
 [JsonSerializable(typeof(ReplicaCountView))]
 [JsonSerializable(typeof(ReplicaCountRequest))]

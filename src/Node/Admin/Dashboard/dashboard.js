@@ -5,6 +5,7 @@ import { read, readIfKnown } from './api.js';
 import { bytes, clock, count } from './format.js';
 import { element, show, table } from './elements.js';
 import { demandMap, drawMap, pointedAt } from './heatmap.js';
+import { showBigKeys, showHotKeys } from './keys.js';
 import { showMoves, showRecommendations } from './moves.js';
 import { showNodes } from './nodes.js';
 import { renew } from './session.js';
@@ -12,6 +13,7 @@ import { renew } from './session.js';
 /** The state changes by the second; demand and its forecast by the step. */
 const STATE_EVERY_MS = 1000;
 const DEMAND_EVERY_MS = [2000, 30000];
+const HOT_KEYS_EVERY_MS = 3000;
 const STEPS_SHOWN = 60;
 const EVENTS_SHOWN = 15;
 
@@ -119,9 +121,11 @@ canvas.addEventListener('click', event => {
 document.getElementById('shards').addEventListener('click', event => {
   if (event.target.dataset.shard) showWhy(event.target.dataset.shard);
 });
+document.getElementById('scan-keys').addEventListener('click', showBigKeys);
 addEventListener('resize', () => map && drawMap(canvas, map));
 
 repeat(showState, () => STATE_EVERY_MS);
+repeat(showHotKeys, () => HOT_KEYS_EVERY_MS);
 repeat(showDemand, () => {
   const [shortest, longest] = DEMAND_EVERY_MS;
   return Math.min(longest, Math.max(shortest, 500 * (cluster?.forecastStepSeconds ?? 0)));

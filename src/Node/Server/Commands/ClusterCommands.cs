@@ -30,6 +30,7 @@ internal static class ClusterCommands
                 Row("cluster|keyslot", 3, Flags, KeySlot),
                 KeysInSlotRow("cluster|countkeysinslot", 3, listsKeys: false),
                 KeysInSlotRow("cluster|getkeysinslot", 4, listsKeys: true),
+                Row("cluster|slot-stats", -4, Flags | CommandFlags.NoMulti, SlotStatsCommand.Run),
                 Row("cluster|replicas", 3, Flags, Replicas) with { Categories = Administration },
                 Row("cluster|slaves", 3, Flags, Replicas) with { Categories = Administration },
                 Row("cluster|links", 2, Flags, static (_, request) =>
@@ -38,7 +39,8 @@ internal static class ClusterCommands
                     "ERR CLUSTER RESET is not supported; use 'shardstore ctl remove' to remove a node") with
                     { Categories = Administration },
                 CommandSpec.Help("cluster", "COUNTKEYSINSLOT <slot>", "GETKEYSINSLOT <slot> <count>", "INFO",
-                    "KEYSLOT <key>", "LINKS", "MYID", "NODES", "REPLICAS <node-id>", "SHARDS", "SLOTS"),
+                    "KEYSLOT <key>", "LINKS", "MYID", "NODES", "REPLICAS <node-id>", "SHARDS", "SLOTS",
+                    "SLOT-STATS SLOTSRANGE <start> <end> | ORDERBY <metric> [LIMIT <count>] [ASC|DESC]"),
             ],
         },
     ];

@@ -1,0 +1,102 @@
+using System.Text.Json.Serialization.Metadata;
+using Microsoft.AspNetCore.Http;
+using ShardStore.Node.Admin.Access;
+using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Server.Commands;
+using ShardStore.Node.Telemetry;
+using ShardStore.Node.Users;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Admin.Endpoints;
+
+/// <summary>The hottest and the biggest keys. The node that is asked merges its own with those of all other nodes,
+/// which it asks on behalf of the same user.</summary>
+internal sealed class KeyEndpoints(AdminContext context)
+{
+    private const int LimitDefault = 20;
+
+    /// <summary>Shorter than the time for which the asking node waits.</summary>
+    private static readonly TimeSpan s_scanPatience = TimeSpan.FromMilliseconds(500);
+
+    public async Task HotAsync(HttpContext http)
+    {
+        var limit = LimitOf(http);
+        var reading = await context.ReadAsync(http.RequestAborted);
+        var (others, missing) = await AskOthersAsync(http, reading, AdminJson.Default.HotKeysView);
+        var own = context.Source.HotKeys(limit).Select(key => new HotKeyView
+        {
+            Key = ViewOf(key.Name, http, reading),
+            Node = reading.NameOf(reading.SelfNode),
+            ReadsPerSecond = key.ReadsPerSecond,
+            WritesPerSecond = key.WritesPerSecond,
+            Share = key.Share,
+        });
+        var keys = own.Concat(others.SelectMany(view => view.Keys))
+            .OrderByDescending(key => key.ReadsPerSecond + key.WritesPerSecond).Take(limit);
+        await AdminContext.WriteAsync(
+            http,
+            new HotKeysView { WindowSeconds = HotKeySampler.WindowSeconds, Keys = [.. keys], MissingNodes = missing },
+            AdminJson.Default.HotKeysView);
+    }
+
+    public async Task BigAsync(HttpContext http)
+    {
+        var limit = LimitOf(http);
+        var reading = await context.ReadAsync(http.RequestAborted);
+        var self = reading.NameOf(reading.SelfNode);
+        var scan = context.Source.InventoryAsync();
+        var asking = AskOthersAsync(http, reading, AdminJson.Default.BigKeysView);
+        var isScanned = await Task.WhenAny(scan, Task.Delay(s_scanPatience, http.RequestAborted)) == scan;
+        var (others, missing) = await asking;
+        var own = (isScanned ? (await scan).Biggest : []).Take(limit).Select(
+            key => new BigKeyView { Key = ViewOf(key.Name, http, reading), Node = self, Bytes = key.Bytes });
+        var keys = own.Concat(others.SelectMany(view => view.Keys)).OrderByDescending(key => key.Bytes).Take(limit);
+        var merged = new BigKeysView
+        {
+            Keys = [.. keys],
+            ScanningNodes = [.. others.SelectMany(view => view.ScanningNodes).Concat(isScanned ? [] : [self]).Order()],
+            MissingNodes = missing,
+        };
+        await AdminContext.WriteAsync(http, merged, AdminJson.Default.BigKeysView);
+    }
+
+    private static int LimitOf(HttpContext http)
+    {
+        Query.Only(http, "limit");
+        return (int)Query.Number(http, "limit", LimitDefault, (1, KeyInventory.BigKeysMax));
+    }
+
+    private async Task<(T[] Answers, string[] Missing)> AskOthersAsync<T>(
+        HttpContext http, ClusterReading reading, JsonTypeInfo<T> type)
+        where T : class
+    {
+        if (http.Request.Headers.ContainsKey(ControllerRelay.Header))
+            return ([], []);
+        var asked = await Task.WhenAll(reading.View.Nodes.Where(node => node.Number != reading.SelfNode).Select(
+            async node => (node.Name, Answer: reading.IsDown(node.Number)
+                ? null : await context.Relay.ReadAsync(http, node, type))));
+        return ([.. asked.Select(node => node.Answer).OfType<T>()],
+            [.. asked.Where(node => node.Answer is null).Select(node => node.Name)]);
+    }
+
+    private KeyView ViewOf(KeyName name, HttpContext http, ClusterReading reading) => new()
+    {
+        Name = MayRead(Caller.Of(http)!, name) ? name.ToText() : null,
+        IsTruncated = name.IsTruncated,
+        Slot = name.Slot,
+        Shard = reading.View.Map.ShardOfSlot(name.Slot)?.Id ?? 0,
+    };
+
+    /// <summary>A pattern cannot be checked against a truncated name. A backup contains every key anyway.</summary>
+    private bool MayRead(Caller caller, KeyName name)
+    {
+        var accounts = context.Source.Users.Accounts;
+        if ((caller.IsProven ? accounts.Find(caller.Name) : accounts.Open) is not { IsOn: true, Rights: var rights })
+            return false;
+        var get = new RespArguments();
+        get.Add("get"u8);
+        get.Add(name.Bytes.Span);
+        return rights.AdminRoles.HasFlag(AdminRoles.Backup)
+            || (!name.IsTruncated && rights.Check(AllCommands.Table.Find(get[0])!, get.List).IsNone);
+    }
+}

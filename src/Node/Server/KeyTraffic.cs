@@ -1,0 +1,82 @@
+using System.Diagnostics;
+using ShardStore.Node.Requests;
+using ShardStore.Node.Routing;
+using ShardStore.Node.Sockets;
+using ShardStore.Node.Telemetry;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Server;
+
+/// <summary>The load that this node's clients cause, by slot and by key. Each loop counts in memory of its own, without
+/// locks or atomic operations.</summary>
+public sealed class KeyTraffic
+{
+    private readonly LoopTraffic?[] _loops = new LoopTraffic?[NodeOptions.LoopsMax];
+
+    /// <summary>The totals since the node started or since CONFIG RESETSTAT. Any thread.</summary>
+    public SlotTraffic OfSlot(int slot)
+    {
+        var (ticks, bytesIn, bytesOut) = (0L, 0L, 0L);
+        foreach (var loop in _loops)
+        {
+            if (loop?.Slots[slot] is { } each)
+                (ticks, bytesIn, bytesOut) = (ticks + each.CpuTicks, bytesIn + each.BytesIn, bytesOut + each.BytesOut);
+        }
+        return new SlotTraffic((long)(ticks * (1e6 / Stopwatch.Frequency)), bytesIn, bytesOut);
+    }
+
+    /// <summary>Any thread.</summary>
+    public IReadOnlyList<HotKey> HotKeys(int countMax)
+    {
+        var counts = new HotKeyCounts();
+        foreach (var loop in _loops)
+            loop?.Keys.AddTo(counts, ServerState.NowMicros());
+        return counts.Hottest(countMax);
+    }
+
+    /// <summary>Called on the connection's loop for a request that was answered without an error.</summary>
+    internal void Add(ClientRequest request, long nowMicros)
+    {
+        var loop = _loops[EventLoop.CurrentIndex] ??= new LoopTraffic();
+        loop.Keys.Add(request, nowMicros);
+        if (request.Slot < 0)
+            return;
+        ref var slot = ref loop.Slots[request.Slot];
+        slot.CpuTicks += request.CpuTicks;
+        slot.BytesIn += EncodedBytes(request.Arguments.List);
+        slot.BytesOut += request.Reply.Length;
+    }
+
+    internal void Reset()
+    {
+        foreach (var loop in _loops)
+            Array.Clear(loop?.Slots ?? []);
+    }
+
+    /// <summary>The size of a command as an array of bulk strings.</summary>
+    private static long EncodedBytes(ArgumentList arguments)
+    {
+        long bytes = LineBytes(arguments.Count) + arguments.Bytes.Length;
+        for (var i = 0; i < arguments.Count; i++)
+            bytes += LineBytes(arguments.LengthOf(i)) + "\r\n".Length;
+        return bytes;
+    }
+
+    private static int LineBytes(int number)
+    {
+        var bytes = "$0\r\n".Length;
+        for (; number >= 10; number /= 10)
+            bytes++;
+        return bytes;
+    }
+
+    private sealed class LoopTraffic
+    {
+        public (long CpuTicks, long BytesIn, long BytesOut)[] Slots { get; } =
+            new (long, long, long)[ShardMap.SlotCount];
+
+        public HotKeySampler Keys { get; } = new(Random.Shared.Next());
+    }
+}
+
+public readonly record struct SlotTraffic(long CpuMicros, long BytesIn, long BytesOut);
