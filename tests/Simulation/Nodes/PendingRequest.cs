@@ -32,6 +32,7 @@ public sealed class PendingRequest(SimulatedWorld world, string[] words, bool fr
         var arguments = request.Arguments.List;
         request.Spec = ShardCommands.Table.Resolve(arguments)!;
         request.ReadOnlyConnection = fromReplica;
+        request.Level = core.Routing.Map.Level;
         if (ShardTarget.Find(core.Routing.Map, request.Spec, arguments, out var target) is { } error)
         {
             request.Fail(error);
