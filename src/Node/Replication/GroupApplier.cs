@@ -42,9 +42,6 @@ public sealed class GroupApplier
     /// <summary>Entries are waiting for nothing but time in a turn.</summary>
     public bool CanContinue => _entries.Count > 0 && !IsBusy && _fetches == 0;
 
-    /// <summary>Entry payloads applied, for checkpoints and telemetry.</summary>
-    public long AppliedBytes { get; private set; }
-
     public void Add(List<LogEntry> committed)
     {
         foreach (var entry in committed)
@@ -155,7 +152,6 @@ public sealed class GroupApplier
         }
         else if ((pieces = _parts.Add(entry.Index.Value, entry.Payload)) is null)
         {
-            AppliedBytes += entry.Payload.Length;
             OnApplied(entry, isComplete: false);
             return;
         }
@@ -220,7 +216,6 @@ public sealed class GroupApplier
             ExceptionDispatchInfo.Throw(failure);
         else
             waiting?.OnOver();
-        AppliedBytes += entry.Payload.Length;
         OnApplied(entry);
     }
 
