@@ -7,8 +7,8 @@ using ShardStore.Resp;
 
 namespace ShardStore.Node.Server;
 
-/// <summary>The load that this node's clients cause, by slot and by key. Each loop counts in memory of its own, without
-/// locks or atomic operations.</summary>
+/// <summary>The load that this node's clients cause, by slot and by key. Each loop counts in memory of its own, so
+/// the loops do not contend with each other.</summary>
 public sealed class KeyTraffic
 {
     private readonly LoopTraffic?[] _loops = new LoopTraffic?[NodeOptions.LoopsMax];

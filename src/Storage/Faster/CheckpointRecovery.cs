@@ -38,7 +38,7 @@ internal static class CheckpointRecovery
         log.Memory.OnRestored();
     }
 
-    // A start is over before tiered compilation would optimize these loops.
+    // Recovery finishes before tiered compilation would optimize these loops.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static void AddRecords(ShardLog log, Span<byte> bytes, long address, bool isKept)
     {

@@ -17,7 +17,7 @@ public static class Crc32C
 
     public static uint Finish(uint running) => ~running;
 
-    // Precompiled code would make a call for every eight bytes, and a start verifies all data.
+    // Precompiled code would make a call for every eight bytes, and recovery verifies all stored data.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static uint Append(uint running, ReadOnlySpan<byte> bytes)
     {

@@ -8,7 +8,7 @@ namespace ShardStore.Storage.Files;
 /// </summary>
 internal sealed class DirectAppender(SafeFileHandle file, DirectWriter writer)
 {
-    /// <summary>The metadata costs little beside a longer record, and the zeros double what is written.</summary>
+    /// <summary>For a longer record, writing the zeros would cost more than updating the metadata.</summary>
     private const int RecordBytesMax = 32 << 10;
 
     private const int ZerosAheadBytes = 256 << 10;
