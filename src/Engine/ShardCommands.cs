@@ -21,5 +21,19 @@ public static class ShardCommands
         _ => spec.Has(CommandFlags.DenyOutOfMemory | CommandFlags.Internal),
     };
 
+    /// <summary>Whether a command, which has been validated, uses only keys of a range.</summary>
+    public static bool StaysIn(ShardRange range, ArgumentList arguments)
+    {
+        var spec = Table.Unwrap(Table.Resolve(arguments)!, ref arguments);
+        if (spec is null || spec.Name == ExecCommand.Name)
+            return spec is null || ExecCommand.StaysIn(range, arguments);
+        foreach (var (index, _) in spec.KeysOf(arguments))
+        {
+            if (!range.Holds(HashSlot.Of(arguments[index])))
+                return false;
+        }
+        return spec.Scope != CommandScope.Node || range is { FirstSlot: 0, LastSlot: HashSlot.Count - 1 };
+    }
+
     private static bool MayGrow(ArgumentList arguments) => MayGrow(Table.Resolve(arguments), arguments);
 }

@@ -6,7 +6,7 @@ public enum KeySpace : byte
 {
     /// <summary>What clients see.</summary>
     User = 1,
-    /// <summary>The session table that makes retried writes apply once.</summary>
+    /// <summary>The session table that makes retried writes apply once, and the state of the shard itself.</summary>
     Session = 2,
 }
 
@@ -39,8 +39,7 @@ public interface IKeyValueStore : IRecordReader, IDisposable
     /// <summary>A way in for another thread, until the next <see cref="Clear"/> or the store's end.</summary>
     IStoreReader OpenReader();
 
-    /// <summary>Inserts or replaces. <paramref name="sequence"/> is the Raft index of the entry, never smaller than
-    /// any before.</summary>
+    /// <summary>Inserts or replaces. <paramref name="sequence"/> is the version of the record.</summary>
     void Put(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence);
 
     /// <summary>False when there was nothing to delete.</summary>

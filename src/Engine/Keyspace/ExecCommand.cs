@@ -74,6 +74,18 @@ public static class ExecCommand
         return false;
     }
 
+    /// <summary>Whether all keys that the transaction watches or uses lie in a range.</summary>
+    internal static bool StaysIn(ShardRange range, ArgumentList arguments)
+    {
+        var at = 1;
+        for (var left = TakeNumber(arguments, ref at); left > 0; left--, at += 2)
+        {
+            if (!range.Holds(HashSlot.Of(arguments[at])))
+                return false;
+        }
+        return !Any(arguments, command => !ShardCommands.StaysIn(range, command));
+    }
+
     private static bool WatchesHold(ShardContext context, ArgumentList arguments, ref int at)
     {
         var holds = true;

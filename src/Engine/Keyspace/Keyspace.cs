@@ -13,6 +13,9 @@ public sealed class Keyspace(IKeyValueStore store) : KeyReader(store)
     /// <summary>Receives keyspace notifications, unless it is null.</summary>
     public IKeyEvents? Events { get; internal set; }
 
+    /// <summary>Receives every change while the shard is being copied for a split or merge.</summary>
+    public IRecordMirror? Mirror { get; internal set; }
+
     /// <summary>The version that writes get. It never decreases.</summary>
     public ulong Version { get; internal set; }
 
@@ -24,23 +27,39 @@ public sealed class Keyspace(IKeyValueStore store) : KeyReader(store)
         Put(key, value, expireAtMs, countsAsNew: true);
 
     public void PutSession(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs) =>
-        Store.Put(KeySpace.Session, key, value, expireAtMs, Version);
+        PutRecord(KeySpace.Session, key, value, expireAtMs);
 
     /// <summary>Returns false if the key did not exist or had expired. Its record is removed in any case.</summary>
     public bool Delete(ReadOnlySpan<byte> key)
     {
         var existed = TryRead(key);
         NotifyOfPrevious(key, isWritten: false);
-        Store.Delete(KeySpace.User, key, Version);
+        DeleteRecord(KeySpace.User, key);
         return existed;
     }
 
-    public void Clear() => Store.Clear(Version);
+    public void Clear()
+    {
+        Store.Clear(Version);
+        Mirror?.Clear();
+    }
+
+    internal void DeleteRecord(KeySpace space, ReadOnlySpan<byte> key)
+    {
+        Store.Delete(space, key, Version);
+        Mirror?.Delete(space, key);
+    }
+
+    private void PutRecord(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs)
+    {
+        Store.Put(space, key, value, expireAtMs, Version);
+        Mirror?.Put(space, key, value, expireAtMs, Version);
+    }
 
     private void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, bool countsAsNew)
     {
         NotifyOfPrevious(key, isWritten: true, countsAsNew);
-        Store.Put(KeySpace.User, key, value, expireAtMs, Version);
+        PutRecord(KeySpace.User, key, value, expireAtMs);
     }
 
     /// <summary>A key that has expired but still has its record would get no event once it is overwritten.</summary>

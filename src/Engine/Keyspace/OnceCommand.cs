@@ -30,6 +30,9 @@ public static class OnceCommand
     internal static CommandSpec Row =>
         new("shardstore.once", -6, Flags, Summary) { InnerAt = FirstInner, OnShard = Once };
 
+    /// <summary>The number of the last request in a session's record.</summary>
+    internal static ulong NumberOf(ReadOnlySpan<byte> session) => BinaryPrimitives.ReadUInt64LittleEndian(session[2..]);
+
     private static void Once(ShardContext context, ArgumentList arguments)
     {
         var inner = arguments.Slice(FirstInner);
@@ -61,7 +64,7 @@ public static class OnceCommand
     private static bool IsNew(ShardContext context, ulong number)
     {
         var session = context.Keys.Record.Value;
-        var last = BinaryPrimitives.ReadUInt64LittleEndian(session[2..]);
+        var last = NumberOf(session);
         if (number > last)
             return true;
         if (number < last)

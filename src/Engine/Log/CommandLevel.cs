@@ -11,6 +11,7 @@ public static class CommandLevel
     /// <summary>Users, and reasons for vetoes.</summary>
     public const int Release11 = 2;
 
-    /// <summary>The replica count, maintenance, hibernation, and moves that repair or even out the placement.</summary>
+    /// <summary>The replica count, maintenance, hibernation, splits and merges, and moves that repair or even out the
+    /// placement.</summary>
     public const int Release12 = 3;
 }

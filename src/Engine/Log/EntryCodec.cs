@@ -13,6 +13,12 @@ public enum ShardEntryKind : byte
     /// <summary>A piece of a large entry. See <see cref="EntryParts"/>.</summary>
     Part = 3,
 
+    /// <summary>Ends a shard that a split or merge replaces. See <see cref="ShardLifecycle"/>.</summary>
+    Seal = 4,
+
+    /// <summary>Starts a shard that a split or merge has created.</summary>
+    Open = 5,
+
     /// <summary>Changes nothing. The replicas record their content hashes at its index.</summary>
     Marker = 0xFE,
 }

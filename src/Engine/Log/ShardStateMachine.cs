@@ -30,14 +30,22 @@ public sealed class ShardStateMachine
     /// <param name="store">The replica's records.</param>
     /// <param name="clockMs">Of the checkpoint the store was opened from; 0 for a new one.</param>
     /// <param name="seed">Should differ for each replica and start, so that their SCAN cursors differ.</param>
-    public ShardStateMachine(IKeyValueStore store, long clockMs = 0, int seed = 0)
+    /// <param name="startsClosed">A split or merge created the shard, so its log alone does not give its content.
+    /// </param>
+    public ShardStateMachine(IKeyValueStore store, long clockMs = 0, int seed = 0, bool startsClosed = false)
     {
+        Lifecycle = new ShardLifecycle(store, startsClosed);
         Store = store;
         ClockMs = clockMs;
         _context = new ShardContext(new Keyspace(store), seed, ValueBytesMax);
     }
 
     public IKeyValueStore Store { get; }
+
+    public ShardLifecycle Lifecycle { get; }
+
+    /// <inheritdoc cref="Keyspace.Mirror"/>
+    public IRecordMirror? Mirror { get => _context.Keys.Mirror; set => _context.Keys.Mirror = value; }
 
     /// <summary>Receives the keyspace notifications of the entries that this replica proposed.</summary>
     public IKeyEvents? Events { get; set; }
@@ -66,14 +74,21 @@ public sealed class ShardStateMachine
     /// <summary>Executes an entry's commands in order. On the leader that proposed it <paramref name="waiting"/> holds
     /// the requests it was encoded from, reads included, and gets the replies; the caller completes them. False when
     /// <paramref name="isOutOfTime"/> was true after one of them: the next call, with the same entry, goes
-    /// on.</summary>
+    /// on. A shard that is not serving ignores commands, and gives them no replies.</summary>
     public bool Apply(
         ulong index, ReadOnlySpan<byte> payload, IReadOnlyList<Invocation>? waiting, Func<bool>? isOutOfTime = null)
     {
+        var kind = EntryCodec.KindOf(payload);
+        if (kind == ShardEntryKind.Open)
+            ClockMs = Math.Max(ClockMs, Lifecycle.Open(index, payload));
+        if (kind == ShardEntryKind.Seal)
+            Lifecycle.Seal(index, payload, VersionAt(index));
+        if (kind == ShardEntryKind.Open || !Lifecycle.IsServing)
+            return true;
         var reader = new EntryReader(index, payload);
         ClockMs = Math.Max(ClockMs, reader.ClockMs);
         _context.Keys.NowMs = ClockMs;
-        _context.Keys.Version = index << OrdinalBits;
+        _context.Keys.Version = VersionAt(index);
         // Only the node that proposed it tells: once, and after a majority has it.
         _context.Keys.Events = waiting is null ? null : Events;
         var isWhole = reader.Kind == ShardEntryKind.Expiry
@@ -85,6 +100,8 @@ public sealed class ShardStateMachine
         _context.ReleaseBuffers();
         return true;
     }
+
+    private ulong VersionAt(ulong index) => Lifecycle.VersionBase + (index << OrdinalBits);
 
     private bool ApplyCommands(
         ref EntryReader reader, ulong index, IReadOnlyList<Invocation>? waiting, Func<bool>? isOutOfTime)
@@ -109,7 +126,7 @@ public sealed class ShardStateMachine
             var spec = ShardCommands.Table.Resolve(arguments);
             if (spec is not { RunsOnShard: true } || !spec.TakesCount(arguments.Count))
                 reader.Throw($"contains a command that this node does not know: {RespErrorText.Show(arguments[0])}");
-            _context.Keys.Version = (index << OrdinalBits) | (uint)i;
+            _context.Keys.Version = VersionAt(index) + (uint)i;
             _context.Level = reader.Level;
             _context.Reply = ReplyFor(waiting, next++, protocol);
             _context.Failure = null;
@@ -175,7 +192,7 @@ public sealed class ShardStateMachine
         var keys = _context.Keys;
         if (!Store.TryRead(space, key, keys.Record) || !keys.IsExpired(keys.Record.ExpireAtMs))
             return;
-        Store.Delete(space, key, keys.Version);
+        keys.DeleteRecord(space, key);
         if (space == KeySpace.User)
             keys.Events?.NotifyExpired(key);
     }

@@ -35,7 +35,8 @@ internal sealed class KeyPrefetch(IBackground background, ReplicaGroup group)
     /// <summary>The same for a log entry.</summary>
     public void Examine(ulong index, ReadOnlySpan<byte> payload)
     {
-        if (_examined >= KeysMax || EntryCodec.KindOf(payload) is null or ShardEntryKind.Marker or ShardEntryKind.Part)
+        if (_examined >= KeysMax
+            || EntryCodec.KindOf(payload) is not (ShardEntryKind.Commands or ShardEntryKind.Expiry))
             return;
         var entry = new EntryReader(index, payload);
         for (var i = 0; i < entry.Count && _examined < KeysMax; i++)

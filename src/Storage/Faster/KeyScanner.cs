@@ -108,6 +108,10 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
         _keysLeft--;
         RecordHeader header = record.ReadHeader(log.Directory);
         RecordStamp stamp = header.Stamp;
-        visitor.VisitKey(stamp.Space, record.Key[1..], header.ValueBytes, stamp.ExpireAtMs, stamp.Sequence);
+        ReadOnlySpan<byte> key = record.Key[1..];
+        if (header.Format == RecordCodec.FormatWhole)
+            visitor.Visit(stamp.Space, key, record.Value[RecordCodec.HeaderBytes..], stamp.ExpireAtMs, stamp.Sequence);
+        else
+            visitor.VisitKey(stamp.Space, key, header.ValueBytes, stamp.ExpireAtMs, stamp.Sequence);
     }
 }

@@ -1,0 +1,60 @@
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>Writes the batches of one or two parents into the store of a closed shard. The result depends only on what
+/// the parents hold in the end, and not on how their batches interleave, so all replicas reach the same content.
+/// </summary>
+public sealed class CopyImport(IKeyValueStore store, int parents) : IRecordMirror
+{
+    private readonly long[] _keys = new long[parents];
+
+    // Both parents of a merge may know a session, and either may forget it while the copy runs.
+    private readonly Dictionary<string, Session?[]> _sessions = [];
+    private int _parent;
+
+    /// <summary>The number of clients' keys that have come from a parent and still exist.</summary>
+    public long KeysFrom(int parent) => _keys[parent];
+
+    public void Import(int parent, RecordBatch batch)
+    {
+        var before = store.KeyCount;
+        _parent = parent;
+        batch.MoveTo(this);
+        _keys[parent] += store.KeyCount - before;
+    }
+
+    void IRecordMirror.Put(
+        KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
+    {
+        if (space == KeySpace.Session && parents > 1)
+            Merge(key, new Session(value.ToArray(), expireAtMs, sequence));
+        else
+            store.Put(space, key, value, expireAtMs, sequence);
+    }
+
+    void IRecordMirror.Delete(KeySpace space, ReadOnlySpan<byte> key)
+    {
+        if (space == KeySpace.Session && parents > 1)
+            Merge(key, null);
+        else
+            store.Delete(space, key, sequence: 0);
+    }
+
+    void IRecordMirror.Clear() => throw new InvalidOperationException("A batch never clears a store.");
+
+    /// <summary>Keeps the session with the higher request number: only the last request can still be retried.</summary>
+    private void Merge(ReadOnlySpan<byte> key, Session? session)
+    {
+        var name = Convert.ToHexString(key);
+        if (!_sessions.TryGetValue(name, out var known))
+            _sessions[name] = known = new Session?[parents];
+        known[_parent] = session;
+        if (known.OfType<Session>().MaxBy(each => OnceCommand.NumberOf(each.Value)) is { } newest)
+            store.Put(KeySpace.Session, key, newest.Value, newest.ExpireAtMs, newest.Sequence);
+        else
+            store.Delete(KeySpace.Session, key, sequence: 0);
+    }
+
+    private sealed record Session(byte[] Value, long ExpireAtMs, ulong Sequence);
+}

@@ -1,0 +1,71 @@
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>Collects the records of a slot range from a store that is being written. It scans the store in steps, and
+/// must be told of every change in between. Replaying its batches in order then gives exactly the range's records.
+/// Used by whichever thread uses the store.</summary>
+public sealed class CopyScan(IKeyValueStore store, ShardRange range) : IRecordMirror, IRecordVisitor
+{
+    private readonly List<(KeySpace Space, byte[] Key)> _unread = [];
+    private readonly RecordBuffer _record = new();
+    private RecordBatch _batch = new();
+    private RecordBatch _spare = new();
+    private KeyCursor _cursor;
+
+    public bool IsScanned { get; private set; }
+
+    /// <summary>The store was cleared. In a merge that affects only a part of the child, so the copy starts again.
+    /// </summary>
+    public bool IsOutdated { get; private set; }
+
+    public int PendingBytes => _batch.Bytes;
+
+    public void Step(int keysMax)
+    {
+        _cursor = store.ScanKeys(_cursor, keysMax, this);
+        foreach (var (space, key) in _unread)
+        {
+            if (store.TryRead(space, key, _record))
+                _batch.Put(space, key, _record.Value, _record.ExpireAtMs, _record.Sequence);
+        }
+        _unread.Clear();
+        _record.Release();
+        IsScanned = _cursor == default;
+    }
+
+    /// <summary>Hands over what is pending. The batch must have been imported before the next call.</summary>
+    public RecordBatch Take()
+    {
+        (_batch, _spare) = (_spare, _batch);
+        return _spare;
+    }
+
+    public void Put(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
+    {
+        if (Wants(space, key))
+            _batch.Put(space, key, value, expireAtMs, sequence);
+    }
+
+    public void Delete(KeySpace space, ReadOnlySpan<byte> key)
+    {
+        if (Wants(space, key))
+            _batch.Delete(space, key);
+    }
+
+    public void Clear() => IsOutdated = true;
+
+    void IRecordVisitor.Visit(
+        KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence) =>
+        Put(space, key, value, expireAtMs, sequence);
+
+    void IRecordVisitor.VisitKey(
+        KeySpace space, ReadOnlySpan<byte> key, int valueBytes, long expireAtMs, ulong sequence)
+    {
+        if (Wants(space, key))
+            _unread.Add((space, key.ToArray()));
+    }
+
+    private bool Wants(KeySpace space, ReadOnlySpan<byte> key) =>
+        RecordSlots.Of(space, key) is var slot && (slot == RecordSlots.Every || range.Holds(slot));
+}

@@ -1,0 +1,22 @@
+using ShardStore.Resp;
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>Decides which of the shards of a split a record belongs to.</summary>
+public static class RecordSlots
+{
+    /// <summary>The record belongs to every child, because a retried write may go to any of them.</summary>
+    public const int Every = -1;
+
+    /// <summary>The record describes the shard itself, and stays behind.</summary>
+    public const int None = -2;
+
+    /// <summary>The record's slot, <see cref="Every"/> or <see cref="None"/>.</summary>
+    public static int Of(KeySpace space, ReadOnlySpan<byte> key) => space switch
+    {
+        KeySpace.User => HashSlot.Of(key),
+        KeySpace.Session => key.SequenceEqual(ShardLifecycle.Key) ? None : Every,
+        _ => throw new ArgumentOutOfRangeException(nameof(space), space, "The key space has no rule for splits."),
+    };
+}
