@@ -14,6 +14,13 @@ public sealed record Decision
     /// <summary>Most urgent first; equal ones by shard, then target.</summary>
     public ImmutableArray<Recommendation> Recommendations { get; init; } = [];
 
+    /// <summary>Proposed splits and merges, most urgent first. At most one is due. The caller decides whether it
+    /// starts.</summary>
+    public ImmutableArray<ReshardProposal> Reshards { get; init; } = [];
+
+    /// <summary>Changes to the spreading of reads that are due now.</summary>
+    public ImmutableArray<ReadSpread> ReadSpreads { get; init; } = [];
+
     public ImmutableArray<Advice> Advice { get; init; } = [];
 
     /// <summary>One per node, by id, with moves in flight counted as done and none of the proposed ones.</summary>

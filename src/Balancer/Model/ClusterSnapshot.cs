@@ -16,6 +16,10 @@ public sealed record ClusterSnapshot
     /// </summary>
     public ImmutableArray<ShardId> VetoedShards { get; init; } = [];
 
+    /// <summary>Shards that are being split or merged. They make no move of any kind, and no other split or merge is
+    /// due while any is listed.</summary>
+    public ImmutableArray<ShardId> Resharding { get; init; } = [];
+
     /// <summary>The number of voters that each shard should have, as far as there are nodes for them. With 0, every
     /// shard keeps the number it has.</summary>
     public int ReplicaCount { get; init; }

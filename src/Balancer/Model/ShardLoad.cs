@@ -48,5 +48,8 @@ public sealed record ShardLoad
     /// <summary>The moves that evening out must not undo; see <see cref="DeliberateMove"/>.</summary>
     public ImmutableArray<DeliberateMove> DeliberateMoves { get; init; } = [];
 
+    /// <summary>Null if the shard must never be split or merged, nor its reads spread.</summary>
+    public ShardLayout? Layout { get; init; }
+
     internal double PresentOps => LatelyOpsPerSecond ?? Demand.OpsPerSecond;
 }

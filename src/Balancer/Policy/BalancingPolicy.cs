@@ -47,6 +47,10 @@ public sealed record BalancingPolicy
     /// it does anything.</summary>
     public LearningMode Learning { get; init; } = LearningMode.Shadow;
 
+    /// <summary>Whether shards are split and merged. Null stands for the cluster's own default, which the node fills
+    /// in before it calls the planner. The planner treats null as off.</summary>
+    public SplitMode? Splits { get; init; }
+
     public ObjectiveWeights Weights { get; init; } = new();
     public TriggerRules Triggers { get; init; } = new();
     public MoveLimits Limits { get; init; } = new();

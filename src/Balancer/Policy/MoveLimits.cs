@@ -44,6 +44,10 @@ public sealed record MoveLimits
     /// seconds. Default 300, which outlasts a reboot. Range 0–604,800.</summary>
     public double RepairAfterSeconds { get; init; } = 300;
 
+    /// <summary>A larger shard is split, because it would take too long to move or repair. Unit: bytes. Default 16 GB.
+    /// Range 1 MB–10 TB.</summary>
+    public double ShardBytesMax { get; init; } = 16e9;
+
     // Without effect. Stored documents have them, and programs that read one expect them.
     public double GapFractionMax { get; init; } = 0.5;
     public double LeaderFloor { get; init; } = 0.005;

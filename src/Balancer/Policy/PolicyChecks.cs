@@ -29,6 +29,7 @@ public static class PolicyChecks
         new("$.limits.expirySeconds", 1, 3600, "seconds", p => p.Limits.ExpirySeconds),
         new("$.limits.rowsMax", 1, 1000, "rows", p => p.Limits.RowsMax),
         new("$.limits.repairAfterSeconds", 0, 604_800, "seconds", p => p.Limits.RepairAfterSeconds),
+        new("$.limits.shardBytesMax", 1e6, 1e13, "bytes", p => p.Limits.ShardBytesMax),
     ];
 
     /// <summary>Fields that are read, checked and written back, and change nothing.</summary>
@@ -70,6 +71,8 @@ public static class PolicyChecks
             throw new PolicyException(
                 "$.execution", $"{policy.Execution} is not allowed; use advise, approve or automatic");
         }
+        if (policy.Splits is { } splits && !Enum.IsDefined(splits))
+            throw new PolicyException("$.splits", $"{splits} is not allowed; use off, approve or automatic");
         if (policy.Preset is { } preset)
             PolicyPresets.Of(preset);
         foreach (var range in Numbers.Concat(Retired))

@@ -141,6 +141,7 @@ public static class PolicyDocument
         "$.mode" => Words<BalancerMode>(),
         "$.execution" => Words<ExecutionMode>(),
         "$.learning" => Words<LearningMode>(),
+        "$.splits" => Words<SplitMode>(),
         _ => "",
     };
 

@@ -36,6 +36,11 @@ internal sealed class Round
             Keep(kept);
         foreach (var running in snapshot.InFlight.Sort((a, b) => a.Shard.CompareTo(b.Shard)))
             AddInFlight(running);
+        foreach (var id in snapshot.Resharding)
+        {
+            if (State.TryShard(id, out var shard))
+                _moving.Add(shard);
+        }
         Harm = new NodeHarm(State, Policy);
         Worth = new ActionWorth(this);
     }
