@@ -23,12 +23,19 @@ public static class Planner
             .Where(node => outlooks[node].Worst.BreachMsAct is not null && recommender.IsBelieved(node)).ToList();
         recommender.Plan();
         ImmutableArray<Recommendation> rows = [.. recommender.Ranked()];
+        var reshards = ReshardPlan.Of(round, recommender);
+        // An operator need not be asked to divide a shard that the balancer is about to split.
+        var advice = endangered.SelectMany(node => AdviceRules.For(round, node, outlooks[node].Worst, rows))
+            .Where(advice => snapshot.Policy.Splits != SplitMode.Automatic
+                || !reshards.Any(split => split.Cause == ReshardCause.Overload && split.Shards[0] == advice.Shard));
         return new Decision
         {
             Strategy = snapshot.Policy.Mode.ToString().ToLowerInvariant(),
             PolicyVersion = snapshot.Policy.Version,
             Recommendations = rows,
-            Advice = [.. endangered.SelectMany(node => AdviceRules.For(round, node, outlooks[node].Worst, rows))],
+            Reshards = reshards,
+            ReadSpreads = new ReadSpreading(round).Changes(recommender),
+            Advice = [.. advice],
             Outlooks = outlooks,
             Rejections = round.Refusals!.Counts(),
             Refusals = round.Refusals.OfShards(round.IsMoving),
@@ -53,5 +60,16 @@ public static class Planner
         var recommender = new Recommender(new Round(snapshot, nowMs, seed, parts, isExplained: false));
         recommender.Plan();
         return recommender.Ranked().Where(row => row.ExecuteAtMs <= nowMs);
+    }
+
+    /// <summary>The same, and the split or merge that starts now, if there is one.</summary>
+    internal static (IEnumerable<Recommendation> Moves, ReshardProposal? Reshard) DueWithReshard(
+        ClusterSnapshot snapshot, long nowMs, ulong seed, PredictiveParts parts)
+    {
+        var round = new Round(snapshot, nowMs, seed, parts, isExplained: false);
+        var recommender = new Recommender(round);
+        recommender.Plan();
+        return (recommender.Ranked().Where(row => row.ExecuteAtMs <= nowMs),
+            ReshardPlan.Of(round, recommender).FirstOrDefault(proposal => proposal.StartMs <= nowMs));
     }
 }

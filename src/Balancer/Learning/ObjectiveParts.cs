@@ -24,6 +24,9 @@ public readonly record struct ObjectiveParts(double Overload, double Latency, do
 
     public const double PointsPerTransfer = 1;
 
+    /// <summary>The standing cost of one more Raft group, charged once when a split adds it.</summary>
+    public const double PointsPerShard = 10;
+
     /// <summary>What was undone was for nothing, and so was undoing it.</summary>
     public const double PointsPerReversal = 60;
 
@@ -46,8 +49,8 @@ public readonly record struct ObjectiveParts(double Overload, double Latency, do
 
     public static ObjectiveParts Of(SimulationScore score) => new(
         score.BreachSeconds, score.SlowSeconds,
-        EffortOf(score.BytesMoved, score.LeaderTransfers, score.Reversals)
-            + (PointsPerNodeHour * score.NodeHours));
+        EffortOf(score.BytesMoved + score.BytesResharded, score.LeaderTransfers, score.Reversals)
+            + (PointsPerNodeHour * score.NodeHours) + (PointsPerShard * score.ShardsAdded));
 
     public static double EffortOf(double bytes, int transfers, int reversals) =>
         (PointsPerGigabyte * bytes / 1e9) + (PointsPerTransfer * transfers) + (PointsPerReversal * reversals);

@@ -73,6 +73,9 @@ internal sealed class ActionWorth
     /// <summary>Unit: points a second.</summary>
     public double TransferRent { get; }
 
+    /// <summary>What one point of effort counts under the policy.</summary>
+    public double EffortWeight => _effort;
+
     /// <summary>What a node is expected to cost, in the unit of <see cref="PlannedAction.Worth"/>.</summary>
     public double HarmOf(int node) => Mean(_round.Harm.Of(node));
 

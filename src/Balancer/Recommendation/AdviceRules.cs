@@ -44,6 +44,7 @@ internal static class AdviceRules
 
         Advice Of(AdviceKind what, ShardId? whose, double ops) => new(
             what, outlook.Node, whose, ops,
-            Explanations.ForAdvice(what, state.NameOf(node), outlook.Resource, whose, ops));
+            (whose is null ? null : ReshardExplanations.ForHotSlot(state.Shards[shard], state.NameOf(node), ops))
+                ?? Explanations.ForAdvice(what, state.NameOf(node), outlook.Resource, whose, ops));
     }
 }

@@ -76,7 +76,7 @@ internal static class Explanations
                 : $"{deed}, in exchange for a replica of the less busy shard {state.IdOf(back.Shard)},";
     }
 
-    private static string Percent(double fraction, int decimals = 0) =>
+    public static string Percent(double fraction, int decimals = 0) =>
         (fraction * 100).ToString($"F{decimals}", CultureInfo.InvariantCulture) + " %";
 
     private static string Minutes(long ms) => ms < 120_000 ? $"{ms / 1000} s" : $"{ms / 60_000} min";

@@ -22,7 +22,10 @@ internal sealed class Recommender(Round round)
     public IEnumerable<Recommendation> Ranked() => _rows.OrderByDescending(row => row.Urgency.Score)
         .ThenBy(row => row.SwappedFor is { } other && other < row.Shard ? other : row.Shard).ThenBy(row => row.Shard);
 
-    private bool IsOn => round.Policy.Mode != BalancerMode.Off && round.Policy.Weights.Availability > 0;
+    /// <summary>Every move that was planned, whether it starts now or later.</summary>
+    public List<MoveCandidate> Moves { get; } = [];
+
+    public bool IsOn => round.Policy.Mode != BalancerMode.Off && round.Policy.Weights.Availability > 0;
 
     private bool IsAutomatic => round.Policy.Execution == ExecutionMode.Automatic;
 
@@ -122,6 +125,9 @@ internal sealed class Recommender(Round round)
             action = action with { Start = 0 };
         var rows = action.Start == 0 || round.Refusals is not null ? RowBuilder.Build(round, action) : [];
         _rows.AddRange(rows);
+        Moves.Add(action.Away);
+        if (action.Back is { } back)
+            Moves.Add(back);
         _room -= action.Moves;
         round.Take(action, startsNow: mayStart && rows.Length > 0 && rows[0].ExecuteAtMs <= round.NowMs);
     }

@@ -69,6 +69,9 @@ internal sealed class Round
     /// end of that, since it changes what is even.</summary>
     public bool IsRearranging { get; private set; }
 
+    /// <summary>A round at the same time for another snapshot, without explanations.</summary>
+    public Round With(ClusterSnapshot snapshot) => new(snapshot, NowMs, _seed, Parts, isExplained: false);
+
     public bool HasKept(int shard) => _keptShards.Contains(shard);
 
     /// <summary>Whether a move of the shard off this node was proposed before.</summary>

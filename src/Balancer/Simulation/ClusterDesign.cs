@@ -23,6 +23,10 @@ public sealed record ClusterDesign
     /// <summary>The replicas that each shard should have; with 0, those that it has at first.</summary>
     public int ReplicaCount { get; init; }
 
+    /// <summary>The slots of each shard, whose loads are drawn from the seed. With 0, no shard is ever split, whatever
+    /// the policy says: a model of a real cluster must not invent its slots.</summary>
+    public int SlotsPerShard { get; init; }
+
     /// <summary>What one node can send, and at the same time receive. Unit: bytes/s.</summary>
     public double LinkBytesPerSecond { get; init; } = 125e6;
 

@@ -10,6 +10,8 @@ public static class ClusterDraw
     /// <summary>Cores of a node, as far as the demand's own unit allows: it is scaled to that.</summary>
     public const double NodeCores = 4;
 
+    private const int Slots = 16_384;
+
     private const double ReadCpuSeconds = 25e-6;
     private const double WriteCpuSeconds = 60e-6;
     private const double FollowerWriteCpuSeconds = 35e-6;
@@ -68,6 +70,7 @@ public static class ClusterDraw
             Zones = rules.Zones == 1 ? []
                 : [.. Enumerable.Range(0, rules.Nodes).Select(node => $"z{Zone(rules, node)}")],
             Shards = shards,
+            SlotsPerShard = Math.Max(1, Slots / shards.Length),
             Placement = Deal(demand.Shards, rules, seed),
         };
     }

@@ -94,7 +94,7 @@ internal sealed class ClusterGauge(ClusterDesign design, SimulatedPlacement plac
         var shards = new ShardLoad[ops.Length];
         for (var shard = 0; shard < shards.Length; shard++)
         {
-            var traits = design.Shards[shard];
+            var traits = placement.Traits(shard);
             var draw = SeededDraw.Mix(~design.Seed, shard, tick);
             shards[shard] = new ShardLoad
             {
@@ -110,6 +110,6 @@ internal sealed class ClusterGauge(ClusterDesign design, SimulatedPlacement plac
             };
         }
 
-        return ImmutableCollectionsMarshal.AsImmutableArray(shards);
+        return ImmutableCollectionsMarshal.AsImmutableArray(shards).RemoveAll(shard => shard.Replicas.IsEmpty);
     }
 }

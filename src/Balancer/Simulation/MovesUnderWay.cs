@@ -45,10 +45,12 @@ internal sealed class MovesUnderWay(ClusterDesign design, BalancingPolicy policy
     /// <summary>Kept as long as any rule of the policy asks for it.</summary>
     public ImmutableArray<FinishedMove> Finished => [.. _finished];
 
-    public void Start(Recommendation row, double opsPerSecond, long nowMs)
+    public void Start(Recommendation row, double opsPerSecond, long nowMs) =>
+        Start(row, design.Shards[row.Shard.Value - 1], opsPerSecond, nowMs);
+
+    public void Start(Recommendation row, ShardTraits traits, double opsPerSecond, long nowMs)
     {
         var isReplica = row.Kind.CopiesData();
-        var traits = design.Shards[row.Shard.Value - 1];
         _running.Add(new Transfer
         {
             Move = new MoveInFlight(row.Shard, row.From, row.To, row.Kind, nowMs) { Cause = row.Cause },

@@ -27,7 +27,7 @@ internal sealed class NodeLoads(ClusterDesign design)
             // Nobody can write to a shard that nobody leads.
             if (placement.Leader(shard) is var leader && leader != SimulatedPlacement.NoNode)
             {
-                Add(design.Shards[shard], ops[shard], placement.Replicas(shard).AsSpan(), leader, placement);
+                Add(placement.Traits(shard), ops[shard], placement.Replicas(shard).AsSpan(), leader, placement);
             }
         }
     }

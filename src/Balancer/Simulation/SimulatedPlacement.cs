@@ -8,25 +8,26 @@ internal sealed class SimulatedPlacement
 {
     public const int NoNode = -1;
 
-    private readonly ImmutableArray<ShardReplica>[] _replicas;
-    private readonly int[] _leader;
+    private readonly List<ShardTraits> _traits;
+    private readonly List<ImmutableArray<ShardReplica>> _replicas;
+    private readonly List<int> _leader;
     private readonly NodeState[] _states;
     private readonly bool[] _isLeaving;
     private readonly int[] _held;
     private readonly double[] _silentSeconds;
-    private readonly ImmutableArray<DeliberateMove>[] _deliberate;
+    private readonly List<ImmutableArray<DeliberateMove>> _deliberate;
 
     public SimulatedPlacement(ClusterDesign design)
     {
-        _replicas = Array.ConvertAll(
-            design.Placement, nodes => ImmutableArray.Create(Array.ConvertAll(nodes, Replica)));
-        _leader = Array.ConvertAll(design.Placement, nodes => nodes[0]);
+        _traits = [.. design.Shards];
+        _replicas = [.. design.Placement.Select(nodes => ImmutableArray.Create(Array.ConvertAll(nodes, Replica)))];
+        _leader = [.. design.Placement.Select(nodes => nodes[0])];
         _states = new NodeState[design.Nodes];
         Array.Fill(_states, NodeState.Active);
         _isLeaving = new bool[design.Nodes];
         _held = new int[design.Nodes];
         _silentSeconds = new double[design.Nodes];
-        _deliberate = Array.ConvertAll(_leader, _ => ImmutableArray<DeliberateMove>.Empty);
+        _deliberate = _leader.ConvertAll(_ => ImmutableArray<DeliberateMove>.Empty);
         foreach (var node in design.Placement.SelectMany(nodes => nodes))
         {
             _held[node]++;
@@ -35,6 +36,9 @@ internal sealed class SimulatedPlacement
 
     public bool AnyLeaving { get; private set; }
 
+    public ShardTraits Traits(int shard) => _traits[shard];
+
+    /// <summary>Empty for a shard that a split or merge has retired.</summary>
     public ImmutableArray<ShardReplica> Replicas(int shard) => _replicas[shard];
 
     /// <summary>Or <see cref="NoNode"/> while no replica is up.</summary>
@@ -80,7 +84,7 @@ internal sealed class SimulatedPlacement
                 break;
         }
 
-        for (var shard = 0; shard < _leader.Length; shard++)
+        for (var shard = 0; shard < _leader.Count; shard++)
         {
             if (_leader[shard] == NoNode || !IsUp(_leader[shard]))
             {
@@ -120,6 +124,30 @@ internal sealed class SimulatedPlacement
         _deliberate[shard] = DeliberateMove.After(_deliberate[shard], ended, movesLeader);
         _leader[shard] = movesLeader ? to : _leader[shard];
         return true;
+    }
+
+    /// <summary>Adds a shard with the next index, on the same nodes as another and with the same leader.</summary>
+    public void AddLike(int shard, ShardTraits traits)
+    {
+        _traits.Add(traits);
+        _replicas.Add(_replicas[shard]);
+        _leader.Add(_leader[shard]);
+        _deliberate.Add([]);
+        CountHeld(shard, 1);
+    }
+
+    public void Retire(int shard)
+    {
+        CountHeld(shard, -1);
+        (_replicas[shard], _leader[shard]) = ([], NoNode);
+    }
+
+    private void CountHeld(int shard, int by)
+    {
+        foreach (var replica in _replicas[shard])
+        {
+            _held[replica.Node.Value - 1] += by;
+        }
     }
 
     private int Elected(int shard)

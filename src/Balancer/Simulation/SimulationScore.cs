@@ -13,6 +13,17 @@ public sealed record SimulationScore
 
     public required int LeaderTransfers { get; init; }
 
+    /// <summary>Splits that have finished.</summary>
+    public int Splits { get; init; }
+
+    public int Merges { get; init; }
+
+    /// <summary>The number of shards that splits added.</summary>
+    public int ShardsAdded { get; init; }
+
+    /// <summary>The bytes that splits and merges copied, summed over all replicas.</summary>
+    public double BytesResharded { get; init; }
+
     /// <summary>Of both kinds: a node that they needed was lost.</summary>
     public required int FailedMoves { get; init; }
 

@@ -1,3 +1,4 @@
+using ShardStore.Balancer;
 using ShardStore.Balancer.Simulation;
 
 namespace ShardStore.Cli.Simulate;
@@ -7,6 +8,9 @@ internal sealed record SimulateFigure(string Name, string Title, string Meaning,
 {
     /// <summary>Whether a sum over traces says anything.</summary>
     public bool Adds { get; init; } = true;
+
+    /// <summary>Whether it is always 0 unless the policy splits shards automatically.</summary>
+    public bool NeedsSplits { get; init; }
 
     public int Digits { get; init; }
 
@@ -43,5 +47,13 @@ internal sealed record SimulateFigure(string Name, string Title, string Meaning,
             Adds = false,
             Digits = 2,
         },
+        new("splits", "splits", "shards that were split", score => score.Splits) { NeedsSplits = true },
+        new("merges", "merges", "pairs of shards that were merged", score => score.Merges) { NeedsSplits = true },
+        new("bytes_resharded", "GiB resharded", "data copied by splits and merges, summed over all replicas",
+            score => score.BytesResharded) { NeedsSplits = true, Digits = 1, Unit = 1 << 30 },
     ];
+
+    /// <summary>The figures to report. They are the first of <see cref="All"/>, so their places are the same.</summary>
+    public static IReadOnlyList<SimulateFigure> Shown(BalancingPolicy policy) =>
+        [.. All.TakeWhile(figure => !figure.NeedsSplits || policy.Splits == SplitMode.Automatic)];
 }

@@ -13,6 +13,7 @@ internal static class SimulateJson
     public static string Of(SimulateOutcome outcome, SimulateOptions options)
     {
         var medians = StrategyScores.Medians(outcome.Results);
+        var figures = SimulateFigure.Shown(options.Policy);
         var document = new JsonObject
         {
             ["replicas"] = options.Rules.Replicas,
@@ -27,9 +28,9 @@ internal static class SimulateJson
             ["seeds"] = Texts(options.Seeds.Select(seed => JsonValue.Create(seed))),
             ["notes"] = Texts(outcome.Notes.Select(note => JsonValue.Create(note))),
             ["left_out"] = Texts(outcome.LeftOut.Select(reason => JsonValue.Create(reason))),
-            ["results"] = new JsonArray([.. outcome.Results.Select(Result)]),
-            ["medians"] = new JsonArray([.. medians.Select(Scores)]),
-            ["totals"] = new JsonArray([.. StrategyScores.Totals(medians).Select(Scores)]),
+            ["results"] = new JsonArray([.. outcome.Results.Select(result => Result(result, figures))]),
+            ["medians"] = new JsonArray([.. medians.Select(scores => Scores(scores, figures))]),
+            ["totals"] = new JsonArray([.. StrategyScores.Totals(medians).Select(scores => Scores(scores, figures))]),
         };
         return document.ToJsonString(IndentedJson.Options);
     }
@@ -40,7 +41,7 @@ internal static class SimulateJson
 
     private static JsonArray Texts(IEnumerable<JsonNode?> values) => new([.. values]);
 
-    private static JsonObject Result(NamedResult named)
+    private static JsonObject Result(NamedResult named, IReadOnlyList<SimulateFigure> figures)
     {
         var json = new JsonObject
         {
@@ -49,16 +50,16 @@ internal static class SimulateJson
             ["seed"] = named.Seed,
             ["nodes"] = named.Result.Nodes.Count,
         };
-        foreach (var figure in SimulateFigure.All)
+        foreach (var figure in figures)
             json[figure.Name] = EvaluateJson.Number(figure.Of(named.Result.Score));
         return json;
     }
 
-    private static JsonObject Scores(StrategyScores scores)
+    private static JsonObject Scores(StrategyScores scores, IReadOnlyList<SimulateFigure> figures)
     {
         var json = new JsonObject { ["trace"] = scores.Trace, ["strategy"] = Word(scores.Strategy) };
-        for (var i = 0; i < SimulateFigure.All.Count; i++)
-            json[SimulateFigure.All[i].Name] = EvaluateJson.Number(scores.Figures[i]);
+        for (var i = 0; i < figures.Count; i++)
+            json[figures[i].Name] = EvaluateJson.Number(scores.Figures[i]);
         return json;
     }
 }

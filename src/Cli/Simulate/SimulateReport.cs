@@ -19,11 +19,12 @@ internal static class SimulateReport
         var lines = SimulateTables.Lines(outcome);
         foreach (var reason in outcome.Notes.Concat(outcome.LeftOut.Select(reason => "Left out: " + reason)))
             page.Append($"<p class='soft'>{Escape(reason)}</p>\n");
-        AddTable(page, lines);
+        var figures = SimulateFigure.Shown(options.Policy);
+        AddTable(page, lines, figures);
         foreach (var trace in outcome.Results.Select(named => named.Trace).Distinct())
             AddTrace(page, outcome, trace, options.Policy.Triggers.Threshold);
         page.Append("<h2>How to read it</h2>\n<dl>\n");
-        foreach (var figure in SimulateFigure.All)
+        foreach (var figure in figures)
             page.Append($"<dt>{figure.Title}</dt><dd>{Escape(figure.Meaning)}</dd>\n");
         page.Append(
             "<dt>timelines</dt><dd>For the first seed, with one row per node. Darker is busier, orange is above the ")
@@ -33,18 +34,19 @@ internal static class SimulateReport
         return page.Append("</dl>\n</body></html>\n").ToString();
     }
 
-    private static void AddTable(StringBuilder page, IReadOnlyList<StrategyScores> lines)
+    private static void AddTable(
+        StringBuilder page, IReadOnlyList<StrategyScores> lines, IReadOnlyList<SimulateFigure> figures)
     {
         page.Append("<div class='scroll'><table><thead><tr><th>trace</th><th>balancer</th><th>vs. reactive</th>");
-        foreach (var figure in SimulateFigure.All)
+        foreach (var figure in figures)
             page.Append($"<th title='{Escape(figure.Meaning)}'>{figure.Title}</th>");
         page.Append("</tr></thead><tbody>\n");
         foreach (var scores in lines)
         {
             page.Append($"<tr><td>{Escape(scores.Trace)}</td><td>{SimulateJson.Word(scores.Strategy)}</td>")
                 .Append($"<td>{SimulateTables.AgainstReactive(scores, lines)}</td>");
-            for (var i = 0; i < SimulateFigure.All.Count; i++)
-                page.Append($"<td>{SimulateTables.Text(SimulateFigure.All[i], scores.Figures[i])}</td>");
+            for (var i = 0; i < figures.Count; i++)
+                page.Append($"<td>{SimulateTables.Text(figures[i], scores.Figures[i])}</td>");
             page.Append("</tr>\n");
         }
         page.Append("</tbody></table></div>\n");

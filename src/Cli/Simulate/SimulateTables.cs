@@ -17,7 +17,7 @@ internal static class SimulateTables
         foreach (var reason in outcome.LeftOut)
             output.WriteLine("left out: " + reason);
         output.WriteLine(Title(outcome, options));
-        screen.Write(TableOf(Lines(outcome)));
+        screen.Write(TableOf(Lines(outcome), SimulateFigure.Shown(options.Policy)));
     }
 
     /// <summary>What was simulated, in one sentence.</summary>
@@ -64,10 +64,10 @@ internal static class SimulateTables
         return (100 * change).ToString("+0;-0;0", CultureInfo.InvariantCulture) + " %";
     }
 
-    private static FittedTable TableOf(IReadOnlyList<StrategyScores> lines)
+    private static FittedTable TableOf(IReadOnlyList<StrategyScores> lines, IReadOnlyList<SimulateFigure> figures)
     {
         var table = new FittedTable(
-            ["trace", "balancer", "vs. reactive>", .. SimulateFigure.All.Select(figure => figure.Title + ">")])
+            ["trace", "balancer", "vs. reactive>", .. figures.Select(figure => figure.Title + ">")])
         {
             Keys = 2,
         };
@@ -77,7 +77,7 @@ internal static class SimulateTables
             [
                 Screen.Text(scores.Trace), Screen.Text(SimulateJson.Word(scores.Strategy)),
                 Screen.Text(AgainstReactive(scores, lines)),
-                .. SimulateFigure.All.Select((figure, i) => Screen.Text(Text(figure, scores.Figures[i]))),
+                .. figures.Select((figure, i) => Screen.Text(Text(figure, scores.Figures[i]))),
             ]);
         }
         return table;
