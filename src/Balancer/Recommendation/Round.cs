@@ -36,6 +36,11 @@ internal sealed class Round
             Keep(kept);
         foreach (var running in snapshot.InFlight.Sort((a, b) => a.Shard.CompareTo(b.Shard)))
             AddInFlight(running);
+        foreach (var id in snapshot.Resharding)
+        {
+            if (State.TryShard(id, out var shard))
+                _moving.Add(shard);
+        }
         Harm = new NodeHarm(State, Policy);
         Worth = new ActionWorth(this);
     }
@@ -63,6 +68,9 @@ internal sealed class Round
     /// <summary>Whether replicas are being repaired, added, removed, spread or drained. Evening them out waits for the
     /// end of that, since it changes what is even.</summary>
     public bool IsRearranging { get; private set; }
+
+    /// <summary>A round at the same time for another snapshot, without explanations.</summary>
+    public Round With(ClusterSnapshot snapshot) => new(snapshot, NowMs, _seed, Parts, isExplained: false);
 
     public bool HasKept(int shard) => _keptShards.Contains(shard);
 
