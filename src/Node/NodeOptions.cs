@@ -19,6 +19,8 @@ public sealed record NodeOptions
 {
     public const int LoopsMax = 64;
 
+    public const int DefaultShards = 48;
+
     /// <summary>Unique and for ever the same; stored with the data, and a directory refuses another id.</summary>
     public required string Id { get; init; }
 
@@ -89,6 +91,8 @@ public sealed record NodeOptions
     /// <summary>Steps after which load tends to repeat itself; 1: never. A replay that runs faster than the clock says
     /// how long its day is.</summary>
     public required int ForecastSeasonSteps { get; init; }
+
+    public long ForecastSeasonMs => 1000L * ForecastStepSeconds * ForecastSeasonSteps;
 
     /// <summary>Who decides on moves.</summary>
     public required BalancerMode Balancer { get; init; }

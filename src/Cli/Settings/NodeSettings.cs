@@ -66,8 +66,8 @@ public static class NodeSettings
     { DefaultWords = "none", Alias = "enter" });
 
     // 48 divides evenly among 2, 3, 4, 6 and 8 nodes, and leaves each something to give away.
-    public static readonly Setting<int> Shards = Whole("shards", "shards", 48, (1, 4096),
-        "Number of shards. It is fixed when the cluster is bootstrapped.");
+    public static readonly Setting<int> Shards = Whole("shards", "shards", NodeOptions.DefaultShards, (1, 4096),
+        "Initial number of shards. If it is set, shards are split only after approval.");
 
     // Three survive the loss of one; seven is where every write waits for too many disks.
     public static readonly Setting<int> Replicas = Whole("replicas", "replicas", 3, (1, 7),

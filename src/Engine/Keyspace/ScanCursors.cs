@@ -12,8 +12,11 @@ public sealed class ScanCursors
     /// <summary>Bits of a token.</summary>
     public const int TokenBits = 39;
 
+    /// <summary>No token has this bit, so the caller may use it.</summary>
+    public const ulong UnusedBit = 1UL << (TokenBits - TagBits - 1);
+
     private const int TagBits = 16;
-    private const ulong NumberMask = (1UL << (TokenBits - TagBits)) - 1;
+    private const ulong NumberMask = UnusedBit - 1;
 
     // Grows with use, because most shards are never scanned.
     private readonly Dictionary<ulong, (ulong Number, KeyCursor Cursor)> _kept = [];

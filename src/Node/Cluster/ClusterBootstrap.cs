@@ -24,6 +24,10 @@ public sealed class ClusterBootstrap(
     private long? _leadingSinceMicros;
     private long _nextMicros;
     private bool _isProposing;
+    private bool _hasBootstrapped;
+
+    /// <summary>Nobody chose the number of shards, so a cluster that this node creates may change it.</summary>
+    public bool SplitsByDefault { get; init; }
 
     /// <summary>The initial nodes that this node has no connection to, while there is no cluster yet.</summary>
     public IEnumerable<int> Awaited => meta.State.Cluster is null
@@ -36,7 +40,10 @@ public sealed class ClusterBootstrap(
     {
         if (_isProposing || nowMicros < _nextMicros)
             return;
-        if (meta.State.Cluster is { } cluster)
+        if (_hasBootstrapped && SplitsByDefault && meta.State.Cluster is { SplitsByDefault: false }
+            && meta.State.Level >= CommandLevel.Release12)
+            Propose(new EnableSplits());
+        else if (meta.State.Cluster is { } cluster)
             RecordReplicaCount(cluster);
         else if (meta.IsLeader)
             Create(nowMicros);
@@ -87,6 +94,10 @@ public sealed class ClusterBootstrap(
     {
         _isProposing = true;
         _nextMicros = host.NowMicros + RetryMicros;
-        meta.Propose(proposal, _ => _isProposing = false);
+        meta.Propose(proposal, result =>
+        {
+            _isProposing = false;
+            _hasBootstrapped |= proposal is FoundCluster && result.Ok;
+        });
     }
 }

@@ -1,12 +1,13 @@
 using ShardStore.Engine;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
+using ShardStore.Node.Telemetry;
 
 namespace ShardStore.Node.Cluster;
 
 /// <summary>Answers what other nodes ask of this one. On the first loop; what is asked about a shard is answered on the
 /// loop of that shard.</summary>
-public sealed class ControlHandler(ReplicaHosts hosts, MetaGroup meta, string zone)
+public sealed class ControlHandler(ReplicaHosts hosts, MetaGroup meta, string zone, SlotHistory slots)
 {
     public void Handle(ControlRequest request, Action<ControlReply> done)
     {
@@ -28,6 +29,11 @@ public sealed class ControlHandler(ReplicaHosts hosts, MetaGroup meta, string zo
         if (request.Kind == ControlKind.UsersVersion)
         {
             done(new ControlReply { Id = request.Id, Ok = true, Index = (ulong)(meta.State.Users?.Version ?? 0) });
+            return;
+        }
+        if (request.Kind is ControlKind.LoadBySlot or ControlKind.LoadByHour)
+        {
+            done(SlotLoadQuery.Answer(request, slots));
             return;
         }
         var host = hosts.Of((ulong)request.Shard);

@@ -34,6 +34,16 @@ public enum ControlKind : byte
     /// <summary>The version of the users that the node has applied, as the reply's index. Since release 1.2.0.
     /// </summary>
     UsersVersion = 12,
+
+    /// <summary>How far the replica of a new shard is; for any replica.</summary>
+    CopyStatus = 13,
+
+    /// <summary>Seal the shard in favor of <see cref="ControlRequest.Ranges"/>; for its leader.</summary>
+    Seal = 14,
+
+    /// <summary>The two questions of <see cref="SlotLoadQuery"/>; for any node.</summary>
+    LoadBySlot = 15,
+    LoadByHour = 16,
 }
 
 /// <summary>What one node asks of another, rarely: JSON on the bulk channel.</summary>
@@ -49,6 +59,7 @@ public sealed record ControlRequest
     public ulong Remove { get; init; }
     public MetaCommand? Command { get; init; }
     public byte[][] Arguments { get; init; } = [];
+    public Engine.ShardRange[] Ranges { get; init; } = [];
 
     /// <summary>Of the command's first key; -1 for one about the whole shard.</summary>
     public int Slot { get; init; } = -1;
@@ -81,6 +92,7 @@ public sealed record ControlReply
     public string Error { get; init; } = "";
     public MetaResult? Meta { get; init; }
     public ShardStatus? Status { get; init; }
+    public Replication.CopyStatus? Copy { get; init; }
     public ulong Index { get; init; }
     public ulong Hash { get; init; }
     public byte[] Reply { get; init; } = [];

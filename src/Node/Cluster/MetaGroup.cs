@@ -43,6 +43,9 @@ public sealed class MetaGroup(
         Migrations = [.. State.Migrations.Values.Where(
             (migration, at) => !migration.IsOver || at >= State.Migrations.Count - EndedShown)],
         RecordedMigrations = [.. State.Migrations.Values],
+        Reshards = State.Reshards,
+        FoundingShards = State.FoundingShards,
+        SplitsByDefault = State.Cluster?.SplitsByDefault ?? false,
         ReplicaCount = State.ReplicaCount,
         Level = State.Level,
         Events = [.. State.Events.Values],

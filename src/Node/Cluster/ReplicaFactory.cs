@@ -25,7 +25,7 @@ public sealed class ReplicaFactory(ReplicaHost host)
         };
         var store = OpenFresh(identity);
         host.Pump.Batch.SetState(identity.Group, identity.ToState(start.HardState).Encode());
-        Attach(identity, new ShardReplica(shard.Id, store, 0, host.Events), start, new Term(0));
+        Attach(identity, MachineOf(identity, store, clockMs: 0), start, new Term(0));
     }
 
     /// <summary>The meta group's replica, new or recovered.</summary>
@@ -76,8 +76,15 @@ public sealed class ReplicaFactory(ReplicaHost host)
             ExceptionDispatchInfo.Throw(failures.InnerExceptions[0]);
         }
         foreach (var (identity, (store, start, term, clockMs)) in identities.Zip(recovered))
-            Attach(identity, new ShardReplica((int)identity.Group, store, clockMs, host.Events), start, term);
+            Attach(identity, MachineOf(identity, store, clockMs), start, term);
     }
+
+    /// <summary>A founder that the bootstrap did not create comes from a split or merge. Any other replica of such a
+    /// shard starts from a checkpoint, which is open.</summary>
+    private ShardReplica MachineOf(ReplicaIdentity identity, IKeyValueStore store, long clockMs) => new(
+        (int)identity.Group, store, clockMs, host.Events,
+        startsClosed: BootstrapLayout.IncarnationOf(identity.Replica) != BootstrapLayout.FirstIncarnation
+            && !CheckedConfiguration.Decode(identity.Directory, identity.FoundingConfiguration.Span).Voters.IsEmpty);
 
     private ReplicaGroup Attach(
         ReplicaIdentity identity, IGroupMachine machine, RaftStart start, Term appliedTerm, bool isCopied = false)

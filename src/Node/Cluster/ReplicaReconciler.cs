@@ -41,7 +41,7 @@ public sealed class ReplicaReconciler
         if (!_pending || !_meta.Record.IsCurrent)
             return false;
         _pending = false;
-        var hasRemoved = false;
+        var hasRemoved = RemoveReplaced();
         foreach (var (id, shard) in _meta.Record.Shards)
         {
             if (!_host.IsFor((ulong)id) || ReferenceEquals(_reconciled.GetValueOrDefault(id), shard))
@@ -51,6 +51,23 @@ public sealed class ReplicaReconciler
                 break;
         }
         return hasRemoved;
+    }
+
+    /// <summary>Removes the parents of a split or merge that is done, and the children of one that has failed.
+    /// </summary>
+    private bool RemoveReplaced()
+    {
+        var record = _meta.Record;
+        if (record.LastShard == record.Shards.Count)
+            return false;
+        var gone = _host.Groups.Where(group => group.Shard is { ShardId: var id } && id <= record.LastShard
+            && !record.Shards.ContainsKey(id)).ToList();
+        foreach (var group in gone)
+        {
+            _reconciled.Remove((int)group.Id);
+            _host.Remove(group);
+        }
+        return gone.Count > 0;
     }
 
     private bool Reconcile(ShardRecord shard)

@@ -105,7 +105,10 @@ public sealed class RoutingPublisher : IClusterView
             }
             led.Sort();
             Led = led.ToImmutable();
-            Map = new ShardMap(replicated.Epoch, replicated.ClusterId, nodes, shards.ToImmutable());
+            Map = new ShardMap(replicated.Epoch, replicated.ClusterId, nodes, shards.ToImmutable())
+            {
+                Retired = replicated.Retired,
+            };
         }
 
         /// <summary>As the meta group has it.</summary>
@@ -129,7 +132,10 @@ internal sealed class ShardsLeft
     {
         _first = hosts.First;
         foreach (var host in hosts.All)
+        {
             host.LeadershipChanged += Note;
+            host.GroupRemoved += Note;
+        }
     }
 
     public IEnumerable<int> Within(TimeSpan time) => _ledUntilMicros
@@ -140,7 +146,7 @@ internal sealed class ShardsLeft
     {
         if (group.Id == BootstrapLayout.MetaGroup)
             return;
-        if (group.Raft.Role == RaftRole.Leader)
+        if (group.Raft.Role == RaftRole.Leader && !group.Stopped)
             _ledUntilMicros[(int)group.Id] = long.MaxValue;
         else if (_ledUntilMicros.TryGetValue((int)group.Id, out var until) && until == long.MaxValue)
             _ledUntilMicros[(int)group.Id] = _first.NowMicros;

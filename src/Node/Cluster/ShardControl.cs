@@ -23,6 +23,8 @@ public sealed class ShardControl(ReplicaHost host)
         }
         if (request.Kind == ControlKind.HashAt)
             HashAt(group, request, done);
+        else if (request.Kind == ControlKind.CopyStatus)
+            ReportCopy(group, request, done);
         else if (group.Raft.Role != RaftRole.Leader)
             done(ControlPlane.Failure(request.Id, $"shard {request.Shard} is not led by this node"));
         else
@@ -54,6 +56,10 @@ public sealed class ShardControl(ReplicaHost host)
                     group, new ReplicaId(request.Replica), new LogIndex(request.Index));
                 done(new ControlReply { Id = request.Id, Ok = refusal is null, Error = refusal ?? "" });
                 break;
+            case ControlKind.Seal when request.Ranges is [_, ..]:
+                host.Requests.Shard(request.Shard)?.Seal([.. request.Ranges]);
+                done(new ControlReply { Id = request.Id, Ok = true });
+                break;
             case ControlKind.Execute:
                 new ControlExecution(host, request, done).Start();
                 break;
@@ -61,6 +67,25 @@ public sealed class ShardControl(ReplicaHost host)
                 done(ControlPlane.Failure(request.Id, $"unknown request {request.Kind}"));
                 break;
         }
+    }
+
+    private void ReportCopy(ReplicaGroup group, ControlRequest request, Action<ControlReply> done)
+    {
+        var isSound = host.Damage.IsSound(group);
+        var status = new CopyStatus
+        {
+            IsCaughtUp = isSound && group.CopyIn is { IsCaughtUp: true },
+            IsOpen = !group.IsClosed,
+            IsDurable = isSound && !group.IsClosed && group.Checkpoints.Checkpointed.Value > 0,
+            LacksDiskSpace = host.Space.IsLow || group.CopyIn is { LacksDiskSpace: true },
+            Bytes = group.Machine.Store.LiveBytes,
+        };
+        var reply = new ControlReply { Id = request.Id, Ok = true, Copy = status };
+        // A restart finds the checkpoint only if the log names its directory.
+        if (status.IsDurable)
+            host.Pump.WhenDurable(() => done(reply));
+        else
+            done(reply);
     }
 
     private static void MarkHash(ReplicaGroup group, ControlRequest request, Action<ControlReply> done)

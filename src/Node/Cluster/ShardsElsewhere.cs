@@ -34,7 +34,13 @@ public sealed class ShardsElsewhere(IClock clock, IClusterView cluster, ControlP
             request.Fail(RequestDispatcher.ClusterDown);
             return;
         }
-        if (cluster.Map.Shard(request.ShardId)?.LeaderNode is not (> 0 and var leader))
+        var map = cluster.Map;
+        if (map.Retired.ContainsKey(request.ShardId))
+        {
+            request.Fail(ReplacedShards.ErrorFor(map.Successors(request.ShardId).Select(shard => shard.Range)));
+            return;
+        }
+        if (map.Shard(request.ShardId)?.LeaderNode is not (> 0 and var leader))
         {
             _waiting.Enqueue(waiting);
             return;

@@ -5,7 +5,7 @@ namespace ShardStore.Node.Cluster;
 
 /// <summary>What the meta group says of the shards, as all loops of a node read it. Empty until the cluster is founded.
 /// </summary>
-/// <param name="Shards">By id.</param>
+/// <param name="Shards">By id, including those of a split or merge that are not in the slot map.</param>
 /// <param name="Moving">Ids of those in a migration.</param>
 /// <param name="NextReplica">Replicas with lower numbers have existed.</param>
 public sealed record ShardsOnRecord(
@@ -26,13 +26,22 @@ public sealed record ShardsOnRecord(
     /// <summary>The <see cref="CommandLevel"/> that all members have reached.</summary>
     public int Level { get; init; }
 
+    /// <summary>The split or merge in progress.</summary>
+    public ReshardRecord? Reshard { get; init; }
+
+    /// <summary>A shard up to this id that is not on record is gone for good.</summary>
+    public int LastShard { get; init; }
+
     public static ShardsOnRecord Of(MetaState state, int node) => state.Cluster is not { } cluster
         ? None
         : new ShardsOnRecord(
-            state.Shards, [.. state.ActiveMigrations.Select(migration => migration.Shard)], cluster.NextReplica)
+            state.Shards.SetItems(state.Reshards.Unmapped),
+            [.. state.ActiveMigrations.Select(migration => migration.Shard)], cluster.NextReplica)
         {
             NodeName = state.Nodes.GetValueOrDefault(node)?.Name ?? "",
             Nodes = state.Nodes.ToImmutableDictionary(),
             Level = state.Level,
+            Reshard = state.Reshards.Active,
+            LastShard = state.LastShard,
         };
 }

@@ -22,6 +22,9 @@ public sealed record EventFields(string Type)
     [JsonIgnore(Condition = WhenWritingNull)]
     public EventMove? Move { get; init; }
 
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public EventReshard? Reshard { get; init; }
+
     /// <summary>One recommendation, or both halves of a swap.</summary>
     [JsonIgnore(Condition = WhenWritingDefault)]
     public ImmutableList<long>? Recommendations { get; init; }
@@ -87,6 +90,9 @@ public sealed record EventFields(string Type)
 /// <summary>A move between two node numbers. <paramref name="SwappedFor"/> is the other shard of a swap, or 0.
 /// </summary>
 public sealed record EventMove(MoveKind Kind, int Shard, int From, int To, int SwappedFor = 0);
+
+/// <summary>A split has one parent, and a merge has one child.</summary>
+public sealed record EventReshard(long Id, ImmutableList<int> Parents, ImmutableList<int> Children);
 
 /// <summary>The totals after an overload event, so that the newest event is enough to continue counting.</summary>
 public sealed record OverloadCounts(long SinceMs, int Avoided, int Foreseen, int Missed, int InVain);

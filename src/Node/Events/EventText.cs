@@ -23,6 +23,11 @@ internal static class EventText
         MigrationStarted => $"Migration m{data.Migration} started{To(data.Move, names)}{Detail(data, names)}",
         MigrationDone => $"Migration m{data.Migration} {Completed(data.Move, names)}{Detail(data, names)}",
         MigrationFailed => $"Migration m{data.Migration} failed{To(data.Move, names)}{Detail(data, names)}",
+        ReshardStarted => $"Started to {Reshard(data.Reshard!, "split", "merge")}{Detail(data, names)}",
+        ReshardSwitched => Reshard(data.Reshard!, "Split", "Merged"),
+        ReshardFailed => $"Failed to {Reshard(data.Reshard!, "split", "merge")}{Detail(data, names)}",
+        ReadsSpread => $"Spread the reads of shard {data.Replica!.Shard} over its replicas{Detail(data, names)}",
+        ReadsReturned => $"Returned the reads of shard {data.Replica!.Shard} to its leader{Detail(data, names)}",
         RecommendationApproved => $"Approved {Recommendations(data)}{To(data.Move, names)}",
         ApprovalExpired =>
             $"The approval of {Recommendations(data)}{To(data.Move, names)} expired before the move started",
@@ -122,6 +127,11 @@ internal static class EventText
             + $"{names.Of(move.From)} to {names.Of(move.To)}"
             + (move.SwappedFor > 0 ? $" in a swap with shard {move.SwappedFor}" : ""),
     };
+
+    private static string Reshard(EventReshard reshard, string split, string merge) => reshard.Parents.Count == 1
+        ? $"{split} shard {reshard.Parents[0]} into shards {string.Join(", ", reshard.Children.SkipLast(1))} and "
+            + reshard.Children[^1]
+        : $"{merge} shards {string.Join(" and ", reshard.Parents)} into shard {reshard.Children[0]}";
 
     private static string Recommendations(EventFields data) =>
         $"recommendation{(data.Recommendations!.Count > 1 ? "s" : "")} {string.Join(" and ", data.Recommendations)}";

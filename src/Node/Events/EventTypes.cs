@@ -13,6 +13,11 @@ public static class EventTypes
     public const string MigrationStarted = "migrationStarted";
     public const string MigrationDone = "migrationDone";
     public const string MigrationFailed = "migrationFailed";
+    public const string ReshardStarted = "reshardStarted";
+    public const string ReshardSwitched = "reshardSwitched";
+    public const string ReshardFailed = "reshardFailed";
+    public const string ReadsSpread = "readsSpread";
+    public const string ReadsReturned = "readsReturned";
     public const string RecommendationApproved = "recommendationApproved";
     public const string ApprovalExpired = "approvalExpired";
     public const string RecommendationVetoed = "recommendationVetoed";
@@ -55,6 +60,8 @@ public static class EventTypes
         NodeDown or NodeUp or NodeJoined or NodeRemoved => EventKinds.Node,
         DrainStarted or DrainStopped => EventKinds.Drain,
         MigrationStarted or MigrationDone or MigrationFailed => EventKinds.Migration,
+        ReshardStarted or ReshardSwitched or ReshardFailed => EventKinds.Reshard,
+        ReadsSpread or ReadsReturned => EventKinds.Reads,
         RecommendationApproved or ApprovalExpired or RecommendationVetoed or RecommendationEvaluated =>
             EventKinds.Recommendation,
         OverloadAvoided or OverloadAsForecast or OverloadMissed or OverloadFalseAlarm or OverloadTotals =>
@@ -80,6 +87,8 @@ public static class EventKinds
     public const string Node = "node";
     public const string Drain = "drain";
     public const string Migration = "migration";
+    public const string Reshard = "reshard";
+    public const string Reads = "reads";
     public const string Recommendation = "recommendation";
     public const string Overload = "overload";
     public const string Notice = "notice";

@@ -19,6 +19,8 @@ internal static class LegacyEventWriter
     public static string Text(EventFields data) => KindOf(data.Type) switch
     {
         EventKinds.Migration => Migration(data),
+        // These occur only after the upgrade, when their fields are stored too.
+        EventKinds.Reshard or EventKinds.Reads => data.Type,
         EventKinds.Recommendation => Recommendation(data),
         EventKinds.Overload => Overload(data, data.Overloads!),
         EventKinds.Notice => Notice(data, data.Alert!),

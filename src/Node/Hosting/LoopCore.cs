@@ -10,6 +10,7 @@ namespace ShardStore.Node.Hosting;
 public sealed class LoopCore
 {
     private readonly ReplicaReconciler _reconciler;
+    private readonly ChildKeeper _children;
     private readonly LeaderReporter _leaders;
     private readonly MembershipKeeper _members;
     private readonly DiskRelief _relief;
@@ -31,6 +32,7 @@ public sealed class LoopCore
         CatchUp = new ReplicaCatchUp(host, meta);
         Scrub = new ScrubPart(host, meta, Handover.Give, log);
         _reconciler = new ReplicaReconciler(host, meta, replicas);
+        _children = new ChildKeeper(meta, Handover.Give);
         _leaders = new LeaderReporter(host, meta);
         _members = new MembershipKeeper(host, meta, node.Pace);
         _relief = new DiskRelief(host, Handover, node.Peers.LowDiskNodes);
@@ -47,6 +49,7 @@ public sealed class LoopCore
         _relief.Tick(nowMicros);
         if (_reconciler.Tick(nowMicros))
             _routing.Publish(Host);
+        _children.Tick(nowMicros);
         _leaders.Tick(nowMicros);
         _members.Tick(nowMicros);
         CatchUp.Tick(nowMicros);

@@ -5,6 +5,7 @@ using ShardStore.Node.Migration;
 using ShardStore.Node.Ordering;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Scrubbing;
+using ShardStore.Node.Telemetry;
 
 namespace ShardStore.Node.Hosting;
 
@@ -16,6 +17,7 @@ public sealed class NodeCore
     private readonly RecordPublisher _records;
     private readonly NodeReporter _reporter;
     private readonly LevelKeeper _levels;
+    private readonly CrossingReporter _crossings;
     private readonly MetaMembersKeeper _metaMembers;
     private readonly ScrubRounds _scrubs;
 
@@ -30,7 +32,8 @@ public sealed class NodeCore
         Meta = founding.Order is { } order
             ? DotNextConsensus.Open(first, order, Control)
             : BuiltinConsensus.Open(first, founding.NodeCount, Control);
-        Control.Handler = new ControlHandler(Hosts, Meta, founding.Self.Zone).Handle;
+        SlotHistory = new SlotHistory(founding.SeasonMs);
+        Control.Handler = new ControlHandler(Hosts, Meta, founding.Self.Zone, SlotHistory).Handle;
         Routing = new RoutingPublisher(Hosts, Meta, founding.Peers);
         Elsewhere = new ShardsElsewhere(first.Clock, Routing, Control);
         var passedOn = new RequestsPassedOn(Routing, Control);
@@ -49,7 +52,11 @@ public sealed class NodeCore
         _metaMembers = new MetaMembersKeeper(options.Node, first.Clock, first.Transport, Meta);
         var command = new FoundCluster(founding.ClusterId, founding.NodeCount, founding.Shards, founding.Replicas);
         Teller = new Teller(new MetaLink(first, _records, Control));
-        Bootstrap = new ClusterBootstrap(first, Meta, Control, founding.Self, command);
+        Bootstrap = new ClusterBootstrap(first, Meta, Control, founding.Self, command)
+        {
+            SplitsByDefault = founding.SplitsByDefault,
+        };
+        _crossings = new CrossingReporter(first.Clock, Meta, Crossings);
         _reporter = new NodeReporter(first.Clock, Meta, founding.Self);
         _levels = new LevelKeeper(options.Node, Meta, Control);
         var tally = new LeaderTally();
@@ -79,6 +86,10 @@ public sealed class NodeCore
     public ShardsElsewhere Elsewhere { get; }
     public MigrationRunner Migrations { get; }
 
+    public SlotHistory SlotHistory { get; }
+
+    public SlotCrossings Crossings { get; } = new();
+
     /// <summary>On that loop. Those of all loops together are the node's.</summary>
     public ScrubFigures ScrubFiguresOf(LoopCore loop) =>
         loop.Host == Hosts.First ? loop.Scrub.Figures + _scrubs.Figures : loop.Scrub.Figures;
@@ -97,6 +108,7 @@ public sealed class NodeCore
         _reporter.Tick(nowMicros);
         Teller.Tick(nowMicros);
         _levels.Tick(nowMicros);
+        _crossings.Tick(nowMicros);
         Migrations.Tick(nowMicros);
         _metaMembers.Tick(nowMicros);
         _scrubs.Tick(nowMicros);
@@ -113,6 +125,12 @@ public sealed record NodeFounding
     public required int Shards { get; init; }
     public required int Replicas { get; init; }
     public required NodeRecord Self { get; init; }
+    /// <inheritdoc cref="ClusterBootstrap.SplitsByDefault"/>
+    public bool SplitsByDefault { get; init; }
+
+    /// <summary>The period after which demand repeats itself.</summary>
+    public long SeasonMs { get; init; } = 86_400_000;
+
     public MigrationTiming Pace { get; init; } = new();
     public PeerObservations Peers { get; init; } = new();
     public ClientLoad Clients { get; init; } = new();

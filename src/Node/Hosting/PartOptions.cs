@@ -91,6 +91,8 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
         NodeCount = identity.NodeCount,
         Shards = options.Shards,
         Replicas = options.Replicas,
+        SplitsByDefault = options.Demands.Shards is null && options.Shards == NodeOptions.DefaultShards,
+        SeasonMs = options.ForecastSeasonMs,
         Self = new NodeRecord(
             identity.Number, options.Id, HexId, options.Announce.Host, options.Announce.Port, options.PeerListen.Port,
             options.AnnounceAdminPort, options.Zone, options.CapacityCores, Draining: false)

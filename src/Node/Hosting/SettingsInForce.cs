@@ -31,7 +31,7 @@ internal static class SettingsInForce
     {
         if (known.Cluster is not { } cluster || known.Shards.IsEmpty)
             return;
-        CheckShards(options.Demands, known.Shards.Count);
+        CheckShards(options.Demands, known.FoundingShards);
         CheckReplicas(options.Demands, known);
         if (options.Demands.ElectionMs is null)
             return;
@@ -53,8 +53,8 @@ internal static class SettingsInForce
     {
         if (demands.Shards is { } asked && asked != count)
         {
-            throw new UsageException($"--shards {asked}: the cluster was bootstrapped with {count} shards, which "
-                + $"cannot be changed; omit --shards, or set it to {count}");
+            throw new UsageException($"--shards {asked}: the cluster was bootstrapped with {count} shards; omit "
+                + $"--shards or set it to {count}, and use `ctl split` or `ctl merge` to change the number");
         }
     }
 
@@ -73,7 +73,7 @@ internal static class SettingsInForce
     /// restart with their settings. Shards were created with at most as many replicas as there were nodes.</summary>
     private static void CheckReplicas(SettingDemands demands, MetaState known)
     {
-        var created = known.Shards.Values.Max(shard => shard.Founders.Length);
+        var created = known.FoundingReplicas;
         if (demands.Replicas is { } asked && asked != known.ReplicaCount && asked != created
             && !(asked > created && created >= known.Cluster!.FoundingNodes))
         {

@@ -14,7 +14,7 @@ public static class BootstrapLayout
 
     public const ulong MetaGroup = 0;
 
-    private const ulong FirstIncarnation = 1;
+    public const ulong FirstIncarnation = 1;
 
     /// <summary>What the nodes of one join list greet each other with. 16 hex digits.</summary>
     public static string ClusterIdOf(IEnumerable<string> joinList)

@@ -49,7 +49,8 @@ internal static class MemberLedger
         var state = change.State;
         if (!state.Nodes.TryGetValue(number, out var node))
             return Unknown(number);
-        var held = state.Shards.Values.Count(shard => shard.Replicas.Any(replica => replica.Node == number));
+        var held = state.Shards.Values.Concat(state.Reshards.Unmapped.Values)
+            .Count(shard => shard.Replicas.Any(replica => replica.Node == number));
         if (held > 0)
         {
             return MetaResult.Refused(

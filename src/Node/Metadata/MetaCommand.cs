@@ -31,6 +31,11 @@ namespace ShardStore.Node.Metadata;
 [JsonDerivedType(typeof(SetUsers), "users")]
 [JsonDerivedType(typeof(SetReplicaCount), "replica-count")]
 [JsonDerivedType(typeof(SetMaintenance), "maintenance")]
+[JsonDerivedType(typeof(StartReshard), "reshard")]
+[JsonDerivedType(typeof(AdvanceReshard), "advance-reshard")]
+[JsonDerivedType(typeof(NoteCrossings), "crossings")]
+[JsonDerivedType(typeof(EnableSplits), "enable-splits")]
+[JsonDerivedType(typeof(SpreadReads), "spread-reads")]
 public abstract record MetaCommand;
 
 /// <summary>The first command of a cluster: shards spread evenly over the slots and the nodes 1 to
@@ -59,6 +64,10 @@ public sealed record StartMigration(MoveKind Kind, int Shard, int From, int To, 
 
     /// <summary>The other half of a swap: both start or none. Null: the move stands alone.</summary>
     public StartMigration? Return { get; init; }
+
+    /// <summary>It brings the second shard of a merge to the nodes of the first.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsForMerge { get; init; }
 }
 
 /// <summary>Refused unless the migration is in <paramref name="Expected"/> and the step is legal.</summary>

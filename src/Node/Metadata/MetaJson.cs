@@ -16,4 +16,7 @@ namespace ShardStore.Node.Metadata;
 [JsonSerializable(typeof(LearningRecord))]
 [JsonSerializable(typeof(RecommendationRecord))]
 [JsonSerializable(typeof(UserRecords))]
+[JsonSerializable(typeof(ReshardRecord))]
+[JsonSerializable(typeof(ShardOrigin))]
+[JsonSerializable(typeof(Engine.ShardRange))]
 internal sealed partial class MetaJson : JsonSerializerContext;

@@ -18,6 +18,20 @@ public sealed record ClusterRecord(
     /// of earlier releases store the same bytes.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int ReplicaCount { get; init; }
+
+    /// <summary>These three are 0 until the first split or merge; see <see cref="MetaState.LastShard"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int LastShard { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int FoundingShards { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int FoundingReplicas { get; init; }
+
+    /// <summary>The cluster was bootstrapped without a choice of the number of shards.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool SplitsByDefault { get; init; }
 }
 
 /// <summary>A member. Host and Port are what clients are told, PeerHost and PeerPort what other nodes dial.</summary>
@@ -78,6 +92,12 @@ public sealed record ShardRecord(
     /// <summary>What operators and overloads have moved, and evening out leaves alone; null if nothing.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<DeliberateMove>? DeliberateMoves { get; init; }
+
+    /// <summary>Since when its reads are spread over its voters; 0 if they are not.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long SpreadSinceMs { get; init; }
+
+    public Engine.ShardRange Range() => new(Id, FirstSlot, LastSlot);
 }
 
 /// <summary>A recommendation being carried out, or how it ended.</summary>

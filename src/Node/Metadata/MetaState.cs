@@ -38,6 +38,19 @@ public sealed class MetaState
     public ImmutableSortedDictionary<int, ShardRecord> Shards { get; private set; } =
         ImmutableSortedDictionary<int, ShardRecord>.Empty;
 
+    public ReshardState Reshards { get; internal set; } = ReshardState.Empty;
+
+    /// <summary>The highest id that a shard has had.</summary>
+    public int LastShard => Cluster is { LastShard: > 0 } cluster ? cluster.LastShard : Shards.Count;
+
+    /// <summary>The number of shards that the cluster was bootstrapped with.</summary>
+    public int FoundingShards => Cluster is { LastShard: > 0 } cluster ? cluster.FoundingShards : Shards.Count;
+
+    /// <summary>The number of replicas that those shards started with.</summary>
+    public int FoundingReplicas => Cluster is { LastShard: > 0 } cluster
+        ? cluster.FoundingReplicas
+        : Shards.Values.FirstOrDefault()?.Founders.Length ?? 0;
+
     public SortedDictionary<long, MigrationRecord> Migrations { get; } = [];
     public SortedDictionary<long, EventRecord> Events { get; } = [];
     public PolicyRecord? Policy { get; private set; }
@@ -67,9 +80,7 @@ public sealed class MetaState
 
     /// <summary>How many replicas each shard should have, given enough nodes. Until it is set, this is the number that
     /// the shards were created with.</summary>
-    public int ReplicaCount => Cluster is { ReplicaCount: > 0 } cluster
-        ? cluster.ReplicaCount
-        : Shards.Values.FirstOrDefault()?.Founders.Length ?? 0;
+    public int ReplicaCount => Cluster is { ReplicaCount: > 0 } cluster ? cluster.ReplicaCount : FoundingReplicas;
 
     /// <summary>The highest <see cref="CommandLevel"/> that every member reads. It is 0 while an initial node has not
     /// registered, because its release is unknown.</summary>
@@ -107,6 +118,13 @@ public sealed class MetaState
     {
         Shards = Shards.SetItem(record.Id, record);
         Put(store, index, $"shard/{record.Id:d5}", record, MetaJson.Default.ShardRecord);
+    }
+
+    public void RemoveShard(IKeyValueStore store, ulong index, int id)
+    {
+        Shards = Shards.Remove(id);
+        _entries.Remove(id);
+        store.Delete(KeySpace.User, Encoding.ASCII.GetBytes($"shard/{id:d5}"), index);
     }
 
     public void Set(IKeyValueStore store, ulong index, MigrationRecord record)
@@ -228,7 +246,10 @@ public sealed class MetaState
             node.CapacityCores)
         { Level = node.Level });
         var shards = Shards.Values.Select(EntryOf).OrderBy(shard => shard.FirstSlot);
-        return new ShardMap(Cluster?.Epoch ?? 0, Cluster?.ClusterId ?? "", [.. nodes], [.. shards]);
+        return new ShardMap(Cluster?.Epoch ?? 0, Cluster?.ClusterId ?? "", [.. nodes], [.. shards])
+        {
+            Retired = Reshards.Retired,
+        };
     }
 
     /// <summary>A map is made at every change, and most shards are the same as in the one before.</summary>
@@ -236,9 +257,14 @@ public sealed class MetaState
     {
         if (_entries.TryGetValue(shard.Id, out var known) && ReferenceEquals(known.Record, shard))
             return known.Entry;
+        // While a move shifts reads, its weights take precedence.
+        var even = shard.SpreadSinceMs > 0 && shard.Replicas.All(replica => replica.ReadWeight == 0)
+            ? 100 / shard.Replicas.Count(replica => replica.IsVoter)
+            : 0;
         var entry = new ShardEntry(
             shard.Id, shard.FirstSlot, shard.LastSlot,
-            [.. shard.Replicas.Select(r => new ReplicaEntry(r.ReplicaId, r.Node, r.IsVoter, r.ReadWeight))],
+            [.. shard.Replicas.Select(r =>
+                new ReplicaEntry(r.ReplicaId, r.Node, r.IsVoter, r.ReadWeight + (r.IsVoter ? even : 0)))],
             shard.LeaderNode, shard.LeaderTerm);
         _entries[shard.Id] = (shard, entry);
         return entry;
@@ -262,7 +288,7 @@ public sealed class MetaState
 
     private static byte[] ModelKey(long number) => Encoding.ASCII.GetBytes($"model/{number:d10}");
 
-    private static void Put<T>(IKeyValueStore store, ulong index, string key, T record, JsonTypeInfo<T> type) =>
+    internal static void Put<T>(IKeyValueStore store, ulong index, string key, T record, JsonTypeInfo<T> type) =>
         store.Put(
             KeySpace.User, Encoding.ASCII.GetBytes(key), JsonSerializer.SerializeToUtf8Bytes(record, type), 0, index);
 
@@ -326,6 +352,9 @@ public sealed class MetaState
                     // One that cannot be read was never taken; it goes with the next batch.
                     LoadBatchReader.TryReadExpiry(value, out var expires, out _);
                     state.History[long.Parse(name[(slash + 1)..])] = expires;
+                    break;
+                case var kind:
+                    state.Reshards = state.Reshards.WithStored(kind, value);
                     break;
             }
         }

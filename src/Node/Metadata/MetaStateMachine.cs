@@ -74,7 +74,7 @@ public sealed class MetaStateMachine : IGroupMachine
     private static bool ChangesMap(MetaCommand command) =>
         command is not (AppendHistory or RecordEvent or SetPolicy or LoadModel or MoveModel or NoteProposals
             or ApproveRecommendation or KeepApproval or EndApproval or VetoRecommendation or JudgeRecommendation
-            or SetLearning or SetUsers);
+            or SetLearning or SetUsers or NoteCrossings or EnableSplits);
 
     private MetaResult ApplyCommand(MetaCommand command)
     {
@@ -88,6 +88,11 @@ public sealed class MetaStateMachine : IGroupMachine
             StartMigration start => MigrationLedger.Start(Change, start),
             AdvanceMigration advance => MigrationLedger.Advance(Change, advance),
             SetReadPercent reads => MigrationLedger.SetReads(Change, reads),
+            StartReshard start => ReshardLedger.Start(Change, start),
+            AdvanceReshard advance => ReshardLedger.Advance(Change, advance),
+            SpreadReads spread => ReshardLedger.Spread(Change, spread),
+            NoteCrossings crossings => ReshardLedger.Note(Change, crossings),
+            EnableSplits => ReshardLedger.Enable(Change),
             SetPolicy policy => Set(policy),
             SetDraining drain => MemberLedger.Drain(Change, drain),
             SetMaintenance maintenance => MemberLedger.Maintain(Change, maintenance),
@@ -131,6 +136,11 @@ public sealed class MetaStateMachine : IGroupMachine
         {
             if (State.Shards.TryGetValue(report.Shard, out var shard) && report.Term > shard.LeaderTerm)
                 State.Set(Store, _index, shard with { LeaderNode = report.Node, LeaderTerm = report.Term });
+            if (State.Reshards.Unmapped.TryGetValue(report.Shard, out shard) && report.Term > shard.LeaderTerm)
+            {
+                State.Reshards = State.Reshards.WithUnmapped(
+                    Change, shard with { LeaderNode = report.Node, LeaderTerm = report.Term });
+            }
         }
         return MetaResult.Success;
     }

@@ -23,6 +23,14 @@ public sealed record MetaView
     /// <summary>All that the metadata still has, oldest first.</summary>
     public ImmutableArray<MigrationRecord> RecordedMigrations { get; init; } = [];
 
+    public ReshardState Reshards { get; init; } = ReshardState.Empty;
+
+    /// <inheritdoc cref="MetaState.FoundingShards"/>
+    public int FoundingShards { get; init; }
+
+    /// <inheritdoc cref="ClusterRecord.SplitsByDefault"/>
+    public bool SplitsByDefault { get; init; }
+
     /// <inheritdoc cref="MetaState.ReplicaCount"/>
     public int ReplicaCount { get; init; }
 

@@ -9,7 +9,10 @@ public static class MigrationRules
     public static string? Refuse(MetaState state, StartMigration start)
     {
         if (!state.Shards.TryGetValue(start.Shard, out var shard))
-            return $"shard {start.Shard} does not exist: shards are 1 to {state.Shards.Count}";
+            return $"shard {start.Shard} does not exist";
+        if (state.Reshards.Active is { } reshard && reshard.Shards.Contains(shard.Id)
+            && !(start.IsForMerge && reshard.Stage == ReshardStage.Aligning))
+            return $"shard {shard.Id} cannot move until {ReshardRules.Name(reshard)} has finished";
         if (!state.Nodes.TryGetValue(start.From, out var source) || !state.Nodes.TryGetValue(start.To, out var target))
             return $"node {(source is null ? start.From : start.To)} does not exist";
         if (start.From == start.To)

@@ -5,12 +5,14 @@ using ShardStore.Node.Replication;
 
 namespace ShardStore.Node.Migration;
 
-/// <summary>Advances migrations on the meta leader, one observed step at a time. It keeps no state that matters: a
-/// successor reads the stage from the meta group, asks the shard's leader how things stand, and goes on.</summary>
+/// <summary>Advances migrations, splits and merges on the meta leader, one observed step at a time. It keeps no state
+/// that matters: a successor reads the stage from the metadata, asks the replicas how things stand, and continues.
+/// </summary>
 public sealed class MigrationRunner(ReplicaHosts hosts, MetaGroup meta, ControlPlane control, MigrationTiming pace)
 {
     private readonly Dictionary<long, MigrationDriver> _running = [];
     private PolicyRecord? _policy;
+    private ReshardDriver? _reshard;
 
     /// <summary>For the gate on reads.</summary>
     public ClientLoad Clients { get; init; } = new();
@@ -21,8 +23,12 @@ public sealed class MigrationRunner(ReplicaHosts hosts, MetaGroup meta, ControlP
         if (!meta.IsLeader)
         {
             _running.Clear();
+            _reshard = null;
             return;
         }
+        if (meta.State.Reshards.Active?.Id is var active && active != _reshard?.Id)
+            _reshard = active is null ? null : new ReshardDriver(hosts.First, meta, control, pace, active.Value);
+        _reshard?.Tick(nowMicros);
         foreach (var migration in meta.State.ActiveMigrations.ToArray())
         {
             if (!_running.TryGetValue(migration.Id, out var steps))

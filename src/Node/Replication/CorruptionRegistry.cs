@@ -6,7 +6,7 @@ namespace ShardStore.Node.Replication;
 /// thread.</summary>
 public sealed class CorruptionRegistry
 {
-    private readonly SortedDictionary<ulong, StoreCorruption> _stores = [];
+    private readonly SortedDictionary<ulong, StoreCorruption?> _stores = [];
     private int _storesNow;
 
     /// <summary>Stores that are damaged now.</summary>
@@ -35,9 +35,13 @@ public sealed class CorruptionRegistry
         Found?.Invoke(group, damage);
     }
 
+    /// <summary>The store needs the same repair, but nothing is wrong with the disk, so no event or alert follows.
+    /// </summary>
+    public void ReportUnfilled(ReplicaGroup group) => _stores.TryAdd(group.Id, null);
+
     public void OnReplaced(ReplicaGroup group, bool? hasEqualContent)
     {
-        if (!_stores.Remove(group.Id, out var damage))
+        if (!_stores.Remove(group.Id, out var damage) || damage is null)
             return;
         Count();
         Repaired?.Invoke(group, damage, hasEqualContent);
@@ -49,7 +53,7 @@ public sealed class CorruptionRegistry
         Count();
     }
 
-    private void Count() => Volatile.Write(ref _storesNow, _stores.Count);
+    private void Count() => Volatile.Write(ref _storesNow, _stores.Values.Count(damage => damage is not null));
 }
 
 /// <summary>Something on the disk of a replica's store is damaged.</summary>

@@ -40,7 +40,10 @@ public sealed class GroupApplier
     public bool IsBehind => _entries.Count > 0 || IsBusy;
 
     /// <summary>Entries are waiting for nothing but time in a turn.</summary>
-    public bool CanContinue => _entries.Count > 0 && !IsBusy && _fetches == 0;
+    public bool CanContinue => _entries.Count > 0 && !IsBusy && _fetches == 0 && !WaitsForCopy;
+
+    private bool WaitsForCopy =>
+        _group.CopyOut is { IsBackedUp: true } || _group.CopyIn?.Blocks(_entries.Peek()) == true;
 
     public void Add(List<LogEntry> committed)
     {
@@ -70,20 +73,25 @@ public sealed class GroupApplier
     }
 
     /// <summary>Runs what would take too long for a turn. The machine must be free.</summary>
-    public void RunInBackground(Action work, Action<Exception?> then)
+    public void RunInBackground(Action work, Action<Exception?> then, bool atLeisure = false)
     {
         IsBusy = true;
         lock (_atWork)
             _isAtWork = true;
         _group.Raft.HoldsCommitted = true;
-        _host.Background.Run(() => RunAndTell(work), failure =>
+        if (atLeisure)
+            _host.Background.RunAtLeisure(() => RunAndTell(work), OnEnded);
+        else
+            _host.Background.Run(() => RunAndTell(work), OnEnded);
+
+        void OnEnded(Exception? failure)
         {
             IsBusy = false;
             then(failure);
             _host.MarkDirty(_group);
             while (!IsBusy && _whenFree.TryDequeue(out var next))
                 next();
-        });
+        }
     }
 
     /// <summary>After the last turn, before the store is closed: waits for what still runs in the background.</summary>
@@ -161,6 +169,12 @@ public sealed class GroupApplier
                 waiting?.OnAbandoned();
             OnApplied(entry);
             return;
+        }
+        if (!_group.IsServing && waiting is (ClientBatch or HashProposal))
+        {
+            // The entry follows the seal, so it does nothing, and its requests go to the successors.
+            waiting.OnLost();
+            waiting = null;
         }
         _group.Leased?.BeginChange();
         if (_group.Machine.MayRunInBackground && (_wasSlow || pieces is not null || waiting is { IsSlow: true }

@@ -129,7 +129,8 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
         if (_hasApplied)
             (_appliedMicros, _hasApplied) = (nowMicros, false);
         IsIdle = nowMicros - _appliedMicros >= IdleMicros;
-        if (group.Applier.IsBusy || (!HasWork && nowMicros < _nextLookMicros))
+        // A closed shard has only a part of its content, which the log cannot complete.
+        if (group.Applier.IsBusy || group.IsClosed || (!HasWork && nowMicros < _nextLookMicros))
             return;
         _nextLookMicros = nowMicros + host.Options.StoreLookMicros;
         if (_running)
@@ -146,7 +147,7 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
     /// </summary>
     public bool NeedsFinal()
     {
-        if (group.Applier.IsBusy || group.IsBroken || !host.Damage.IsSound(group))
+        if (group.Applier.IsBusy || group.IsBroken || group.IsClosed || !host.Damage.IsSound(group))
             return false;
         MeasureStore();
         return !_running && PendingBytes >= host.Replay.SmallestBytes && HasRoom && HasChanged;

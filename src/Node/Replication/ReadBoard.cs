@@ -7,7 +7,7 @@ namespace ShardStore.Node.Replication;
 /// <summary>Where a node's loops find the shards that they may read themselves, by shard id.</summary>
 public sealed class ReadBoard(int loops, IClock clock)
 {
-    private readonly LeasedReads?[] _shards = new LeasedReads?[Routing.ShardMap.SlotCount + 1];
+    private readonly LeasedReads?[] _shards = new LeasedReads?[Routing.ShardMap.ShardIdMax + 1];
 
     /// <summary>For a replica that begins; in the place of the one before.</summary>
     public LeasedReads Open(ShardMeter meter)

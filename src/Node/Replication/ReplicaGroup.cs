@@ -19,6 +19,7 @@ public sealed class ReplicaGroup
         _host = host;
         Identity = identity;
         Machine = machine;
+        Shard = machine as ShardReplica;
         _hardState = start.HardState;
         _log = new RaftLogAdapter(host.Log, identity.Group);
         Raft = new RaftNode(host.Options.Raft, start, _log, host.NextSeed(), host.NowMicros);
@@ -26,6 +27,7 @@ public sealed class ReplicaGroup
         Applier = new GroupApplier(host, this);
         Prefetch = new KeyPrefetch(host.Background, this);
         Checkpoints = new GroupCheckpoints(host, this, start.Applied, appliedTerm);
+        CopyIn = IsClosed ? new CopyTarget(host, this) : null;
     }
 
     public ReplicaIdentity Identity { get; private set; }
@@ -33,6 +35,21 @@ public sealed class ReplicaGroup
     public ulong Id => Identity.Group;
 
     public IGroupMachine Machine { get; }
+
+    /// <summary>The same machine, unless this is the metadata group.</summary>
+    public ShardReplica? Shard { get; }
+
+    /// <summary>A split or merge has created the shard, and this replica has not opened it yet.</summary>
+    public bool IsClosed => Shard is { Commands.Lifecycle.IsClosed: true };
+
+    /// <summary>Neither closed nor sealed.</summary>
+    public bool IsServing => Shard is not { Commands.Lifecycle.IsServing: false };
+
+    /// <summary>Set while this replica is filled from its parents.</summary>
+    internal CopyTarget? CopyIn { get; set; }
+
+    /// <summary>Set while this replica is copied to its children.</summary>
+    internal CopySource? CopyOut { get; set; }
 
     public RaftNode Raft { get; }
 
@@ -103,7 +120,7 @@ public sealed class ReplicaGroup
             return;
         // What is committed but not applied here, because the own disk is slow, another replica may have shown already.
         var mayRead = !Stopped && IsReadyLeader && !Applier.IsBehind && Raft.AppliedIndex >= Raft.Commit
-            && _host.Damage.IsSound(this);
+            && IsServing && _host.Damage.IsSound(this);
         Leased.Publish(mayRead ? Raft.LeaseUntil(_host.NowMicros) : 0, Machine);
     }
 
@@ -176,6 +193,24 @@ public sealed class ReplicaGroup
         _host.Damage.Report(this, damage);
     }
 
+    /// <summary>A closed shard has lost its parents. Like a corrupt store, it needs a checkpoint from its leader.
+    /// </summary>
+    internal void BreakUnfilled()
+    {
+        IsBroken = true;
+        _host.Damage.ReportUnfilled(this);
+        _host.MarkDirty(this);
+    }
+
+    /// <summary>Discards the partial copy of a closed shard.</summary>
+    internal void EmptyStore()
+    {
+        var generation = _host.Snapshots.NextGeneration(this);
+        var directory = Identity.DirectoryOf(generation);
+        _host.Stores.Delete(directory);
+        SwapStore(_host.Stores.Create(directory), generation, clockMs: 0);
+    }
+
     /// <summary>Writes the state that the log has of this replica once more.</summary>
     public void RewriteState() => WriteState(_hardState);
 
@@ -184,6 +219,8 @@ public sealed class ReplicaGroup
     public void Stop()
     {
         Stopped = true;
+        CopyIn?.CloseAll();
+        CopyOut?.CloseAll();
         Applier.Clear();
         PublishLease();
         Proposals.AbandonAll();

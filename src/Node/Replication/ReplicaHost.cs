@@ -107,6 +107,8 @@ public sealed class ReplicaHost
     /// <summary>On the loop: a group's role, leader or term changed.</summary>
     public event Action<ReplicaGroup>? LeadershipChanged;
 
+    public event Action<ReplicaGroup>? GroupRemoved;
+
     /// <summary>On the loop, once after any number of such changes, and before more requests are routed.</summary>
     public event Action? LeadershipsChanged;
 
@@ -124,6 +126,12 @@ public sealed class ReplicaHost
 
     /// <summary>Whether a group belongs on this loop.</summary>
     public bool IsFor(ulong group) => LoopSpread.LoopOf(group, Options.Loops) == Options.Loop;
+
+    /// <summary>The loop of this node that a shard belongs on.</summary>
+    public ReplicaHost HostOf(int shard) => Siblings[LoopSpread.LoopOf((ulong)shard, Siblings.Count)];
+
+    /// <summary>All loops of the node, this one included.</summary>
+    internal IReadOnlyList<ReplicaHost> Siblings { private get; set; } = [];
 
     /// <summary>On this loop: runs something on another one of the node, in the order of the calls. What is for this
     /// one itself is done at once.</summary>
@@ -167,6 +175,7 @@ public sealed class ReplicaHost
         Requests.OnGroupRemoved(group);
         Damage.OnRemoved(group);
         group.Stop();
+        GroupRemoved?.Invoke(group);
         _schedule.Remove(group);
         _maintenance.OnRemoved(group);
         Pump.Batch.DropStream(group.Id);
@@ -306,6 +315,8 @@ public sealed class ReplicaHost
                 group.Raft.SuspectLeader(now);
             group.Raft.Tick(now);
             Hibernation.Look(group, now);
+            group.CopyIn?.Tick(now);
+            group.CopyOut?.Tick();
             group.Checkpoints.Poll(now);
             group.Proposals.AbandonOlderThan(abandonBefore);
             if (group.Raft.HasReady)
@@ -346,6 +357,8 @@ public sealed class ReplicaHost
             // Before anything leaves that could end the lease, or that shows what is not applied here.
             group.PublishLease();
             group.Processed();
+            group.CopyIn?.Continue();
+            group.CopyOut?.Continue();
             if (!group.Raft.IsAsleep)
                 _schedule.NoteBusy();
             if (group.Applier.CanContinue)

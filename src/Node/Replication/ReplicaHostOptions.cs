@@ -69,6 +69,10 @@ public sealed record ReplicaHostOptions
     /// continuously while it has a backlog.</summary>
     public int ExpiredKeysMax { get; } = 4_000;
 
+    /// <summary>Keys that a split or merge scans before the shard serves requests again, unless time runs out first.
+    /// Default 16,384.</summary>
+    public int CopySliceKeys { get; init; } = 16_384;
+
     /// <summary>Largest command that is taken. Default 30 MiB: it must fit into one peer message.</summary>
     public const int CommandBytesMax = 30 << 20;
 

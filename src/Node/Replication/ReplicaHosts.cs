@@ -15,6 +15,8 @@ public sealed class ReplicaHosts
         All = [.. seams.Select((own, loop) => new ReplicaHost(
             options with { Loop = loop, Loops = seams.Count, Seed = options.Seed + ((ulong)loop * SeedStride) },
             own, checkpoints, replay))];
+        foreach (var host in All)
+            host.Siblings = All;
     }
 
     public ImmutableArray<ReplicaHost> All { get; }

@@ -29,6 +29,9 @@ public sealed class RequestDispatcher(ReplicaHost host)
     private readonly Stack<ClientBatch> _batches = new();
     private readonly LatencyCounts _latencyOfOne = new();
     private long _nextExpiryMicros;
+    private long _accepted;
+    private bool _isHeldInOrder = true;
+    private bool _isRetryDue;
     private List<ClientRequest> _retrying = [];
 
     /// <summary>Where the loop learns who leads a shard that is not led here; set by the placement part.</summary>
@@ -83,6 +86,8 @@ public sealed class RequestDispatcher(ReplicaHost host)
     public void TakeAll()
     {
         var now = host.NowMicros;
+        if (_isRetryDue)
+            Retry(now);
         var bytes = 0L;
         for (var taken = 0; taken < RequestsPerTurnMax && bytes < BytesPerTurnMax
             && host.Mailbox.TryTake(out ClientRequest? request); taken++)
@@ -92,9 +97,17 @@ public sealed class RequestDispatcher(ReplicaHost host)
                 request.SubmittedMicros = now;
             if (request.PayloadBytes > ReplicaHostOptions.CommandBytesMax)
                 RefuseSize(request);
-            else if (ColdNow == 0 || Shard(request.ShardId)?.Cold.TryAddBehind(request) != true)
-                Route(request);
+            else
+                Accept(request);
         }
+    }
+
+    /// <summary>Takes a request from a connection, or from a shard that this one has replaced.</summary>
+    internal void Accept(ClientRequest request)
+    {
+        request.Sequence = ++_accepted;
+        if (ColdNow == 0 || Shard(request.ShardId)?.Cold.TryAddBehind(request) != true)
+            Route(request);
     }
 
     /// <summary>Dispatches a request, unless it must wait behind held requests of its shard.</summary>
@@ -110,7 +123,7 @@ public sealed class RequestDispatcher(ReplicaHost host)
         $"ERR command of {request.PayloadBytes} bytes exceeds the limit of {ReplicaHostOptions.CommandBytesMax}");
 
     /// <summary>Some requests wait for the next turn's time.</summary>
-    public bool HasWorkLeft => _active.Count > 0;
+    public bool HasWorkLeft => _active.Count > 0 || _isRetryDue;
 
     /// <summary>The shard has requests that can be worked off.</summary>
     public void Activate(ShardRequests shard)
@@ -135,8 +148,8 @@ public sealed class RequestDispatcher(ReplicaHost host)
         _active.RemoveRange(0, count);
     }
 
-    /// <summary>Keeps a request that nobody can serve now. It is tried again at each tick and at each change of a
-    /// leader, until its time is over.</summary>
+    /// <summary>Keeps a request that nobody can serve now. It is tried again at each tick, until its time is
+    /// over.</summary>
     public void Hold(ClientRequest request)
     {
         if (_held.Count >= host.Options.HeldMax)
@@ -146,20 +159,34 @@ public sealed class RequestDispatcher(ReplicaHost host)
         }
         request.Reply.Clear();
         HeldTotal++;
+        _isHeldInOrder &= _held.Count == 0 || _held[^1].Sequence < request.Sequence;
         _held.Add(request);
         // Later requests of the shard queue up behind, or a pipeline would overtake itself.
         _heldByShard[request.ShardId] = _heldByShard.GetValueOrDefault(request.ShardId) + 1;
     }
 
+    /// <summary>Some held requests can be served now, and should not wait for the next tick.</summary>
+    public void RetryHeld() => _isRetryDue = _held.Count > 0;
+
     public void Tick(long nowMicros)
     {
         ProposeExpiry(nowMicros);
+        Retry(nowMicros);
+    }
+
+    private void Retry(long nowMicros)
+    {
+        _isRetryDue = false;
         if (ColdNow > 0)
             HoldCold(nowMicros);
         if (_held.Count == 0)
             return;
         (_held, _retrying) = (_retrying, _held);
         _heldByShard.Clear();
+        // A request whose entry had no effect comes back after later ones of its connection were held.
+        if (!_isHeldInOrder)
+            _retrying.Sort(static (one, other) => one.Sequence.CompareTo(other.Sequence));
+        _isHeldInOrder = true;
         var oldest = nowMicros - (host.Options.HoldMsMax * 1000L);
         foreach (var request in _retrying)
         {
@@ -202,9 +229,9 @@ public sealed class RequestDispatcher(ReplicaHost host)
 
     private void Dispatch(ClientRequest request)
     {
-        if (!_shards.TryGetValue(request.ShardId, out var shard))
+        if (!_shards.TryGetValue(request.ShardId, out var shard) || !shard.TakesRequests)
         {
-            SendToLeader(request);
+            DispatchElsewhere(request, shard);
             return;
         }
         if (!host.Clock.IsSettled)
@@ -223,6 +250,18 @@ public sealed class RequestDispatcher(ReplicaHost host)
         }
         Activate(shard);
         shard.Add(request);
+    }
+
+    private void DispatchElsewhere(ClientRequest request, ShardRequests? shard)
+    {
+        if (shard is { MayForward: true })
+            ReplacedShards.Forward(host, request, shard.Shard.Commands.Lifecycle.Successors);
+        else if (shard is { Group.IsClosed: false })
+            Hold(request);
+        else if (Map() is var map && map.Retired.ContainsKey(request.ShardId))
+            ReplacedShards.Forward(host, request, [.. map.Successors(request.ShardId).Select(each => each.Range)]);
+        else
+            SendToLeader(request);
     }
 
     private bool IsFollowerRead(ClientRequest request, ReplicaGroup group) =>

@@ -19,7 +19,7 @@ internal sealed class ShardExpiry(ReplicaHost host, ReplicaGroup group, ShardRep
     /// <summary>More keys have expired, and the next entry need not wait for the next poll.</summary>
     public bool CanContinue => _hasBacklog && CanPropose;
 
-    private bool CanPropose => !group.Stopped && group.IsReadyLeader && !group.Raft.IsTransferring
+    private bool CanPropose => !group.Stopped && group.IsReadyLeader && group.IsServing && !group.Raft.IsTransferring
         && !group.Applier.IsBusy && (group.Raft.Term != _proposed.Term || group.Raft.AppliedIndex >= _proposed.Index);
 
     /// <summary>Called ten times per second.</summary>

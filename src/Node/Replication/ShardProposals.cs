@@ -19,6 +19,8 @@ internal sealed class ShardProposals(
 
     private readonly List<ClientRequest> _waiting = [];
 
+    public bool AnyWaits => _waiting.Count > 0;
+
     public void Add(ClientRequest request) => _waiting.Add(request);
 
     /// <summary>Moves them here, ahead of what waits.</summary>

@@ -19,7 +19,7 @@ internal sealed class ShardReads(
     /// their connection.</summary>
     public List<ClientRequest> Timed { get; } = [];
 
-    public bool IsLeased => group.IsReadyLeader && group.Raft.HoldsLease(host.NowMicros);
+    public bool IsLeased => group.IsReadyLeader && group.IsServing && group.Raft.HoldsLease(host.NowMicros);
 
     public bool AnyWaits => _waiting.Count > 0;
 
@@ -67,7 +67,7 @@ internal sealed class ShardReads(
 
     public bool TryServeFollower(ClientRequest request)
     {
-        if (!host.Damage.IsSound(group) || TryRead(request) != true)
+        if (!group.IsServing || !host.Damage.IsSound(group) || TryRead(request) != true)
             return false;
         Complete(request);
         return true;

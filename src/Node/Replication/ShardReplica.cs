@@ -14,13 +14,16 @@ public sealed class ShardReplica : IGroupMachine
     private const int MarkersMax = 16;
     private readonly SortedDictionary<ulong, ulong> _hashes = [];
     private readonly KeyEvents? _events;
+    private readonly bool _startsClosed;
 
     /// <param name="shardId">Its shard.</param>
     /// <param name="store">The replica's records.</param>
     /// <param name="clockMs">Of the checkpoint the store was opened from; 0 for a new one.</param>
     /// <param name="events">Hears of what is done for this node; null: nobody does.</param>
-    public ShardReplica(int shardId, IKeyValueStore store, long clockMs, KeyEvents? events = null)
+    /// <param name="startsClosed">This is one of the first replicas of a shard that a split or merge created.</param>
+    public ShardReplica(int shardId, IKeyValueStore store, long clockMs, KeyEvents? events, bool startsClosed)
     {
+        _startsClosed = startsClosed;
         ShardId = shardId;
         _events = events;
         Meter = new ShardMeter(shardId);
@@ -89,7 +92,7 @@ public sealed class ShardReplica : IGroupMachine
     }
 
     public IGroupMachine Beside(IKeyValueStore store, long clockMs) =>
-        new ShardReplica(ShardId, store, clockMs, _events);
+        new ShardReplica(ShardId, store, clockMs, _events, _startsClosed);
 
     public void OnStoreReplaced(IKeyValueStore store, long clockMs)
     {
@@ -101,7 +104,7 @@ public sealed class ShardReplica : IGroupMachine
     public bool TryGetHash(ulong index, out ulong hash) => _hashes.TryGetValue(index, out hash);
 
     private ShardStateMachine NewMachine(IKeyValueStore store, long clockMs) =>
-        new(store, clockMs, seed: Random.Shared.Next()) { Events = _events };
+        new(store, clockMs, seed: Random.Shared.Next(), _startsClosed) { Events = _events };
 
     private void Remember(ulong index)
     {

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using ShardStore.Engine;
 using ShardStore.Node.Requests;
 using ShardStore.Raft;
 
@@ -16,6 +18,7 @@ public sealed class ShardRequests
     private readonly ShardReads _reads;
     private readonly ShardProposals _proposals;
     private readonly ShardExpiry _expiry;
+    private readonly ShardSealer _sealer;
     // Those that must not overtake a read that waits, in their order.
     private readonly List<ClientRequest> _following = [];
 
@@ -32,6 +35,7 @@ public sealed class ShardRequests
         _reads = new ShardReads(host, group, shard, _slow, Activate);
         _proposals = new ShardProposals(host, group, shard, _slow, Activate);
         _expiry = new ShardExpiry(host, group, shard);
+        _sealer = new ShardSealer(host, group);
         _followerReads = new FollowerReads(host, group, _reads.TryServeFollower);
         group.OnReadState = _followerReads.OnReadState;
         group.Processed = OnProcessed;
@@ -45,6 +49,22 @@ public sealed class ShardRequests
 
     /// <summary>For the dispatcher: it will flush this shard.</summary>
     public bool IsActive { get; set; }
+
+    /// <summary>The shard is serving, and no seal is on its way.</summary>
+    public bool TakesRequests => _group.IsServing && !_sealer.IsSealing;
+
+    /// <summary>The shard is sealed, and every request that it had accepted has been answered or held again.</summary>
+    public bool MayForward => Shard.Commands.Lifecycle.IsSealed && _group.Proposals.Count == 0 && !AnyWaits;
+
+    private bool AnyWaits => _slow.AnyWaits || _slow.Reads.IsUnderWay || _slow.Writes.IsUnderWay || _reads.AnyWaits
+        || _reads.Timed.Count + _following.Count > 0 || _proposals.AnyWaits || _followerReads.AnyWaits;
+
+    /// <inheritdoc cref="ShardSealer.Begin"/>
+    public void Seal(ImmutableArray<ShardRange> successors) => _group.Applier.WhenFree(() =>
+    {
+        _sealer.Begin(successors);
+        Activate();
+    });
 
     /// <summary>Takes a request that this replica, as it stands, can serve.</summary>
     public void Add(ClientRequest request)
@@ -73,6 +93,8 @@ public sealed class ShardRequests
         _proposals.Propose();
         _followerReads.Ask();
         _expiry.Continue();
+        if (_sealer.IsSealing)
+            _sealer.Continue(AnyWaits);
         return _reads.CanGoOn || _expiry.CanContinue;
     }
 
@@ -80,7 +102,7 @@ public sealed class ShardRequests
     public void ProposeExpiry()
     {
         _expiry.Poll();
-        if (_expiry.CanContinue)
+        if (_expiry.CanContinue || _sealer.IsSealing)
             Activate();
     }
 
@@ -117,12 +139,14 @@ public sealed class ShardRequests
     private void OnProcessed()
     {
         var isLeader = _group.Raft.Role == RaftRole.Leader;
+        if (_host.Requests.HeldNow > 0 && MayForward)
+            _host.Requests.RetryHeld();
         if (!(_mayHaveRequests || isLeader) || _group.Applier.IsBusy)
             return;
         _followerReads.AfterApply();
         _mayHaveRequests = isLeader || _followerReads.AnyWaits || _reads.AnyWaits || _following.Count > 0
             || _slow.AnyWaits || IsActive;
-        if (_reads.AnyWaits || _following.Count > 0 || _slow.CanGoOn || _expiry.CanContinue)
+        if (_reads.AnyWaits || _following.Count > 0 || _slow.CanGoOn || _expiry.CanContinue || _sealer.IsSealing)
             Activate();
     }
 

@@ -213,7 +213,7 @@ public sealed class SnapshotTraffic(ReplicaHost host)
 
     /// <summary>A transfer that was given up may still be writing in its directory: the next one takes another.
     /// </summary>
-    private uint NextGeneration(ReplicaGroup group)
+    internal uint NextGeneration(ReplicaGroup group)
     {
         var replica = group.Identity.Replica;
         var generation = Math.Max(group.Identity.Generation, _generations.GetValueOrDefault(replica)) + 1;

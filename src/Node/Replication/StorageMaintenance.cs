@@ -28,7 +28,8 @@ internal sealed class StorageMaintenance(ReplicaHost host)
         for (var i = 0; i < host.TickedGroups.Count; i++)
         {
             var group = host.TickedGroups[i];
-            Count(group, group.Machine.Store.LiveBytes, group.Checkpoints.PendingBytes);
+            // The second copy during a split or merge must not count against maxmemory.
+            Count(group, group.IsServing ? group.Machine.Store.LiveBytes : 0, group.Checkpoints.PendingBytes);
         }
         host.Replay.Add(_pendingBytes - _reported.Bytes, host.Groups.Count - _reported.Groups);
         _reported = (_pendingBytes, host.Groups.Count);

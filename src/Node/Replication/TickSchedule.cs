@@ -97,7 +97,8 @@ internal sealed class TickSchedule(ReplicaHost host)
 
     private bool CanRest(ReplicaGroup group) =>
         group.Raft.IsAsleep && !group.Applier.IsBehind && !group.Checkpoints.HasWork && !HasStoreWork(group)
-        && !(group.Raft.Role == RaftRole.Leader && HasExpirySoon(group.Machine));
+        && group is { CopyIn: null, CopyOut: null }
+        && !(group.Raft.Role == RaftRole.Leader && group.IsServing && HasExpirySoon(group.Machine));
 
     private static bool HasStoreWork(ReplicaGroup group) =>
         group.Machine.Store.Maintenance is { } store && (store.IsEvicting || store.HasWork(group.Checkpoints.IsIdle));

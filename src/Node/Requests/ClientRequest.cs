@@ -49,6 +49,9 @@ public sealed class ClientRequest : Invocation
     /// <summary>When the command was handed over. Unit: microseconds of the monotonic clock.</summary>
     public long SubmittedMicros { get; internal set; }
 
+    /// <summary>Its place among the requests that the loop of its shard has accepted.</summary>
+    internal long Sequence { get; set; }
+
     /// <summary>When it was read from its connection; same clock.</summary>
     public long ReceivedMicros { get; internal set; }
 

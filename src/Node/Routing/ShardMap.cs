@@ -27,12 +27,17 @@ public sealed record ShardEntry(
     int Id, int FirstSlot, int LastSlot, ImmutableArray<ReplicaEntry> Replicas, int LeaderNode, ulong LeaderTerm)
 {
     public bool Holds(int slot) => slot >= FirstSlot && slot <= LastSlot;
+
+    public ShardRange Range => new(Id, FirstSlot, LastSlot);
 }
 
 /// <summary>Slots → shard → replicas, immutable and versioned: replaced as a whole, read without a lock.</summary>
 public sealed class ShardMap
 {
     public const int SlotCount = 16384;
+
+    /// <summary>Splits and merges use up ids, which are never reused.</summary>
+    public const int ShardIdMax = ushort.MaxValue;
 
     public static readonly ShardMap Empty = new(0, "", [], []);
 
@@ -75,10 +80,22 @@ public sealed class ShardMap
 
     /// <summary>The same with the nodes' ports for TLS clients.</summary>
     internal ShardMap Secure => _secure ??= new ShardMap(
-        Epoch, ClusterId, [.. Nodes.Select(node => node with { Port = node.TlsPort })], Shards);
+        Epoch, ClusterId, [.. Nodes.Select(node => node with { Port = node.TlsPort })], Shards)
+    {
+        Retired = Retired,
+    };
 
     /// <summary>Sorted by first slot.</summary>
     public ImmutableArray<ShardEntry> Shards { get; }
+
+    /// <summary>The shards that splits and merges have replaced, by id. Two maps with as many have the same ranges.
+    /// </summary>
+    public ImmutableDictionary<int, ShardRange> Retired { get; init; } = ImmutableDictionary<int, ShardRange>.Empty;
+
+    /// <summary>The shard itself, or those that hold its slots now if it is retired.</summary>
+    public IEnumerable<ShardEntry> Successors(int id) => Shard(id) is { } shard ? [shard]
+        : Retired.TryGetValue(id, out var range) ? Shards.Where(each => range.Overlaps(each.Range))
+        : [];
 
     public ShardEntry? ShardOfSlot(int slot) => _placeOfSlot[slot] is > 0 and var place ? Shards[place - 1] : null;
     public NodeEntry? Node(int number) => _nodesByNumber.GetValueOrDefault(number);

@@ -10,6 +10,9 @@ internal readonly record struct ShardTarget(int ShardId, int Slot)
     /// <summary>Longest key that every store takes. Unit: bytes.</summary>
     public const int KeyBytesMax = 65_535;
 
+    /// <summary>The lowest and the highest slot of the keys. A split between them would break the command.</summary>
+    public (int Lowest, int Highest) Span { get; private init; } = (ShardMap.SlotCount, -1);
+
     /// <summary>Null when there is one; else the error to answer.</summary>
     public static string? Find(ShardMap map, CommandSpec spec, ArgumentList arguments, out ShardTarget target)
     {
@@ -43,8 +46,17 @@ internal readonly record struct ShardTarget(int ShardId, int Slot)
             return RespErrorText.SlotNotServed;
         if (ShardId != 0 && ShardId != shard.Id)
             return RespErrorText.CrossSlot;
-        if (ShardId == 0)
-            joined = new ShardTarget(shard.Id, slot);
+        joined = Join(new ShardTarget(shard.Id, slot) { Span = (slot, slot) });
         return null;
     }
+
+    /// <summary>Adds the keys of another command for the same shard.</summary>
+    public ShardTarget Join(ShardTarget other) => ShardId == 0 ? other : new(ShardId, Slot < 0 ? other.Slot : Slot)
+    {
+        Span = (Math.Min(Span.Lowest, other.Span.Lowest), Math.Max(Span.Highest, other.Span.Highest)),
+    };
+
+    /// <summary>For a command without keys that covers the only shard of a cluster.</summary>
+    public static ShardTarget OfAllSlots(ShardMap map) =>
+        new(map.Shards.IsEmpty ? 0 : map.Shards[0].Id, -1) { Span = (0, ShardMap.SlotCount - 1) };
 }

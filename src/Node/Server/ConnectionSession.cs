@@ -1,6 +1,7 @@
 using System.Net;
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
+using ShardStore.Node.Routing;
 using ShardStore.Node.Users;
 
 namespace ShardStore.Node.Server;
@@ -23,6 +24,8 @@ public sealed class ConnectionSession
     private volatile Account? _account;
     private int _standing = Known;
     private volatile bool _isHeld;
+    private ShardMap? _map;
+    private int _retiredShards;
 
     internal ConnectionSession(
         ServerState server, RespConnection connection, long id, EndPoint? remote, EndPoint? local)
@@ -109,6 +112,31 @@ public sealed class ConnectionSession
 
     /// <summary>The number of requests handed to the router so far.</summary>
     internal long SubmittedCount { get; private set; }
+
+    /// <summary>The map that the current command is routed by.</summary>
+    internal ShardMap Map => _map ?? Server.Cluster.Map;
+
+    /// <summary>Fixes the map for the next command. True if a split or merge has changed it since the last one: the
+    /// command could then overtake earlier ones, which the old shard is still forwarding.</summary>
+    internal bool PinMap()
+    {
+        _map = Server.Cluster.Map;
+        var hasChanged = _map.Retired.Count != _retiredShards;
+        _retiredShards = _map.Retired.Count;
+        return hasChanged;
+    }
+
+    /// <summary>An idle connection must not keep an old map in memory.</summary>
+    internal void ReleaseMap() => _map = null;
+
+    /// <summary>Sends a request to the shard of its keys.</summary>
+    internal void Submit(ClientRequest request, ShardTarget target)
+    {
+        if (target.Span.Lowest < target.Span.Highest)
+            Server.Options.Crossings.Add(target.Span.Lowest, target.Span.Highest);
+        (request.ShardId, request.Slot) = (target.ShardId, target.Slot);
+        Submit(request);
+    }
 
     /// <summary>Hands a request to the router, in order behind what this connection has under way. A read that could
     /// overtake nothing may be answered at once.</summary>

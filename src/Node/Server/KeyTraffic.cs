@@ -12,6 +12,7 @@ namespace ShardStore.Node.Server;
 public sealed class KeyTraffic
 {
     private readonly LoopTraffic?[] _loops = new LoopTraffic?[NodeOptions.LoopsMax];
+    private readonly float[] _taken = new float[ShardMap.SlotCount];
 
     /// <summary>The totals since the node started or since CONFIG RESETSTAT. Any thread.</summary>
     public SlotTraffic OfSlot(int slot)
@@ -42,9 +43,32 @@ public sealed class KeyTraffic
         if (request.Slot < 0)
             return;
         ref var slot = ref loop.Slots[request.Slot];
+        loop.Requests[request.Slot]++;
         slot.CpuTicks += request.CpuTicks;
         slot.BytesIn += EncodedBytes(request.Arguments.List);
         slot.BytesOut += request.Reply.Length;
+    }
+
+    /// <summary>The requests for each slot since the last call; empty if there were none. One thread at a time.
+    /// </summary>
+    public ReadOnlySpan<float> TakeRequests()
+    {
+        var isAny = false;
+        foreach (var loop in _loops)
+        {
+            if (loop is null || loop.Requests.AsSpan().SequenceEqual(loop.Taken))
+                continue;
+            if (!isAny)
+                Array.Clear(_taken);
+            isAny = true;
+            for (var slot = 0; slot < _taken.Length; slot++)
+            {
+                var requests = loop.Requests[slot];
+                _taken[slot] += requests - loop.Taken[slot];
+                loop.Taken[slot] = requests;
+            }
+        }
+        return isAny ? _taken : [];
     }
 
     internal void Reset()
@@ -74,6 +98,11 @@ public sealed class KeyTraffic
     {
         public (long CpuTicks, long BytesIn, long BytesOut)[] Slots { get; } =
             new (long, long, long)[ShardMap.SlotCount];
+
+        /// <summary>These counters wrap around, and only their differences are used.</summary>
+        public uint[] Requests { get; } = new uint[ShardMap.SlotCount];
+
+        public uint[] Taken { get; } = new uint[ShardMap.SlotCount];
 
         public HotKeySampler Keys { get; } = new(Random.Shared.Next());
     }

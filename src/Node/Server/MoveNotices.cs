@@ -12,7 +12,7 @@ internal sealed class MoveNotices(ServerState server, Func<Action<RespWriter>, i
 {
     /// <summary>Above the highest id of a shard: the number must be another one for each notice, whoever gives it.
     /// </summary>
-    private const int ShardBits = 13;
+    private const int ShardBits = 16;
 
     /// <summary>Moves in between are told together. Clients handle notices side by side: node-redis 5.12 fails when two
     /// of them take the last slots of one node away.</summary>
@@ -32,6 +32,8 @@ internal sealed class MoveNotices(ServerState server, Func<Action<RespWriter>, i
             return;
         lock (_gate)
         {
+            if (map.Retired.Count != _seen.Retired.Count)
+                FollowSuccessors(map);
             _seen = map;
             foreach (var shard in map.Shards)
                 Look(map, shard);
@@ -41,6 +43,18 @@ internal sealed class MoveNotices(ServerState server, Func<Action<RespWriter>, i
             _nextMs = Environment.TickCount64 + PauseMs;
             push(writer => Write(writer, map, from));
             _left.Clear();
+        }
+    }
+
+    /// <summary>The slots of a shard that was split or merged have left this node if a successor is led elsewhere.
+    /// </summary>
+    private void FollowSuccessors(ShardMap map)
+    {
+        foreach (var id in _led.Concat(_left.Keys).Where(map.Retired.ContainsKey).ToArray())
+        {
+            _led.Remove(id);
+            _left.Remove(id);
+            _led.UnionWith(map.Successors(id).Select(shard => shard.Id));
         }
     }
 

@@ -244,6 +244,8 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
             _isAborted = true;
         }
         _isVisited = false;
+        if (!_waitsForIdle)
+            Session.ReleaseMap();
         Claim(HeldBytes);
         Volatile.Write(ref _owedBytes, _replies.Length);
         var isAnswered = _ring.IsEmpty && _replies.Length == 0;

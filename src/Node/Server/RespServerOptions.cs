@@ -39,6 +39,9 @@ public sealed record RespServerOptions
     /// <summary>Initial values of CONFIG SET parameters, by name.</summary>
     public IReadOnlyDictionary<string, string> Parameters { get; init; } = ImmutableDictionary<string, string>.Empty;
 
+    /// <summary>Receives the slot boundaries that commands cross.</summary>
+    public SlotCrossings Crossings { get; init; } = new();
+
     /// <summary>Scans the given shards of this node.</summary>
     public Func<ImmutableArray<int>, Task<KeyInventory>> Inventory { get; init; } =
         _ => Task.FromResult(new KeyInventory());

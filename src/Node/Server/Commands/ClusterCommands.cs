@@ -105,9 +105,8 @@ internal static class ClusterCommands
             request.Fail(listsKeys ? "ERR Invalid slot or number of keys" : "ERR Invalid slot");
             return;
         }
-        var cluster = session.Server.Cluster;
-        var shard = cluster.Map.ShardOfSlot((int)slot);
-        if (shard == null || !Gather.OwnShards(cluster).Contains(shard.Id))
+        var shard = session.Map.ShardOfSlot((int)slot);
+        if (shard == null || !Gather.OwnShards(session).Contains(shard.Range))
         {
             Tell(request, () => WriteKeys(request.Reply, "*0\r\n"u8, listsKeys));
             return;
@@ -116,7 +115,7 @@ internal static class ClusterCommands
         command.Add("shardstore.slotkeys"u8);
         command.Add(slot);
         command.Add(listsKeys ? countMax : long.MaxValue);
-        Gather.FromShard(session, request, command, new ShardTarget(shard.Id, -1), (gather, reply) =>
+        Gather.FromSlot(session, request, command, (shard.Range, (int)slot), (gather, reply) =>
             WriteKeys(reply, gather.Children.Count == 0 ? "*0\r\n"u8 : gather.Children[0].Reply.Written, listsKeys));
     }
 

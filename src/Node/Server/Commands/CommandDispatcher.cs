@@ -16,9 +16,11 @@ internal static class CommandDispatcher
         CommandCategories.Admin | CommandCategories.Dangerous | CommandCategories.PubSub;
 
     /// <summary>EXEC compares versions that WATCH may still be fetching: it must wait for all before it. So must
-    /// SUBSCRIBE, or its first messages would come before replies that are still owed.</summary>
+    /// SUBSCRIBE, or its first messages would come before replies that are still owed. The others could
+    /// be reordered by a split or merge.</summary>
     public static bool NeedsIdle(ConnectionSession session, ClientRequest next) =>
-        (session.Transaction.HasWatches && Ascii.EqualsIgnoreCase(next.Arguments[0], "exec"u8))
+        session.PinMap() || NodeWideCommands.IsNamed(next.Arguments[0])
+        || (session.Transaction.HasWatches && Ascii.EqualsIgnoreCase(next.Arguments[0], "exec"u8))
         || PubSubCommands.IsSubscribe(next.Arguments[0]);
 
     public static void Dispatch(ConnectionSession session, ClientRequest request)
@@ -105,17 +107,14 @@ internal static class CommandDispatcher
 
     private static void Route(ConnectionSession session, ClientRequest request)
     {
-        var error = ShardTarget.Find(
-            session.Server.Cluster.Map, request.Spec, request.Arguments.List, out var target);
+        var error = ShardTarget.Find(session.Map, request.Spec, request.Arguments.List, out var target);
         if (error != null)
         {
             request.Fail(error);
             return;
         }
-        request.ShardId = target.ShardId;
-        request.Slot = target.Slot;
         request.IsWrite = request.Spec.IsWrite;
-        session.Submit(request);
+        session.Submit(request, target);
     }
 
     /// <summary>The redirection for a slot that another node is known to lead; null when it is ours or held by the
@@ -123,7 +122,7 @@ internal static class CommandDispatcher
     public static string? MovedElsewhere(ConnectionSession session, ShardTarget target)
     {
         var cluster = session.Server.Cluster;
-        var leader = cluster.Map.Shard(target.ShardId)?.LeaderNode ?? 0;
+        var leader = session.Map.Shard(target.ShardId)?.LeaderNode ?? 0;
         if (leader == 0 || leader == cluster.SelfNode || cluster.Map.Node(leader) is not { } node)
             return null;
         return RespErrorText.Moved(target.Slot, node.Host, node.Port);

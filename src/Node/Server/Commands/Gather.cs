@@ -1,5 +1,7 @@
 using System.Buffers.Text;
 using System.Collections.Immutable;
+using ShardStore.Engine;
+using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Users;
@@ -15,6 +17,9 @@ internal sealed class Gather : IRequestOwner
     private readonly ClientRequest _parent;
     private readonly UserRights? _rights;
     private readonly Action<Gather, RespWriter> _merge;
+    private readonly Lock _gate = new();
+    private readonly Dictionary<int, ShardRange> _asked = [];
+    private readonly List<ShardRange> _successors = [];
     private int _left;
 
     private Gather(ConnectionSession session, ClientRequest parent, Action<Gather, RespWriter> merge)
@@ -26,19 +31,24 @@ internal sealed class Gather : IRequestOwner
     }
 
     public List<ClientRequest> Children { get; } = [];
+    /// <summary>If a shard has been replaced, only the successor with this slot is asked. Null asks all.</summary>
+    private int? Slot { get; init; }
+
     public bool IsGone => _parent.IsAbandoned;
 
-    /// <summary>Shards that this node answers for, by id: those it leads, and those that the map gives it while their
+    /// <summary>Shards that this node answers for, by slot: those it leads, and those that the map gives it while their
     /// leader is still being found. The latter wait for it; left out, FLUSHALL would say OK and keep their keys.
     /// </summary>
-    /// <param name="cluster">As the node sees it.</param>
+    /// <param name="session">Has the map.</param>
     /// <param name="ledWithin">Adds those that it led so shortly ago: a client that asks one node after the other would
     /// miss what moves to a node that it has asked already.</param>
-    public static ImmutableArray<int> OwnShards(IClusterView cluster, TimeSpan ledWithin = default)
+    public static ImmutableArray<ShardRange> OwnShards(ConnectionSession session, TimeSpan ledWithin = default)
     {
+        var (cluster, map) = (session.Server.Cluster, session.Map);
         var led = ledWithin == default ? cluster.LedShards : cluster.LedShards.Union(cluster.LedWithin(ledWithin));
-        var own = cluster.Map.Shards.Where(shard => ShardAvailability.OwnerOf(cluster, shard) == cluster.SelfNode);
-        return [.. led.Union(own.Select(shard => shard.Id)).Order()];
+        var own = map.Shards.Where(shard => ShardAvailability.OwnerOf(cluster, shard) == cluster.SelfNode);
+        return [.. led.SelectMany(map.Successors).Concat(own).Select(shard => shard.Range).Distinct()
+            .OrderBy(range => range.FirstSlot)];
     }
 
     /// <summary>Sends the command to every shard this node answers for.</summary>
@@ -47,27 +57,44 @@ internal sealed class Gather : IRequestOwner
         TimeSpan ledWithin = default)
     {
         var gather = new Gather(session, parent, merge);
-        foreach (var shardId in OwnShards(session.Server.Cluster, ledWithin))
-            gather.AddChild(command.List, new ShardTarget(shardId, -1));
+        foreach (var shard in OwnShards(session, ledWithin))
+            gather.AddChild(command.List, shard);
         gather.Submit(session);
     }
 
-    /// <summary>Sends the command to one shard.</summary>
+    /// <summary>Sends a command without keys to a shard, or to the successor that holds the slot.</summary>
+    public static void FromSlot(
+        ConnectionSession session, ClientRequest parent, RespArguments command, (ShardRange Shard, int Slot) target,
+        Action<Gather, RespWriter> merge)
+    {
+        var gather = new Gather(session, parent, merge) { Slot = target.Slot };
+        gather.AddChild(command.List, target.Shard);
+        gather.Submit(session);
+    }
+
+    /// <summary>Sends a command to the shard of its keys.</summary>
     public static void FromShard(
         ConnectionSession session, ClientRequest parent, RespArguments command, ShardTarget target,
         Action<Gather, RespWriter> merge)
     {
         var gather = new Gather(session, parent, merge);
-        gather.AddChild(command.List, target);
-        gather.Submit(session);
+        gather.Children.Add(gather.NewChild(command.List, target.ShardId));
+        gather._left = 1;
+        session.Submit(gather.Children[0], target);
     }
+
+    public ShardRange RangeOf(ClientRequest child) => _asked[child.ShardId];
 
     public void OnCompleted(ClientRequest request, int replyBytes)
     {
         if (HasMoved(request) && _server.Cluster.Map.Level > 0)
+        {
             AskElsewhere(request);
-        else if (Interlocked.Decrement(ref _left) == 0)
-            Finish();
+            return;
+        }
+        if (request.Slot < 0 && ReplacedShards.SuccessorsIn(request.Reply.Written) is [_, ..] successors)
+            AskSuccessors(request, successors);
+        Leave();
     }
 
     /// <summary>The integer that starts behind <paramref name="at"/>'s type byte; moves behind its line.</summary>
@@ -85,22 +112,48 @@ internal sealed class Gather : IRequestOwner
     /// <summary>The shard was handed over meanwhile.</summary>
     private void AskElsewhere(ClientRequest child)
     {
-        var again = NewChild(child.Arguments.List, new ShardTarget(child.ShardId, child.Slot));
-        Children[Children.IndexOf(child)] = again;
+        var again = NewChild(child.Arguments.List, child.ShardId);
+        lock (_gate)
+            Children[Children.IndexOf(child)] = again;
         _server.Router.SubmitElsewhere(again);
     }
 
-    private void AddChild(ArgumentList command, ShardTarget target) => Children.Add(NewChild(command, target));
+    private void AskSuccessors(ClientRequest child, ImmutableArray<ShardRange> successors)
+    {
+        ClientRequest[] added;
+        lock (_gate)
+        {
+            Children.Remove(child);
+            _successors.AddRange(successors);
+            added =
+            [
+                .. successors.Where(range => !_asked.ContainsKey(range.Id) && (Slot is not { } slot || range.Holds(slot)))
+                    .Select(range => AddChild(child.Arguments.List, range)),
+            ];
+        }
+        Interlocked.Add(ref _left, added.Length);
+        foreach (var request in added)
+        {
+            (request.ReadOnlyConnection, request.Level) = (true, child.Level);
+            _server.Router.Submit(request);
+        }
+    }
 
-    private ClientRequest NewChild(ArgumentList command, ShardTarget target)
+    private ClientRequest AddChild(ArgumentList command, ShardRange shard)
+    {
+        _asked.Add(shard.Id, shard);
+        Children.Add(NewChild(command, shard.Id));
+        return Children[^1];
+    }
+
+    private ClientRequest NewChild(ArgumentList command, int shard)
     {
         var child = new ClientRequest(this);
         child.Prepare(protocol: 2);
         child.Arguments.AddAll(command);
         child.Spec = AllCommands.Table.Resolve(command)!;
         child.IsWrite = child.Spec.IsWrite;
-        child.ShardId = target.ShardId;
-        child.Slot = target.Slot;
+        child.ShardId = shard;
         child.SubmittedMicros = _parent.SubmittedMicros;
         return child;
     }
@@ -109,15 +162,25 @@ internal sealed class Gather : IRequestOwner
     {
         // One more than there are, so that completions during the loop cannot finish early.
         _left = Children.Count + 1;
-        foreach (var child in Children)
+        foreach (var child in Children.ToArray())
             session.Submit(child);
-        OnCompleted(_parent, 0);
+        Leave();
     }
+
+    private void Leave()
+    {
+        if (Interlocked.Decrement(ref _left) == 0)
+            Finish();
+    }
+
+    /// <summary>One parent of a merge may have answered before its seal. The child's answer covers it.</summary>
+    private bool IsSuperseded(ClientRequest child) => _asked.TryGetValue(child.ShardId, out var range)
+        && _successors.Exists(other => other.Id > range.Id && other.Holds(range));
 
     private void Finish()
     {
         // Where a node of the release before is asked too, a shard that was handed over is left to its new leader.
-        Children.RemoveAll(HasMoved);
+        Children.RemoveAll(child => HasMoved(child) || IsSuperseded(child));
         var failed = Children.Find(child => child.Reply.Written.StartsWith("-"u8));
         _parent.Failure = failed?.Failure;
         try

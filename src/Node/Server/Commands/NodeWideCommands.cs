@@ -1,3 +1,4 @@
+using System.Text;
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
 using ShardStore.Resp;
@@ -14,8 +15,21 @@ internal static class NodeWideCommands
     /// <summary>For KEYS, which is over soon, and should not show keys twice for long.</summary>
     private static readonly TimeSpan ShortSweepTime = TimeSpan.FromSeconds(2);
 
+    /// <summary>These commands run alone on their connection, because a shard that is split or merged meanwhile makes
+    /// them ask its successors later.</summary>
+    public static bool IsNamed(ReadOnlySpan<byte> name) => name.Length switch
+    {
+        4 => Ascii.EqualsIgnoreCase(name, "scan"u8) || Ascii.EqualsIgnoreCase(name, "keys"u8),
+        6 => Ascii.EqualsIgnoreCase(name, "dbsize"u8),
+        7 => Ascii.EqualsIgnoreCase(name, "flushdb"u8),
+        8 => Ascii.EqualsIgnoreCase(name, "flushall"u8),
+        9 => Ascii.EqualsIgnoreCase(name, "randomkey"u8),
+        _ => false,
+    };
+
     public static void Run(ConnectionSession session, ClientRequest request)
     {
+        session.Hold();
         var arguments = request.Arguments;
         switch (request.Spec.Name)
         {

@@ -7,16 +7,14 @@ using static ShardStore.Node.Server.Commands.ServerCommand;
 
 namespace ShardStore.Node.Server.Commands;
 
-/// <summary>SCAN across the shards. A client's cursor is the shard's id above a token of that shard's replica; shards
-/// are scanned one after the other in order of their ids. Cursors are below 2^53: some clients keep them as doubles.
-/// </summary>
+/// <summary>SCAN across the shards, in the order of their slots. A client's cursor is a shard's first slot above a
+/// token of that shard's replica, so it stays valid when shards are split or merged. Cursors are below 2^53, because
+/// some clients keep them as doubles.</summary>
 internal static class ScanCommands
 {
-    /// <summary>Where the id is while it fits in 9 bits above; as in older releases, so that a scan survives an
-    /// upgrade.</summary>
-    private const int FewShardsShift = 44;
-    private const int FewShardsIdMax = 511;
-    private const ulong TokenMask = (1UL << ScanCursors.TokenBits) - 1;
+    /// <summary>Is set in every cursor. Releases before 1.2.0 put a shard's id in place of the slot.</summary>
+    private const ulong BySlot = ScanCursors.UnusedBit;
+    private const ulong TokenMask = (1UL << ScanCursors.TokenBits) - 1 - BySlot;
 
     public static CommandSpec[] All =>
     [
@@ -39,49 +37,41 @@ internal static class ScanCommands
             request.Fail(error);
             return;
         }
-        var own = Gather.OwnShards(session.Server.Cluster, NodeWideCommands.SweepTime);
-        var lastId = session.Server.Cluster.Map.Shards.Select(shard => shard.Id).DefaultIfEmpty().Max();
-        var shift = lastId <= FewShardsIdMax ? FewShardsShift : ScanCursors.TokenBits;
-        // One that we did not give, as of an older release, starts again: nothing is missed.
-        cursor = cursor >> shift > (ulong)lastId ? 0 : cursor;
-        var shardId = (int)(cursor >> shift);
-        var token = cursor & TokenMask;
-        var place = 0;
-        while (place < own.Length && own[place] < shardId)
-            place++;
-        if (place == own.Length)
+        // A cursor that this release did not return starts again, so that no key is missed.
+        if ((cursor & BySlot) == 0 || cursor >> ScanCursors.TokenBits >= ShardMap.SlotCount)
+            cursor = 0;
+        var slot = (int)(cursor >> ScanCursors.TokenBits);
+        var own = Gather.OwnShards(session, NodeWideCommands.SweepTime);
+        if (own.FirstOrDefault(range => range.LastSlot >= slot) is not { Id: > 0 } shard)
         {
             WritePage(request.Reply, 0, "*0\r\n"u8);
             request.Complete();
             return;
         }
-        // A shard led elsewhere by now is its new leader's to scan; ours go on with the next.
-        token = own[place] == shardId ? token : 0;
-        var next = place + 1 < own.Length ? (ulong)own[place + 1] << shift : 0;
         var command = new RespArguments();
         command.Add("shardstore.scan"u8);
-        command.Add((long)token);
+        command.Add(shard.FirstSlot == slot ? (long)(cursor & TokenMask) : 0);
         command.AddAll(arguments.Slice(2));
-        var head = (ulong)own[place] << shift;
-        Gather.FromShard(session, request, command, new ShardTarget(own[place], -1),
-            (gather, reply) => MergePage(gather, reply, head, next));
+        session.Hold();
+        Gather.FromSlot(session, request, command, (shard, Math.Max(slot, shard.FirstSlot)),
+            (gather, reply) => MergePage(gather, reply, shard, own[^1].LastSlot));
     }
 
     private static bool TryCursor(ReadOnlySpan<byte> text, out ulong cursor) =>
         Utf8Parser.TryParse(text, out cursor, out var used) && used == text.Length && text[0] != '+';
 
-    private static void MergePage(Gather gather, RespWriter reply, ulong head, ulong next)
+    /// <summary>A shard that is led elsewhere by now gives no page, and is left to its new leader.</summary>
+    private static void MergePage(Gather gather, RespWriter reply, ShardRange asked, int lastSlot)
     {
-        if (gather.Children.Count == 0)
-        {
-            WritePage(reply, next, "*0\r\n"u8);
-            return;
-        }
-        var page = gather.Children[0].Reply.Written;
-        var at = 0;
-        var token = Gather.ReadNumber(page, ref at);
-        WritePage(reply, token == 0 ? next : head | (ulong)token, page[at..]);
+        var (shard, at) = (gather.Children is [var child] ? gather.RangeOf(child) : asked, 0);
+        var page = gather.Children.Count == 0 ? ":0\r\n*0\r\n"u8 : gather.Children[0].Reply.Written;
+        var token = (ulong)Gather.ReadNumber(page, ref at);
+        var cursor = token != 0 ? CursorAt(shard.FirstSlot) | token
+            : shard.LastSlot < lastSlot ? CursorAt(shard.LastSlot + 1) : 0;
+        WritePage(reply, cursor, page[at..]);
     }
+
+    private static ulong CursorAt(int slot) => ((ulong)slot << ScanCursors.TokenBits) | BySlot;
 
     private static void WritePage(RespWriter reply, ulong cursor, ReadOnlySpan<byte> keys)
     {

@@ -49,7 +49,7 @@ internal static class TransactionCommands
             return $"ERR a transaction can contain at most {limits.QueuedCommandsMax} commands";
         if (session.Transaction.QueuedBytes + request.Arguments.ByteCount > limits.QueuedBytesMax)
             return $"ERR a transaction can contain at most {limits.QueuedBytesMax} bytes";
-        var map = session.Server.Cluster.Map;
+        var map = session.Map;
         if (spec.Scope == CommandScope.Node)
             return map.Shards.Length == 1
                 ? null : "ERR Command covers several shards: not allowed inside a transaction";
@@ -100,7 +100,7 @@ internal static class TransactionCommands
             return;
         }
         var arguments = request.Arguments.List;
-        var error = ShardTarget.Find(session.Server.Cluster.Map, request.Spec, arguments, out var target);
+        var error = ShardTarget.Find(session.Map, request.Spec, arguments, out var target);
         if (error == null && transaction.Watched.Count + arguments.Count > session.Server.Options.Limits.WatchedKeysMax)
             error = $"ERR at most {session.Server.Options.Limits.WatchedKeysMax} keys can be watched";
         if (error != null)

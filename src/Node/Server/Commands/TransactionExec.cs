@@ -59,9 +59,7 @@ internal static class TransactionExec
             AddCommand(session, request, command);
         request.Spec = ShardCommands.Table.Resolve(arguments.List)!;
         request.IsWrite = queue.Exists(command => command.Spec.IsWrite);
-        request.ShardId = target.ShardId;
-        request.Slot = target.Slot;
-        session.Submit(request);
+        session.Submit(request, target);
     }
 
     /// <summary>On the connection, before it sends the reply of EXEC: publishes what was to be, if all was carried out.
@@ -121,19 +119,21 @@ internal static class TransactionExec
     private static string? FindTarget(ConnectionSession session, out ShardTarget target)
     {
         target = default;
-        var map = session.Server.Cluster.Map;
+        var map = session.Map;
         foreach (var command in session.Transaction.Queue)
         {
             if (command.Spec.Scope == CommandScope.Connection)
                 continue;
-            var found = new ShardTarget(map.Shards.IsEmpty ? 0 : map.Shards[0].Id, -1);
+            var found = ShardTarget.OfAllSlots(map);
+            // The only shard may have been split since the command was queued.
             var error = command.Spec.Scope == CommandScope.Node
-                ? null : ShardTarget.Find(map, command.Spec, command.Arguments.List, out found);
+                ? (map.Shards.Length > 1 ? RespErrorText.CrossSlot : null)
+                : ShardTarget.Find(map, command.Spec, command.Arguments.List, out found);
             if (error == null && target.ShardId != 0 && found.ShardId != target.ShardId)
                 error = RespErrorText.CrossSlot;
             if (error != null)
                 return error;
-            target = target.ShardId == 0 || target.Slot < 0 ? found : target;
+            target = target.Join(found);
         }
         foreach (var watch in session.Transaction.Watched)
         {

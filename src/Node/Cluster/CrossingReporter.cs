@@ -1,0 +1,45 @@
+using System.Collections.Immutable;
+using ShardStore.Engine;
+using ShardStore.Node.Clocks;
+using ShardStore.Node.Metadata;
+using ShardStore.Node.Telemetry;
+
+namespace ShardStore.Node.Cluster;
+
+/// <summary>Records in the metadata which slot boundaries this node's clients cross, once a day for each. On the first
+/// loop.</summary>
+public sealed class CrossingReporter(IClock clock, MetaGroup meta, SlotCrossings crossings)
+{
+    private const long PeriodMicros = 1_000_000;
+    private long _nextMicros;
+
+    public void Tick(long nowMicros)
+    {
+        if (nowMicros < _nextMicros || meta.State.Level < CommandLevel.Release12)
+            return;
+        _nextMicros = nowMicros + PeriodMicros;
+        if (crossings.Take() is not [_, ..] slots || Unrecorded(slots) is not [_, ..] ranges)
+            return;
+        _nextMicros = long.MaxValue;
+        meta.Propose(new NoteCrossings(ranges), result =>
+        {
+            _nextMicros = clock.MonotonicMicros + PeriodMicros;
+            foreach (var (first, last) in result.Ok ? [] : ranges)
+                crossings.Add(first - 1, last);
+        });
+    }
+
+    private ImmutableArray<CrossedSlots> Unrecorded(List<int> slots)
+    {
+        var (known, nowMs) = (meta.State.Reshards.Crossings, clock.WallMs);
+        var ranges = ImmutableArray.CreateBuilder<CrossedSlots>();
+        foreach (var slot in slots.Where(slot => !known.WasCrossedToday(slot, nowMs)))
+        {
+            if (ranges.Count > 0 && ranges[^1].Last == slot - 1)
+                ranges[^1] = ranges[^1] with { Last = slot };
+            else
+                ranges.Add(new CrossedSlots(slot, slot));
+        }
+        return ranges.ToImmutable();
+    }
+}

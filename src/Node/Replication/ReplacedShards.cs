@@ -1,0 +1,47 @@
+using System.Collections.Immutable;
+using System.Text;
+using ShardStore.Engine;
+using ShardStore.Node.Requests;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Replication;
+
+/// <summary>Deals with requests for a shard that a split or merge has replaced. One with keys is forwarded within the
+/// node. One for the whole shard gets an internal error that lists the successors, which its sender then asks.
+/// </summary>
+public static class ReplacedShards
+{
+    private const string Error = "REPLACED ";
+
+    public static string ErrorFor(IEnumerable<ShardRange> successors) =>
+        Error + string.Join(' ', successors.Select(range => $"{range.Id}:{range.FirstSlot}:{range.LastSlot}"));
+
+    /// <summary>Empty for any other reply.</summary>
+    public static ImmutableArray<ShardRange> SuccessorsIn(ReadOnlySpan<byte> reply) => !reply.StartsWith("-REPLACED "u8)
+        ? []
+        :
+        [
+            .. Encoding.ASCII.GetString(reply[(1 + Error.Length)..^2]).Split(' ')
+                .Select(range => Array.ConvertAll(range.Split(':'), int.Parse))
+                .Select(numbers => new ShardRange(numbers[0], numbers[1], numbers[2])),
+        ];
+
+    internal static void Forward(ReplicaHost host, ClientRequest request, ImmutableArray<ShardRange> successors)
+    {
+        if (request.Slot < 0 && request.Spec.Name != ExecCommand.Name)
+        {
+            request.Fail(ErrorFor(successors));
+            return;
+        }
+        foreach (var range in successors)
+        {
+            if (!range.Holds(Math.Max(0, request.Slot)) || !ShardCommands.StaysIn(range, request.Arguments.List))
+                continue;
+            request.ShardId = range.Id;
+            var other = host.HostOf(range.Id);
+            host.Tell(other, () => other.Requests.Accept(request));
+            return;
+        }
+        request.Fail(RespErrorText.CrossSlot);
+    }
+}
