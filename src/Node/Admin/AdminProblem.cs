@@ -96,6 +96,10 @@ internal sealed class AdminProblem(int status, string kind, string title, string
         $"{request}: needs the role {role}, which user '{user}' does not have; grant it with ACL SETUSER {user} "
         + $"+{right}");
 
+    public static AdminProblem NoPermission(string path, string user, string command) => new(
+        403, "permission", "Missing permission",
+        $"{path}: user '{user}' may not run the command {command}; grant it with ACL SETUSER {user} +{command}");
+
     public static AdminProblem Later(string detail) => new(503, "not-now", "Temporarily unavailable", detail);
 
     private static string Listed(IEnumerable<string> names)

@@ -92,6 +92,9 @@ internal sealed class AdminRoutes
         [
             View("GET", $"{Api}/keys/hot", "List the most requested keys: ?limit=COUNT", keys.HotAsync),
             View("GET", $"{Api}/keys/big", "Scan the shards and list the biggest keys: ?limit=COUNT", keys.BigAsync),
+            View("GET", $"{Api}/slowlog",
+                "List the slow commands of all nodes. This also requires +slowlog|get: ?limit=COUNT",
+                new SlowLogEndpoints(context).GetAsync),
         ];
     }
 
@@ -111,6 +114,8 @@ internal sealed class AdminRoutes
             View("GET", $"{Api}/replicas",
                 "Get the replica count and the number of shards that differ from it.", replicas.GetAsync),
             Operate("PUT", $"{Api}/replicas", "Change the replica count.", replicas.PutAsync),
+            View("GET", $"{Api}/replication", "Get the health of the replicas in each zone.",
+                new ReplicationEndpoints(context).GetAsync),
         ];
     }
 

@@ -4,6 +4,7 @@ using ShardStore.Node.Balancing;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
+using ShardStore.Node.Server;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Users;
 
@@ -47,6 +48,9 @@ public interface IAdminSource
 
     /// <summary>Scans the shards that this node leads. The scan continues if the caller stops waiting.</summary>
     Task<KeyInventory> InventoryAsync();
+
+    /// <summary>The slow log of this node, the newest entry first.</summary>
+    IReadOnlyList<SlowLog.Entry> SlowCommands();
 
     /// <summary>Changes the cluster's state, from whichever node.</summary>
     Task<MetaResult> ProposeAsync(MetaCommand command, CancellationToken cancellation);

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using ShardStore.Engine;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Replication;
@@ -35,8 +36,9 @@ internal sealed class ControllerLoop(ControllerParts parts, NodeSampler sampler,
             var looks = await parts.Loops.AskEachAsync(LookAt, AskTimeout);
             NoteMeters([.. looks.SelectMany(loop => loop.Meters)]);
             _shares.Note([.. looks.Select(loop => loop.Sending)]);
-            parts.Feed.Relays = await parts.Loops.AskFirstAsync(() => parts.Core.Meta.IsLeader, AskTimeout);
-            PublishSample();
+            (parts.Feed.Relays, var level) = await parts.Loops.AskFirstAsync(
+                () => (parts.Core.Meta.IsLeader, parts.Core.Meta.State.Level), AskTimeout);
+            PublishSample(level);
             // A round of forecasts takes many seconds on a node that is short of CPU, and just then the others have to
             // hear of it: who is not heard counts as down.
             _balancing.NoteSecond();
@@ -85,7 +87,7 @@ internal sealed class ControllerLoop(ControllerParts parts, NodeSampler sampler,
         }
     }
 
-    private void PublishSample()
+    private void PublishSample(int level)
     {
         if (sampler.Sample() is not { } sample)
             return;
@@ -94,8 +96,10 @@ internal sealed class ControllerLoop(ControllerParts parts, NodeSampler sampler,
         var led = parts.Core.Routing.LedShards;
         var demands = sample.Demands.Where(demand => led.AsSpan().BinarySearch(demand.ShardId) >= 0).ToArray();
         var nowMs = clock.MonotonicMicros / 1000;
-        parts.Telemetry.AcceptOwn(sample.Node, demands, nowMs);
-        parts.Feed.Publish(new UtilizationBlock(sample.Node, 0, _deltas.Choose(demands, nowMs)), nowMs);
+        // An older node cannot read a sample with an error rate, and would consider this node down.
+        var own = level >= CommandLevel.Release12 ? sample.Node : sample.Node with { ErrorsPerSecond = null };
+        parts.Telemetry.AcceptOwn(own, demands, nowMs);
+        parts.Feed.Publish(new UtilizationBlock(own, 0, _deltas.Choose(demands, nowMs)), nowMs);
     }
 
     private readonly record struct ShardMeterKey(int Shard, ulong Replica);

@@ -7,6 +7,7 @@ using ShardStore.Node.Clocks;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
+using ShardStore.Node.Server;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Users;
 using ShardStore.Raft;
@@ -68,6 +69,8 @@ public sealed class NodeAdminSource : IAdminSource
     public IReadOnlyList<HotKey> HotKeys(int countMax) => _node.Resp.State.KeyTraffic.HotKeys(countMax);
 
     public Task<KeyInventory> InventoryAsync() => _node.Resp.State.InventoryAsync();
+
+    public IReadOnlyList<SlowLog.Entry> SlowCommands() => _node.Resp.State.SlowLog.Entries;
 
     /// <summary>Waits through an election of the controller, which even a planned stop of that node causes.</summary>
     public async Task<MetaResult> ProposeAsync(MetaCommand command, CancellationToken cancellation)

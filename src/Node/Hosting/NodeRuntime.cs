@@ -336,6 +336,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     {
         Network = () => (Resp.State.Traffic.BytesIn + Transport.Counters.BytesReceived,
             Resp.State.Traffic.BytesOut + Transport.Counters.BytesSent),
+        Errors = () => ClientErrors.CountOf(Resp.State.Errors),
         Disk = () => (Space.UsedShare, Space.IsLow),
         Damaged = () => Core.Hosts.All.Sum(host => host.Damage.StoresNow) + Log.Damage.Count,
         ServingThreads = () => (Loops.CpuMicros, Loops.TurnMicros),

@@ -23,6 +23,9 @@ public sealed record LoadMeasure(LoadMetric Whole, params IReadOnlyList<LoadMetr
     [
         new(LoadMetric.CpuShare), new(LoadMetric.CpuUnattributedShare), new(LoadMetric.MemoryShare),
         new(LoadMetric.NetworkBytesPerSecond), new(LoadMetric.DiskBytesPerSecond),
+        new(LoadMetric.ReadsPerSecond), new(LoadMetric.WritesPerSecond), Ops, new(LoadMetric.RequestMicrosP99),
+        new(LoadMetric.ErrorsPerSecond), new(LoadMetric.MemoryBytes), new(LoadMetric.DiskShare),
+        new(LoadMetric.StoredBytes),
     ];
 
     /// <summary>As the API and the command line spell it.</summary>

@@ -10,9 +10,9 @@ namespace ShardStore.Node.Telemetry;
 /// </summary>
 public sealed class LoadRollups
 {
-    /// <summary>16,384 shards with seven metrics and 1,024 nodes with five would be 119,808; damaged input stops here.
+    /// <summary>16,384 shards with seven metrics and 1,024 nodes with twelve need 126,976; damaged input stops here.
     /// </summary>
-    public const int SeriesMax = 120_000;
+    public const int SeriesMax = 127_000;
 
     /// <summary>After a pause longer than this many buckets the older ones are not published any more.</summary>
     private const int CatchUpBucketsMax = 8;
@@ -76,6 +76,19 @@ public sealed class LoadRollups
             node.NetworkInBytesPerSecond + node.NetworkOutBytesPerSecond);
         Add(new SeriesKey(SeriesKind.Node, node.Node, LoadMetric.DiskBytesPerSecond), unixMs,
             node.DiskReadBytesPerSecond + node.DiskWriteBytesPerSecond);
+        // Without an error rate, a node of an older release may be a member. It would reject the whole batch.
+        if (node.ErrorsPerSecond is not { } errors)
+            return;
+        var key = new SeriesKey(SeriesKind.Node, node.Node, LoadMetric.ErrorsPerSecond);
+        Add(key, unixMs, errors);
+        Add(key with { Metric = LoadMetric.ReadsPerSecond }, unixMs, node.ReadsPerSecond);
+        Add(key with { Metric = LoadMetric.WritesPerSecond }, unixMs, node.WritesPerSecond);
+        Add(key with { Metric = LoadMetric.MemoryBytes }, unixMs, node.MemoryBytes);
+        Add(key with { Metric = LoadMetric.DiskShare }, unixMs, node.DiskShare);
+        Add(key with { Metric = LoadMetric.StoredBytes }, unixMs, node.StoredBytes);
+        // A second without requests has no latency, and a zero would lower the mean.
+        if (node.RequestMicrosP99 > 0)
+            Add(key with { Metric = LoadMetric.RequestMicrosP99 }, unixMs, node.RequestMicrosP99);
     }
 
     /// <summary>The closed buckets of one series, oldest first; at most <paramref name="bucketsMax"/> newest.</summary>

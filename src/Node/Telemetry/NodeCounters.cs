@@ -16,6 +16,9 @@ public sealed class NodeCounters
     /// </summary>
     public Func<(double UsedShare, bool IsLow)> Disk { get; init; } = () => (0, false);
 
+    /// <summary>Error replies to clients so far, without redirects. CONFIG RESETSTAT sets the count back.</summary>
+    public Func<long> Errors { get; init; } = () => 0;
+
     /// <summary>Stores and log segments that are damaged and not repaired yet.</summary>
     public Func<int> Damaged { get; init; } = () => 0;
 

@@ -20,6 +20,7 @@ public sealed class NodeSampler
     private (long CpuMicros, long BusyMicros) _servingLast;
     private long _networkInLast;
     private long _networkOutLast;
+    private long _errorsLast;
 
     /// <param name="capacity">What the shares are shares of.</param>
     /// <param name="firstSequence">Must be higher after a restart than before it, so that blocks from before are
@@ -33,6 +34,7 @@ public sealed class NodeSampler
         _last = readings.Read();
         _servingLast = counters.ServingThreads();
         (_networkInLast, _networkOutLast) = counters.Network();
+        _errorsLast = counters.Errors();
     }
 
     /// <summary>The newest sample, or one with only zeros before the first. Any thread.</summary>
@@ -103,6 +105,7 @@ public sealed class NodeSampler
         }
         var (networkIn, networkOut) = _counters.Network();
         var (diskShare, isDiskLow) = _counters.Disk();
+        var errors = _counters.Errors();
         var utilization = new NodeUtilization(_capacity.Node, _sequence++)
         {
             CpuShare = Rate(now.CpuMicros - _last.CpuMicros, seconds * 1e6 * _capacity.Cores),
@@ -121,7 +124,9 @@ public sealed class NodeSampler
             ReadsPerSecond = (float)reads,
             WritesPerSecond = (float)writes,
             StoredBytes = (float)storedBytes,
+            ErrorsPerSecond = Rate(errors - _errorsLast, seconds),
         };
+        _errorsLast = errors;
         _networkInLast = networkIn;
         _networkOutLast = networkOut;
         return utilization;

@@ -37,5 +37,9 @@ public readonly record struct NodeUtilization(int Node, uint Sequence)
     /// <summary>Bytes of the node's data directory.</summary>
     public float StoredBytes { get; init; }
 
+    /// <summary>Error replies to clients, without redirects. A node reports them only once all nodes run 1.2.0, so a
+    /// value also means that the formats of that release may be used for this sample.</summary>
+    public float? ErrorsPerSecond { get; init; }
+
     public float OpsPerSecond => ReadsPerSecond + WritesPerSecond;
 }

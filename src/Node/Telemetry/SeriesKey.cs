@@ -29,6 +29,19 @@ public enum LoadMetric : byte
 
     /// <summary>Reads and writes together, where they are not known apart.</summary>
     OpsPerSecond = 12,
+
+    // Releases before 1.2.0 reject a batch that contains any of the following metrics.
+
+    /// <summary>The mean of the 99th percentiles of those seconds in which a node served requests.</summary>
+    RequestMicrosP99 = 13,
+
+    ErrorsPerSecond = 14,
+    MemoryBytes = 15,
+
+    /// <summary>The used fraction of the disk that holds the data directory.</summary>
+    DiskShare = 16,
+
+    StoredBytes = 17,
 }
 
 /// <summary>Names one series of load. Ordered, so that batches are the same bytes on every node.</summary>

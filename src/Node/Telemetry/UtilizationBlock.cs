@@ -3,13 +3,17 @@ using System.Buffers.Binary;
 namespace ShardStore.Node.Telemetry;
 
 /// <summary>
-/// What rides on a consensus frame: one node's utilization in 64 bytes, then the demand of shards it leads, 32 bytes
-/// each, at most <see cref="DemandsMax"/>. A frame may hold several blocks, one behind the other, when the meta leader
-/// relays those of other nodes. Little-endian. Everything read is checked: a block comes from the network.
+/// What rides on a consensus frame: one node's utilization in 64 bytes, its error rate in 4, then the demand of shards
+/// it leads, 32 bytes each, at most <see cref="DemandsMax"/>. A frame may hold several blocks, one behind the other,
+/// when the meta leader relays those of other nodes. Little-endian. Everything read is checked: a block comes from the
+/// network.
 /// </summary>
 public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDemand[] Demands)
 {
-    public const byte Version = 3;
+    public const byte Version = 4;
+
+    /// <summary>The newest version that 1.1.0 reads. It is written for a sample without an error rate.</summary>
+    private const byte VersionBeforeErrors = 3;
 
     /// <summary>The version before damage was told: a bit more for the number of demands. Still read.</summary>
     private const byte VersionBeforeDamage = 2;
@@ -25,18 +29,20 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     public const int NodePartBytes = 64;
     public const int DemandBytes = 32;
 
-    /// <summary>Keeps a block within 2,080 bytes; more led shards take turns (see <see
+    /// <summary>Keeps a block within 2,084 bytes; more led shards take turns (see <see
     /// cref="DemandDeltas"/>).</summary>
     public const int DemandsMax = 63;
 
     private const int DemandsMaxBefore = 64;
 
-    public const int BlockBytesMax = NodePartBytes + (DemandsMax * DemandBytes);
+    public const int BlockBytesMax = NodePartBytes + sizeof(float) + (DemandsMax * DemandBytes);
 
     /// <summary>Memory and size are sent in KiB: 32 bits hold 4 TiB.</summary>
     private const int KiB = 1024;
 
-    public int EncodedBytes => NodePartBytes + (Demands.Length * DemandBytes);
+    public int EncodedBytes => BytesOf(EncodedVersion, Demands.Length);
+
+    private byte EncodedVersion => Node.ErrorsPerSecond is null ? VersionBeforeErrors : Version;
 
     /// <summary>Writes the block to the start of <paramref name="into"/> and returns its length.</summary>
     public int Encode(Span<byte> into)
@@ -44,7 +50,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         if (Demands.Length > DemandsMax)
             throw new ArgumentException($"{Demands.Length} demands in one block; at most {DemandsMax} are allowed");
         var writer = new FieldWriter(into);
-        writer.Byte(Version);
+        writer.Byte(EncodedVersion);
         writer.Byte((byte)(Demands.Length | (Node.IsDiskLow ? DiskLowFlag : 0) | (Node.IsDamaged ? DamagedFlag : 0)));
         writer.UInt16((ushort)Node.Node);
         writer.UInt32(Node.Sequence);
@@ -63,6 +69,8 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         writer.Single(Node.ReadsPerSecond);
         writer.Single(Node.WritesPerSecond);
         writer.Single(Node.StoredBytes);
+        if (Node.ErrorsPerSecond is { } errors)
+            writer.Single(errors);
         foreach (var demand in Demands)
             EncodeDemand(ref writer, demand);
         return writer.Written;
@@ -87,7 +95,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         var node = DecodeNode(ref reader, number, sequence, bytes[0]) with
         {
             IsDiskLow = (flags & DiskLowFlag) != 0,
-            IsDamaged = bytes[0] == Version && (flags & DamagedFlag) != 0,
+            IsDamaged = bytes[0] > VersionBeforeDamage && (flags & DamagedFlag) != 0,
         };
         for (var i = 0; i < demands.Length; i++)
             demands[i] = DecodeDemand(ref reader);
@@ -108,15 +116,18 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         if (bytes[0] is < VersionBeforeFill or > Version)
             return $"utilization block version {bytes[0]}; this node reads versions {VersionBeforeFill} to {Version}";
         var demandCount = DemandsIn(bytes);
-        var demandsMax = bytes[0] == Version ? DemandsMax : DemandsMaxBefore;
+        var demandsMax = bytes[0] > VersionBeforeDamage ? DemandsMax : DemandsMaxBefore;
         if (demandCount > demandsMax)
             return $"utilization block with {demandCount} demands; at most {demandsMax} are allowed";
-        var needed = NodePartBytes + (demandCount * DemandBytes);
+        var needed = BytesOf(bytes[0], demandCount);
         return bytes.Length < needed ? $"utilization block of {bytes.Length} bytes; its header says {needed}" : null;
     }
 
+    private static int BytesOf(byte version, int demands) =>
+        NodePartBytes + (version > VersionBeforeErrors ? sizeof(float) : 0) + (demands * DemandBytes);
+
     private static int DemandsIn(ReadOnlySpan<byte> bytes) =>
-        bytes[1] & ~DiskLowFlag & (bytes[0] == Version ? ~DamagedFlag : ~0);
+        bytes[1] & ~DiskLowFlag & (bytes[0] > VersionBeforeDamage ? ~DamagedFlag : ~0);
 
     private static NodeUtilization DecodeNode(ref FieldReader reader, int number, uint sequence, byte version) =>
         new(number, sequence)
@@ -135,6 +146,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
             ReadsPerSecond = reader.Single(),
             WritesPerSecond = reader.Single(),
             StoredBytes = reader.Single(),
+            ErrorsPerSecond = version > VersionBeforeErrors ? reader.Single() : null,
         };
 
     private static void EncodeDemand(ref FieldWriter writer, in ShardDemand demand)

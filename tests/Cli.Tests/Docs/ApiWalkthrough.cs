@@ -127,6 +127,8 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         cluster.Pass(60, heard: [1]);
         await api.GetAsync<HotKeysView>("keys/hot");
         await api.GetAsync<BigKeysView>("keys/big");
+        await api.GetAsync<SlowLogView>("slowlog");
+        await api.GetAsync<ReplicationView>("replication");
     }
 
     private async Task AccessAsync()

@@ -239,7 +239,9 @@ public sealed class LoadEndpointTests : IAsyncLifetime
 
     [Theory]
     [InlineData("kind=region", "kind 'region': must be one of shard, node")]
-    [InlineData("kind=node&metric=readsPerSecond", "metric 'readsPerSecond': must be one of cpuShare, cpuUnattributed")]
+    [InlineData("kind=node&metric=bytesPerSecond", "metric 'bytesPerSecond': must be one of cpuShare, cpuUnattributed")]
+    [InlineData("last=600&step=60", "step '60': must be omitted if last is given")]
+    [InlineData("last=0", "last '0': must be a whole number from 1")]
     [InlineData("step=7", "step '7': must be one of 1, 10, 60")]
     [InlineData("points=0", "points '0': must be a whole number from 1 to 4320")]
     [InlineData("id=none", "id 'none': must be a whole number from 1 to ")]

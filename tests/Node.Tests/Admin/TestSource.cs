@@ -6,6 +6,7 @@ using ShardStore.Node.Balancing;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
+using ShardStore.Node.Server;
 using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Transport;
@@ -36,6 +37,9 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
     /// <summary>What a shard's leader says of a copy that is being seeded.</summary>
     public ShardStatus? Status { get; set; }
 
+    /// <summary>Replaces <see cref="Status"/> where the shards differ.</summary>
+    public Func<int, ShardStatus?>? StatusOf { get; set; }
+
     /// <summary>What is answered to a backup of a shard whose content has a hash already.</summary>
     public Func<int, KnownContent, BackupAnswer> Backups { get; set; } =
         (_, _) => new BackupAnswer(BackupAnswerKind.NotNow) { Reason = "no backups here" };
@@ -53,6 +57,11 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
             inventory.VisitKey(KeySpace.User, Encoding.UTF8.GetBytes(key), valueBytes, expireAtMs: 0, sequence: 1);
         return Task.FromResult(inventory);
     }
+
+    public IReadOnlyList<SlowLog.Entry> Slow { get; set; } =
+        [new(7, 1_790_000_000, 25_000, [[.. "get"u8], [.. "cart:42"u8]], "10.0.0.7:51234", "shop")];
+
+    public IReadOnlyList<SlowLog.Entry> SlowCommands() => Slow;
 
     public IReadOnlyList<HotKey> HotKeys(int countMax) => [.. Hot.Take(countMax)];
 
@@ -75,7 +84,7 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
     }
 
     public Task<ShardStatus?> StatusAsync(int shard, int leaderNode, CancellationToken cancellation) =>
-        Task.FromResult(Status);
+        Task.FromResult(StatusOf?.Invoke(shard) ?? Status);
 
     public Task<string?> AskerAsync(int node, string ticket, string request, CancellationToken cancellation) =>
         Task.FromResult(ForwardingTicket.Redeem(ticket, request));

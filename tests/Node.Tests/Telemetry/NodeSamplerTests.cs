@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using ShardStore.Node.Hosting;
+using ShardStore.Node.Server;
 using ShardStore.Node.Telemetry;
 
 namespace ShardStore.Node.Tests.Telemetry;
@@ -22,6 +24,22 @@ public class NodeSamplerTests
         Assert.Equal(4096f, node.DiskWriteBytesPerSecond);
         Assert.Equal(1000f, node.NetworkInBytesPerSecond);
         Assert.Equal(3000f, node.NetworkOutBytesPerSecond);
+    }
+
+    [Fact]
+    public void The_error_rate_leaves_out_redirects_and_survives_a_reset()
+    {
+        var errors = new ErrorCounts();
+        _counters = new NodeCounters { Errors = () => ClientErrors.CountOf(errors) };
+        var sampler = Sampler(cores: 1);
+        errors.Count("-MOVED 1 a:1\r\n"u8);
+        errors.Count("-ERR syntax error\r\n"u8);
+        errors.Count("-CLUSTERDOWN no leader\r\n"u8);
+        _readings.Pass(seconds: 1);
+        Assert.Equal(2f, sampler.Sample()!.Node.ErrorsPerSecond);
+        errors.Reset();
+        _readings.Pass(seconds: 1);
+        Assert.Equal(0f, sampler.Sample()!.Node.ErrorsPerSecond);
     }
 
     [Fact]

@@ -23,6 +23,21 @@ public class UtilizationBlockTests
     [Fact]
     public void The_node_part_is_64_bytes() => Assert.Equal(64, Encode(Sample(0)).Length);
 
+    [Theory]
+    [InlineData(null, 3, 128)]
+    [InlineData(2.5f, 4, 132)]
+    public void Only_a_block_with_an_error_rate_uses_version_4(float? errors, int version, int length)
+    {
+        var block = Sample(2);
+        block = block with { Node = block.Node with { ErrorsPerSecond = errors, IsDamaged = true } };
+        var bytes = Encode(block);
+        Assert.Equal((version, length), (bytes[0], bytes.Length));
+        Assert.True(UtilizationBlock.TryDecode(bytes, out var read, out var consumed, out var error), error);
+        Assert.Equal((block.Node, length), (read!.Node, consumed));
+        Assert.Equal(block.Demands, read.Demands);
+        Assert.False(UtilizationBlock.TryDecode(bytes.AsSpan(..^1), out _, out _, out _));
+    }
+
     [Fact]
     public void Blocks_follow_each_other_in_a_frame()
     {
@@ -51,7 +66,7 @@ public class UtilizationBlockTests
         var bytes = Encode(Sample(0));
         bytes[0] = 9;
         Assert.False(UtilizationBlock.TryDecode(bytes, out _, out _, out var error));
-        Assert.Equal("utilization block version 9; this node reads versions 1 to 3", error);
+        Assert.Equal("utilization block version 9; this node reads versions 1 to 4", error);
     }
 
     [Fact]

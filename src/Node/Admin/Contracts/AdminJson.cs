@@ -38,6 +38,8 @@ namespace ShardStore.Node.Admin.Contracts;
 [JsonSerializable(typeof(CanStopView))]
 [JsonSerializable(typeof(HotKeysView))]
 [JsonSerializable(typeof(BigKeysView))]
+[JsonSerializable(typeof(SlowLogView))]
+[JsonSerializable(typeof(ReplicationView))]
 [JsonSerializable(typeof(MaintenanceRequest))]
 [JsonSerializable(typeof(ReplicaCountView))]
 [JsonSerializable(typeof(ReplicaCountRequest))]

@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
 using ShardStore.Node.Admin.Access;
 using ShardStore.Node.Admin.Contracts;
@@ -22,7 +21,7 @@ internal sealed class KeyEndpoints(AdminContext context)
     {
         var limit = LimitOf(http);
         var reading = await context.ReadAsync(http.RequestAborted);
-        var (others, missing) = await AskOthersAsync(http, reading, AdminJson.Default.HotKeysView);
+        var (others, missing) = await OtherNodes.AskAsync(context, http, reading, AdminJson.Default.HotKeysView);
         var own = context.Source.HotKeys(limit).Select(key => new HotKeyView
         {
             Key = ViewOf(key.Name, http, reading),
@@ -45,7 +44,7 @@ internal sealed class KeyEndpoints(AdminContext context)
         var reading = await context.ReadAsync(http.RequestAborted);
         var self = reading.NameOf(reading.SelfNode);
         var scan = context.Source.InventoryAsync();
-        var asking = AskOthersAsync(http, reading, AdminJson.Default.BigKeysView);
+        var asking = OtherNodes.AskAsync(context, http, reading, AdminJson.Default.BigKeysView);
         var isScanned = await Task.WhenAny(scan, Task.Delay(s_scanPatience, http.RequestAborted)) == scan;
         var (others, missing) = await asking;
         var own = (isScanned ? (await scan).Biggest : []).Take(limit).Select(
@@ -64,19 +63,6 @@ internal sealed class KeyEndpoints(AdminContext context)
     {
         Query.Only(http, "limit");
         return (int)Query.Number(http, "limit", LimitDefault, (1, KeyInventory.BigKeysMax));
-    }
-
-    private async Task<(T[] Answers, string[] Missing)> AskOthersAsync<T>(
-        HttpContext http, ClusterReading reading, JsonTypeInfo<T> type)
-        where T : class
-    {
-        if (http.Request.Headers.ContainsKey(ControllerRelay.Header))
-            return ([], []);
-        var asked = await Task.WhenAll(reading.View.Nodes.Where(node => node.Number != reading.SelfNode).Select(
-            async node => (node.Name, Answer: reading.IsDown(node.Number)
-                ? null : await context.Relay.ReadAsync(http, node, type))));
-        return ([.. asked.Select(node => node.Answer).OfType<T>()],
-            [.. asked.Where(node => node.Answer is null).Select(node => node.Name)]);
     }
 
     private KeyView ViewOf(KeyName name, HttpContext http, ClusterReading reading) => new()

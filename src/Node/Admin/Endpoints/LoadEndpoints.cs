@@ -15,7 +15,7 @@ internal sealed class LoadEndpoints(AdminContext context)
         // Other nodes know the replicated steps only, so the controller is asked first.
         if (await context.TryRelayAsync(http, reading))
             return;
-        var views = query.Read(context.Source.Loads);
+        var views = query.Read(context.Source.Loads, reading.UnixMs);
         await AdminContext.WriteAsync(http, views, AdminJson.Default.IReadOnlyListSeriesView);
     }
 

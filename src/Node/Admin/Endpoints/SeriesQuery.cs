@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Admin.Views;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Telemetry;
 
@@ -10,33 +11,45 @@ namespace ShardStore.Node.Admin.Endpoints;
 internal sealed record SeriesQuery(SeriesKind Kind, LoadMeasure Measure, int? Id, int StepSeconds, int Points)
 {
     public const string Help =
-        "Get the load history: ?kind=shard|node&metric=readsPerSecond|…&id=NUMBER&step=SECONDS&points=COUNT";
+        "Get the load history: ?kind=shard|node&metric=readsPerSecond|…&id=NUMBER&step=SECONDS&points=COUNT"
+        + "&last=SECONDS";
 
     private const int PointsUsual = 120;
     private const int PointsMax = RollupLevel.StepBucketsMax;
     private const int ValuesMax = 1_000_000;
+    private const int LastSecondsMax = 366 * 86_400;
 
     private static readonly (string, SeriesKind)[] Kinds =
         [.. Enum.GetValues<SeriesKind>().Select(kind => (Words.Camel(kind.ToString()), kind))];
 
+    /// <summary>The length of a time range that ends now, or 0. It replaces the step, which then follows from the range
+    /// and the number of points.</summary>
+    private int LastSeconds { get; init; }
+
     public static SeriesQuery Of(HttpContext http, LoadKeeper loads)
     {
-        Query.Only(http, "kind", "metric", "id", "step", "points");
+        Query.Only(http, "kind", "metric", "id", "step", "points", "last");
+        if (http.Request.Query.ContainsKey("last") && http.Request.Query.TryGetValue("step", out var step))
+            throw AdminProblem.BadQuery("step", step.ToString(), "omitted if last is given");
         var kind = Query.Word(http, "kind", Kinds) ?? SeriesKind.Shard;
         var id = Query.Number(http, "id", 0, (1, int.MaxValue));
         return new SeriesQuery(
             kind, MeasureOf(http, kind), id == 0 ? null : (int)id, Step(http, loads),
-            (int)Query.Number(http, "points", PointsUsual, (1, PointsMax)));
+            (int)Query.Number(http, "points", PointsUsual, (1, PointsMax)))
+        {
+            LastSeconds = (int)Query.Number(http, "last", 0, (1, LastSecondsMax)),
+        };
     }
 
-    public IReadOnlyList<SeriesView> Read(LoadKeeper loads)
+    public IReadOnlyList<SeriesView> Read(LoadKeeper loads, long nowUnixMs)
     {
         var ids = loads.Keys()
             .Where(key => key.Kind == Kind && Measure.Has(key.Metric) && (Id is null || key.Id == Id))
             .Select(key => key.Id).Distinct().ToArray();
         var points = Math.Clamp(ValuesMax / Math.Max(1, ids.Length), 1, Points);
-        return [.. ids.Select(id => ViewOf(
-            id, loads.Series(new MeasureKey(Kind, id, Measure), StepSeconds, points)))];
+        var range = LastSeconds > 0 ? new SeriesRange(loads, nowUnixMs, LastSeconds, points) : null;
+        return [.. ids.Select(id => new MeasureKey(Kind, id, Measure))
+            .Select(key => ViewOf(key.Id, range?.Read(key) ?? loads.Series(key, StepSeconds, points)))];
     }
 
     private static LoadMeasure MeasureOf(HttpContext http, SeriesKind kind)
