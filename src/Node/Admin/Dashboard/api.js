@@ -19,6 +19,17 @@ export async function readIfKnown(path) {
   }
 }
 
+/** Reads a resource, or returns null if the node responds with the given status.
+ * @param {string} path
+ * @param {number} status
+ * @returns {Promise<any>} */
+export function readOr(path, status) {
+  return read(path).catch((/** @type {{ status?: number }} */ problem) => {
+    if (problem.status === status) return null;
+    throw problem;
+  });
+}
+
 /** Changes something; resolves to what it is now. */
 export async function change(method, path, body) {
   // Another page of this browser may have logged in since: then the token is another one.

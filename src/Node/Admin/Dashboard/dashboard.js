@@ -5,21 +5,31 @@ import { read, readIfKnown } from './api.js';
 import { bytes, clock, count } from './format.js';
 import { element, show, table } from './elements.js';
 import { demandMap, drawMap, pointedAt } from './heatmap.js';
+import { readHistory, showHistory } from './history.js';
 import { showBigKeys, showHotKeys } from './keys.js';
 import { showMoves, showRecommendations } from './moves.js';
 import { showNodes } from './nodes.js';
+import { readSeries, selectedRange } from './range.js';
+import { readReshards, showReshards } from './reshards.js';
 import { renew } from './session.js';
+import { showSlowLog } from './slowlog.js';
+import { showZones } from './zones.js';
 
-/** The state changes by the second; demand and its forecast by the step. */
+/** The state changes by the second; a long time range and a large cluster are read less often. */
 const STATE_EVERY_MS = 1000;
-const DEMAND_EVERY_MS = [2000, 30000];
+const PAST_EVERY_MS = [2000, 30000];
+const REFRESHES_PER_RANGE = 360;
+const PAUSE_MS_PER_SHARD = 30;
 const HOT_KEYS_EVERY_MS = 3000;
-const STEPS_SHOWN = 60;
+const SLOW_LOG_EVERY_MS = 3000;
+const ZONES_EVERY_MS = 5000;
 const EVENTS_SHOWN = 15;
 
 const canvas = document.getElementById('demand');
 let cluster = null;
 let map = null;
+let pastTurn = 0;
+let pastDueMs = 0;
 
 async function showState() {
   const [now, nodes, outlooks, rows, migrations, history, alerts, events] = await Promise.all([
@@ -59,17 +69,36 @@ function showAlerts(alerts) {
     element('li', { class: alert.severity === 'error' ? 'problem' : 'warning' }, alert.text))));
 }
 
-async function showDemand() {
-  const step = cluster?.forecastStepSeconds ?? (await read('cluster')).forecastStepSeconds;
-  const [shards, series, forecasts, migrations] = await Promise.all([
-    read('shards'), read(`series?metric=opsPerSecond&step=${step}&points=${STEPS_SHOWN}`), readIfKnown('forecasts'),
-    read('migrations'),
+/** Shows the charts and the heat map, which share one time range. */
+async function showPast() {
+  const [turn, before] = [++pastTurn, cluster ?? await read('cluster')];
+  const { seconds } = await selectedRange(before);
+  const step = before.forecastStepSeconds;
+  const [history, nodes, shards, series, forecasts, migrations, reshards] = await Promise.all([
+    readHistory(seconds, step), read('nodes'), read('shards'), readSeries('metric=opsPerSecond', seconds, step),
+    readIfKnown('forecasts'), read('migrations'), readReshards(),
   ]);
-  map = demandMap(shards, series, forecasts, migrations.filter(move => move.stage === 'Done'));
+  // The time is read last and from the cluster, so that nothing that has happened lies after it.
+  const { unixMs: nowMs } = await read('cluster');
+  // Another range was selected meanwhile.
+  if (turn !== pastTurn) return;
+  const period = { fromMs: nowMs - 1000 * seconds, nowMs };
+  showHistory(history, nodes, period);
+  showReshards(reshards, nowMs);
+  const moves = migrations.filter(move => move.stage === 'Done');
+  map = demandMap({ shards, series, forecasts, moves, reshards }, period);
+  showDemand(shards);
+  const [shortest, longest] = PAST_EVERY_MS;
+  const pauseMs = Math.max(1000 * seconds / REFRESHES_PER_RANGE, PAUSE_MS_PER_SHARD * shards.length);
+  pastDueMs = performance.now() + Math.min(longest, pauseMs) - shortest;
+}
+
+function showDemand(shards) {
   drawMap(canvas, map);
   const which = map.hidden > 0 ? `The ${map.rows.length} busiest of ${shards.length} shards` : 'Every shard';
-  const note = `${which}, requests/s in steps of ${step} s: actual in blue, forecast in orange, moves in red. `
-    + `The darkest color is ${count(map.highest)}.`;
+  const note = `${which}, requests/s: actual in blue, and the forecast in orange on its own time scale. The strongest `
+    + `color is ${count(map.highest)}. Moves are red. Splits ◀ and merges ▶ are purple, `
+    + `and hollow until they are done.`;
   document.getElementById('demand-note').textContent = note;
   showShards(map);
 }
@@ -82,7 +111,7 @@ function showShards({ rows }) {
     ({ shard, coming }) => [
       `${shard.id}`, shard.leader ?? 'none', shard.replicas.map(replica => replica.node).join(', '),
       count(shard.demand && shard.demand.readsPerSecond + shard.demand.writesPerSecond),
-      coming.length > 0 ? count(Math.max(...coming)) : '–', bytes(shard.demand?.sizeBytes ?? 0),
+      coming.length > 0 ? count(Math.max(...coming.map(point => point.value))) : '–', bytes(shard.demand?.sizeBytes ?? 0),
       element('button', { type: 'button', 'data-shard': shard.id, 'aria-label': `Ask why shard ${shard.id} is there` }, 'Ask'),
       actionButton('migrate', 'Move …', `${shard.id}`, `shard ${shard.id}`),
     ]));
@@ -123,10 +152,16 @@ document.getElementById('shards').addEventListener('click', event => {
 });
 document.getElementById('scan-keys').addEventListener('click', showBigKeys);
 addEventListener('resize', () => map && drawMap(canvas, map));
+// The first history may arrive while the page is still hidden, when the map has no width.
+new ResizeObserver(() => map && canvas.width === 0 && drawMap(canvas, map)).observe(document.querySelector('main'));
+addEventListener('hashchange', () => {
+  pastDueMs = 0;
+  // If this fails, the regular refresh tries again and reports the problem.
+  showPast().catch(() => {});
+});
 
 repeat(showState, () => STATE_EVERY_MS);
 repeat(showHotKeys, () => HOT_KEYS_EVERY_MS);
-repeat(showDemand, () => {
-  const [shortest, longest] = DEMAND_EVERY_MS;
-  return Math.min(longest, Math.max(shortest, 500 * (cluster?.forecastStepSeconds ?? 0)));
-});
+repeat(showSlowLog, () => SLOW_LOG_EVERY_MS);
+repeat(showZones, () => Math.max(ZONES_EVERY_MS, PAUSE_MS_PER_SHARD * (cluster?.shardCount ?? 0)));
+repeat(() => performance.now() >= pastDueMs && showPast(), () => PAST_EVERY_MS[0]);

@@ -1,110 +1,183 @@
-// Demand as a map: a row a shard, in the order of their slots, a column a step; what was, then what is forecast.
+// Demand as a heat map, with a row for each shard in slot order. The selected time range is on the left, and the
+// forecast is on the right, on a time scale of its own. Everything is placed by its time on the cluster's clock.
 
-import { clock, count } from './format.js';
+import { count, moment, span } from './format.js';
+import { isMeasured, pointsOf, timeLabel } from './range.js';
+import { marksOf } from './reshards.js';
+
+/** @typedef {import('./range.js').Point} Point */
+/** @typedef {import('./reshards.js').Mark} Mark */
+/** @typedef {import('./reshards.js').Slots & { leader?: string }} Shard */
+/** @typedef {{ shard: number, startUnixMs: number, stepSeconds: number, levels: number[],
+ *   values: number[][] }} Forecast */
+/** @typedef {{ shard: number, from: string, to: string, endedUnixMs: number }} Move */
+/** @typedef {{ shard: Shard, past: Point[], coming: Point[], moves: Move[], marks: Mark[], peak: number }} Row */
+/** @typedef {{ rows: Row[], hidden: number, highest: number, fromMs: number, nowMs: number,
+ *   toMs: number }} DemandMap */
+/** @typedef {{ width: number, height: number, row: number, now: number, x: (unixMs: number) => number }} Place */
 
 /** More rows cannot be told apart: then the busiest are shown. */
 const ROWS_MAX = 64;
-const LABEL = 92;
+const [LABEL, LABEL_NARROW, NARROW] = [92, 56, 600];
 const AXIS = 18;
 const [ROW_MIN, ROW_MAX] = [9, 20];
+const FORECAST_SHARE = 0.2;
+const MARK = 9;
 
 /** What there is to draw, from the API's resources.
- * @returns {{rows: Array, hidden: number, highest: number, startMs: number, stepMs: number, pastSteps: number, steps: number}} */
-export function demandMap(shards, series, forecasts, moves) {
-  const past = new Map(series.map(one => [one.id, one]));
-  const coming = new Map((forecasts ?? []).map(one => [one.shard, one]));
-  const stepMs = 1000 * (series[0]?.stepSeconds ?? forecasts?.[0]?.stepSeconds ?? 1);
-  const startMs = Math.min(...series.map(one => one.startUnixMs), Date.now());
-  const pastSteps = Math.max(0, ...series.map(one => one.values.length));
-  let rows = shards.map(shard => ({
-    shard,
-    past: past.get(shard.id)?.values ?? [],
-    coming: middleOf(coming.get(shard.id), stepMs),
-    moves: moves.filter(move => move.shard === shard.id && move.endedUnixMs >= startMs),
-  }));
-  const peak = row => Math.max(0, ...row.past, ...row.coming);
+ * @param {{ shards: Shard[], series: import('./range.js').Series[], forecasts: Forecast[] | null, moves: Move[],
+ *   reshards: import('./reshards.js').Reshards }} resources
+ * @param {import('./range.js').Period} period
+ * @returns {DemandMap} */
+export function demandMap({ shards, series, forecasts, moves, reshards }, { fromMs, nowMs }) {
+  const history = new Map(series.map(one => [one.id, pointsOf(one)]));
+  const medians = new Map((forecasts ?? []).map(one => [one.shard, medianOf(one)]));
+  const marks = marksOf(reshards, shards, nowMs).filter(mark => mark.unixMs >= fromMs);
+  let rows = shards.map(shard => {
+    const past = (history.get(shard.id) ?? []).filter(point => isMeasured(point) && point.endMs > fromMs);
+    const coming = (medians.get(shard.id) ?? []).filter(point => point.endMs > nowMs);
+    return {
+      shard, past, coming,
+      moves: moves.filter(move => move.shard === shard.id && move.endedUnixMs >= fromMs),
+      marks: marks.filter(({ slots }) =>
+        slots.some(one => one.firstSlot <= shard.lastSlot && one.lastSlot >= shard.firstSlot)),
+      peak: Math.max(0, ...[...past, ...coming].map(point => point.value ?? 0)),
+    };
+  });
   const hidden = Math.max(0, rows.length - ROWS_MAX);
-  if (hidden > 0) rows = rows.sort((a, b) => peak(b) - peak(a)).slice(0, ROWS_MAX);
+  if (hidden > 0) rows = rows.sort((a, b) => b.peak - a.peak).slice(0, ROWS_MAX);
   rows.sort((a, b) => a.shard.firstSlot - b.shard.firstSlot);
-  const steps = pastSteps + Math.max(0, ...rows.map(row => row.coming.length));
-  return { rows, hidden, highest: Math.max(0, ...rows.map(peak)), startMs, stepMs, pastSteps, steps };
+  const toMs = Math.max(nowMs, ...rows.map(row => row.coming.at(-1)?.endMs ?? nowMs));
+  return { rows, hidden, highest: Math.max(0, ...rows.map(row => row.peak)), fromMs, nowMs, toMs };
 }
 
+/** @param {HTMLCanvasElement} canvas
+ * @param {DemandMap} map */
 export function drawMap(canvas, map) {
   const place = placeOf(canvas, map);
   const scale = window.devicePixelRatio || 1;
   canvas.style.height = `${place.height}px`;
   [canvas.width, canvas.height] = [place.width * scale, place.height * scale];
-  const pen = canvas.getContext('2d');
+  const pen = /** @type {CanvasRenderingContext2D} */ (canvas.getContext('2d'));
   pen.scale(scale, scale);
   pen.font = '11px system-ui, sans-serif';
   pen.textBaseline = 'middle';
+  /** @param {string} name */
   const colour = name => getComputedStyle(canvas).getPropertyValue(name);
   map.rows.forEach((row, i) => {
     const top = i * place.row;
     pen.fillStyle = colour('--faint');
-    pen.fillText(`${row.shard.id}  ${row.shard.leader ?? 'no leader'}`, 0, top + place.row / 2, LABEL - 6);
-    drawCells(pen, map, place, { values: row.past, from: 0, top, colour: colour('--past') });
-    drawCells(pen, map, place, { values: row.coming, from: map.pastSteps, top, colour: colour('--coming') });
+    pen.fillText(`${row.shard.id}  ${row.shard.leader ?? 'no leader'}`, 0, top + place.row / 2, place.x(0) - 6);
+    drawCells(pen, map, place, { points: row.past, top, colour: colour('--past'), from: 0, to: place.now });
+    drawCells(pen, map, place, { points: row.coming, top, colour: colour('--coming'), from: place.now, to: Infinity });
     pen.fillStyle = colour('--hurts');
     for (const move of row.moves)
-      pen.fillRect(LABEL + place.column * (move.endedUnixMs - map.startMs) / map.stepMs - 1.5, top, 3, place.row - 1);
+      pen.fillRect(Math.min(place.now - 3, place.x(move.endedUnixMs) - 1.5), top, 3, place.row - 1);
   });
   drawAxis(pen, map, place, colour('--ink'));
+  for (const mark of new Set(map.rows.flatMap(row => row.marks)))
+    drawMark(pen, map, place, { mark, colour: colour('--reshard'), ground: colour('--ground') });
 }
 
-/** What is under the pointer: a row, and its figures in words; null beside the map. */
-export function pointedAt(canvas, map, event) {
+/** What is under the pointer: a row, and its figures in words; null beside the map.
+ * @param {HTMLCanvasElement} canvas
+ * @param {DemandMap} map
+ * @param {{ offsetX: number, offsetY: number }} event */
+export function pointedAt(canvas, map, { offsetX, offsetY }) {
   const place = placeOf(canvas, map);
-  const row = map.rows[Math.floor(event.offsetY / place.row)];
-  const step = Math.floor((event.offsetX - LABEL) / place.column);
+  const row = map.rows[Math.floor(offsetY / place.row)];
   if (!row) return null;
-  const value = step < map.pastSteps ? row.past[step] : row.coming[step - map.pastSteps];
-  const said = value == null ? 'no data'
-    : `${count(value)} requests/s ${step < map.pastSteps ? 'measured' : 'forecast'}`;
-  const moved = row.moves.map(move => `; ${move.to} took over from ${move.from} at ${clock(move.endedUnixMs)}`).join('');
-  const when = step < 0 ? '' : `, ${clock(map.startMs + step * map.stepMs)}: ${said}`;
-  return { row, text: `Shard ${row.shard.id} on ${row.shard.leader ?? 'no leader'}${when}${moved}` };
+  const [points, source] = offsetX < place.now ? [row.past, 'measured'] : [row.coming, 'forecast'];
+  const point = points.find(one => place.x(one.unixMs) <= offsetX && offsetX < place.x(one.endMs));
+  const parts = [
+    `Shard ${row.shard.id} on ${row.shard.leader ?? 'no leader'}`
+      + (point ? `, ${moment(point.unixMs)}: ${count(point.value)} requests/s ${source}` : ''),
+    ...row.moves.map(move => `${move.to} took over from ${move.from} at ${moment(move.endedUnixMs)}`),
+    ...row.marks.map(mark => mark.text),
+  ];
+  return { row, text: parts.join('; ') };
 }
 
-/** In the steps of the map: the forecasts of a cluster's first minutes have their own, and the last one holds. */
-function middleOf(forecast, stepMs) {
-  const level = forecast?.levels.indexOf(0.5) ?? -1;
-  if (level < 0) return [];
-  const { values, stepSeconds } = forecast;
-  const stepAt = column => Math.min(values.length - 1, Math.floor((column + 0.5) * stepMs / (1000 * stepSeconds)));
-  return values.map((_, column) => values[stepAt(column)][level]);
+/** @param {Forecast} forecast
+ * @returns {Point[]} */
+function medianOf({ shard, startUnixMs, stepSeconds, levels, values }) {
+  const level = levels.indexOf(0.5);
+  return level < 0 ? [] : pointsOf({ id: shard, startUnixMs, stepSeconds, values: values.map(step => step[level]) });
 }
 
-function placeOf(canvas, map) {
+/** @param {HTMLCanvasElement} canvas
+ * @param {DemandMap} map
+ * @returns {Place} */
+function placeOf(canvas, { rows, fromMs, nowMs, toMs }) {
   const width = canvas.clientWidth;
-  const row = Math.min(ROW_MAX, Math.max(ROW_MIN, Math.floor(480 / Math.max(1, map.rows.length))));
-  return { width, row, height: map.rows.length * row + AXIS, column: (width - LABEL) / Math.max(1, map.steps) };
+  const left = width < NARROW ? LABEL_NARROW : LABEL;
+  const now = Math.round(width - FORECAST_SHARE * (width - left));
+  const row = Math.min(ROW_MAX, Math.max(ROW_MIN, Math.floor(480 / Math.max(1, rows.length))));
+  /** @param {number} unixMs */
+  const x = unixMs => (unixMs <= nowMs
+    ? now - (now - left) * Math.min(1, (nowMs - unixMs) / (nowMs - fromMs))
+    : now + (width - now) * Math.min(1, (unixMs - nowMs) / (toMs - nowMs)));
+  return { width, row, now, x, height: rows.length * row + AXIS };
 }
 
-/** The root makes small demand visible beside a hot shard. */
-function drawCells(pen, map, place, { values, from, top, colour }) {
+/** The root makes small demand visible beside a hot shard. Cells end on whole pixels, so that they have no seams.
+ * @param {CanvasRenderingContext2D} pen
+ * @param {DemandMap} map
+ * @param {Place} place
+ * @param {{ points: Point[], top: number, colour: string, from: number, to: number }} cells */
+function drawCells(pen, map, place, { points, top, colour, from, to }) {
+  /** @param {number} unixMs */
+  const edge = unixMs => Math.min(to, Math.max(from, Math.round(place.x(unixMs))));
   pen.fillStyle = colour;
-  values.forEach((value, i) => {
-    if (value == null) return;
-    pen.globalAlpha = 0.06 + 0.94 * Math.sqrt(value / (map.highest || 1));
-    pen.fillRect(LABEL + (from + i) * place.column, top, place.column + 0.3, place.row - 1);
-  });
+  for (const { unixMs, endMs, value } of points) {
+    pen.globalAlpha = 0.06 + 0.94 * Math.sqrt((value ?? 0) / (map.highest || 1));
+    pen.fillRect(edge(unixMs), top, edge(endMs) - edge(unixMs), place.row - 1);
+  }
   pen.globalAlpha = 1;
 }
 
-function drawAxis(pen, map, place, colour) {
-  const [now, end] = [LABEL + map.pastSteps * place.column, place.height - AXIS];
+/** A triangle across the affected rows, which widens with time for a split and narrows for a merge. It is hollow until
+ * the change is done.
+ * @param {CanvasRenderingContext2D} pen
+ * @param {DemandMap} map
+ * @param {Place} place
+ * @param {{ mark: Mark, colour: string, ground: string }} style */
+function drawMark(pen, { rows }, place, { mark, colour, ground }) {
+  const top = place.row * rows.findIndex(row => row.marks.includes(mark)) + 1;
+  const bottom = place.row * (rows.findLastIndex(row => row.marks.includes(mark)) + 1) - 2;
+  const right = Math.min(place.width - 1, place.x(mark.unixMs) + (mark.isDone ? 0 : MARK));
+  const [tip, base] = mark.kind === 'split' ? [right - MARK, right] : [right, right - MARK];
+  pen.beginPath();
+  pen.moveTo(tip, (top + bottom) / 2);
+  pen.lineTo(base, top);
+  pen.lineTo(base, bottom);
+  pen.closePath();
+  [pen.fillStyle, pen.strokeStyle] = mark.isDone ? [colour, ground] : [ground, colour];
+  pen.lineWidth = mark.isDone ? 1 : 1.5;
+  pen.fill();
+  pen.stroke();
+}
+
+/** @param {CanvasRenderingContext2D} pen
+ * @param {DemandMap} map
+ * @param {Place} place
+ * @param {string} colour */
+function drawAxis(pen, { fromMs, nowMs, toMs }, place, colour) {
+  const end = place.height - AXIS;
   pen.fillStyle = colour;
-  pen.fillRect(now - 0.5, 0, 1, end + 4);
-  const at = step => clock(map.startMs + step * map.stepMs);
+  pen.fillRect(place.now - 0.5, 0, 1, end + 4);
+  /** @type {(text: string, x: number, align: CanvasTextAlign) => void} */
   const write = (text, x, align) => {
     pen.textAlign = align;
     pen.fillText(text, x, end + AXIS / 2 + 2);
   };
-  // A young cluster on a narrow page has no room for both.
-  if (now - LABEL > pen.measureText(`${at(0)} now`).width) write(at(0), LABEL, 'left');
-  write('now', now, 'center');
-  if (map.steps > map.pastSteps) write(at(map.steps), place.width, 'right');
+  const labels = place.width < NARROW ? 1 : 4;
+  for (let i = 0; i < labels; i++) {
+    const unixMs = fromMs + (nowMs - fromMs) * i / labels;
+    pen.fillRect(place.x(unixMs), end - 1, 1, 4);
+    write(timeLabel(unixMs, nowMs - fromMs), place.x(unixMs), i === 0 ? 'left' : 'center');
+  }
+  write('now', place.now, 'center');
+  if (toMs > nowMs) write(`+${span(toMs - nowMs)}`, place.width, 'right');
   pen.textAlign = 'left';
 }

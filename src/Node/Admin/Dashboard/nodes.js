@@ -8,6 +8,9 @@ import { frameOf, lineOf } from './line.js';
 const COLUMNS = [['Node', 'name'], ['CPU now', 'number'], ['CPU history and forecast', 'line'], ['Likely peak', 'number'],
   ['Overload'], ['Requests/s', 'number'], ['p99, ms', 'number'], ['Leads', 'number'], ['Stored', 'number']];
 
+/** A smaller excess of the current CPU share over the forecast is noise. */
+const BURST_MIN = 0.1;
+
 /** @param outlooks Of the controller; null while there is none. */
 export function showNodes(nodes, outlooks) {
   const byName = new Map((outlooks ?? []).map(outlook => [outlook.node, outlook]));
@@ -26,7 +29,7 @@ function row(node, outlook, frame) {
     element('span', { class: node.state === 'active' ? null : 'problem', title: node.drainProblem }, labelOf(node)),
     element('span', { class: use?.cpuShare > outlook?.threshold ? 'problem' : null }, percent(use?.cpuShare)),
     outlook && lineOf(outlook, frame),
-    percent(outlook?.peak),
+    peakOf(outlook, use),
     outlook && element('span', { class: outlook.overloadProbability > 0.5 ? 'problem' : null }, danger(outlook)),
     count(use?.opsPerSecond),
     use ? use.requestMsP99.toFixed(1) : '–',
@@ -35,6 +38,15 @@ function row(node, outlook, frame) {
     node.state === 'draining'
       ? actionButton('undrain', 'End drain', node.name) : actionButton('drain', 'Drain', node.name),
   ];
+}
+
+/** The forecast starts from the load of the last several seconds, so it does not contain a burst that has just begun.
+ * @param {{ peak?: number } | undefined} outlook
+ * @param {{ cpuShare: number } | undefined} use */
+function peakOf(outlook, use) {
+  if (outlook?.peak == null || !(use?.cpuShare > outlook.peak)) return percent(outlook?.peak);
+  const [now, later] = [percent(use.cpuShare), percent(outlook.peak)];
+  return use.cpuShare - outlook.peak < BURST_MIN ? now : `${now} now, then ${later}`;
 }
 
 function danger(outlook) {
