@@ -6,6 +6,10 @@ internal sealed class OverloadSplits(Round round, ReshardRules rules)
     /// <summary>A shard that takes less than this part of a node's limit is small enough to move as it is.</summary>
     public const double LargeShare = 0.25;
 
+    /// <summary>An overload that is only forecast must exceed the limit by this part of the node. Later decisions
+    /// usually remove a smaller one with moves, since a trial can move each shard only once.</summary>
+    private const double ForecastExcessMin = 0.08;
+
     /// <summary>A split must take at least this part of a node's limit out of the busiest piece. It does not if nearly
     /// all of the load is in one slot.</summary>
     private const double ReliefMin = 0.05;
@@ -67,7 +71,9 @@ internal sealed class OverloadSplits(Round round, ReshardRules rules)
     private IEnumerable<Candidate> CandidatesOn(PlanState state, ResourceCurves curves, int node)
     {
         var span = Enumerable.Range(1, _times.Count - 1).MaxBy(span => curves.Median(node, span));
-        if (curves.Median(node, span) <= curves.Limit)
+        var isOver = curves.Median(node, 0) > curves.Limit && (curves != state.Cpu
+            || state.Nodes[node].RecentCpu.All(cpu => cpu > curves.Limit));
+        if (curves.Median(node, span) <= curves.Limit + (isOver ? 0 : ForecastExcessMin))
             yield break;
         var room = curves.Limit * curves.Capacity(node);
         var large = state.ShardsOf(node).ToArray()
