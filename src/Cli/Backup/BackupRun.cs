@@ -31,7 +31,7 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
         var have = await WholeFilesAsync(folder, stop);
         using var leaders = new LeaderMap(options.Admin);
         await leaders.RefreshAsync(stop);
-        var fetched = await FetchAllAsync(new Work(folder, leaders, clusterId, have), stop);
+        var fetched = await FetchEverySlotAsync(new Work(folder, leaders, clusterId, have), stop);
         var manifest = new BackupManifest
         {
             ClusterId = clusterId,
@@ -90,12 +90,24 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
         return whole;
     }
 
-    private async Task<ShardFetch[]> FetchAllAsync(Work work, CancellationToken stop)
+    /// <summary>Shards may be split or merged meanwhile. The result has exactly the shards of one slot map.</summary>
+    private async Task<ShardFetch[]> FetchEverySlotAsync(Work work, CancellationToken stop)
+    {
+        progress.Begin($"{work.Leaders.Shards.Count} shards", totalBytes: 0);
+        var done = new Dictionary<int, ShardFetch>();
+        while (work.Leaders.Shards.Where(shard => !done.ContainsKey(shard.Id)).ToArray() is [_, ..] missing)
+        {
+            foreach (var fetch in (await FetchAllAsync(work, missing, stop)).OfType<ShardFetch>())
+                done[fetch.Stored!.Shard] = fetch;
+        }
+        return [.. work.Leaders.Shards.Select(shard => done[shard.Id])];
+    }
+
+    private async Task<ShardFetch?[]> FetchAllAsync(Work work, ShardView[] shards, CancellationToken stop)
     {
         using var download = new ShardDownload(work.Folder, new RatePace(options.BytesPerSecondMax), progress);
         using var failed = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        progress.Begin($"{work.Leaders.Shards.Count} shards", totalBytes: 0);
-        var fetches = work.Leaders.Shards.Select(async shard =>
+        var fetches = shards.Select(async shard =>
         {
             var stored = false;
             try
@@ -118,7 +130,8 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
             : await Task.WhenAll(fetches);
     }
 
-    private async Task<ShardFetch> FetchAsync(Work work, ShardDownload download, int shard, CancellationToken stop)
+    /// <summary>Null if a split or merge has replaced the shard.</summary>
+    private async Task<ShardFetch?> FetchAsync(Work work, ShardDownload download, int shard, CancellationToken stop)
     {
         var problem = "";
         for (var tries = 0; tries < TriesMax; tries++)
@@ -128,6 +141,8 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
                 await Task.Delay(Pause, stop);
                 problem = await RefreshAsync(work.Leaders, stop) ?? problem;
             }
+            if (work.Leaders.Shards.All(view => view.Id != shard))
+                return null;
             if (work.Leaders.LeaderOf(shard) is not { } leader)
             {
                 problem = $"shard {shard} has no leader";

@@ -129,9 +129,10 @@ internal sealed class CallRunner(
             return fixedNode;
         if (call.Command.Slot < 0 || topology.Map.RouteOf(call.Command.Slot) is not { } route)
             return topology.AnyNode();
-        return followReadWeights && call.Command.Kind == CommandKind.Read
-            ? route.NextReader(out asReplica)
-            : route.Master;
+        if (!followReadWeights || call.Command.Kind != CommandKind.Read)
+            return route.Master;
+        topology.RefreshIfOld();
+        return route.NextReader(out asReplica);
     }
 
     /// <summary>False when the error is the answer.</summary>

@@ -12,6 +12,8 @@ internal sealed class ClusterTopology(ClientOptions options, ConnectionPool pool
     /// not yet known to be dead.</summary>
     private static readonly TimeSpan s_answerUsual = TimeSpan.FromMilliseconds(100);
 
+    private const long MapAgeMaxMs = 5_000;
+
     private readonly SeedList _seeds = new(options.Endpoints);
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stopping = new();
@@ -51,6 +53,14 @@ internal sealed class ClusterTopology(ClientOptions options, ConnectionPool pool
                 _reading = ReadLaterAsync(_nextReadMs - Environment.TickCount64);
             return _reading;
         }
+    }
+
+    /// <summary>Read weights change without any redirect, so a client that reads fetches the map periodically.
+    /// </summary>
+    internal void RefreshIfOld()
+    {
+        if (Environment.TickCount64 - Volatile.Read(ref _nextReadMs) > MapAgeMaxMs && _reading.IsCompleted)
+            RefreshAsync();
     }
 
     public async ValueTask DisposeAsync()

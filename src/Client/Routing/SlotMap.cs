@@ -20,8 +20,6 @@ internal sealed class SlotMap
 
     internal static SlotMap Empty { get; } = new(new SlotRoute?[HashSlot.Count]);
 
-    internal long CreatedMs { get; } = Environment.TickCount64;
-
     /// <summary>Null when nobody is known to serve the slot.</summary>
     internal SlotRoute? RouteOf(int slot) => Volatile.Read(ref _routes[slot]);
 

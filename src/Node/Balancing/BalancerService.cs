@@ -32,6 +32,8 @@ public sealed class BalancerService(
     /// <summary>What applies while no policy has been set.</summary>
     public BalancingPolicy DefaultPolicy { get; set; } = BalancingPolicy.Default;
 
+    public ShardLayouts Layouts { get; } = new(loads);
+
     /// <summary>The last round of this node as controller, or null.</summary>
     public ControllerRound? Latest => Volatile.Read(ref _latest);
 
@@ -46,6 +48,9 @@ public sealed class BalancerService(
     /// next controller need not begin anew.</summary>
     public void Observe(MetaView view, long nowMonotonicMs)
     {
+        loads.Origins = view.Reshards.Origins;
+        if (!view.Map.Retired.IsEmpty)
+            telemetry.ForgetShards(view.Map.Retired.ContainsKey);
         foreach (var sample in CostSamples.Of(view, telemetry))
             _costs.Add(sample);
         _calibration.Observe(snapshots.OfSecond(view, _costs.Solve(), nowMonotonicMs));
@@ -62,6 +67,7 @@ public sealed class BalancerService(
         var policy = _learning.Tune(_policy.Policy, view.Learning);
         var snapshot = _demand.Refine(Measure(view, forecasts, policy, nowMonotonicMs, unixMs), nowMonotonicMs);
         _learning.Observe(snapshot, views, unixMs);
+        snapshot = Layouts.Complete(snapshot, view, unixMs);
         var decision = Planner.Decide(snapshot, unixMs, seed: (ulong)view.Map.Epoch);
         var latest = new ControllerRound(unixMs, snapshot, decision, round)
         {
@@ -79,7 +85,7 @@ public sealed class BalancerService(
             yield return move;
         if (_learning.TryTake(round.AtMs, out var learning))
             yield return learning;
-        foreach (var command in _recommendations.Due(view, round))
+        foreach (var command in _recommendations.Due(view, round).Concat(ReshardStarts.Due(view, round, Layouts)))
             yield return command;
     }
 
@@ -121,6 +127,7 @@ public sealed class BalancerService(
         long unixMs) => _calibration.Refine(snapshots.Build(view, forecasts, policy, nowMonotonicMs, unixMs) with
         {
             Costs = _costs.Solve(),
+            Resharding = [.. (view.Reshards.Active?.Shards ?? []).Select(id => new ShardId(id))],
             VetoedShards = RecommendationKeeper.VetoedShards(view, unixMs),
             Kept = RecommendationKeeper.Kept(view, unixMs),
         });
@@ -142,17 +149,22 @@ public sealed class BalancerService(
 /// recomputed only when the document or the map changes. Not thread-safe.</summary>
 internal sealed class PolicyInForce
 {
-    private (string? Json, long Version, long Epoch, BalancingPolicy Default)? _read;
+    private (string? Json, long Version, long Epoch, BalancingPolicy Default, bool Splits)? _read;
     private Dictionary<int, KnownUsage> _usages = [];
 
     public BalancingPolicy Policy { get; private set; } = BalancingPolicy.Default;
 
     public void Read(MetaView view, BalancingPolicy byDefault)
     {
-        var now = (view.Policy?.Json, view.Policy?.Version ?? 0, view.Map.Epoch, byDefault);
+        var now = (view.Policy?.Json, view.Policy?.Version ?? 0, view.Map.Epoch, byDefault, view.SplitsByDefault);
         if (_read == now)
             return;
         Policy = view.Policy is { } set ? PolicyDocument.Parse(set.Json) with { Version = set.Version } : byDefault;
+        Policy = Policy with
+        {
+            Splits = Policy.Splits ?? (view.SplitsByDefault ? SplitMode.Automatic : SplitMode.Approve),
+            PinnedShards = ProfileShards.SuccessorsOf(Policy.PinnedShards, view.Map),
+        };
         var profiles = ProfileShards.Resolve(Policy.Profiles, view.Map);
         _usages = profiles.SelectMany(profile => profile.Shards).Distinct()
             .ToDictionary(shard => shard, shard => KnownUsage.Of(profiles, shard)!);

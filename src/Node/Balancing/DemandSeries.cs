@@ -13,12 +13,16 @@ public sealed class DemandSeries(LoadKeeper loads, int seasonSteps)
     public IReadOnlyList<SeriesView> Read(IEnumerable<int> shards)
     {
         var views = new List<SeriesView>();
+        var gone = _histories.Keys.ToHashSet();
         foreach (var shard in shards)
         {
+            gone.Remove(shard);
             var history = HistoryOf(shard);
             if (history.Count > 0)
                 views.Add(new SeriesView(new SeriesId(shard), history, ShapeOf(history)));
         }
+        foreach (var shard in gone)
+            _histories.Remove(shard);
         return views;
     }
 

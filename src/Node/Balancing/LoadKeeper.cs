@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
 
 namespace ShardStore.Node.Balancing;
@@ -11,6 +13,16 @@ public sealed class LoadKeeper(int stepSeconds)
     private readonly LoadRollups _rollups = new(stepSeconds);
 
     public int StepSeconds { get; } = stepSeconds;
+
+    /// <summary>The length of a forecast season, normally a day.</summary>
+    public long SeasonMs { get; init; } = 86_400_000;
+
+    /// <summary>The shards that inherit the history of others.</summary>
+    public ImmutableSortedDictionary<int, ShardOrigin> Origins
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = ReshardState.Empty.Origins;
 
     /// <summary>The history of a snapshot is being merged: it has a gap that nobody should forecast from.</summary>
     public bool IsCatchingUp { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
@@ -57,8 +69,19 @@ public sealed class LoadKeeper(int stepSeconds)
     public LoadSeries Series(
         MeasureKey key, int widthSeconds, int bucketsMax = int.MaxValue, long firstBucket = long.MinValue)
     {
+        LoadSeries own;
         lock (_lock)
-            return _rollups.Series(key, widthSeconds, bucketsMax, firstBucket);
+            own = _rollups.Series(key, widthSeconds, bucketsMax, firstBucket);
+        var widthMs = widthSeconds * 1000L;
+        if (key.Kind != SeriesKind.Shard || !Origins.TryGetValue(key.Id, out var origin)
+            || firstBucket > origin.CreatedMs / widthMs || own.Values.Length >= bucketsMax)
+            return own;
+        LoadSeries[] parents =
+            [.. origin.Parents.Select(id => Series(key with { Id = id }, widthSeconds, bucketsMax, firstBucket))];
+        var whole = InheritedLoad.Of(own, parents, origin, SeasonMs);
+        var kept = Math.Min(bucketsMax, _rollups.Levels.First(level => level.WidthSeconds == widthSeconds).BucketsMax);
+        var extra = Math.Max(0, whole.Values.Length - kept);
+        return new LoadSeries(widthSeconds, whole.StartUnixMs + (extra * widthMs), whole.Values[extra..]);
     }
 
     internal byte[] Encode(IReadOnlyList<LoadBlock> blocks)

@@ -8,8 +8,6 @@ namespace ShardStore.Node.Balancing;
 /// that has a field they do not know.</summary>
 public static class PolicyCompatibility
 {
-    private const string RepairAfter = "repairAfterSeconds";
-
     /// <summary>The document to store in a cluster of that <see cref="CommandLevel"/>. A new field with its default
     /// value is dropped, so that what `ctl policy get` prints can be set again during an upgrade.</summary>
     /// <exception cref="PolicyException">The document needs a field that some node cannot read.</exception>
@@ -17,13 +15,20 @@ public static class PolicyCompatibility
     {
         if (level >= CommandLevel.Release12)
             return json;
-        var seconds = PolicyDocument.Parse(json).Limits.RepairAfterSeconds;
-        if (seconds != BalancingPolicy.Default.Limits.RepairAfterSeconds)
-        {
-            throw new PolicyException(
-                $"$.limits.{RepairAfter}", "can be set only when every node runs release 1.2.0 or later");
-        }
+        var (policy, usual) = (PolicyDocument.Parse(json), BalancingPolicy.Default.Limits);
         var document = PolicyDocument.ReadObject(json);
-        return document["limits"] is JsonObject limits && limits.Remove(RepairAfter) ? document.ToJsonString() : json;
+        var limits = document["limits"] as JsonObject;
+        bool[] dropped =
+        [
+            Drop(limits, "repairAfterSeconds", policy.Limits.RepairAfterSeconds == usual.RepairAfterSeconds),
+            Drop(limits, "shardBytesMax", policy.Limits.ShardBytesMax == usual.ShardBytesMax),
+            Drop(document, "splits", policy.Splits is null),
+        ];
+        return dropped.Contains(true) ? document.ToJsonString() : json;
     }
+
+    private static bool Drop(JsonObject? parent, string name, bool isDefault) => isDefault
+        ? parent?.Remove(name) == true
+        : throw new PolicyException(
+            $"{parent!.GetPath()}.{name}", "can be set only when every node runs release 1.2.0 or later");
 }

@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Clocks;
+using ShardStore.Node.Cluster;
 using ShardStore.Node.Events;
 using ShardStore.Node.Metadata;
 
@@ -16,6 +17,8 @@ internal sealed class BalancingLoop(ControllerParts parts, IClock clock, ILogger
 
     /// <summary>Continuing takes at most a fifth of a core, however large the cluster is.</summary>
     private const int RestPerWork = 4;
+
+    private const int RoundsPerSlotQuery = 3;
 
     private static readonly TimeSpan s_askTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_restMin = TimeSpan.FromMilliseconds(20);
@@ -33,6 +36,7 @@ internal sealed class BalancingLoop(ControllerParts parts, IClock clock, ILogger
 
     private long _nextRoundMs;
     private long _nextTellMs;
+    private long _rounds;
 
     /// <summary>A second has passed. Seconds that pass during a round count as one.</summary>
     public void NoteSecond()
@@ -94,9 +98,23 @@ internal sealed class BalancingLoop(ControllerParts parts, IClock clock, ILogger
         if (!mayPlan || view.Map.Shards.IsEmpty || !AllHoldersKnown(view))
             return;
         if (isSecond && IsTime(monotonicMs))
-            Propose(parts.Balancer.Due(view, parts.Balancer.Decide(view, monotonicMs, unixMs)));
+            Decide(view, monotonicMs, unixMs);
         else if (hasChanged)
             await ContinueAsync(view, stopping);
+    }
+
+    private void Decide(MetaView view, long monotonicMs, long unixMs)
+    {
+        var round = parts.Balancer.Decide(view, monotonicMs, unixMs);
+        Propose(parts.Balancer.Due(view, round));
+        if (_rounds++ % RoundsPerSlotQuery != 0)
+            return;
+        // The answers serve the following rounds.
+        foreach (var range in ShardLayouts.ToMeasure(round.Snapshot))
+        {
+            parts.Core.Hosts.First.Mailbox.Post(() => new SlotLoadQuery(parts.Core.Meta, parts.Core.Control)
+                .BySlot(range, loads => parts.Balancer.Layouts.Note(range, loads)));
+        }
     }
 
     private async Task ContinueAsync(MetaView view, CancellationToken stopping)

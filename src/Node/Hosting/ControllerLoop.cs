@@ -3,13 +3,15 @@ using ShardStore.Engine;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Replication;
+using ShardStore.Node.Server;
 using ShardStore.Node.Telemetry;
 
 namespace ShardStore.Node.Hosting;
 
 /// <summary>Once a second: samples this node, publishes the sample, and wakes the <see cref="BalancingLoop"/>.
 /// </summary>
-internal sealed class ControllerLoop(ControllerParts parts, NodeSampler sampler, IClock clock, ILogger logger)
+internal sealed class ControllerLoop(
+    ControllerParts parts, NodeSampler sampler, KeyTraffic traffic, IClock clock, ILogger logger)
 {
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(5);
     private readonly DemandDeltas _deltas = new();
@@ -39,6 +41,7 @@ internal sealed class ControllerLoop(ControllerParts parts, NodeSampler sampler,
             (parts.Feed.Relays, var level) = await parts.Loops.AskFirstAsync(
                 () => (parts.Core.Meta.IsLeader, parts.Core.Meta.State.Level), AskTimeout);
             PublishSample(level);
+            parts.Core.SlotHistory.Add(clock.WallMs, traffic.TakeRequests());
             // A round of forecasts takes many seconds on a node that is short of CPU, and just then the others have to
             // hear of it: who is not heard counts as down.
             _balancing.NoteSecond();

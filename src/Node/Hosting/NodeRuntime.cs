@@ -98,7 +98,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         stores.DeleteAllBut(Core.Hosts.Groups.Select(group => group.Identity.Directory));
         Loops = new NodeLoops(Core, events);
         _stalls = new StallLookout(Core, Committer, options.Id, _logger);
-        Loads = new LoadKeeper(options.ForecastStepSeconds);
+        Loads = new LoadKeeper(options.ForecastStepSeconds) { SeasonMs = options.ForecastSeasonMs };
         _models = _parts.NewModels(_logger);
         Balancer = NewBalancer();
         var router = new RequestRouter(mailboxes, reads, () => EventLoop.CurrentIndex, Core.Elsewhere);
@@ -107,6 +107,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         {
             Live = live,
             Relay = inbox.Relay,
+            Crossings = Core.Crossings,
             Inventory = new KeyInventoryScanner(Core.Hosts).GetAsync,
             Parameters = options.Parameters,
             Time = () => Clock.WallMicros,
@@ -375,7 +376,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         var capacity = NodeCapacity.OfThisProcess(Identity.Number, _options.CapacityCores);
         var sampler = new NodeSampler(readings, Counters, capacity, (uint)(Clock.WallMs / 1000));
         var parts = new ControllerParts(Core, Loops, Feed, Telemetry, Loads, Balancer, _stalls.Watch);
-        return new ControllerLoop(parts, sampler, Clock, _logger).RunAsync(_stopping.Token);
+        return new ControllerLoop(parts, sampler, Resp.State.KeyTraffic, Clock, _logger).RunAsync(_stopping.Token);
     }
 
     /// <summary>Before it knows the map and who is behind it, a node could only answer CLUSTERDOWN, on which stock

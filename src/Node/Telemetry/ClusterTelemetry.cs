@@ -103,6 +103,16 @@ public sealed class ClusterTelemetry
             _nodes.Remove(node);
     }
 
+    /// <summary>Drops the demand of shards that a split or merge has replaced.</summary>
+    public void ForgetShards(Func<int, bool> isRetired)
+    {
+        lock (_lock)
+        {
+            foreach (var shard in _demands.Keys.Where(isRetired).ToArray())
+                _demands.Remove(shard);
+        }
+    }
+
     private static bool IsNews(KnownNode known, UtilizationBlock block, bool direct) =>
         direct ? block.Node.Sequence != known.Utilization.Sequence : block.Node.Sequence > known.Utilization.Sequence;
 
