@@ -7,6 +7,9 @@ public sealed record RunPlan(int Seed)
 {
     public bool WithFaults { get; init; } = true;
 
+    /// <summary>Whether shards are split and merged. By default, that happens in two seeds of five.</summary>
+    public bool WithReshards { get; init; } = Seed % 5 < 2;
+
     /// <summary>How long clients and faults go on. Unit: virtual microseconds.</summary>
     public long SafetyMicros { get; init; } = 10_000_000;
 

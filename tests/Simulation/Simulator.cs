@@ -24,6 +24,7 @@ public sealed class Simulator
     private readonly OperationDraw _draw;
     private readonly FaultPlan _faults;
     private readonly MovePlan _moves;
+    private readonly ReshardPlan _reshards;
     private readonly MembershipPlan _membership;
     private readonly KeyProbe _probe;
     private readonly PlayBook _plays;
@@ -42,6 +43,7 @@ public sealed class Simulator
         _clients = [.. Enumerable.Range(1, Clients)
             .Select(number => new SimulatedClient(_cluster, _history, _draw, number))];
         _moves = new MovePlan(_cluster);
+        _reshards = new ReshardPlan(_cluster);
         _probe = new KeyProbe(_cluster, _draw, NewProbe(Clients + 2), NewProbe(Clients + 3));
         _plays = new PlayBook(_cluster, _probe);
         _faults = new FaultPlan(_cluster, _plays);
@@ -65,6 +67,8 @@ public sealed class Simulator
             _membership.Start();
         }
         _moves.Start();
+        if (plan.WithReshards)
+            _reshards.Start();
     }
 
     public static RunResult Run(int seed) => Run(new RunPlan(seed));
@@ -154,6 +158,7 @@ public sealed class Simulator
         if (_withFaults)
             _faults.Heal();
         _moves.Stop();
+        _reshards.Stop();
         _membership.Stop();
         _probe.IsOver = true;
         foreach (var client in _clients)
@@ -166,6 +171,7 @@ public sealed class Simulator
             ComeToRest();
         CheckHistory();
         CountMoves();
+        _reshards.Count();
     }
 
     private void ComeToRest()

@@ -21,6 +21,10 @@ public sealed class Convergence(SimulatedCluster cluster)
         var meta = cluster.Present.First().Core!.Meta.State;
         if (meta.ActiveMigrations.FirstOrDefault() is { } migration)
             return $"migration {migration}";
+        if (meta.Reshards.Active is { } reshard)
+            return $"{ReshardRules.Name(reshard)} is in stage {reshard.Stage}";
+        if (cluster.Present.Select(node => Replaced(node, meta)).FirstOrDefault(what => what is not null) is { } left)
+            return left;
         int[] members = [.. cluster.Present.Select(node => node.Number)];
         if (!meta.Nodes.Keys.SequenceEqual(members))
             return $"the members are {string.Join(',', meta.Nodes.Keys)}, not {string.Join(',', members)}";
@@ -48,11 +52,16 @@ public sealed class Convergence(SimulatedCluster cluster)
             var raft = group.Raft;
             cluster.World.Note($"group {group.Id} on node {node.Number}: {raft.Self} is {raft.Role} in term "
                 + $"{raft.Term}, applied {raft.AppliedIndex} of {raft.LastIndex}, voters "
-                + string.Join(',', raft.Configuration.Voters));
+                + string.Join(',', raft.Configuration.Voters) + (group.IsBroken ? ", broken" : "")
+                + (group.IsClosed ? ", closed" : group.IsServing ? "" : ", sealed"));
         }
         foreach (var migration in cluster.Alive.Take(1).SelectMany(node => node.Core!.Meta.State.ActiveMigrations))
             cluster.World.Note($"{migration}");
     }
+
+    private static string? Replaced(SimulatedNode node, MetaState meta) =>
+        node.Core!.Hosts.Groups.FirstOrDefault(group => group.Id != 0 && !meta.Shards.ContainsKey((int)group.Id))
+            is { } stray ? $"node {node.Number} holds a replica of shard {stray.Id}, which is not on record" : null;
 
     private static string? Behind(SimulatedNode node) => node.Core!.Loops.Any(loop => loop.CatchUp.Behind > 0)
         ? $"node {node.Number} reports that it has not caught up"
@@ -113,6 +122,8 @@ public sealed class Convergence(SimulatedCluster cluster)
                 var applied = groups.Select(g => $"{g!.Raft.AppliedIndex} of {g.Raft.LastIndex}");
                 return $"group {id}: applied {string.Join(", ", applied)}";
             }
+            if (!group.IsServing)
+                return $"group {id}: a replica is closed or sealed";
             if (group.Machine.Store.ContentHash != first.Machine.Store.ContentHash)
                 return $"group {id}: replicas differ at index {first.Raft.AppliedIndex}";
             if (group.Machine.Store.ComputeContentHash() != group.Machine.Store.ContentHash)

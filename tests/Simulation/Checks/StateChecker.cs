@@ -20,6 +20,7 @@ public sealed class StateChecker(SimulatedCluster cluster)
     private readonly Dictionary<(ulong Group, ulong Index), (uint Crc, int Node)> _members = [];
     private readonly Dictionary<ReplicaGroup, (ulong Applied, uint Generation)> _seen = [];
     private readonly List<LogRecord> _records = [];
+    private readonly SuccessionChecker _succession = new(cluster);
 
     /// <summary>A group has a new leader while another one still believes to lead: group, old and new node.</summary>
     public Action<ulong, int, int> Rivals { get; set; } = (_, _, _) => { };
@@ -53,8 +54,11 @@ public sealed class StateChecker(SimulatedCluster cluster)
                 CheckEntries(node, host, group, seen.Applied);
             CheckMembers(node, group, applied);
             // What a broken store holds is of no index, and one that is being written to may be ahead.
-            if (!group.IsBroken && !group.Applier.IsBusy)
-                CheckContent(node, group, applied);
+            // A closed shard holds whatever part of its parents this replica has copied so far.
+            if (group.IsBroken || group.Applier.IsBusy || group.IsClosed)
+                continue;
+            CheckContent(node, group, applied);
+            _succession.Look(node, group);
         }
     }
 
@@ -95,6 +99,8 @@ public sealed class StateChecker(SimulatedCluster cluster)
         }
         if (group.Id == 0 && node.Core!.Meta.State.ActiveMigrations.Any())
             _world.Counters.Count("meta leader changed during a move");
+        if (group.Id == 0 && node.Core!.Meta.State.Reshards.Active is not null)
+            _world.Counters.Count("meta leader changed during a split or merge");
         if (!_leaders.TryAdd(key, group.Raft.Self) && _leaders[key] != group.Raft.Self)
         {
             SimulatedWorld.Fail(

@@ -5,6 +5,8 @@ public sealed class History
 {
     private readonly SortedDictionary<string, List<Operation>> _byKey = new(StringComparer.Ordinal);
 
+    public FencingTokens Tokens { get; } = new();
+
     public IReadOnlyDictionary<string, List<Operation>> ByKey => _byKey;
 
     public int Count => _byKey.Values.Sum(list => list.Count);

@@ -26,6 +26,7 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
     // to 4.4 %; less than 2 ms it takes for noise. Of two nodes one may be ahead by that and the other behind.
     private const int ClockErrorMs = 16;
     private int _target = 1;
+    private FencingTokens.Seen _tokenAtCall;
 
     /// <summary>No new operations; the one under way is brought to an end.</summary>
     public bool Stopping { get; set; }
@@ -42,6 +43,7 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
         _mayHaveRun = false;
         operation.CalledAt = _world.NextStamp();
         history.Add(operation);
+        _tokenAtCall = history.Tokens.Highest(operation.Key);
         if (operation.LifeMs > 0)
             ExpectExpiry(operation);
         Attempt();
@@ -218,6 +220,8 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
         operation.ReturnedAt = _world.NextStamp();
         _world.Trace.Add(operation.ToString());
         _world.Counters.Count("operations");
+        if (operation is { Kind: OperationKind.Get, Result: { } value })
+            history.Tokens.Check(operation.Key, _tokenAtCall, new(ulong.Parse(answer.Items.Span[1].Text), value));
         var isRegister = operation.Key[0] == 'r';
         if (operation.Kind == OperationKind.Get && isRegister && !Stopping && _world.Chance(0.15))
             Do(draw.After(operation, answer.Items.Span[1].Text));

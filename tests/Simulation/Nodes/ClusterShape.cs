@@ -51,6 +51,8 @@ public sealed record ClusterShape(int Nodes, int Replicas, int Shards, AppendLog
         ProposalMsMax = 3_000,
         // Half of the processes apply nearly everything in the background.
         SlowEntryBytes = seed % 2 == 0 ? 40 : 1 << 20,
+        // A shard has only a few records, and its copy should still take several slices.
+        CopySliceKeys = 1 + (int)(seed % 7),
         ScrubBytesPerSecond = 1 << 20,
         ScrubPassBytesMin = 512 << 10,
         Raft = new RaftOptions
