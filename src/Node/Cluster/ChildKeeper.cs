@@ -23,8 +23,8 @@ public sealed class ChildKeeper(MetaLink meta, Action<ReplicaGroup, int> handOve
                 continue;
             if (record.Reshard is { } reshard && reshard.Children.Contains(shard.Range()))
             {
-                copy.Start(
-                    shard.Range(), [.. reshard.Parents.Select(range => range.Id)], reshard.Stage > ReshardStage.Copying);
+                var isCommitted = reshard.Stage > ReshardStage.Copying;
+                copy.Start(shard.Range(), [.. reshard.Parents.Select(range => range.Id)], isCommitted);
                 HandOverIfUnready(group, copy, nowMicros);
             }
             else if (record.IsCurrent)

@@ -112,8 +112,9 @@ internal static class ReshardLedger
                         BootstrapLayout.ReplicaIdOf(cluster.NextReplica, replica.Node).Value, replica.Node,
                         IsVoter: true, ReadWeight: 0)),
             ];
-            state.Reshards = state.Reshards.WithUnmapped(change, new ShardRecord(
-                child.Id, child.FirstSlot, child.LastSlot, replicas, [.. replicas.Select(each => each.ReplicaId)], 0, 0));
+            ImmutableArray<ulong> founders = [.. replicas.Select(each => each.ReplicaId)];
+            state.Reshards = state.Reshards.WithUnmapped(
+                change, new ShardRecord(child.Id, child.FirstSlot, child.LastSlot, replicas, founders, 0, 0));
         }
     }
 
@@ -128,9 +129,10 @@ internal static class ReshardLedger
             next = next.WithUnmapped(change, state.Shards[parent.Id]).WithRetired(change, parent);
             state.RemoveShard(change.Store, change.Index, parent.Id);
         }
+        ImmutableArray<int> parents = [.. record.Parents.Select(each => each.Id)];
         foreach (var (child, measured) in record.Children.Zip(measures))
         {
-            next = next.With(change, new ShardOrigin(child.Id, [.. record.Parents.Select(each => each.Id)], change.NowMs)
+            next = next.With(change, new ShardOrigin(child.Id, parents, change.NowMs)
             {
                 LoadShares = measured.LoadShares,
                 BytesShare = measured.Bytes / Math.Max(1.0, bytes),

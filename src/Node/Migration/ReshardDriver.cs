@@ -161,7 +161,8 @@ internal sealed class ReshardDriver(
 
     private void AskForStatus(long nowMicros)
     {
-        foreach (var (shard, node) in Children.SelectMany(child => child.Replicas.Select(each => (child.Id, each.Node))))
+        var replicas = Children.SelectMany(child => child.Replicas.Select(each => (child.Id, each.Node)));
+        foreach (var (shard, node) in replicas)
         {
             _heardMicros.TryAdd(node, nowMicros);
             Ask(node, Request(ControlKind.CopyStatus, shard), reply =>

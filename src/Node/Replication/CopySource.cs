@@ -97,7 +97,8 @@ internal sealed class CopySource : IRecordMirror
             if (!feed.IsSending && (feed.Scan.PendingBytes > 0 || feed.Scan.IsScanned != feed.WasScanned))
                 Send(feed);
         }
-        if (_machine.Lifecycle.IsSealed && _feeds.TrueForAll(static feed => feed is { IsSending: false, WasScanned: true }))
+        if (_machine.Lifecycle.IsSealed
+            && _feeds.TrueForAll(static feed => feed is { IsSending: false, WasScanned: true }))
             Confirm();
         else if (mayScan && _feeds.Exists(static feed => feed.CanScan))
             _group.Applier.RunInBackground(ScanSlice, OnScanned);
@@ -125,8 +126,12 @@ internal sealed class CopySource : IRecordMirror
         foreach (var feed in _feeds)
         {
             var end = _host.NowMicros + SliceMicros;
-            for (var keys = 0; keys < keysMax && feed.CanScan && (keys == 0 || _host.NowMicros < end); keys += StepKeysMax)
+            for (var keys = 0; keys < keysMax && feed.CanScan; keys += StepKeysMax)
+            {
                 feed.Scan.Step(Math.Min(keysMax, StepKeysMax));
+                if (_host.NowMicros >= end)
+                    break;
+            }
         }
     }
 

@@ -30,7 +30,8 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
         _parents, static parent => parent.End is not null || (parent.IsScanned && !parent.Stream.IsClosed));
 
     /// <summary>The store holds exactly what the sealed parents hold in this shard's slots.</summary>
-    public bool IsComplete => _parents.Length > 0 && Array.TrueForAll(_parents, static parent => parent.End is not null);
+    public bool IsComplete =>
+        _parents.Length > 0 && Array.TrueForAll(_parents, static parent => parent.End is not null);
 
     private bool IsWanted => !group.Stopped && group.IsClosed && !group.IsBroken;
 
