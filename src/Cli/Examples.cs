@@ -93,6 +93,12 @@ internal static class Examples
             "shardstore ctl plan --nodes +2 --drain n1 --days 14      replace n1 with two new nodes",
             "shardstore ctl plan --policy growth.json --json          assume the growth in the file's `profiles`",
         ],
+        ["split"] =
+        [
+            "shardstore ctl split 3 --watch                     split in the middle, and wait for the result",
+            "shardstore ctl split 3 --at 600,700                create three shards",
+        ],
+        ["merge"] = ["shardstore ctl merge 3 4 --watch"],
         ["backup"] =
         [
             "shardstore ctl backup --to /backup/monday          a rerun transfers only changed shards",

@@ -125,7 +125,7 @@ public sealed class CtlForecastTests : IAsyncLifetime
         var run = await CtlAsync("forecast", target);
         Assert.Equal(2, run.ExitCode);
         Assert.Contains(
-            $"SHARD|NODE '{target}': must be the number of a shard (1 to 16384) or the name of a node", run.Errors);
+            $"SHARD|NODE '{target}': must be the number of a shard (1 to 65535) or the name of a node", run.Errors);
     }
 
     private static string Row(string[] lines, string time) =>

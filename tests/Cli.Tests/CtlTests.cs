@@ -216,7 +216,7 @@ public sealed class CtlTests : IAsyncLifetime
     [InlineData("approve", "x", "ID 'x': must be a whole number from 1 to 2147483647")]
     [InlineData("approve", "0", "ID '0': must be a whole number from 1 to ")]
     [InlineData("veto", "m5", "ID 'm5': must be a whole number from 1 to ")]
-    [InlineData("why", "m", "SHARD|MIGRATION 'm': must be a shard number (1 to 16384) or a migration id")]
+    [InlineData("why", "m", "SHARD|MIGRATION 'm': must be a shard number (1 to 65535) or a migration id")]
     [InlineData("why", "n1", "SHARD|MIGRATION 'n1': must be ")]
     [InlineData("why", "16385", "SHARD|MIGRATION '16385': must be ")]
     public async Task A_name_that_cannot_be_is_refused_before_anybody_is_asked(string verb, string name, string problem)

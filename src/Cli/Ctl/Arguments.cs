@@ -1,5 +1,6 @@
 using ShardStore.Cli.Settings;
 using ShardStore.Node;
+using ShardStore.Node.Routing;
 
 namespace ShardStore.Cli.Ctl;
 
@@ -7,7 +8,7 @@ namespace ShardStore.Cli.Ctl;
 internal static class Arguments
 {
     public static readonly Setting<int> Shard =
-        SettingKinds.Whole("shard", "shard", 0, (1, 16_384), "Shard number.");
+        SettingKinds.Whole("shard", "shard", 0, (1, ShardMap.ShardIdMax), "Shard number.");
 
     public static readonly Setting<string> Node = SettingKinds.Name("node", "Name of the node, as in `ctl nodes`.");
 

@@ -35,6 +35,9 @@ internal static class CtlVerb
         verb.Add(KeyCommands.BuildHot(Open));
         verb.Add(KeyCommands.BuildBig(Open));
         verb.Add(MigrateCommand.Build(Open));
+        verb.Add(ReshardCommands.BuildSplit(Open));
+        verb.Add(ReshardCommands.BuildMerge(Open));
+        verb.Add(ReshardCommands.BuildList(Open));
         verb.Add(ApproveCommand.Build(Open));
         verb.Add(VetoCommand.Build(Open));
         verb.Add(WhyCommand.Build(Open));

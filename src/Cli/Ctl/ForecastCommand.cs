@@ -8,7 +8,7 @@ internal static class ForecastCommand
 {
     /// <summary>A name of digits alone is a shard: a node that is called so is looked at through the API.</summary>
     public static readonly Setting<CtlView> Target = new(
-        "shard|node", "number or name", "the number of a shard (1 to 16384) or the name of a node", "", ViewOf);
+        "shard|node", "number or name", "the number of a shard (1 to 65535) or the name of a node", "", ViewOf);
 
     public static Command Build(Func<ParseResult, CtlSession> open)
     {

@@ -48,8 +48,9 @@ internal static class MigrateCommand
     private static async Task<string> LeaderAsync(AdminClient client, int shard, CancellationToken stop)
     {
         var shards = await client.GetAsync("shards", AdminJson.Default.IReadOnlyListShardView, stop);
-        var found = shards.FirstOrDefault(known => known.Id == shard)
-            ?? throw new AdminProblemException($"shard '{shard}': does not exist; shards are 1 to {shards.Count}");
+        // The node rejects a shard that does not exist, and its error names the shards that replaced it.
+        if (shards.FirstOrDefault(known => known.Id == shard) is not { } found)
+            return "";
         return found.Leader
             ?? throw new AdminProblemException(
                 $"shard {shard} currently has no leader; try again, or specify the source node with --from");

@@ -10,7 +10,7 @@ internal static class WhyCommand
 {
     /// <summary>Digits alone are a shard, as everywhere; a migration has an m before its number.</summary>
     private static readonly Setting<CtlView> Target = new(
-        "shard|migration", "number", "a shard number (1 to 16384) or a migration id such as m17",
+        "shard|migration", "number", "a shard number (1 to 65535) or a migration id such as m17",
         "", ViewOf);
 
     public static Command Build(Func<ParseResult, CtlSession> open)

@@ -1,4 +1,6 @@
+using System.Globalization;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Routing;
 
 namespace ShardStore.Node.Admin;
 
@@ -37,8 +39,20 @@ internal sealed class AdminProblem(int status, string kind, string title, string
     public static AdminProblem UnknownNode(string field, string name, IEnumerable<string> known) => new(
         404, "unknown-node", "No such node", $"{field} '{name}': is not a node; nodes are {Listed(known)}");
 
-    public static AdminProblem UnknownShard(string shard, IEnumerable<int> known) => new(
-        404, "unknown-shard", "No such shard", $"shard '{shard}': does not exist; shards are {RangeOf(known)}");
+    public static AdminProblem UnknownShard(string shard, ShardMap map)
+    {
+        var isRetired = int.TryParse(shard, NumberStyles.None, CultureInfo.InvariantCulture, out var id)
+            && map.Retired.ContainsKey(id);
+        long[] others = [.. (isRetired ? map.Successors(id) : map.Shards).Select(entry => (long)entry.Id)];
+        return new AdminProblem(404, "unknown-shard", "No such shard", isRetired
+            ? $"shard '{shard}': was replaced in a split or merge; its slots are now in "
+                + $"{(others.Length == 1 ? "shard" : "shards")} {Ranges(others)}"
+            : $"shard '{shard}': does not exist; shards are {Ranges(others)}");
+    }
+
+    public static AdminProblem UnknownReshard(string id, IEnumerable<long> known) => new(
+        404, "unknown-reshard", "No such split or merge",
+        $"split or merge '{id}': does not exist; known ids are {Ranges(known)}");
 
     public static AdminProblem UnknownMigration(string id, IEnumerable<long> known) => new(
         404, "unknown-migration", "No such migration",
@@ -108,9 +122,9 @@ internal sealed class AdminProblem(int status, string kind, string title, string
         return all.Length > 0 ? all : "none yet";
     }
 
-    private static string RangeOf(IEnumerable<int> shards)
-    {
-        var all = shards.Order().ToArray();
-        return all.Length > 0 ? $"{all[0]} to {all[^1]}" : "none yet";
-    }
+    /// <summary>Lists ids with gaps, such as "1, 2, 4 to 10".</summary>
+    private static string Ranges(IEnumerable<long> ids) => Listed(ids.Order()
+        .Select((id, place) => (Id: id, Run: id - place))
+        .GroupBy(each => each.Run, each => each.Id)
+        .Select(run => run.Count() > 2 ? $"{run.First()} to {run.Last()}" : string.Join(", ", run)));
 }

@@ -102,6 +102,7 @@ internal sealed class AdminRoutes
     {
         var maintenance = new MaintenanceEndpoints(context);
         var replicas = new ReplicaCountEndpoints(context);
+        var reshards = new ReshardEndpoints(context);
         return
         [
             View("GET", $"{Api}/nodes/{{name}}/can-stop",
@@ -116,6 +117,10 @@ internal sealed class AdminRoutes
             Operate("PUT", $"{Api}/replicas", "Change the replica count.", replicas.PutAsync),
             View("GET", $"{Api}/replication", "Get the health of the replicas in each zone.",
                 new ReplicationEndpoints(context).GetAsync),
+            View("GET", $"{Api}/reshards", "List running, finished and proposed splits and merges.", reshards.AllAsync),
+            Operate("POST", $"{Api}/reshards", "Split a shard, or merge two shards.", reshards.StartAsync),
+            View("GET", $"{Api}/reshards/{{id}}", "Get one split or merge.", reshards.OneAsync),
+            Operate("POST", $"{Api}/reshards/{{id}}/cancel", "Cancel a split or merge.", reshards.CancelAsync),
         ];
     }
 

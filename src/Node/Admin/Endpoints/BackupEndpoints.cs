@@ -31,8 +31,7 @@ internal sealed class BackupEndpoints(AdminContext context)
         var shard = Path.Number(http, "shard") is <= int.MaxValue and var id
             && reading.View.Map.Shard((int)id) is { } entry
             ? entry
-            : throw AdminProblem.UnknownShard(
-                Path.Text(http, "shard"), reading.View.Map.Shards.Select(known => known.Id));
+            : throw AdminProblem.UnknownShard(Path.Text(http, "shard"), reading.View.Map);
         try
         {
             if (Interlocked.Increment(ref _streams) > StreamsMax)

@@ -64,12 +64,12 @@ internal sealed class ImportEndpoints(AdminContext context)
 
     private static void CheckShards(SeriesImport given, ClusterReading reading)
     {
-        var known = reading.View.Map.Shards.Select(shard => shard.Id).ToHashSet();
+        var map = reading.View.Map;
         var seen = new HashSet<int>();
         foreach (var row in given.Shards)
         {
-            if (!known.Contains(row.Shard))
-                throw AdminProblem.UnknownShard(row.Shard.ToString(), known);
+            if (map.Shard(row.Shard) is null)
+                throw AdminProblem.UnknownShard(row.Shard.ToString(), map);
             if (!seen.Add(row.Shard))
                 throw AdminProblem.BadSeries($"shards: shard {row.Shard} is listed twice");
             var bad = row.Values.FirstOrDefault(value => value is < 0 or > LoadCode.LargestValue);

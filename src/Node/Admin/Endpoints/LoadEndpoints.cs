@@ -25,9 +25,9 @@ internal sealed class LoadEndpoints(AdminContext context)
     public async Task ForecastAsync(HttpContext http)
     {
         var reading = await context.ReadAsync(http.RequestAborted);
-        var shards = reading.View.Map.Shards.Select(shard => shard.Id).ToArray();
-        if (Path.Number(http, "shard") is not { } number || !shards.Any(shard => shard == number))
-            throw AdminProblem.UnknownShard(Path.Text(http, "shard"), shards);
+        var map = reading.View.Map;
+        if (Path.Number(http, "shard") is not { } number || !map.Shards.Any(shard => shard.Id == number))
+            throw AdminProblem.UnknownShard(Path.Text(http, "shard"), map);
         await context.WithRoundAsync(http, (_, round) =>
         {
             var view = ForecastViews.One(round, (int)number)

@@ -30,8 +30,7 @@ internal sealed class MigrationEndpoints(AdminContext context)
         var request = await AdminContext.BodyAsync(http, AdminJson.Default.MigrateRequest);
         var reading = await context.ReadAsync(http.RequestAborted);
         var shard = reading.View.Map.Shard(request.Shard)
-            ?? throw AdminProblem.UnknownShard(
-                request.Shard.ToString(), reading.View.Map.Shards.Select(known => known.Id));
+            ?? throw AdminProblem.UnknownShard(request.Shard.ToString(), reading.View.Map);
         var from = Node(reading, "from", request.From);
         var to = Node(reading, "to", request.To);
         var start = new StartMigration(KindOf(shard, from, to), shard.Id, from.Number, to.Number, AskedFor, Urgency: 0);

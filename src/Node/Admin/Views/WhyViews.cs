@@ -17,7 +17,7 @@ internal static class WhyViews
         if (Number(name) is not { } number)
             throw AdminProblem.BadName(name);
         var shard = reading.View.Map.Shards.FirstOrDefault(shard => shard.Id == number)
-            ?? throw AdminProblem.UnknownShard(name, reading.View.Map.Shards.Select(known => known.Id));
+            ?? throw AdminProblem.UnknownShard(name, reading.View.Map);
         return View("shard", number, new WhyShard(reading, round, shard).Sentences());
     }
 
