@@ -50,6 +50,8 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
     public async Task<IReadOnlyList<string>> SentencesAsync(int shard) =>
         (await TryGetAsync<WhyView>($"why/{shard}"))?.Sentences ?? [];
 
+    public Task<ReshardsView> ReshardsAsync() => GetAsync<ReshardsView>("reshards");
+
     public Task<MigrationView[]> MigrationsAsync() => GetAsync<MigrationView[]>("migrations");
 
     /// <summary>None while nobody has decided yet, or nobody answers.</summary>

@@ -1,0 +1,125 @@
+using ShardStore.Client;
+using ShardStore.Cluster.Tests.Load;
+using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Ordering;
+using Xunit.Abstractions;
+
+namespace ShardStore.Cluster.Tests.Splits;
+
+/// <summary>Splits and merges on real nodes, under a load that checks every reply.</summary>
+public sealed class SplitTests(ITestOutputHelper output)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(180);
+    private readonly Figures _figures = new(output);
+
+    [Fact]
+    public async Task No_call_fails_and_no_write_is_lost_through_a_split_a_merge_and_a_restart()
+    {
+        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = 2 });
+        using var api = new AdminApi(cluster.AdminPorts);
+        await FillAsync(cluster, keys: 4_000, valueBytes: 200);
+        await using var load = await StartLoadAsync(cluster, new LoadShape { Shards = 8, WorkersAShard = 1 });
+
+        await CtlAsync(cluster, "split", "1", "--at", "2048,4096", "--watch");
+        await CtlAsync(cluster, "merge", "5", "2", "--watch");
+        await EndAsync(load, cluster);
+        for (var node = 0; node < cluster.Count; node++)
+            await cluster.KillAsync(node);
+        for (var node = 0; node < cluster.Count; node++)
+            cluster.Start(node);
+        await cluster.WaitReadyAsync();
+
+        var shards = (await api.ShardsAsync()).Select(shard => (shard.Id, shard.FirstSlot, shard.LastSlot));
+        Assert.Equal([(3, 0, 2047), (4, 2048, 4095), (6, 4096, 16383)], shards.Order());
+        Assert.Empty(await load.ReadBackAsync(cluster.Endpoints));
+        await AssertFilledAsync(cluster, keys: 4_000, valueBytes: 200);
+    }
+
+    [LongFact]
+    public async Task A_split_finishes_although_the_controller_is_killed_and_a_backup_runs()
+    {
+        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = 2 });
+        using var api = new AdminApi(cluster.AdminPorts);
+        await FillAsync(cluster, keys: 100_000, valueBytes: 1_000);
+        await using var load = await StartLoadAsync(cluster, new LoadShape { Shards = 8, WorkersAShard = 1 });
+        var controller = (await api.NodesAsync()).Single(node => node.IsMetaLeader).Number - 1;
+
+        await CtlAsync(cluster, "split", "1");
+        await cluster.KillAsync(controller);
+        await cluster.RestartAsync(controller);
+        var directory = Path.Combine(cluster.Folder, "backup");
+        await CtlAsync(cluster, "backup", "--to", directory);
+        await Waiting.UntilAsync(
+            async () => (await api.ReshardsAsync()).Reshards is [{ Stage: "Done" }], Patience, cluster.Errors);
+
+        await EndAsync(load, cluster);
+        await AssertFilledAsync(cluster, keys: 100_000, valueBytes: 1_000);
+        await using var copy = await ClusterProcess.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1 });
+        await CtlAsync(copy, "restore", "--from", directory);
+        await AssertFilledAsync(copy, keys: 100_000, valueBytes: 1_000);
+    }
+
+    [LongFact]
+    public async Task A_shard_of_a_gigabyte_is_split_and_merged_under_load()
+    {
+        var shape = new ClusterShape { Shards = 2, MemoryMb = 3_500, OnDisk = true };
+        await using var cluster = await ClusterProcess.StartAsync(shape);
+        await FillAsync(cluster, keys: 1_000_000, valueBytes: 1_000, slotEnd: 8192);
+        await using var load = await StartLoadAsync(cluster, new LoadShape { Shards = 4, WorkersAShard = 1 });
+
+        string[][] steps = [["split", "1", "--watch"], ["merge", "3", "4", "--watch"]];
+        foreach (var step in steps)
+        {
+            var before = load.BeginPhase();
+            await load.WaitOperationsAsync(4_000, Patience);
+            load.ResetGaps();
+            var during = load.BeginPhase();
+            var result = await CtlAsync(cluster, step);
+            var gaps = load.Histories.Select(history => $"{history.LongestGap.TotalMilliseconds:0}");
+            _figures.Write($"{result}\nbefore: {before}\nduring: {during}\n"
+                + $"longest gap between writes by quarter of the slots: {string.Join(", ", gaps)} ms");
+        }
+
+        await EndAsync(load, cluster);
+        await AssertFilledAsync(cluster, keys: 1_000_000, valueBytes: 1_000, slotEnd: 8192);
+    }
+
+    private static Task<string> CtlAsync(ClusterProcess cluster, params string[] words) =>
+        Ctl.RunAsync(cluster.AdminPorts[0], words);
+
+    private static async Task<CheckedLoad> StartLoadAsync(ClusterProcess cluster, LoadShape shape)
+    {
+        var load = await CheckedLoad.StartAsync(cluster.Endpoints, shape);
+        await load.WaitServedAsync(Patience);
+        return load;
+    }
+
+    private static async Task EndAsync(CheckedLoad load, ClusterProcess cluster)
+    {
+        await load.WaitServedAsync(Patience);
+        var counts = await load.StopAsync();
+        Assert.True(
+            counts is { Unknown: 0, NotDone: 0, FailedReads: 0 }, $"{counts}: {string.Join("; ", load.Problems)}");
+        Assert.Empty(load.Problems);
+        Assert.Empty(await load.ReadBackAsync(cluster.Endpoints));
+    }
+
+    private static Task FillAsync(ClusterProcess cluster, int keys, int valueBytes, int slotEnd = 16384) =>
+        ForEachKeyAsync(cluster, keys, slotEnd, async (client, key) =>
+            (await client.SetAsync(key, key.PadRight(valueBytes, 'v'))).EnsureDone());
+
+    private static Task AssertFilledAsync(ClusterProcess cluster, int keys, int valueBytes, int slotEnd = 16384) =>
+        ForEachKeyAsync(cluster, keys, slotEnd, async (client, key) =>
+            Assert.Equal(key.PadRight(valueBytes, 'v'), await client.GetStringAsync(key)));
+
+    private static async Task ForEachKeyAsync(
+        ClusterProcess cluster, int keys, int slotEnd, Func<ShardStoreClient, string, Task> use)
+    {
+        var options = new ClientOptions { Endpoints = cluster.Endpoints };
+        await using var client = await ShardStoreClient.ConnectAsync(options);
+        var names = Enumerable.Range(0, int.MaxValue).Select(number => $"filled:{number}")
+            .Where(key => Resp.HashSlot.Of(System.Text.Encoding.ASCII.GetBytes(key)) < slotEnd).Take(keys);
+        foreach (var chunk in names.Chunk(500))
+            await Task.WhenAll(chunk.Select(key => use(client, key)));
+    }
+}
