@@ -27,7 +27,7 @@ public sealed class SecureClientTests(ITestOutputHelper output)
         "RedisConnectionException: ", "RedisTimeoutException: ", "Error: ", "Could not connect to Redis",
     ];
 
-    [ToolFact(Python, RedisPy, NodePackages.Node, NodePackages.Npm, RedisCliLoad.Program)]
+    [LongToolFact(Python, RedisPy, NodePackages.Node, NodePackages.Npm, RedisCliLoad.Program)]
     public async Task Over_tls_clients_notice_no_move_and_no_new_certificates_and_go_on_without_a_killed_leader()
     {
         await NodePackages.InstallAsync();

@@ -1,6 +1,7 @@
 using System.Net;
 using ShardStore.Client;
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Ordering;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Placement;
@@ -12,7 +13,7 @@ public sealed class PlannedStopTests(ITestOutputHelper output)
 
     /// <summary>With SHARDSTORE_PREVIOUS_PROGRAM, the shardstore.dll of an earlier release, this is an upgrade.
     /// </summary>
-    [Fact]
+    [LongFact]
     public async Task After_a_rolling_restart_the_leaders_are_even_again_and_no_call_has_failed()
     {
         var previous = Environment.GetEnvironmentVariable("SHARDSTORE_PREVIOUS_PROGRAM");

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Tests.Ordering;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Recommendations;
@@ -33,7 +34,7 @@ public sealed class ApprovalTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact]
+    [LongFact]
     public async Task A_proposal_is_carried_out_once_approved_and_a_veto_outlives_the_controller()
     {
         await using var cluster = await ClusterProcess.StartAsync(Shape);

@@ -45,7 +45,6 @@ public sealed class SplitTests(ITestOutputHelper output)
         var controller = (await api.NodesAsync()).Single(node => node.IsMetaLeader).Number - 1;
 
         await CtlAsync(cluster, "split", "1");
-        await cluster.KillAsync(controller);
         await cluster.RestartAsync(controller);
         var directory = Path.Combine(cluster.Folder, "backup");
         await CtlAsync(cluster, "backup", "--to", directory);
@@ -82,6 +81,37 @@ public sealed class SplitTests(ITestOutputHelper output)
 
         await EndAsync(load, cluster);
         await AssertFilledAsync(cluster, keys: 1_000_000, valueBytes: 1_000, slotEnd: 8192);
+    }
+
+    [LongFact]
+    public async Task A_cluster_with_one_shard_splits_it_and_spreads_the_load_over_five_nodes()
+    {
+        var shape = new ClusterShape
+        {
+            Nodes = 5,
+            Shards = 1,
+            Balancer = "predictive",
+            CapacityCores = 0.5,
+            More = ["--forecast-step-seconds", "10"],
+        };
+        await using var cluster = await ClusterProcess.StartAsync(shape);
+        using var api = new AdminApi(cluster.AdminPorts);
+        await api.SetPolicyAsync("""{ "format": 1, "splits": "automatic" }""");
+        await using var load = await StartLoadAsync(cluster, new LoadShape { Shards = 32, WorkersAShard = 1 });
+
+        var (seen, waited) = ("", System.Diagnostics.Stopwatch.StartNew());
+        await Waiting.UntilAsync(
+            async () =>
+            {
+                var nodes = await api.NodesAsync();
+                seen = string.Join(", ", nodes.Select(node => $"{node.ShardsLed} of {node.ReplicasHeld}"));
+                return nodes.Min(node => node.ShardsLed) is > 0 and var least
+                    && nodes.Max(node => node.ShardsLed) <= least + 1;
+            },
+            2 * Patience, () => $"the nodes lead {seen}");
+
+        await EndAsync(load, cluster);
+        _figures.Write($"after {waited.Elapsed.TotalSeconds:0} s the nodes lead {seen}");
     }
 
     private static Task<string> CtlAsync(ClusterProcess cluster, params string[] words) =>

@@ -1,4 +1,5 @@
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Ordering;
 
 namespace ShardStore.Cluster.Tests.Surroundings;
 
@@ -10,7 +11,7 @@ public sealed class AlertWebhookTests : IDisposable
 
     public void Dispose() => File.Delete(_tokenFile);
 
-    [Fact]
+    [LongFact]
     public async Task An_alert_comes_once_and_its_end_once_though_nobody_listened_first_and_the_controller_changed()
     {
         await File.WriteAllTextAsync(_tokenFile, "s3cret\n");

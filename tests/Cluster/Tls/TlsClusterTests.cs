@@ -12,7 +12,7 @@ public sealed class TlsClusterTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     /// <summary>Node by node, first to take both and then to take TLS only, while clients go on without it.</summary>
-    [ToolFact(RedisCli)]
+    [LongToolFact(RedisCli)]
     public async Task A_cluster_is_switched_over_and_gets_new_certificates_while_it_serves()
     {
         await using var cluster = await TlsCluster.StartAsync();

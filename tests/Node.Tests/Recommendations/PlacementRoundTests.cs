@@ -96,15 +96,17 @@ public sealed class PlacementRoundTests
         Assert.Null(_cluster.State.Shards[1].DeliberateMoves);
     }
 
-    [Fact]
-    public void Older_nodes_never_get_a_policy_with_the_repair_field()
+    [Theory]
+    [InlineData("repairAfterSeconds", """{ "format": 1, "limits": { "repairAfterSeconds": 10 } }""")]
+    [InlineData("shardBytesMax", """{ "format": 1, "limits": { "shardBytesMax": 1e9 } }""")]
+    [InlineData("splits", """{ "format": 1, "splits": "off" }""")]
+    public void Older_nodes_never_get_a_policy_with_a_newer_field(string field, string changed)
     {
-        const string changed = """{ "format": 1, "limits": { "repairAfterSeconds": 10 } }""";
         var printed = PolicyDocument.Write(new BalancingPolicy { Mode = BalancerMode.Off });
 
         var stored = PolicyCompatibility.For(CommandLevel.Release11, printed);
 
-        Assert.DoesNotContain("repairAfterSeconds", stored);
+        Assert.DoesNotContain(field, stored);
         Assert.Equal(printed, PolicyDocument.Write(PolicyDocument.Parse(stored)));
         Assert.Equal(changed, PolicyCompatibility.For(CommandLevel.Release12, changed));
         Assert.Contains(
