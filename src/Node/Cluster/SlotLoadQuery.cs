@@ -44,6 +44,8 @@ public sealed class SlotLoadQuery(MetaGroup meta, ControlPlane control)
         var sums = new float[length];
         var nodes = meta.State.Nodes.Keys.ToArray();
         var left = nodes.Length;
+        if (left == 0)
+            done(sums);
         foreach (var node in nodes)
         {
             control.Ask(node, new ControlRequest { Id = 0, Kind = kind, Ranges = [.. ranges] }, reply =>

@@ -1,4 +1,5 @@
 using ShardStore.Balancer;
+using ShardStore.Engine;
 using ShardStore.Node.Routing;
 
 namespace ShardStore.Node.Metadata;
@@ -11,6 +12,8 @@ public static class ReshardRules
     /// <summary>Why it cannot start now, or null.</summary>
     public static string? Refuse(MetaState state, StartReshard start, long nowMs)
     {
+        if (state.Level < CommandLevel.Release12)
+            return "splits and merges need all nodes to have registered with release 1.2.0 or later";
         if (state.Reshards.Active is { } active)
             return $"{Name(active)} is still in progress, and only one split or merge runs at a time";
         if (start.Shards.Length != (start.Kind == ReshardKind.Split ? 1 : 2))

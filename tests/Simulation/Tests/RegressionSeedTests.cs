@@ -17,6 +17,7 @@ public sealed class RegressionSeedTests
     [InlineData(100445, "a replica that was removed while the only other follower was still empty")]
     [InlineData(200988, "a deleted replica that became a voter again because a restarted node had an old record")]
     [InlineData(400388, "no leader, because only the removed replica knew that its removal was committed")]
+    [InlineData(2000210, "a split that began before any node had registered, and waited for their loads for ever")]
     public void A_seed_that_failed_once_stays_clean(int seed, string found)
     {
         var run = Simulator.Run(seed);
