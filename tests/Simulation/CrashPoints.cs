@@ -11,12 +11,16 @@ public sealed class CrashPoints
     private readonly SortedDictionary<string, int> _existing = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, int> _tried = new(StringComparer.Ordinal);
     private readonly List<(DiskCut Cut, string Kind)> _points = [];
+    private readonly bool _withReshards;
 
-    private CrashPoints(int seed) => Seed = seed;
+    private CrashPoints(int seed, bool withReshards) => (Seed, _withReshards) = (seed, withReshards);
 
     /// <summary>What the run without a death must have seen.</summary>
     private static readonly string[] Needed =
         ["checkpoints", "snapshots installed", "replica moves done", "leader transfers done", "log bytes moved"];
+
+    /// <summary>The same for a run that splits and merges shards.</summary>
+    private static readonly string[] NeededOfReshards = ["splits done", "merges done"];
 
     private const int SeedsMax = 200;
     private const long ScriptMicros = 2_500_000;
@@ -35,26 +39,27 @@ public sealed class CrashPoints
 
     /// <summary>All points of the first seed from <paramref name="first"/> whose run has all that is needed. That run
     /// must be clean.</summary>
-    public static CrashPoints From(int first)
+    public static CrashPoints From(int first, bool withReshards = false)
     {
+        var needed = withReshards ? NeededOfReshards : Needed;
         for (var seed = first; seed < first + SeedsMax; seed++)
         {
-            var found = new CrashPoints(seed);
-            var script = Simulator.Run(PlanOf(seed, null) with { OnDiskOperation = found.Note });
+            var found = new CrashPoints(seed, withReshards);
+            var script = Simulator.Run(found.PlanOf(null) with { OnDiskOperation = found.Note });
             if (script.Failure is not null)
                 found.Failures.Add(script.Report);
-            if (script.Failure is not null || Needed.All(name => script.Counters[name] > 0))
+            if (script.Failure is not null || needed.All(name => script.Counters[name] > 0))
                 return found;
         }
         throw new InvalidOperationException(
-            $"no run of seeds {first} to {first + SeedsMax - 1} has {string.Join(", ", Needed)}");
+            $"no run of seeds {first} to {first + SeedsMax - 1} has {string.Join(", ", needed)}");
     }
 
     /// <summary>On demand: all of them.</summary>
     public static int Run(SimulationArguments options)
     {
         var clock = Stopwatch.StartNew();
-        var points = From(options.First);
+        var points = From(options.First, options.Reshards);
         Console.WriteLine($"{points.Existing} crash points in the run of seed {points.Seed}");
         points.Try(1, options.Threads);
         foreach (var line in points.Table)
@@ -71,7 +76,7 @@ public sealed class CrashPoints
     {
         var chosen = _points.Where((_, at) => at % every == 0).ToArray();
         var ended = chosen.AsParallel().AsOrdered().WithDegreeOfParallelism(threads)
-            .Select(point => (point.Kind, point.Cut, Run: Simulator.Run(PlanOf(Seed, point.Cut))));
+            .Select(point => (point.Kind, point.Cut, Run: Simulator.Run(PlanOf(point.Cut))));
         foreach (var (kind, cut, run) in ended)
         {
             var failure = run.Failure;
@@ -95,6 +100,6 @@ public sealed class CrashPoints
         }
     }
 
-    private static RunPlan PlanOf(int seed, DiskCut? cut) =>
-        new(seed) { WithFaults = false, SafetyMicros = ScriptMicros, Cut = cut };
+    private RunPlan PlanOf(DiskCut? cut) =>
+        new(Seed) { WithFaults = false, WithReshards = _withReshards, SafetyMicros = ScriptMicros, Cut = cut };
 }

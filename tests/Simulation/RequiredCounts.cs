@@ -28,6 +28,7 @@ public static class RequiredCounts
         "replica moves asked", "replica moves done", "replica moves failed",
         "leader transfers asked", "leader transfers done", "cancels asked",
         "splits done", "merges done", "splits and merges cancelled", "meta leader changed during a split or merge",
+        "fault: in the cutover of a split or merge", "turns of a child that lost its parents",
         "nodes joined", "fault: node lost for good", "replica count changes", "replica additions done",
         "replica removals done",
         "reads at a leader", "reads at a follower", "reads at a learner", "reads met a leader without a lease",

@@ -7,8 +7,11 @@ public sealed record RunResult(
     int Seed, string? Failure, ulong TraceHash, RunCounters Counters, double VirtualSeconds,
     IReadOnlyList<string> LastLines)
 {
+    public bool WithReshards { get; init; }
+
     public string ReplayCommand =>
-        $"dotnet run -c Release --project tests/Simulation -- --first {Seed} --seeds 1";
+        $"dotnet run -c Release --project tests/Simulation -- --first {Seed} --seeds 1"
+        + (WithReshards ? " --reshards" : "");
 
     public string Report => Failure is null
         ? $"seed {Seed}: clean, trace {TraceHash:x16}"

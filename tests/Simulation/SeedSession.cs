@@ -25,6 +25,8 @@ public sealed class SeedSession(SimulationArguments options)
         {
             var next = seed;
             var plan = new RunPlan(next) { WithFaults = !options.Calm, Echo = _echo };
+            if (options.Reshards)
+                plan = plan with { WithReshards = true };
             _running.Enqueue(Task.Run(() => Simulator.Run(plan)));
             if (_running.Count >= options.Threads)
                 Take(_running.Dequeue().Result, ledger);

@@ -6,7 +6,7 @@ namespace ShardStore.Simulation;
 public sealed record SimulationArguments
 {
     private const string Usage = "allowed are --first SEED, --seeds COUNT, --minutes MINUTES, --threads COUNT, --calm, "
-        + "--until-violation, --ledger FILE, --bug NAME and --crash-points";
+        + "--reshards, --until-violation, --ledger FILE, --bug NAME and --crash-points";
 
     public const int PlantedSeeds = 300;
 
@@ -17,6 +17,9 @@ public sealed record SimulationArguments
 
     /// <summary>Moves, but no faults.</summary>
     public bool Calm { get; init; }
+
+    /// <summary>Splits and merges in every seed, or in the run of the crash points.</summary>
+    public bool Reshards { get; init; }
 
     /// <summary>End at the first seed that fails.</summary>
     public bool UntilViolation { get; init; }
@@ -53,6 +56,7 @@ public sealed record SimulationArguments
     private static SimulationArguments? Flag(string name, SimulationArguments parsed) => name switch
     {
         "--calm" => parsed with { Calm = true },
+        "--reshards" => parsed with { Reshards = true },
         "--until-violation" => parsed with { UntilViolation = true },
         "--crash-points" => parsed with { CrashPoints = true },
         _ => null,

@@ -91,7 +91,10 @@ public sealed class Simulator
             failure = unexpected.ToString();
         }
         return new RunResult(
-            plan.Seed, failure, world.Trace.Value, world.Counters, world.NowMicros / 1e6, [.. world.LastLines]);
+            plan.Seed, failure, world.Trace.Value, world.Counters, world.NowMicros / 1e6, [.. world.LastLines])
+        {
+            WithReshards = plan.WithReshards,
+        };
     }
 
     private static void Watch(int node, SimulatedDisk disk, RunPlan plan)

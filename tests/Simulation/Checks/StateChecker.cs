@@ -42,6 +42,8 @@ public sealed class StateChecker(SimulatedCluster cluster)
                 CheckLease(node, group);
             CountCheckpoints(group);
             _world.Counters.Count("turns beside a busy machine", group.Applier.IsBusy ? 1 : 0);
+            if (group is { IsClosed: true, IsBroken: true })
+                _world.Counters.Count("turns of a child that lost its parents");
             var applied = group.Raft.AppliedIndex.Value;
             var seen = _seen.GetValueOrDefault(group);
             if (applied == seen.Applied)

@@ -16,7 +16,11 @@ public sealed class PlayBook
         OldTerm = new OldTermPlay(cluster);
         AnswerCut = new AnswerCutPlay(cluster, probe);
         SlowLeader = new SlowLeaderPlay(cluster, probe);
-        _all = [LeaseEdge, OldTerm, AnswerCut, SlowLeader, new HandoverPlay(cluster), new InstallPlay(cluster)];
+        _all =
+        [
+            LeaseEdge, OldTerm, AnswerCut, SlowLeader, new HandoverPlay(cluster), new InstallPlay(cluster),
+            new CutoverPlay(cluster, probe),
+        ];
     }
 
     public LeaseEdgePlay LeaseEdge { get; }

@@ -5,18 +5,18 @@ namespace ShardStore.Simulation.Tests;
 
 public sealed class CrashPointTests(ITestOutputHelper output)
 {
-    /// <summary>So many points for one that is tried here; "--crash-points" tries all.</summary>
-    private const int Share = 29;
-
-    [Fact]
-    public void A_process_may_die_in_any_disk_operation()
+    /// <summary>Tries one point in <paramref name="share"/>; "--crash-points" tries all.</summary>
+    [Theory]
+    [InlineData(false, 29)]
+    [InlineData(true, 61)]
+    public void A_process_may_die_in_any_disk_operation(bool withReshards, int share)
     {
-        var points = CrashPoints.From(1);
-        points.Try(Share, Math.Clamp(Environment.ProcessorCount, 1, 4));
+        var points = CrashPoints.From(1, withReshards);
+        points.Try(share, Math.Clamp(Environment.ProcessorCount, 1, 4));
         foreach (var line in points.Table)
             output.WriteLine(line);
         output.WriteLine($"{points.Tried} tried of {points.Existing}");
         Assert.True(points.Failures.Count == 0, string.Join("\n\n", points.Failures));
-        Assert.True(points.Tried >= points.Existing / Share);
+        Assert.True(points.Tried >= points.Existing / share);
     }
 }
