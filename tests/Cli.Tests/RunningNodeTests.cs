@@ -73,6 +73,30 @@ public sealed class RunningNodeTests : IAsyncLifetime
             [.. export.Output.Split('\n').Where(line => line.Length > 0 && char.IsAsciiDigit(line[0])).Take(200)];
     }
 
+    [Fact]
+    public async Task A_shard_is_split_and_merged_again_and_errors_name_its_successors()
+    {
+        var split = await CtlAsync("split", "2", "--at", "6000,5000", "--watch");
+        Assert.True(split.ExitCode == 0, split.Errors + split.Output);
+        Assert.Matches(@"Done +2 \(4096-8191\) +5 \(4096-4999\), 6 \(5000-5999\), 7 \(6000-8191\)", split.Output);
+        var merge = await CtlAsync("merge", "6", "5", "--watch");
+        Assert.True(merge.ExitCode == 0, merge.Errors + merge.Output);
+        Assert.Matches(@"Done .* 8 \(4096-5999\)", merge.Output);
+        Assert.Matches(@"1 +split +Done.*\n *2 +merge +Done", (await CtlAsync("reshards")).Output);
+
+        Assert.Contains("its slots are now in shards 7, 8", (await CtlAsync("migrate", "2", "--to", "n1")).Errors);
+        Assert.Contains("shards are 1, 3, 4, 7, 8", (await CtlAsync("split", "65535")).Errors);
+        var late = await CtlAsync("reshards", "--cancel", "1");
+        Assert.Equal(1, late.ExitCode);
+        Assert.Contains("the split of shard 2 is in stage Done", late.Errors);
+        var usage = await CtlAsync("split", "1", "--at", "5,x");
+        Assert.Equal(2, usage.ExitCode);
+        Assert.Contains("must be 1 to 3 comma-separated slots from 1 to 16383", usage.Errors);
+    }
+
+    private Task<CliRun> CtlAsync(params string[] args) =>
+        CliRun.OfAsync(["ctl", "--admin", $"http://{_bench.Server.EndPoint}", .. args]).WaitAsync(Deadline);
+
     private Task<CliRun> SeriesAsync(params string[] args) =>
         CliRun.OfAsync(["ctl", "--admin", $"http://{_bench.Server.EndPoint}", "series", .. args]);
 

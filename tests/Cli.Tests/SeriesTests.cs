@@ -158,7 +158,7 @@ public sealed class SeriesTests : IAsyncLifetime
         { "one point", (good, _) => good[..good.LastIndexOf('\n')], "is the end of the file, after 1 points" },
         { "fields", (good, _) => good + ",5", "line 4 has 4 fields; 3 are needed" },
         { "unknown shard", (good, _) => good.Replace("s3", "s9"), "line 2: column 's9' is not a shard of this cluster; "
-            + "use s1 to s8" },
+            + "use s followed by one of the ids 1 to 8" },
         { "other name", (good, _) => good.Replace("s3", "value"), "line 2: column 'value' is not a shard" },
         { "shard twice", (good, _) => good.Replace("s3", "s2"), "line 2: column 's2' appears twice" },
         { "wrong step", (_, now) => $"timestamp,s1\n{(now - 9) * 60},1\n{(now - 4) * 60},1",

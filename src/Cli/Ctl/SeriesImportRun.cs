@@ -80,8 +80,8 @@ internal sealed partial class SeriesImportRun(AdminClient client, LoadMeasure me
                     out var shard)
                 || !shards.Contains(shard))
             {
-                throw Problem(path, trace.ColumnsLine, $"column '{name}' is not a shard of this cluster; use "
-                    + $"s{shards.DefaultIfEmpty().Min()} to s{shards.DefaultIfEmpty().Max()}");
+                throw Problem(path, trace.ColumnsLine, $"column '{name}' is not a shard of this cluster; use s "
+                    + $"followed by one of the ids {AdminProblem.Ranges(shards.Select(id => (long)id))}");
             }
             if (!seen.Add(shard))
                 throw Problem(path, trace.ColumnsLine, $"column '{name}' appears twice");

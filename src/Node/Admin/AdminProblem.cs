@@ -123,7 +123,7 @@ internal sealed class AdminProblem(int status, string kind, string title, string
     }
 
     /// <summary>Lists ids with gaps, such as "1, 2, 4 to 10".</summary>
-    private static string Ranges(IEnumerable<long> ids) => Listed(ids.Order()
+    internal static string Ranges(IEnumerable<long> ids) => Listed(ids.Order()
         .Select((id, place) => (Id: id, Run: id - place))
         .GroupBy(each => each.Run, each => each.Id)
         .Select(run => run.Count() > 2 ? $"{run.First()} to {run.Last()}" : string.Join(", ", run)));

@@ -22,6 +22,7 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         cluster.Decide();
         await LoadAsync();
         await MovesAsync();
+        await ReshardsAsync();
         await PolicyAsync();
         await ModelsAsync();
         await ClusterAsync();
@@ -62,6 +63,17 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         await api.GetAsync<MigrationView>("migrations/1");
         await api.GetAsync<WhyView>("why/m1");
         await api.CallAsync<MigrationView>(Post, "migrations/1/cancel");
+    }
+
+    private async Task ReshardsAsync()
+    {
+        cluster.Propose(new Balancer.ReshardProposal(
+            Balancer.ReshardKind.Split, [new Balancer.ShardId(4)], [7168], Balancer.ReshardCause.Size,
+            "Shard 4 is larger than limits.shardBytesMax.", cluster.WallMs));
+        await api.CallAsync<ReshardView>(Post, "reshards", new ReshardRequest("split", [3], [5000]));
+        await api.GetAsync<ReshardsView>("reshards");
+        await api.GetAsync<ReshardView>("reshards/1");
+        await api.CallAsync<ReshardView>(Post, "reshards/1/cancel");
     }
 
     private async Task PolicyAsync()

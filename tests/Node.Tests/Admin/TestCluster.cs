@@ -126,6 +126,12 @@ internal sealed class TestCluster : IClock
         };
     }
 
+    /// <summary>The last round proposes these splits and merges.</summary>
+    public void Propose(params ReshardProposal[] proposals) => Round = Round! with
+    {
+        Decision = Round.Decision with { Reshards = [.. proposals] },
+    };
+
     /// <summary>The last round dropped these moves.</summary>
     public void Refuse(params RejectedMove[] refusals) => Round = Round! with
     {
@@ -173,6 +179,8 @@ internal sealed class TestCluster : IClock
                 Shards = [.. State.Shards.Values],
                 Migrations = [.. State.Migrations.Values],
                 RecordedMigrations = [.. State.Migrations.Values],
+                Reshards = State.Reshards,
+                SplitsByDefault = State.Cluster!.SplitsByDefault,
                 ReplicaCount = State.ReplicaCount,
                 Level = State.Level,
                 Events = [.. State.Events.Values],

@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using ShardStore.Balancer;
 using ShardStore.Balancer.Capacity;
+using ShardStore.Engine;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Balancing;
@@ -18,6 +20,7 @@ internal sealed class PlanReading
     private readonly ClusterView _cluster;
     private readonly IReadOnlyList<NodeView> _nodes;
     private readonly IReadOnlyList<ShardView> _shards;
+    private ImmutableDictionary<int, ShardRange> _retired = [];
     private RecentMinutes _cpu = null!;
     private RecentMinutes _reads = null!;
     private RecentMinutes _writes = null!;
@@ -31,11 +34,23 @@ internal sealed class PlanReading
     public string? Outlook => _cluster.Outlook?.Sentence;
 
     /// <summary>Members and placement, against which the question can be checked.</summary>
-    public static async Task<PlanReading> OpenAsync(AdminClient client, CancellationToken stop) => new(
-        client,
-        await client.GetAsync("cluster", AdminJson.Default.ClusterView, stop),
-        await client.GetAsync("nodes", AdminJson.Default.IReadOnlyListNodeView, stop),
-        await client.GetAsync("shards", AdminJson.Default.IReadOnlyListShardView, stop));
+    public static async Task<PlanReading> OpenAsync(AdminClient client, CancellationToken stop)
+    {
+        var reading = new PlanReading(
+            client,
+            await client.GetAsync("cluster", AdminJson.Default.ClusterView, stop),
+            await client.GetAsync("nodes", AdminJson.Default.IReadOnlyListNodeView, stop),
+            await client.GetAsync("shards", AdminJson.Default.IReadOnlyListShardView, stop));
+        // The ids have gaps only after a split or merge. A policy may still name the shards that it replaced.
+        if (reading._shards.Any(shard => shard.Id > reading._shards.Count))
+        {
+            var all = await client.GetAsync("reshards", AdminJson.Default.ReshardsView, stop);
+            reading._retired = all.Reshards.Where(one => one.Stage is "Retiring" or "Done")
+                .SelectMany(one => one.Parents).ToImmutableDictionary(
+                    shard => shard.Id, shard => new ShardRange(shard.Id, shard.FirstSlot, shard.LastSlot));
+        }
+        return reading;
+    }
 
     /// <exception cref="PlanException">There is no history to plan from.</exception>
     public async Task<CapacityInput> ReadAsync(int days, CancellationToken stop)
@@ -69,9 +84,19 @@ internal sealed class PlanReading
     {
         var policy = PolicyDocument.Parse(json);
         var map = new ShardMap(0, "", [], [.. _shards.Select(
-            shard => new ShardEntry(shard.Id, shard.FirstSlot, shard.LastSlot, [], 0, 0))]);
-        ProfileShards.Check(policy.Profiles, map);
-        return policy with { Version = version, Profiles = ProfileShards.Resolve(policy.Profiles, map) };
+            shard => new ShardEntry(shard.Id, shard.FirstSlot, shard.LastSlot, [], 0, 0))])
+        {
+            Retired = _retired,
+        };
+        // The cluster has checked a stored version, and it knows more retired shards than the API lists.
+        if (version == 0)
+            ProfileShards.Check(policy.Profiles, map);
+        return policy with
+        {
+            Version = version,
+            PinnedShards = [.. policy.PinnedShards.SelectMany(map.Successors).Select(shard => shard.Id).Distinct()],
+            Profiles = ProfileShards.Resolve(policy.Profiles, map),
+        };
     }
 
     /// <exception cref="PlanException">There is no such node.</exception>

@@ -32,7 +32,9 @@ internal static class EventViews
         Sequence = record.Id,
         UnixMs = record.AtMs,
         Severity = record.Kind is EventKinds.Corruption or EventKinds.Stall
-            || data?.Type is EventTypes.NodeDown or EventTypes.MigrationFailed ? "warning" : "info",
+            || data?.Type is EventTypes.NodeDown or EventTypes.MigrationFailed or EventTypes.ReshardFailed
+            ? "warning"
+            : "info",
         Kind = record.Kind,
         Type = data?.Type,
         Text = (data is null ? null : EventText.Of(data, names)) ?? record.Text,
