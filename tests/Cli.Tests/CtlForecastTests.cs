@@ -117,7 +117,7 @@ public sealed class CtlForecastTests : IAsyncLifetime
 
     [Theory]
     [InlineData("0")]
-    [InlineData("16385")]
+    [InlineData("65536")]
     [InlineData("n 2")]
     [InlineData("")]
     public async Task A_forecast_of_nothing_is_refused_by_name(string target)

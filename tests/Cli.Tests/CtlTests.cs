@@ -218,7 +218,7 @@ public sealed class CtlTests : IAsyncLifetime
     [InlineData("veto", "m5", "ID 'm5': must be a whole number from 1 to ")]
     [InlineData("why", "m", "SHARD|MIGRATION 'm': must be a shard number (1 to 65535) or a migration id")]
     [InlineData("why", "n1", "SHARD|MIGRATION 'n1': must be ")]
-    [InlineData("why", "16385", "SHARD|MIGRATION '16385': must be ")]
+    [InlineData("why", "65536", "SHARD|MIGRATION '65536': must be ")]
     public async Task A_name_that_cannot_be_is_refused_before_anybody_is_asked(string verb, string name, string problem)
     {
         var run = await CtlAsync(verb, name);
