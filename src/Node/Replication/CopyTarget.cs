@@ -10,6 +10,10 @@ namespace ShardStore.Node.Replication;
 internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
 {
     private const int OnLoopBytesMax = 64 << 10;
+
+    /// <summary>A larger batch means that the copy is falling behind, which would soon hold up the parent's writes.
+    /// </summary>
+    private const int BehindBytes = 4 << 20;
     private const long RetryMicros = 200_000;
     private (ShardRange Range, ImmutableArray<int> Parents)? _order;
     private Parent[] _parents = [];
@@ -109,10 +113,11 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
                 _parents[stream.Place].IsScanned = isScanned;
                 acknowledge(import.KeysFrom(stream.Place));
             }
+            var isUrgent = isScanned || IsCommitted || batch.Bytes > BehindBytes;
             if (batch.Bytes <= OnLoopBytesMax && group.Machine.Store.IsInMemory)
                 Done(Try(Work));
             else
-                group.Applier.RunInBackground(Work, Done, atLeisure: !isScanned && !IsCommitted);
+                group.Applier.RunInBackground(Work, Done, atLeisure: !isUrgent);
         });
 
     /// <summary>The parent is sealed, and all its batches have been imported.</summary>

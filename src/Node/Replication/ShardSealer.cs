@@ -30,7 +30,9 @@ internal sealed class ShardSealer(ReplicaHost host, ReplicaGroup group) : IPropo
         if (_entry is not { } entry || (anyWaits && host.NowMicros < _untilMicros))
             return;
         _entry = null;
-        _isProposed = !anyWaits && !group.Stopped && group.Propose(entry, this, out _) == ProposeResult.Ok;
+        // A request that has outlasted its time may date from an earlier term, when the copies had caught up.
+        _isProposed = host.NowMicros < _untilMicros && !group.Stopped
+            && group.Propose(entry, this, out _) == ProposeResult.Ok;
     }
 
     public void OnOver() => _isProposed = false;

@@ -26,6 +26,11 @@ public sealed record ClusterView
     public required int NodeCount { get; init; }
     public required int NodesUp { get; init; }
     public required int ShardCount { get; init; }
+
+    /// <summary>The number of shards that the cluster was bootstrapped with. Releases before 1.2.0 do not report it.
+    /// </summary>
+    public int? InitialShardCount { get; init; }
+
     public required int ShardsWithoutLeader { get; init; }
     public required int ReplicasPerShard { get; init; }
     public required int MigrationsRunning { get; init; }

@@ -36,6 +36,7 @@ internal static class ClusterViews
             NodeCount = view.Nodes.Length,
             NodesUp = up.Length,
             ShardCount = map.Shards.Length,
+            InitialShardCount = view.FoundingShards,
             ShardsWithoutLeader = unserved.Length,
             ReplicasPerShard = WantedReplicas(view),
             MigrationsRunning = view.Active.Count(),
