@@ -62,7 +62,7 @@ public partial class DocsTests
     public void Types_that_the_architecture_names_exist()
     {
         var declared = SourceTree.Files.Where(file => file.IsIn("src")).SelectMany(file => file.Lines)
-            .SelectMany(line => Regex.Matches(line, @"\b(?:class|record|struct|enum|interface) (\w+)"))
+            .SelectMany(line => Regex.Matches(line, @"\b(?:class|record(?: struct)?|struct|enum|interface) (\w+)"))
             .Select(match => match.Groups[1].Value).ToHashSet();
         var folders = Directory.EnumerateDirectories(At("src/Node")).Select(Path.GetFileName).ToHashSet();
         var page = File.ReadAllText(At("docs/architecture.md"));

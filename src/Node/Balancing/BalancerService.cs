@@ -145,36 +145,6 @@ public sealed class BalancerService(
     }
 }
 
-/// <summary>The effective policy, and the usage profiles of each shard. Comparing profiles is slow, so this is
-/// recomputed only when the document or the map changes. Not thread-safe.</summary>
-internal sealed class PolicyInForce
-{
-    private (string? Json, long Version, long Epoch, BalancingPolicy Default, bool Splits)? _read;
-    private Dictionary<int, KnownUsage> _usages = [];
-
-    public BalancingPolicy Policy { get; private set; } = BalancingPolicy.Default;
-
-    public void Read(MetaView view, BalancingPolicy byDefault)
-    {
-        var now = (view.Policy?.Json, view.Policy?.Version ?? 0, view.Map.Epoch, byDefault, view.SplitsByDefault);
-        if (_read == now)
-            return;
-        Policy = view.Policy is { } set ? PolicyDocument.Parse(set.Json) with { Version = set.Version } : byDefault;
-        Policy = Policy with
-        {
-            Splits = Policy.Splits ?? (view.SplitsByDefault ? SplitMode.Automatic : SplitMode.Approve),
-            PinnedShards = ProfileShards.SuccessorsOf(Policy.PinnedShards, view.Map),
-        };
-        var profiles = ProfileShards.Resolve(Policy.Profiles, view.Map);
-        _usages = profiles.SelectMany(profile => profile.Shards).Distinct()
-            .ToDictionary(shard => shard, shard => KnownUsage.Of(profiles, shard)!);
-        _read = now;
-    }
-
-    public SeriesView WithUsage(SeriesView view) =>
-        view with { Usage = _usages.GetValueOrDefault((int)view.Id.Value) };
-}
-
 /// <summary>What the controller saw and decided last; immutable, for the API and for people.</summary>
 public sealed record ControllerRound(
     long AtMs, ClusterSnapshot Snapshot, Decision Decision, ForecastRound Forecasts)

@@ -4,48 +4,6 @@ using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Cluster;
 
-public enum ControlKind : byte
-{
-    /// <summary>Put <see cref="ControlRequest.Command"/> into the meta group's log; for its leader.</summary>
-    ProposeMeta = 1,
-    /// <summary>How a shard's group stands; for its leader.</summary>
-    ShardStatus = 2,
-    /// <summary>Change the group's members by <see cref="ControlRequest.Add"/> … ; for its leader.</summary>
-    ChangeMembers = 3,
-    /// <summary>Hand leadership to <see cref="ControlRequest.Replica"/>; for the leader.</summary>
-    TransferLeader = 4,
-    /// <summary>Put a hash marker into the log and tell index and hash; for the leader.</summary>
-    MarkHash = 5,
-    /// <summary>The hash right after <see cref="ControlRequest.Index"/>; for any replica.</summary>
-    HashAt = 6,
-    /// <summary>Whether the node still holds a replica.</summary>
-    HasReplica = 7,
-    /// <summary>Send the replica a checkpoint at <see cref="ControlRequest.Index"/> or later: its store is damaged;
-    /// for the leader.</summary>
-    SendCheckpoint = 8,
-    /// <summary>Carry out <see cref="ControlRequest.Arguments"/>, a client's command; for the shard's leader.</summary>
-    Execute = 10,
-    /// <summary>The highest <see cref="CommandLevel"/> that the node reads, as the reply's index. An older release
-    /// answers that it does not know the question.</summary>
-    TellLevel = 9,
-    /// <summary>Who the ticket and request in <see cref="ControlRequest.Arguments"/> are for: the reply, with an index
-    /// of 1 where the ticket is good.</summary>
-    TellAsker = 11,
-    /// <summary>The version of the users that the node has applied, as the reply's index. Since release 1.2.0.
-    /// </summary>
-    UsersVersion = 12,
-
-    /// <summary>How far the replica of a new shard is; for any replica.</summary>
-    CopyStatus = 13,
-
-    /// <summary>Seal the shard in favor of <see cref="ControlRequest.Ranges"/>; for its leader.</summary>
-    Seal = 14,
-
-    /// <summary>The two questions of <see cref="SlotLoadQuery"/>; for any node.</summary>
-    LoadBySlot = 15,
-    LoadByHour = 16,
-}
-
 /// <summary>What one node asks of another, rarely: JSON on the bulk channel.</summary>
 public sealed record ControlRequest
 {

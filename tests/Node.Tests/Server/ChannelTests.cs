@@ -118,7 +118,7 @@ public sealed class ChannelTests
             map.Epoch + 1, map.ClusterId, map.Nodes, map.Shards.SetItem(1, moved with { LeaderNode = 2 }));
         cluster.Server.TellMoves();
         cluster.Server.TellMoves();
-        Assert.Equal($">[\"SMIGRATED\", :{(5 << 13) + 2}, [[\"127.0.0.1:7001\", \"127.0.0.1:7002\", \"8192-16383\"]]]",
+        Assert.Equal($">[\"SMIGRATED\", :{(5 << 16) + 2}, [[\"127.0.0.1:7001\", \"127.0.0.1:7002\", \"8192-16383\"]]]",
             client.Read());
         Script.Run(client, "ping -> +PONG");
         // Soon after the first they wait for each other, and one that came back is none.
@@ -132,7 +132,7 @@ public sealed class ChannelTests
             cluster.Server.TellMoves();
             return client.Socket.Available > 0;
         }, TimeSpan.FromSeconds(20)));
-        Assert.Equal($">[\"SMIGRATED\", :{(6 << 13) + 1}, [[\"127.0.0.1:7001\", \"127.0.0.1:7002\", \"0-8191\"], "
+        Assert.Equal($">[\"SMIGRATED\", :{(6 << 16) + 1}, [[\"127.0.0.1:7001\", \"127.0.0.1:7002\", \"0-8191\"], "
             + "[\"127.0.0.1:7001\", \"127.0.0.1:7002\", \"8192-16383\"]]]", client.Read());
     }
 

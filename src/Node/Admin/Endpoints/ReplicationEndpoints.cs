@@ -51,6 +51,7 @@ internal sealed class ReplicationEndpoints(AdminContext context)
         catch (OperationCanceledException) when (!aborted.IsCancellationRequested)
         {
             // The remaining shards are reported as unknown.
+            return statuses;
         }
         return statuses;
     }

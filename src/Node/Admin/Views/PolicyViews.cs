@@ -30,6 +30,7 @@ internal static class PolicyViews
     public static PolicyCheckView Check(ClusterReading reading, ControllerRound round, BalancingPolicy proposed)
     {
         var current = round.Snapshot.Policy;
+        proposed = PolicyInForce.Resolve(proposed, reading.View);
         var policy = proposed with { Version = current.Version + 1, Tuning = current.Tuning };
         var then = Planner.Decide(round.Snapshot with { Policy = policy }, round.AtMs, (ulong)reading.View.Map.Epoch);
         var now = RecommendationViews.Rows(reading, round);

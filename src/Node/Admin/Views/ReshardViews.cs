@@ -12,7 +12,7 @@ internal static class ReshardViews
     public static ReshardsView All(ClusterReading reading, ControllerRound? round)
     {
         var (view, policy) = (reading.View, reading.Policy);
-        var mode = policy.Splits ?? (view.SplitsByDefault ? SplitMode.Automatic : SplitMode.Approve);
+        var mode = PolicyInForce.Resolve(policy, view).Splits!.Value;
         var needsApproval = mode != SplitMode.Automatic || policy.Execution != ExecutionMode.Automatic;
         var proposals = (round?.Decision.Reshards ?? []).Where(proposal => IsOpen(view, proposal));
         return new ReshardsView

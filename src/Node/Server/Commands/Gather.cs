@@ -127,7 +127,8 @@ internal sealed class Gather : IRequestOwner
             _successors.AddRange(successors);
             added =
             [
-                .. successors.Where(range => !_asked.ContainsKey(range.Id) && (Slot is not { } slot || range.Holds(slot)))
+                .. successors
+                    .Where(range => !_asked.ContainsKey(range.Id) && (Slot is not { } slot || range.Holds(slot)))
                     .Select(range => AddChild(child.Arguments.List, range)),
             ];
         }

@@ -29,7 +29,6 @@ internal static class NodeWideCommands
 
     public static void Run(ConnectionSession session, ClientRequest request)
     {
-        session.Hold();
         var arguments = request.Arguments;
         switch (request.Spec.Name)
         {
@@ -50,6 +49,7 @@ internal static class NodeWideCommands
                 Gather.FromOwnShards(session, request, arguments, static (gather, reply) => PickOne(gather, reply));
                 break;
         }
+        session.Hold();
     }
 
     public static bool IsFlushMode(ArgumentList arguments) =>
