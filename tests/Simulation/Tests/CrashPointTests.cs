@@ -8,7 +8,7 @@ public sealed class CrashPointTests(ITestOutputHelper output)
     /// <summary>Tries one point in <paramref name="share"/>; "--crash-points" tries all.</summary>
     [Theory]
     [InlineData(false, 29)]
-    [InlineData(true, 61)]
+    [InlineData(true, 113)]
     public void A_process_may_die_in_any_disk_operation(bool withReshards, int share)
     {
         var points = CrashPoints.From(1, withReshards);
