@@ -42,7 +42,7 @@ public sealed class LearningTests : IAsyncLifetime
             Assert.Equal("ownInShadow", choice.InForce);
             Assert.StartsWith("The agent ", choice.Text);
         });
-        Assert.Equal(BalancingPolicy.Default, _cluster.Round!.Snapshot.Policy);
+        Assert.Equal(BalancingPolicy.Default with { Splits = SplitMode.Approve }, _cluster.Round!.Snapshot.Policy);
         Assert.InRange(JsonSerializer.Serialize(_cluster.State.Learning).Length, 100, 32 << 10);
     }
 
@@ -60,7 +60,7 @@ public sealed class LearningTests : IAsyncLifetime
             view.Choices.SkipLast(1).Any(choice => choice is { InForce: "agent", Arm: not "own" }),
             view.AgentIntervals > 0);
         var arm = KnobArm.All.Single(arm => arm.Name == view.Choices[^1].Arm);
-        var own = PolicyDocument.Parse(_cluster.State.Policy!.Json) with { Version = 1 };
+        var own = PolicyDocument.Parse(_cluster.State.Policy!.Json) with { Version = 1, Splits = SplitMode.Approve };
         Assert.Equal(
             arm.Knobs.Apply(own) with { PinnedShards = [], QuietHours = [], Profiles = [] },
             _cluster.Round!.Snapshot.Policy with { PinnedShards = [], QuietHours = [], Profiles = [] });
@@ -129,7 +129,7 @@ public sealed class LearningTests : IAsyncLifetime
         var backtest = (await ViewAsync()).Backtest;
         Assert.NotNull(backtest);
         Assert.Equal(KnobArm.All.Skip(1).Select(arm => arm.Name), backtest.Arms.Select(arm => arm.Name));
-        Assert.Equal(BalancingPolicy.Default, _cluster.Round!.Snapshot.Policy);
+        Assert.Equal(BalancingPolicy.Default with { Splits = SplitMode.Approve }, _cluster.Round!.Snapshot.Policy);
     }
 
     private void SetPolicy(string learning) =>

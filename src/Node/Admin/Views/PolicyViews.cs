@@ -30,14 +30,21 @@ internal static class PolicyViews
     public static PolicyCheckView Check(ClusterReading reading, ControllerRound round, BalancingPolicy proposed)
     {
         var current = round.Snapshot.Policy;
-        var policy = proposed with { Version = current.Version + 1, Tuning = current.Tuning };
+        var policy = proposed with
+        {
+            Version = current.Version + 1,
+            Tuning = current.Tuning,
+            Splits = ReshardViews.ModeOf(proposed, reading.View),
+            PinnedShards = ProfileShards.SuccessorsOf(proposed.PinnedShards, reading.View.Map),
+        };
         var then = Planner.Decide(round.Snapshot with { Policy = policy }, round.AtMs, (ulong)reading.View.Map.Epoch);
         var now = RecommendationViews.Rows(reading, round);
         var next = RecommendationViews.Rows(reading, round with { Decision = then });
         return new PolicyCheckView
         {
             Version = reading.View.Policy?.Version ?? 0,
-            Changes = Changes(current, proposed),
+            // The round's policy has defaults and successors filled in, which are not changes to the document.
+            Changes = Changes(reading.Policy, proposed),
             WithoutEffect = [.. PolicyChecks.WithoutEffect(proposed)],
             Gone = [.. now.ExceptBy(next.Select(Move), Move)],
             New = [.. next.ExceptBy(now.Select(Move), Move)],

@@ -12,7 +12,7 @@ internal static class ReshardViews
     public static ReshardsView All(ClusterReading reading, ControllerRound? round)
     {
         var (view, policy) = (reading.View, reading.Policy);
-        var mode = policy.Splits ?? (view.SplitsByDefault ? SplitMode.Automatic : SplitMode.Approve);
+        var mode = ModeOf(policy, view);
         var needsApproval = mode != SplitMode.Automatic || policy.Execution != ExecutionMode.Automatic;
         var proposals = (round?.Decision.Reshards ?? []).Where(proposal => IsOpen(view, proposal));
         return new ReshardsView
@@ -22,6 +22,9 @@ internal static class ReshardViews
             Splits = Words.Camel(mode.ToString()),
         };
     }
+
+    public static SplitMode ModeOf(BalancingPolicy policy, MetaView view) =>
+        policy.Splits ?? (view.SplitsByDefault ? SplitMode.Automatic : SplitMode.Approve);
 
     public static ReshardView Of(ClusterReading reading, ReshardRecord record) => new()
     {
