@@ -48,8 +48,7 @@ public sealed class SplitTests(ITestOutputHelper output)
         await cluster.RestartAsync(controller);
         var directory = Path.Combine(cluster.Folder, "backup");
         await CtlAsync(cluster, "backup", "--to", directory);
-        await Waiting.UntilAsync(
-            async () => (await api.ReshardsAsync()).Reshards is [{ Stage: "Done" }], Patience, cluster.Errors);
+        await UntilDoneAsync(api, cluster);
 
         await EndAsync(load, cluster);
         await AssertFilledAsync(cluster, keys: 100_000, valueBytes: 1_000);
@@ -63,19 +62,21 @@ public sealed class SplitTests(ITestOutputHelper output)
     {
         var shape = new ClusterShape { Shards = 2, MemoryMb = 3_500, OnDisk = true };
         await using var cluster = await ClusterProcess.StartAsync(shape);
+        using var api = new AdminApi(cluster.AdminPorts);
         await FillAsync(cluster, keys: 1_000_000, valueBytes: 1_000, slotEnd: 8192);
         await using var load = await StartLoadAsync(cluster, new LoadShape { Shards = 4, WorkersAShard = 1 });
 
-        string[][] steps = [["split", "1", "--watch"], ["merge", "3", "4", "--watch"]];
+        string[][] steps = [["split", "1"], ["merge", "3", "4"]];
         foreach (var step in steps)
         {
             var before = load.BeginPhase();
             await load.WaitOperationsAsync(4_000, Patience);
             load.ResetGaps();
             var during = load.BeginPhase();
-            var result = await CtlAsync(cluster, step);
+            await CtlAsync(cluster, step);
+            await UntilDoneAsync(api, cluster);
             var gaps = load.Histories.Select(history => $"{history.LongestGap.TotalMilliseconds:0}");
-            _figures.Write($"{result}\nbefore: {before}\nduring: {during}\n"
+            _figures.Write($"{await CtlAsync(cluster, "reshards")}\nbefore: {before}\nduring: {during}\n"
                 + $"longest gap between writes by quarter of the slots: {string.Join(", ", gaps)} ms");
         }
 
@@ -113,6 +114,10 @@ public sealed class SplitTests(ITestOutputHelper output)
         await EndAsync(load, cluster);
         _figures.Write($"after {waited.Elapsed.TotalSeconds:0} s the nodes lead {seen}");
     }
+
+    private static Task UntilDoneAsync(AdminApi api, ClusterProcess cluster) => Waiting.UntilAsync(
+        async () => (await api.ReshardsAsync()).Reshards is [_, ..] all && all.All(each => each.Stage == "Done"),
+        Patience, cluster.Errors);
 
     private static Task<string> CtlAsync(ClusterProcess cluster, params string[] words) =>
         Ctl.RunAsync(cluster.AdminPorts[0], words);
