@@ -12,7 +12,7 @@ internal static class ReshardViews
     public static ReshardsView All(ClusterReading reading, ControllerRound? round)
     {
         var (view, policy) = (reading.View, reading.Policy);
-        var mode = ModeOf(policy, view);
+        var mode = PolicyInForce.Resolve(policy, view).Splits!.Value;
         var needsApproval = mode != SplitMode.Automatic || policy.Execution != ExecutionMode.Automatic;
         var proposals = (round?.Decision.Reshards ?? []).Where(proposal => IsOpen(view, proposal));
         return new ReshardsView
@@ -22,9 +22,6 @@ internal static class ReshardViews
             Splits = Words.Camel(mode.ToString()),
         };
     }
-
-    public static SplitMode ModeOf(BalancingPolicy policy, MetaView view) =>
-        policy.Splits ?? (view.SplitsByDefault ? SplitMode.Automatic : SplitMode.Approve);
 
     public static ReshardView Of(ClusterReading reading, ReshardRecord record) => new()
     {
