@@ -46,6 +46,7 @@ public sealed class SplitTests(ITestOutputHelper output)
 
         await CtlAsync(cluster, "split", "1");
         await cluster.RestartAsync(controller);
+        await cluster.WaitReadyAsync();
         var directory = Path.Combine(cluster.Folder, "backup");
         await CtlAsync(cluster, "backup", "--to", directory);
         await UntilDoneAsync(api, cluster);

@@ -1,5 +1,3 @@
-using ShardStore.Node.Tests.Ordering;
-
 namespace ShardStore.Cluster.Tests.Support;
 
 /// <summary>A test that needs a foreign program or file; says which one where it is missing.</summary>
@@ -13,11 +11,4 @@ internal sealed class ToolFactAttribute : FactAttribute
         var missing = paths.Where(path => !File.Exists(path)).ToArray();
         return missing.Length == 0 ? null : $"{string.Join(", ", missing)} is not installed (./test as root does it)";
     }
-}
-
-/// <summary>A test that needs a foreign program and takes minutes.</summary>
-[AttributeUsage(AttributeTargets.Method)]
-internal sealed class LongToolFactAttribute : FactAttribute
-{
-    public LongToolFactAttribute(params string[] paths) => Skip = LongTests.Unasked ?? ToolFactAttribute.Missing(paths);
 }

@@ -1,0 +1,10 @@
+using ShardStore.Node.Tests.Ordering;
+
+namespace ShardStore.Cluster.Tests.Support;
+
+/// <summary>A test that needs a foreign program and takes minutes.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class LongToolFactAttribute : FactAttribute
+{
+    public LongToolFactAttribute(params string[] paths) => Skip = LongTests.Unasked ?? ToolFactAttribute.Missing(paths);
+}
