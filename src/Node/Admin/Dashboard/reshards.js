@@ -19,7 +19,7 @@ const COLUMNS = [['Change', 'name'], ['State'], ['Start'], ['Took', 'number'], [
 /** @type {Record<string, string>} */
 const MODES = {
   automatic: 'Shards are split automatically.',
-  approve: 'A proposed split waits for an operator.',
+  approve: 'The balancer only proposes splits and merges. An operator starts them.',
   off: 'Automatic splits are turned off.',
 };
 
