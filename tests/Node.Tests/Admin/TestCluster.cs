@@ -171,6 +171,7 @@ internal sealed class TestCluster : IClock
         {
             return new MetaView
             {
+                FoundingShards = State.FoundingShards,
                 IsLeader = node == LeaderNode,
                 LeaderNode = LeaderNode,
                 Voters = [.. State.Nodes.Keys],
