@@ -9,7 +9,11 @@ public static class ShardCommands
         extended: null, ("string", StringCommands.All), ("string", RangeCommands.All), ("string", CounterCommands.All),
         ("string", VersionCommands.All), ("bitmap", BitCommands.All), ("generic", DumpCommands.All),
         ("generic", ExpiryCommands.All), ("generic", KeyspaceCommands.All), ("generic", WholeShardCommands.All),
-        ("generic", [OnceCommand.Row]), ("transactions", [ExecCommand.Row]));
+        ("generic", [OnceCommand.Row]), ("transactions", [ExecCommand.Row]),
+        ("hash", HashCommands.All), ("hash", FieldExpiryCommands.All), ("set", SetCommands.All),
+        ("list", QueueCommands.All), ("list", ListCommands.All), ("generic", SortCommand.All),
+        ("sorted-set", SortedSetCommands.All), ("sorted-set", SortedRangeCommands.All),
+        ("sorted-set", SortedAlgebraCommands.All));
 
     /// <summary>Whether a write may increase the stored data. Only such writes are rejected when the memory or the disk
     /// is full, because deletes are how an operator makes room.</summary>

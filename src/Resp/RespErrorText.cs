@@ -7,6 +7,8 @@ public static class RespErrorText
     public const string Syntax = "ERR syntax error";
     public const string NotAnInteger = "ERR value is not an integer or out of range";
     public const string NotAFloat = "ERR value is not a valid float";
+    public const string WrongType = "WRONGTYPE Operation against a key holding the wrong kind of value";
+    public const string NotPositive = "ERR value is out of range, must be positive";
     public const string Overflow = "ERR increment or decrement would overflow";
     public const string DecrementOverflow = "ERR decrement would overflow";
     public const string NotFinite = "ERR increment would produce NaN or Infinity";

@@ -92,6 +92,17 @@ public sealed class RespWriter : IBufferWriter<byte>
 
     public void WriteSetHeader(int count) => WriteHeader(Protocol >= 3 ? (byte)'~' : (byte)'*', count);
 
+    /// <summary>Puts a header in front of the elements that were written from <paramref name="start"/> on.</summary>
+    public void InsertArrayHeader(int start, int count, bool isSet = false)
+    {
+        var end = _length;
+        WriteHeader(isSet && Protocol >= 3 ? (byte)'~' : (byte)'*', count);
+        Span<byte> header = stackalloc byte[_length - end];
+        Written[end..].CopyTo(header);
+        Written[start..end].CopyTo(_buffer.AsSpan(start + header.Length));
+        header.CopyTo(_buffer.AsSpan(start));
+    }
+
     public void WritePushHeader(int count) => WriteHeader(Protocol >= 3 ? (byte)'>' : (byte)'*', count);
 
     /// <summary>Text for people: a verbatim string in RESP3, else a bulk string.</summary>

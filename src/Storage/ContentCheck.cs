@@ -5,6 +5,8 @@ namespace ShardStore.Storage;
 public sealed class ContentCheck(IKeyValueStore store) : IRecordVisitor
 {
     private ulong _cursor;
+    private long _records;
+    private long _bytes;
 
     /// <summary>Of what has been read.</summary>
     public ulong Hash { get; private set; }
@@ -12,7 +14,8 @@ public sealed class ContentCheck(IKeyValueStore store) : IRecordVisitor
     /// <summary>Reads about so many bytes on. True when all has been read.</summary>
     public bool Advance(long bytes)
     {
-        long meanBytes = 1 + (store.LiveBytes / Math.Max(1, store.KeyCount));
+        // One key can stand for many records, so the keys give only the first estimate.
+        long meanBytes = 1 + (_records > 0 ? _bytes / _records : store.LiveBytes / Math.Max(1, store.KeyCount));
         _cursor = store.Scan(_cursor, (int)Math.Clamp(bytes / meanBytes, 1, int.MaxValue), this);
         return _cursor == 0;
     }
@@ -20,6 +23,7 @@ public sealed class ContentCheck(IKeyValueStore store) : IRecordVisitor
     public void Visit(
         KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
+        (_records, _bytes) = (_records + 1, _bytes + key.Length + value.Length);
         RecordStamp stamp = new(space, sequence, expireAtMs);
         Hash += RecordHash.Share(stamp, RecordHash.Crc(stamp, key, value), key.Length, value.Length);
     }

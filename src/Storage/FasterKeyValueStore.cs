@@ -70,6 +70,14 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         PayForWrite();
     }
 
+    public bool Exchange(
+        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence, RecordBuffer tagged)
+    {
+        ulong replaced = _records.Put(new RecordStamp(KeySpace.User, sequence, expireAtMs), key, value, tagged);
+        PayForWrite();
+        return RecordTag.Of(replaced) != 0;
+    }
+
     public bool Delete(KeySpace space, ReadOnlySpan<byte> key, ulong sequence)
     {
         bool deleted = _records.Delete(space, key);

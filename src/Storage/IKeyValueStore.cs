@@ -8,6 +8,10 @@ public enum KeySpace : byte
     User = 1,
     /// <summary>The session table that makes retried writes apply once, and the state of the shard itself.</summary>
     Session = 2,
+    /// <summary>The pages of large collections.</summary>
+    Page = 3,
+    /// <summary>For each hash with expiring fields, an empty record that expires with the first of them.</summary>
+    Deadline = 4,
 }
 
 /// <summary>Finds records by their keys.</summary>
@@ -39,13 +43,24 @@ public interface IKeyValueStore : IRecordReader, IDisposable
     /// <summary>A way in for another thread, until the next <see cref="Clear"/> or the store's end.</summary>
     IStoreReader OpenReader();
 
-    /// <summary>Inserts or replaces. <paramref name="sequence"/> is the version of the record.</summary>
+    /// <summary>Inserts or replaces. <paramref name="sequence"/> is the version and <see cref="RecordTag"/>.
+    /// </summary>
     void Put(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence);
+
+    /// <summary>Puts a client's key. Returns true if that replaced a record with a <see cref="RecordTag"/>, which is
+    /// then in <paramref name="tagged"/>. A tagged record must be short enough to have no parts.</summary>
+    bool Exchange(
+        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence, RecordBuffer tagged)
+    {
+        bool wasTagged = TryRead(KeySpace.User, key, tagged) && RecordTag.Of(tagged.Sequence) != 0;
+        Put(KeySpace.User, key, value, expireAtMs, sequence);
+        return wasTagged;
+    }
 
     /// <summary>False when there was nothing to delete.</summary>
     bool Delete(KeySpace space, ReadOnlySpan<byte> key, ulong sequence);
 
-    /// <summary>Deletes all records of <see cref="KeySpace.User"/>; sessions stay.</summary>
+    /// <summary>Deletes all records except those of <see cref="KeySpace.Session"/>.</summary>
     void Clear(ulong sequence);
 
     /// <summary>Live user keys, expired ones included until they are deleted.</summary>
@@ -54,13 +69,13 @@ public interface IKeyValueStore : IRecordReader, IDisposable
     /// <summary>User keys that have an expiry.</summary>
     long ExpiringCount { get; }
 
-    /// <summary>Sum of key and value bytes of all live records of both spaces.</summary>
+    /// <summary>Sum of key and value bytes of all live records of all spaces.</summary>
     long LiveBytes { get; }
 
     /// <summary>Bytes of this store's files on disk.</summary>
     long DiskBytes { get; }
 
-    /// <summary>Order-independent hash over all live records (space, key, value, expiry, sequence) of both spaces,
+    /// <summary>Order-independent hash over all live records (space, key, value, expiry, sequence) of all spaces,
     /// kept up incrementally: equal on replicas that applied the same entries.</summary>
     ulong ContentHash { get; }
 
@@ -77,7 +92,7 @@ public interface IKeyValueStore : IRecordReader, IDisposable
     /// <see cref="IRecordVisitor.VisitKey"/> instead of reading a value.</summary>
     KeyCursor ScanKeys(KeyCursor cursor, int keysMax, IRecordVisitor visitor);
 
-    /// <summary>No record of either key space expires before this time, although there may be none that expires at
+    /// <summary>No record of any key space expires before this time, although there may be none that expires at
     /// it. Unit: Unix milliseconds.</summary>
     long EarliestExpiryMs { get; }
 

@@ -42,6 +42,10 @@ internal sealed class LazyStore(Func<FasterKeyValueStore> open) : IKeyValueStore
     public void Put(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
         => Opened.Put(space, key, value, expireAtMs, sequence);
 
+    public bool Exchange(
+        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence, RecordBuffer tagged) =>
+        Opened.Exchange(key, value, expireAtMs, sequence, tagged);
+
     public bool Delete(KeySpace space, ReadOnlySpan<byte> key, ulong sequence) => Opened.Delete(space, key, sequence);
 
     public void Clear(ulong sequence) => _store?.Clear(sequence);

@@ -18,7 +18,7 @@ public sealed class RecordBuffer
     /// <summary>Unix milliseconds; 0 = never expires.</summary>
     public long ExpireAtMs { get; private set; }
 
-    /// <summary>Raft index of the write that made the record: its version.</summary>
+    /// <summary>The version of the write that made the record, and its <see cref="RecordTag"/>.</summary>
     public ulong Sequence { get; private set; }
 
     public ReadOnlySpan<byte> Value => _bytes.AsSpan(0, Length);

@@ -5,9 +5,13 @@ namespace ShardStore.Storage;
 internal record struct StoreCounters(
     long KeyCount, long ExpiringCount, long RecordCount, long LiveBytes, ulong ContentHash)
 {
+    /// <summary>The store has held a record that releases before 1.2.0 would misread.</summary>
+    public bool HasCollections { get; set; }
+
     public void Add(in RecordStamp stamp, uint crc, int keyBytes, int valueBytes)
     {
         Count(stamp, 1, keyBytes + (long)valueBytes);
+        HasCollections |= RecordTag.Of(stamp.Sequence) != 0 || stamp.Space > KeySpace.Session;
         ContentHash += RecordHash.Share(stamp, crc, keyBytes, valueBytes);
     }
 

@@ -19,7 +19,7 @@ public static class StoreLimits
 
     internal static void Check(KeySpace space, int keyBytes)
     {
-        if (space is not (KeySpace.User or KeySpace.Session))
+        if (space is < KeySpace.User or > KeySpace.Deadline)
             ThrowSpace(space);
         if (keyBytes > KeyBytesMax)
             ThrowTooLong("key", keyBytes, KeyBytesMax);
@@ -35,8 +35,7 @@ public static class StoreLimits
 
     [DoesNotReturn]
     private static void ThrowSpace(KeySpace space) =>
-        throw new ArgumentOutOfRangeException(nameof(space), $"key space {(byte)space}: must be 1 (user) or 2 "
-            + "(session)");
+        throw new ArgumentOutOfRangeException(nameof(space), $"key space {(byte)space}: must be from 1 to 4");
 
     [DoesNotReturn]
     private static void ThrowTooLong(string what, int bytes, int bytesMax) =>

@@ -38,7 +38,7 @@ internal sealed class DictionaryStore : IKeyValueStore
         var name = Name(space, key);
         if (_places.TryGetValue(name, out var place))
         {
-            Assert.True(_records[place]!.Sequence <= sequence);
+            Assert.True(RecordTag.VersionOf(_records[place]!.Sequence) <= RecordTag.VersionOf(sequence));
             _records[place] = entry;
             return;
         }
@@ -56,7 +56,7 @@ internal sealed class DictionaryStore : IKeyValueStore
 
     public void Clear(ulong sequence)
     {
-        foreach (var entry in Live.Where(entry => entry.Space == KeySpace.User).ToList())
+        foreach (var entry in Live.Where(entry => entry.Space != KeySpace.Session).ToList())
             Delete(entry.Space, entry.Key, sequence);
     }
 

@@ -20,7 +20,8 @@ public sealed class EveryShardCommandTests
         foreach (var words in invalid.Prepend(valid))
         {
             var shard = new Replicas();
-            shard.Write("mset K 10 L 10");
+            foreach (var creating in valid.Select(word => CommandSamples.Creating(word, word, "10")).OfType<string[]>())
+                shard.Write(string.Join(' ', creating));
             var before = shard.Leader.Store.ContentHash;
             var call = new Invocation { Spec = spec, IsWrite = spec.IsWrite, Level = CommandLevel.Current };
             foreach (var word in words)
@@ -47,6 +48,6 @@ public sealed class EveryShardCommandTests
                 || spec.Has(CommandFlags.AllShards | CommandFlags.Internal));
         });
 
-    private static byte[] Bytes(string word) =>
-        word == "PAYLOAD" ? DumpFormat.Write("10"u8) : Encoding.Latin1.GetBytes(word == "CLIENT" ? "1" : word);
+    private static byte[] Bytes(string word) => word == "PAYLOAD"
+        ? DumpFormat.OfString("10"u8).ToArray() : Encoding.Latin1.GetBytes(word == "CLIENT" ? "1" : word);
 }

@@ -11,7 +11,6 @@ public sealed class KeySpecTests
     private static readonly CommandTable s_table = new(ShardCommands.Table, ("test",
     [
         new("eval", -3, CommandFlags.Write) { Keys = [KeysCountedAt(2, All)] },
-        new("zunionstore", -4, CommandFlags.Write) { Keys = [Key(1, Write), KeysCountedAt(2, Read)] },
         new("xread", -4, CommandFlags.ReadOnly) { Keys = [KeysAfter("STREAMS"u8, searchFrom: 1, Read, limit: 2)] },
         new("blpop", -3, CommandFlags.Write) { Keys = [Key(1, All) with { Last = -2 }] },
     ]));
@@ -53,6 +52,6 @@ public sealed class KeySpecTests
 
     [Fact]
     public void An_extended_table_keeps_the_ordinals_and_continues_them() => Assert.Equal(
-        Enumerable.Range(1, ShardCommands.Table.WithSubcommands.Count + 4),
+        Enumerable.Range(1, ShardCommands.Table.WithSubcommands.Count + 3),
         s_table.WithSubcommands.Select(spec => spec.Ordinal));
 }

@@ -16,7 +16,7 @@ internal sealed class Replicas
     public ulong Index => _index;
 
     /// <summary>Asked by the leader after each command of an entry; true: it goes on in another call.</summary>
-    public Func<bool>? IsOutOfTime { get; set; }
+    public Func<bool>? IsOutOfTime { get; set; } = () => false;
 
     public static Invocation Request(string line, int protocol = 2)
     {

@@ -61,13 +61,13 @@ public sealed class MemoryKeyValueStore : IKeyValueStore
     {
         foreach (MemoryRecord record in _records.All)
         {
-            if (record.Stamp.Space == KeySpace.User)
+            if (record.Stamp.Space != KeySpace.Session)
                 Uncount(record);
         }
         lock (Writing)
         {
             Generation++;
-            _records.Clear(KeySpace.User);
+            _records.KeepOnly(KeySpace.Session);
         }
     }
 

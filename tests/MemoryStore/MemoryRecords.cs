@@ -25,7 +25,7 @@ internal sealed class MemoryRecords
 
     public void Remove(MemoryRecord record) => _sorted.Remove(record);
 
-    public void Clear(KeySpace space) => _sorted.RemoveWhere(record => record.Stamp.Space == space);
+    public void KeepOnly(KeySpace space) => _sorted.RemoveWhere(record => record.Stamp.Space != space);
 
     /// <summary>Records of one hash are never parted: the cursor could not tell which of them came last.</summary>
     public ulong Scan(ulong cursor, int recordsMax, Action<MemoryRecord> visit)

@@ -44,7 +44,8 @@ public static class CommandExecutor
             Call(spec, context, arguments);
         }
         // The replica repairs corruption, and a fatal storage error must stop the node.
-        catch (Exception failure) when (failure is not (StorageCorruptException or FatalStorageException))
+        catch (Exception failure) when (failure is not
+            (StorageCorruptException or FatalStorageException or BudgetExceededException))
         {
             context.Reply.Truncate(start);
             context.Reply.WriteError(ErrorFor(failure));
@@ -54,9 +55,27 @@ public static class CommandExecutor
 
     private static void Call(CommandSpec spec, ReadContext context, ArgumentList arguments)
     {
-        if (spec.OnKeys is { } read)
-            read(context, arguments);
-        else
-            spec.OnShard!((ShardContext)context, arguments);
+        var start = context.Reply.Length;
+        try
+        {
+            if (spec.OnKeys is { } read)
+                read(context, arguments);
+            else
+                spec.OnShard!((ShardContext)context, arguments);
+        }
+        catch (CommandException error)
+        {
+            context.Reply.Truncate(start);
+            context.Reply.WriteError(error.Message);
+        }
+        catch (BudgetExceededException)
+        {
+            context.Reply.Truncate(start);
+            throw;
+        }
+        finally
+        {
+            context.EndCommand();
+        }
     }
 }

@@ -29,6 +29,9 @@ public enum CommandFlags
     /// <summary>Rewrites or copies the value of its first key, which is slow if that value is large.</summary>
     Rewrites = 1 << 16,
 
+    /// <summary>Its work depends on the size of a collection, so it runs within a <see cref="WorkBudget"/>.</summary>
+    Metered = 1 << 24,
+
     /// <summary>May contain a password, so its arguments are never logged or displayed.</summary>
     Secret = 1 << 17,
 

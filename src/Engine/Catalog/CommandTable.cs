@@ -90,8 +90,12 @@ public sealed class CommandTable
             | row.Group switch
             {
                 "string" => CommandCategories.String,
+                "hash" => CommandCategories.Hash,
+                "set" => CommandCategories.Set,
+                "list" => CommandCategories.List,
+                "sorted-set" => CommandCategories.SortedSet,
                 "bitmap" => CommandCategories.Bitmap,
-                "generic" when row.Name != "memory|usage" => CommandCategories.Keyspace,
+                "generic" when row.Name is not ("memory|usage" or "sort" or "sort_ro") => CommandCategories.Keyspace,
                 "transactions" => CommandCategories.Transaction,
                 "connection" => CommandCategories.Connection,
                 "pubsub" => CommandCategories.PubSub,

@@ -31,6 +31,12 @@ public static class Token
         return false;
     }
 
+    /// <summary>Fails the command with <paramref name="error"/> unless the argument is an integer of at least
+    /// <paramref name="min"/>.</summary>
+    public static long Integer(
+        ReadOnlySpan<byte> argument, long min = long.MinValue, string error = RespErrorText.NotAnInteger) =>
+        TryInteger(argument, out var value) && value >= min ? value : throw new CommandException(error);
+
     /// <summary>Returns the index of the first such word at or after <paramref name="from"/>, or -1.</summary>
     public static int IndexOf(ArgumentList arguments, int from, ReadOnlySpan<byte> word)
     {

@@ -16,7 +16,7 @@ public static class ExecCommand
     /// <summary>Replies such as OK or a counter are kept beyond the bound.</summary>
     private const int ShortReplyBytesMax = 128;
 
-    internal static CommandSpec Row => new(Name, -3, CommandFlags.Write | CommandFlags.Internal)
+    internal static CommandSpec Row => new(Name, -3, CommandFlags.Write | CommandFlags.Internal | CommandFlags.Metered)
     {
         OnShard = (context, arguments) => Run(context, arguments, ReplyBytesMax),
     };

@@ -59,7 +59,7 @@ internal static class ExpiryCommands
         if (expireAtMs <= context.NowMs)
             context.Keys.Delete(arguments[1]);
         else
-            context.Keys.Put(arguments[1], record.Value, expireAtMs);
+            context.Keys.SetExpiry(arguments[1], expireAtMs);
         context.NotifyGeneric(expireAtMs <= context.NowMs ? "del"u8 : "expire"u8, arguments[1]);
         context.Reply.WriteInteger(1);
     }
@@ -87,7 +87,7 @@ internal static class ExpiryCommands
         var changes = context.Keys.TryRead(arguments[1]) && record.ExpireAtMs != 0;
         if (changes)
         {
-            context.Keys.Put(arguments[1], record.Value, 0);
+            context.Keys.SetExpiry(arguments[1], 0);
             context.NotifyGeneric("persist"u8, arguments[1]);
         }
         context.Reply.WriteInteger(changes ? 1 : 0);

@@ -1,3 +1,4 @@
+using System.Text;
 using ShardStore.Resp;
 using ShardStore.Storage;
 
@@ -8,14 +9,14 @@ internal sealed class KeyCollector : IRecordVisitor
 {
     private readonly Keyspace _keys;
     private readonly byte[]? _pattern;
-    private readonly bool _takesNone;
+    private readonly byte[]? _type;
     private readonly RespWriter _found = new(1024);
     private readonly List<int> _starts = [];
 
     public KeyCollector(Keyspace keys, ArgumentList arguments, ScanOptions options)
     {
         _keys = keys;
-        _takesNone = options.OnlyOtherTypes;
+        _type = options.TypeIndex > 0 ? arguments[options.TypeIndex].ToArray() : null;
         var pattern = options.PatternIndex > 0 ? arguments[options.PatternIndex] : "*"u8;
         _pattern = pattern.SequenceEqual("*"u8) ? null : pattern.ToArray();
     }
@@ -28,7 +29,26 @@ internal sealed class KeyCollector : IRecordVisitor
     public void Visit(
         KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
-        if (space != KeySpace.User || _takesNone || _keys.IsExpired(expireAtMs))
+        if (space == KeySpace.User && !_keys.Buffer.Hides(key))
+            Add(key, expireAtMs, sequence);
+    }
+
+    /// <summary>Takes one step through the store. The last step adds the keys that are still in the write buffer.
+    /// </summary>
+    public ulong Scan(ulong cursor, int recordsMax)
+    {
+        if (_keys.Buffer.IsBuffering)
+            _keys.Budget.Charge((long)recordsMax * WorkBudget.Element);
+        cursor = _keys.Store.Scan(cursor, recordsMax, this);
+        if (cursor == 0)
+            _keys.Buffer.VisitPending(Add);
+        return cursor;
+    }
+
+    public void Add(ReadOnlySpan<byte> key, long expireAtMs, ulong sequence)
+    {
+        if (_keys.IsExpired(expireAtMs)
+            || (_type != null && !Ascii.EqualsIgnoreCase(_type, KeyTypes.Of(sequence).Name)))
             return;
         if (_pattern != null && !Glob.IsMatch(_pattern, key))
             return;

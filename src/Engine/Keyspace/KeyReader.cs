@@ -5,8 +5,9 @@ namespace ShardStore.Engine;
 
 /// <summary>Reads a shard's keys as of one moment. Expired keys are absent, although their records may still exist.
 /// </summary>
-public class KeyReader(IRecordReader records)
+public class KeyReader(IRecordReader records, WorkBudget? budget = null)
 {
+    private RecordBuffer? _page;
     private long _agreedMs;
     private bool _ranAhead;
 
@@ -21,6 +22,17 @@ public class KeyReader(IRecordReader records)
     /// <summary>The record of the last successful read.</summary>
     public RecordBuffer Record { get; } = new();
 
+    public WorkBudget Budget { get; } = budget ?? new WorkBudget();
+
+    /// <summary>Fails the command if the key holds a collection.</summary>
+    public bool TryReadString(ReadOnlySpan<byte> key)
+    {
+        var isFound = TryRead(key);
+        CommandException.ThrowIf(isFound && Record.Type != KeyType.String, RespErrorText.WrongType);
+        return isFound;
+    }
+
+    /// <summary>Reads a key of any type.</summary>
     public bool TryRead(ReadOnlySpan<byte> key)
     {
         var isFound = TryRead(KeySpace.User, key);
@@ -43,7 +55,18 @@ public class KeyReader(IRecordReader records)
     }
 
     /// <summary>Returns 0 if the key does not exist.</summary>
-    public ulong VersionOf(ReadOnlySpan<byte> key) => TryRead(key) ? Record.Sequence : 0;
+    public ulong VersionOf(ReadOnlySpan<byte> key) => TryRead(key) ? RecordTag.VersionOf(Record.Sequence) : 0;
+
+    /// <summary>The page is valid until the next one is read.</summary>
+    internal bool TryReadPage(scoped ReadOnlySpan<byte> key, out ReadOnlySpan<byte> page)
+    {
+        var isFound = records.TryRead(KeySpace.Page, key, _page ??= new RecordBuffer());
+        page = isFound ? _page.Value : [];
+        Budget.Charge(page.Length);
+        return isFound;
+    }
+
+    internal void ReleasePage() => _page?.Release();
 
     internal void BeginRead(Invocation read, long nowMs, long agreedMs)
     {
@@ -58,16 +81,4 @@ public class KeyReader(IRecordReader records)
         (read.KeysFound, read.KeysMissed, _missedKeys) = (_found, _missed, null);
         return !_ranAhead;
     }
-}
-
-/// <summary>All that a command which only reads its keys can reach. It has no store, so it works on any event loop.
-/// </summary>
-public class ReadContext(KeyReader keys)
-{
-    public KeyReader Keys { get; } = keys;
-    public long NowMs => Keys.NowMs;
-    public RespWriter Reply { get; internal set; } = new();
-
-    /// <summary>The exception of the last read that failed in the current command.</summary>
-    internal Exception? Failure { get; set; }
 }

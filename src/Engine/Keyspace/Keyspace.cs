@@ -4,27 +4,47 @@ namespace ShardStore.Engine;
 
 /// <summary>Reads and writes a shard's keys. A write carries the version of its command, so every replica stores the
 /// same bytes.</summary>
-public sealed class Keyspace(IKeyValueStore store) : KeyReader(store)
+public sealed class Keyspace : KeyReader
 {
-    private RecordBuffer? _before;
+    private readonly RecordBuffer _before = new();
+    private Collection? _displaced;
+    private int _collectionIds;
 
-    public IKeyValueStore Store { get; } = store;
+    public Keyspace(IKeyValueStore store) : this(new WriteBuffer(store, new WorkBudget()))
+    {
+    }
+
+    private Keyspace(WriteBuffer buffer) : base(buffer, buffer.Budget) => Buffer = buffer;
+
+    /// <summary>It lacks the writes that are still in the <see cref="Buffer"/>.</summary>
+    public IKeyValueStore Store => Buffer.Store;
 
     /// <summary>Receives keyspace notifications, unless it is null.</summary>
     public IKeyEvents? Events { get; internal set; }
 
     /// <summary>Receives every change while the shard is being copied for a split or merge.</summary>
-    public IRecordMirror? Mirror { get; internal set; }
+    public IRecordMirror? Mirror { get => Buffer.Mirror; internal set => Buffer.Mirror = value; }
 
-    /// <summary>The version that writes get. It never decreases.</summary>
-    public ulong Version { get; internal set; }
+    /// <summary>The version that writes get. It is set once for each command, and never decreases.</summary>
+    public ulong Version
+    {
+        get;
+        internal set => (field, _collectionIds) = (value, 0);
+    }
 
+    internal WriteBuffer Buffer { get; }
+
+    /// <summary>Stores a string in place of whatever the key holds.</summary>
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs) =>
-        Put(key, value, expireAtMs, countsAsNew: false);
+        Put(key, value, expireAtMs, KeyType.String);
 
     /// <summary>Reports the key as new even if it exists, because Redis deletes it first.</summary>
     public void Replace(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs) =>
-        Put(key, value, expireAtMs, countsAsNew: true);
+        Put(key, value, expireAtMs, KeyType.String, countsAsNew: true);
+
+    /// <summary>Changes the expiry time of the key that was read last, whatever its type.</summary>
+    public void SetExpiry(ReadOnlySpan<byte> key, long expireAtMs) =>
+        PutRecord(KeySpace.User, key, Record.Value, expireAtMs, Record.Type);
 
     public void PutSession(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs) =>
         PutRecord(KeySpace.Session, key, value, expireAtMs);
@@ -32,47 +52,58 @@ public sealed class Keyspace(IKeyValueStore store) : KeyReader(store)
     /// <summary>Returns false if the key did not exist or had expired. Its record is removed in any case.</summary>
     public bool Delete(ReadOnlySpan<byte> key)
     {
-        var existed = TryRead(key);
-        NotifyOfPrevious(key, isWritten: false);
+        if (!Buffer.TryRead(KeySpace.User, key, Record))
+            return false;
+        var isExpired = IsExpired(Record.ExpireAtMs);
+        if (isExpired)
+            Events?.Notify(KeyEventKinds.Expired, "expired"u8, key);
+        DeleteLastRead(key);
+        return !isExpired;
+    }
+
+    public void Clear() => Buffer.Clear(Version);
+
+    internal void DeleteLastRead(ReadOnlySpan<byte> key)
+    {
         DeleteRecord(KeySpace.User, key);
-        return existed;
+        if (Record.Type != KeyType.String)
+            Abandon(key, Record);
     }
 
-    public void Clear()
+    internal void Put(
+        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, KeyType type, bool countsAsNew = false)
     {
-        Store.Clear(Version);
-        Mirror?.Clear();
+        NotifyOfPrevious(key, countsAsNew);
+        if (Buffer.Exchange(key, value, expireAtMs, RecordTag.Add((byte)type, Version), _before))
+            Abandon(key, _before);
+        _before.Release();
     }
 
-    internal void DeleteRecord(KeySpace space, ReadOnlySpan<byte> key)
-    {
-        Store.Delete(space, key, Version);
-        Mirror?.Delete(space, key);
-    }
+    internal void PutRecord(
+        KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, KeyType type = default) =>
+        Buffer.Put(space, key, value, expireAtMs, RecordTag.Add((byte)type, Version));
 
-    private void PutRecord(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs)
-    {
-        Store.Put(space, key, value, expireAtMs, Version);
-        Mirror?.Put(space, key, value, expireAtMs, Version);
-    }
+    internal void DeleteRecord(KeySpace space, ReadOnlySpan<byte> key) => Buffer.Delete(space, key, Version);
 
-    private void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, bool countsAsNew)
+    internal CollectionId NewCollectionId(int slot) => new(slot, Version, _collectionIds++);
+
+    private void Abandon(ReadOnlySpan<byte> key, RecordBuffer head)
     {
-        NotifyOfPrevious(key, isWritten: true, countsAsNew);
-        PutRecord(KeySpace.User, key, value, expireAtMs);
+        _displaced ??= new Collection(this);
+        _displaced.Reset();
+        _displaced.Load(key, head).Abandon(key);
     }
 
     /// <summary>A key that has expired but still has its record would get no event once it is overwritten.</summary>
-    private void NotifyOfPrevious(ReadOnlySpan<byte> key, bool isWritten, bool countsAsNew = false)
+    private void NotifyOfPrevious(ReadOnlySpan<byte> key, bool countsAsNew)
     {
         if (Events?.Wants(KeyEventKinds.Expired | KeyEventKinds.New) != true)
             return;
-        _before ??= new RecordBuffer();
-        var exists = Store.TryRead(KeySpace.User, key, _before);
+        var exists = Buffer.TryRead(KeySpace.User, key, _before);
         var isExpired = exists && IsExpired(_before.ExpireAtMs);
         if (isExpired)
             Events.Notify(KeyEventKinds.Expired, "expired"u8, key);
-        if (isWritten && (countsAsNew || !exists || isExpired))
+        if (countsAsNew || !exists || isExpired)
             Events.Notify(KeyEventKinds.New, "new"u8, key);
     }
 }

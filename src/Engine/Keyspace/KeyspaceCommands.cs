@@ -8,6 +8,7 @@ internal static class KeyspaceCommands
 {
     private const CommandFlags Read = CommandFlags.ReadOnly | CommandFlags.Fast;
     private const CommandFlags Write = CommandFlags.Write;
+    private const CommandFlags Copies = CommandFlags.Rewrites | CommandFlags.Metered;
     private const int EmbeddedBytesMax = 44;
 
     /// <summary>What a record costs beside its key and value: header, index entry, alignment. Unit: bytes.</summary>
@@ -24,18 +25,18 @@ internal static class KeyspaceCommands
         new("touch", -2, Read, "Count how many of the keys exist")
             { Keys = [KeysFrom(1, KeyPermissions.Any)], OnKeys = Count },
         new("type", 2, Read, "Return the type of a value") { Keys = [Key(1, KeyPermissions.Any)], OnKeys = Type },
-        new("rename", 3, Write | CommandFlags.Rewrites, "Rename a key within its shard")
+        new("rename", 3, Write | Copies, "Rename a key within its shard")
         {
             Keys = [Key(1, KeyPermissions.All), Key(2, KeyPermissions.Write)],
             OnShard = (c, a) => Rename(c, a, false),
         },
-        new("renamenx", 3, Write | CommandFlags.Fast | CommandFlags.Rewrites,
+        new("renamenx", 3, Write | CommandFlags.Fast | Copies,
             "Rename a key within its shard if the new name is free")
         {
             Keys = [Key(1, KeyPermissions.All), Key(2, KeyPermissions.Write)],
             OnShard = (c, a) => Rename(c, a, true),
         },
-        new("copy", -3, Write | CommandFlags.DenyOutOfMemory | CommandFlags.Rewrites, "Copy a key within its shard")
+        new("copy", -3, Write | CommandFlags.DenyOutOfMemory | Copies, "Copy a key within its shard")
             { Keys = [Key(1, KeyPermissions.Read), Key(2, KeyPermissions.Write)], OnShard = Copy },
         new("object", -2, CommandFlags.None) { Subcommands = ObjectCommands },
         new("memory", -2, CommandFlags.None) { Subcommands = MemoryCommands },
@@ -83,7 +84,7 @@ internal static class KeyspaceCommands
     }
 
     private static void Type(ReadContext context, ArgumentList arguments) =>
-        context.Reply.WriteSimple(context.Keys.TryRead(arguments[1]) ? "string" : "none");
+        context.Reply.WriteSimple(context.Keys.TryRead(arguments[1]) ? context.Keys.Record.Type.Name : "none");
 
     private static void Rename(ShardContext context, ArgumentList arguments, bool onlyIfFree)
     {
@@ -96,10 +97,7 @@ internal static class KeyspaceCommands
         var isTaken = onlyIfFree && (isSame || context.Keys.TryRead(arguments[2]));
         if (!isSame && !isTaken)
         {
-            // Read again: looking at the target has overwritten the record.
-            context.Keys.TryRead(arguments[1]);
-            context.Keys.Replace(arguments[2], context.Keys.Record.Value, context.Keys.Record.ExpireAtMs);
-            context.Keys.Delete(arguments[1]);
+            Move(context, arguments[1], arguments[2]);
             context.NotifyGeneric("rename_from"u8, arguments[1]);
             context.NotifyGeneric("rename_to"u8, arguments[2]);
         }
@@ -107,6 +105,35 @@ internal static class KeyspaceCommands
             context.Reply.WriteInteger(isTaken ? 0 : 1);
         else
             context.Reply.WriteOk();
+    }
+
+    /// <summary>Pages belong to a slot, so they are copied if the key changes its slot.</summary>
+    private static void Move(ShardContext context, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    {
+        context.Keys.TryRead(from);
+        if (context.Keys.Record.Type != KeyType.String && HashSlot.Of(from) == HashSlot.Of(to))
+        {
+            var collection = context.OpenLastRead(from);
+            context.Keys.Delete(to);
+            collection.Rename(from, to);
+            return;
+        }
+        CopyLastRead(context, from, to);
+        context.Keys.Delete(from);
+    }
+
+    private static void CopyLastRead(ShardContext context, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    {
+        var record = context.Keys.Record;
+        if (record.Type == KeyType.String)
+        {
+            context.Keys.Replace(to, record.Value, record.ExpireAtMs);
+            return;
+        }
+        var copy = context.Create(to, record.Type);
+        copy.CopyFrom(context.OpenLastRead(from));
+        context.Keys.Delete(to);
+        copy.Save(to, []);
     }
 
     private static void Copy(ShardContext context, ArgumentList arguments)
@@ -131,7 +158,7 @@ internal static class KeyspaceCommands
         var copies = context.Keys.TryRead(arguments[1]) && !isTaken;
         if (copies)
         {
-            context.Keys.Replace(arguments[2], context.Keys.Record.Value, context.Keys.Record.ExpireAtMs);
+            CopyLastRead(context, arguments[1], arguments[2]);
             context.NotifyGeneric("copy_to"u8, arguments[2]);
         }
         context.Reply.WriteInteger(copies ? 1 : 0);
@@ -141,11 +168,23 @@ internal static class KeyspaceCommands
     {
         if (!context.Keys.TryRead(arguments[2]))
             context.Reply.WriteNull();
+        else if (context.Keys.Record.Type != KeyType.String)
+            context.Reply.WriteBulk(EncodingOf(context.OpenLastRead(arguments[2])));
         else if (Token.TryInteger(context.Keys.Record.Value, out _))
             context.Reply.WriteBulk("int"u8);
         else
             context.Reply.WriteBulk(context.Keys.Record.Length <= EmbeddedBytesMax ? "embstr"u8 : "raw"u8);
     }
+
+    /// <summary>Tools know only the names of Redis, so its compact encoding stands for a single record.</summary>
+    private static string EncodingOf(Collection collection) => collection switch
+    {
+        { Type: KeyType.Stream } => "stream",
+        { IsPaged: false } => "listpack",
+        { Type: KeyType.List } => "quicklist",
+        { Type: KeyType.SortedSet } => "skiplist",
+        _ => "hashtable",
+    };
 
     private static void ReferenceCount(ReadContext context, ArgumentList arguments)
     {
@@ -172,7 +211,8 @@ internal static class KeyspaceCommands
         else if (!context.Keys.TryRead(arguments[2]))
             context.Reply.WriteNull();
         else
-            context.Reply.WriteInteger(arguments[2].Length + context.Keys.Record.Length + RecordOverheadBytes);
+            context.Reply.WriteInteger(arguments[2].Length + RecordOverheadBytes
+                + KeyTypes.ValueBytes(context.Keys.Record.Sequence, context.Keys.Record.Value));
     }
 
     private static void Versions(ReadContext context, ArgumentList arguments)

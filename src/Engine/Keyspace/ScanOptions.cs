@@ -4,7 +4,7 @@ namespace ShardStore.Engine;
 
 /// <summary>MATCH, COUNT and TYPE of SCAN. <paramref name="PatternIndex"/>: which argument is the pattern, 0 = none.
 /// </summary>
-public readonly record struct ScanOptions(int PatternIndex = 0, int Count = 10, bool OnlyOtherTypes = false)
+public readonly record struct ScanOptions(int PatternIndex = 0, int Count = 10, int TypeIndex = 0)
 {
     /// <summary>COUNT is a hint; more than this is not looked at in one go, so that one page cannot hold up a shard.
     /// </summary>
@@ -21,7 +21,7 @@ public readonly record struct ScanOptions(int PatternIndex = 0, int Count = 10, 
             if (Token.Is(arguments[i], "MATCH"u8))
                 options = options with { PatternIndex = i + 1 };
             else if (Token.Is(arguments[i], "TYPE"u8))
-                options = options with { OnlyOtherTypes = !Token.Is(arguments[i + 1], "string"u8) };
+                options = options with { TypeIndex = i + 1 };
             else if (!Token.Is(arguments[i], "COUNT"u8))
                 return RespErrorText.Syntax;
             else if (!Token.TryInteger(arguments[i + 1], out var count))

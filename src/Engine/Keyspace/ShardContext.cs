@@ -4,7 +4,7 @@ using ShardStore.Storage;
 namespace ShardStore.Engine;
 
 /// <summary>All that a command can reach of its shard. Each replica has one, which only its own thread uses.</summary>
-public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : ReadContext(keys)
+public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : ReadContext(keys, seed)
 {
     private readonly RecordBuffer _scratch = new();
 
@@ -17,9 +17,8 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
     /// <summary>The longest value that a command may build. It is the same on every replica. Unit: bytes.</summary>
     public int ValueBytesMax { get; } = valueBytesMax;
 
-    // These three differ between replicas, so only reads may use them.
+    // These two differ between replicas, so only reads may use them.
     internal ScanCursors Cursors { get; } = new(seed);
-    internal Random Random => field ??= new Random(seed);
     internal ulong RandomCursor { get; set; }
 
     /// <summary>Room to build a value in; valid until the next call.</summary>
@@ -47,7 +46,7 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
     public bool TryCopyValue(ReadOnlySpan<byte> key, long bytesMin, out ValueCopy copy)
     {
         copy = default;
-        var exists = Keys.TryRead(key);
+        var exists = Keys.TryReadString(key);
         if (bytesMin > ValueBytesMax)
         {
             Reply.WriteError(RespErrorText.StringTooLong);

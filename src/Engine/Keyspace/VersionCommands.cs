@@ -60,7 +60,7 @@ internal static class VersionCommands
     /// <summary>SHARDSTORE.GETV key: [value or null, version or 0].</summary>
     private static void GetVersioned(ReadContext context, ArgumentList arguments)
     {
-        var exists = context.Keys.TryRead(arguments[1]);
+        var exists = context.Keys.TryReadString(arguments[1]);
         context.Reply.WriteArrayHeader(2);
         if (exists)
             context.Reply.WriteBulk(context.Keys.Record.Value);
@@ -73,6 +73,9 @@ internal static class VersionCommands
     /// READONLY connection any replica answers: while nothing is written all give the same.</summary>
     private static void Hash(ShardContext context, ArgumentList arguments)
     {
+        // Only the store has the hash, so a transaction that asks for it is repeated without the write buffer.
+        if (context.Keys.Buffer.IsBuffering && context.Keys.Budget.IsLimited)
+            WorkBudget.Exceed();
         Span<byte> hex = stackalloc byte[16];
         Utf8Formatter.TryFormat(context.Keys.Store.ContentHash, hex, out _, new System.Buffers.StandardFormat('x', 16));
         context.Reply.WriteArrayHeader(2);

@@ -34,7 +34,7 @@ internal static class WholeShardCommands
         };
 
     private static void DbSize(ShardContext context, ArgumentList arguments) =>
-        context.Reply.WriteInteger(context.Keys.Store.KeyCount);
+        context.Reply.WriteInteger(context.Keys.Buffer.CountKeys(context.Keys.Record));
 
     private static void KeyCount(ShardContext context, ArgumentList arguments)
     {
@@ -56,6 +56,8 @@ internal static class WholeShardCommands
         Token.TryInteger(arguments[1], out var token);
         var collector = new KeyCollector(context.Keys, arguments, options);
         var next = context.Keys.Store.ScanKeys(context.Cursors.Recall((ulong)token), options.Count, collector);
+        if (next == default)
+            context.Keys.Buffer.VisitPending(collector.Add);
         context.Reply.WriteInteger((long)context.Cursors.Remember(next));
         collector.WriteTo(context.Reply);
     }
@@ -66,7 +68,7 @@ internal static class WholeShardCommands
         ulong cursor = 0;
         do
         {
-            cursor = context.Keys.Store.Scan(cursor, ScanSliceRecords, collector);
+            cursor = collector.Scan(cursor, ScanSliceRecords);
         }
         while (cursor != 0);
         collector.WriteTo(context.Reply);
@@ -80,7 +82,7 @@ internal static class WholeShardCommands
         var wraps = 0;
         while (collector.Count == 0 && wraps < 2)
         {
-            context.RandomCursor = context.Keys.Store.Scan(context.RandomCursor, RandomRecords, collector);
+            context.RandomCursor = collector.Scan(context.RandomCursor, RandomRecords);
             wraps += context.RandomCursor == 0 ? 1 : 0;
         }
         collector.WriteOne(context.Reply, context.Random);
@@ -94,7 +96,7 @@ internal static class WholeShardCommands
         ulong cursor = 0;
         do
         {
-            cursor = context.Keys.Store.Scan(cursor, ScanOptions.CountMax, collector);
+            cursor = collector.Scan(cursor, ScanOptions.CountMax);
         }
         while (cursor != 0 && collector.Count < countMax);
         collector.WriteTo(context.Reply, (int)Math.Min(countMax, int.MaxValue));

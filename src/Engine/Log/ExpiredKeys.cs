@@ -16,12 +16,13 @@ public sealed class ExpiredKeys : IRecordVisitor
     public ExpiredKeys(IKeyValueStore store, long timeMs, int keysMax)
     {
         _timeMs = timeMs;
-        HasMore = store.FindExpired(timeMs, keysMax, this) || _bytes >= BytesMax;
+        HasMore = store.FindExpired(timeMs, keysMax, this) || _bytes >= BytesMax
+            || _keys.Exists(static key => ExpiryStep.IsIncremental(key.Space));
     }
 
     public int Count => _keys.Count;
 
-    /// <summary>The search stopped early.</summary>
+    /// <summary>The search stopped early, or a record may need more than one entry.</summary>
     public bool HasMore { get; }
 
     public void Encode(System.Buffers.IBufferWriter<byte> into) => EntryCodec.WriteExpiry(_keys, _timeMs, into);

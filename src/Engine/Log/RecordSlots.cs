@@ -15,7 +15,8 @@ public static class RecordSlots
     /// <summary>The record's slot, <see cref="Every"/> or <see cref="None"/>.</summary>
     public static int Of(KeySpace space, ReadOnlySpan<byte> key) => space switch
     {
-        KeySpace.User => HashSlot.Of(key),
+        KeySpace.User or KeySpace.Deadline => HashSlot.Of(key),
+        KeySpace.Page => CollectionId.OfKey(key).Slot,
         KeySpace.Session => key.SequenceEqual(ShardLifecycle.Key) ? None : Every,
         _ => throw new ArgumentOutOfRangeException(nameof(space), space, "The key space has no rule for splits."),
     };

@@ -19,6 +19,7 @@ public sealed class ShardStateMachine
     private const int OrdinalBits = 12;
 
     private readonly ShardContext _context;
+    private readonly BoundedSteps _steps;
     private readonly RespWriter _unseen = new();
     private readonly EntryTime _time = new();
     private int[] _ends = new int[16];
@@ -38,6 +39,7 @@ public sealed class ShardStateMachine
         Store = store;
         ClockMs = clockMs;
         _context = new ShardContext(new Keyspace(store), seed, ValueBytesMax);
+        _steps = new BoundedSteps(_context);
     }
 
     public IKeyValueStore Store { get; }
@@ -59,8 +61,24 @@ public sealed class ShardStateMachine
     /// <summary>The shard's time on its leader, whose clock shows <paramref name="nowMs"/>.</summary>
     public long TimeAt(long nowMs) => _time.At(nowMs, ClockMs);
 
-    /// <summary>Executes a read into its reply. See <see cref="CommandExecutor.Read"/> for the result.</summary>
-    public bool Read(Invocation read, long nowMs) => CommandExecutor.Read(read, _context, TimeAt(nowMs), ClockMs);
+    /// <summary>Executes a read into its reply. See <see cref="CommandExecutor.Read"/> for the result, which is also
+    /// false if the read takes too long for an event loop.</summary>
+    public bool Read(Invocation read, long nowMs, bool isOnLoop = false)
+    {
+        _context.Keys.Budget.Reset(isOnLoop);
+        try
+        {
+            return CommandExecutor.Read(read, _context, TimeAt(nowMs), ClockMs);
+        }
+        catch (BudgetExceededException)
+        {
+            return false;
+        }
+        finally
+        {
+            _context.Keys.Budget.Reset(isLimited: false);
+        }
+    }
 
     /// <summary>Many requests become one entry, at most <see cref="CommandsPerEntryMax"/>. Reads among them are not in
     /// its bytes: <see cref="Apply"/> serves them at their place. <paramref name="timeMs"/>: see <see cref="TimeAt"/>.
@@ -73,8 +91,9 @@ public sealed class ShardStateMachine
 
     /// <summary>Executes an entry's commands in order. On the leader that proposed it <paramref name="waiting"/> holds
     /// the requests it was encoded from, reads included, and gets the replies; the caller completes them. False when
-    /// <paramref name="isOutOfTime"/> was true after one of them: the next call, with the same entry, goes
-    /// on. A shard that is not serving ignores commands, and gives them no replies.</summary>
+    /// <paramref name="isOutOfTime"/> was true after one of them, or is given and one of them exceeded its
+    /// <see cref="WorkBudget"/>: the next call, with the same entry, continues. A shard that is not serving ignores
+    /// commands, and gives them no replies.</summary>
     public bool Apply(
         ulong index, ReadOnlySpan<byte> payload, IReadOnlyList<Invocation>? waiting, Func<bool>? isOutOfTime = null)
     {
@@ -94,6 +113,7 @@ public sealed class ShardStateMachine
         var isWhole = reader.Kind == ShardEntryKind.Expiry
             ? ApplyExpiry(ref reader, isOutOfTime)
             : ApplyCommands(ref reader, index, waiting, isOutOfTime);
+        _context.Keys.Buffer.Commit();
         if (!isWhole)
             return false;
         reader.ExpectEnd();
@@ -101,7 +121,7 @@ public sealed class ShardStateMachine
         return true;
     }
 
-    private ulong VersionAt(ulong index) => Lifecycle.VersionBase + (index << OrdinalBits);
+    internal ulong VersionAt(ulong index) => Lifecycle.VersionBase + (index << OrdinalBits);
 
     private bool ApplyCommands(
         ref EntryReader reader, ulong index, IReadOnlyList<Invocation>? waiting, Func<bool>? isOutOfTime)
@@ -130,7 +150,11 @@ public sealed class ShardStateMachine
             _context.Level = reader.Level;
             _context.Reply = ReplyFor(waiting, next++, protocol);
             _context.Failure = null;
-            CommandExecutor.Execute(spec, _context, arguments);
+            if (!_steps.TryRun(new CommandStep(spec, arguments), isOnLoop: isOutOfTime is not null))
+            {
+                _doneOfEntry = i;
+                return false;
+            }
             waiting?[next - 1].Failure = _context.Failure;
             if (isOutOfTime?.Invoke() != true || i == reader.Count - 1)
                 continue;
@@ -153,7 +177,8 @@ public sealed class ShardStateMachine
         {
             if (next < _servedOfEntry)
                 continue;
-            CommandExecutor.Read(waiting[next], _context, ClockMs, ClockMs);
+            if (!_steps.TryRun(new ReadStep(waiting[next], ClockMs), isOnLoop: isOutOfTime is not null))
+                return false;
             _servedOfEntry = next + 1;
             if (isOutOfTime?.Invoke() == true)
                 return false;
@@ -177,7 +202,11 @@ public sealed class ShardStateMachine
             var key = reader.ReadKey(out var space);
             if (i < _doneOfEntry)
                 continue;
-            DeleteIfExpired(space, key);
+            if (!_steps.TryRun(new ExpiryStep(space, key, reader.Count), isOnLoop: isOutOfTime is not null))
+            {
+                _doneOfEntry = i;
+                return false;
+            }
             if (i == reader.Count - 1 || isOutOfTime?.Invoke() != true)
                 continue;
             _doneOfEntry = i + 1;
@@ -187,14 +216,21 @@ public sealed class ShardStateMachine
         return true;
     }
 
-    private void DeleteIfExpired(KeySpace space, ReadOnlySpan<byte> key)
+    private readonly ref struct CommandStep(CommandSpec spec, ArgumentList arguments) : IEntryStep
     {
-        var keys = _context.Keys;
-        if (!Store.TryRead(space, key, keys.Record) || !keys.IsExpired(keys.Record.ExpireAtMs))
-            return;
-        keys.DeleteRecord(space, key);
-        if (space == KeySpace.User)
-            keys.Events?.NotifyExpired(key);
+        private readonly ArgumentList _arguments = arguments;
+
+        public bool MayTakeLong => (spec.InnerAt == 0 ? spec : ShardCommands.Table.Find(_arguments[spec.InnerAt]))
+            ?.Has(CommandFlags.Metered) == true;
+
+        public void Run(ShardContext context) => CommandExecutor.Execute(spec, context, _arguments);
+    }
+
+    private readonly struct ReadStep(Invocation read, long timeMs) : IEntryStep
+    {
+        public bool MayTakeLong => read.Spec.Has(CommandFlags.Metered);
+
+        public void Run(ShardContext context) => CommandExecutor.Read(read, context, timeMs, timeMs);
     }
 }
 

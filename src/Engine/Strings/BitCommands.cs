@@ -75,14 +75,14 @@ internal static class BitCommands
     {
         if (!TryOffset(context.Reply, arguments[2], 0, out var offset))
             return;
-        var value = context.Keys.TryRead(arguments[1]) ? context.Keys.Record.Value : [];
+        var value = context.Keys.TryReadString(arguments[1]) ? context.Keys.Record.Value : [];
         var isSet = offset >> 3 < value.Length && (value[(int)(offset >> 3)] & (0x80 >> (int)(offset & 7))) != 0;
         context.Reply.WriteInteger(isSet ? 1 : 0);
     }
 
     private static void BitCount(ReadContext context, ArgumentList arguments)
     {
-        if (!context.Keys.TryRead(arguments[1]))
+        if (!context.Keys.TryReadString(arguments[1]))
         {
             context.Reply.WriteInteger(0);
             return;
@@ -112,7 +112,7 @@ internal static class BitCommands
             context.Reply.WriteError("ERR The bit argument must be 1 or 0.");
             return;
         }
-        if (!context.Keys.TryRead(arguments[1]))
+        if (!context.Keys.TryReadString(arguments[1]))
         {
             context.Reply.WriteInteger(-bit);
             return;
@@ -161,7 +161,7 @@ internal static class BitCommands
         }
         var length = 0;
         for (var i = 3; i < arguments.Count; i++)
-            length = Math.Max(length, context.Keys.TryRead(arguments[i]) ? context.Keys.Record.Length : 0);
+            length = Math.Max(length, context.Keys.TryReadString(arguments[i]) ? context.Keys.Record.Length : 0);
         if (length == 0)
         {
             if (context.Keys.Delete(arguments[2]))
@@ -173,7 +173,7 @@ internal static class BitCommands
         result.Clear();
         for (var i = 3; i < arguments.Count; i++)
         {
-            var source = context.Keys.TryRead(arguments[i]) ? context.Keys.Record.Value : [];
+            var source = context.Keys.TryReadString(arguments[i]) ? context.Keys.Record.Value : [];
             Combine(isNot ? (byte)'n' : (byte)(operation[0] | 0x20), source, result, isFirst: i == 3);
         }
         context.Keys.Put(arguments[2], result, 0);

@@ -38,7 +38,7 @@ internal static class BitFields
     {
         if (!TryParse(context.Reply, arguments, mayWrite: false, out var operations))
             return;
-        var value = context.Keys.TryRead(arguments[1]) ? context.Keys.Record.Value : [];
+        var value = context.Keys.TryReadString(arguments[1]) ? context.Keys.Record.Value : [];
         context.Reply.WriteArrayHeader(operations.Count);
         foreach (var operation in operations)
             context.Reply.WriteInteger((long)Read(value, operation));

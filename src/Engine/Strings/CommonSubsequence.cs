@@ -17,8 +17,8 @@ internal static class CommonSubsequence
 
     public static void Run(ReadContext context, ArgumentList arguments)
     {
-        var first = context.Keys.TryRead(arguments[1]) ? context.Keys.Record.Value.ToArray() : [];
-        var second = context.Keys.TryRead(arguments[2]) ? context.Keys.Record.Value : [];
+        var first = StringOf(context.Keys, arguments[1]).ToArray();
+        var second = StringOf(context.Keys, arguments[2]);
         if (!TryParse(context.Reply, arguments, out var options))
             return;
         var width = second.Length + 1;
@@ -42,6 +42,10 @@ internal static class CommonSubsequence
         else
             context.Reply.WriteBulk(common);
     }
+
+    private static ReadOnlySpan<byte> StringOf(KeyReader keys, ReadOnlySpan<byte> key) => !keys.TryRead(key) ? []
+        : keys.Record.Type == KeyType.String ? keys.Record.Value
+        : throw new CommandException("ERR The specified keys must contain string values");
 
     private static bool TryParse(RespWriter reply, ArgumentList arguments, out Options options)
     {

@@ -44,7 +44,7 @@ internal static class CounterCommands
     {
         long value = 0;
         long expireAtMs = 0;
-        if (context.Keys.TryRead(key))
+        if (context.Keys.TryReadString(key))
         {
             if (!Token.TryInteger(context.Reply, context.Keys.Record.Value, out value))
                 return;
@@ -67,7 +67,7 @@ internal static class CounterCommands
         var readsHexadecimal = context.Level >= 1;
         var old = ExtendedFloat.Zero;
         long expireAtMs = 0;
-        if (context.Keys.TryRead(arguments[1]))
+        if (context.Keys.TryReadString(arguments[1]))
         {
             expireAtMs = context.Keys.Record.ExpireAtMs;
             if (!ExtendedFloat.TryParse(context.Keys.Record.Value, readsHexadecimal, out old))

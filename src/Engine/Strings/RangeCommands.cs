@@ -23,11 +23,11 @@ internal static class RangeCommands
     ];
 
     private static void StrLen(ReadContext context, ArgumentList arguments) =>
-        context.Reply.WriteInteger(context.Keys.TryRead(arguments[1]) ? context.Keys.Record.Length : 0);
+        context.Reply.WriteInteger(context.Keys.TryReadString(arguments[1]) ? context.Keys.Record.Length : 0);
 
     private static void Append(ShardContext context, ArgumentList arguments)
     {
-        var exists = context.Keys.TryRead(arguments[1]);
+        var exists = context.Keys.TryReadString(arguments[1]);
         var record = context.Keys.Record;
         var oldLength = exists ? record.Length : 0;
         var length = (long)oldLength + arguments[2].Length;
@@ -55,7 +55,7 @@ internal static class RangeCommands
             return;
         }
         var part = arguments[3];
-        var exists = context.Keys.TryRead(arguments[1]);
+        var exists = context.Keys.TryReadString(arguments[1]);
         var record = context.Keys.Record;
         var oldLength = exists ? record.Length : 0;
         if (part.Length == 0)
@@ -83,7 +83,7 @@ internal static class RangeCommands
         if (!Token.TryInteger(context.Reply, arguments[2], out var start)
             || !Token.TryInteger(context.Reply, arguments[3], out var end))
             return;
-        var value = context.Keys.TryRead(arguments[1]) ? context.Keys.Record.Value : [];
+        var value = context.Keys.TryReadString(arguments[1]) ? context.Keys.Record.Value : [];
         var isBackwards = start < 0 && end < 0 && start > end;
         start = Math.Max(start < 0 ? value.Length + start : start, 0);
         end = Math.Min(Math.Max(end < 0 ? value.Length + end : end, 0), value.Length - 1);

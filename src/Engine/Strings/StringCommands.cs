@@ -45,7 +45,7 @@ internal static class StringCommands
     /// <summary>Replies the value or null; true when the key exists.</summary>
     private static bool ReplyValue(ReadContext context, ReadOnlySpan<byte> key)
     {
-        if (!context.Keys.TryRead(key))
+        if (!context.Keys.TryReadString(key))
         {
             context.Reply.WriteNull();
             return false;
@@ -139,7 +139,7 @@ internal static class StringCommands
             context.Reply.WriteError(RespErrorText.Syntax);
             return;
         }
-        if (!context.Keys.TryRead(arguments[1]))
+        if (!context.Keys.TryReadString(arguments[1]))
         {
             context.Reply.WriteNull();
             return;
@@ -161,7 +161,12 @@ internal static class StringCommands
     {
         context.Reply.WriteArrayHeader(arguments.Count - 1);
         for (var i = 1; i < arguments.Count; i++)
-            ReplyValue(context, arguments[i]);
+        {
+            if (context.Keys.TryRead(arguments[i]) && context.Keys.Record.Type == KeyType.String)
+                context.Reply.WriteBulk(context.Keys.Record.Value);
+            else
+                context.Reply.WriteNull();
+        }
     }
 
     private static void MSet(ShardContext context, ArgumentList arguments)

@@ -20,7 +20,7 @@ internal sealed class LeasedReader : IRecordReader
     {
         _store = store;
         Meter = meter;
-        _context = new ReadContext(new KeyReader(this));
+        _context = new ReadContext(new KeyReader(this), Random.Shared.Next());
     }
 
     public MeterPart Meter { get; }
@@ -31,6 +31,10 @@ internal sealed class LeasedReader : IRecordReader
     /// <summary>After a read that does not count: a value is on disk or large.</summary>
     public bool IsSlow => _last == StoreRead.Slow;
 
+    /// <summary>The last read used pages of a collection, so it is consistent only if nothing was written meanwhile.
+    /// </summary>
+    public bool UsedPages { get; private set; }
+
     private bool IsSure => _last is StoreRead.Found or StoreRead.Missing;
 
     /// <summary>Executes a command that only reads its keys. False: the reply does not count, for a record is on disk,
@@ -40,7 +44,18 @@ internal sealed class LeasedReader : IRecordReader
         _mayWait = mayWait;
         _startedTicks = Stopwatch.GetTimestamp();
         _last = StoreRead.Missing;
-        return CommandExecutor.Read(request, _context, Math.Max(nowMs, clockMs), clockMs) && IsSure;
+        UsedPages = false;
+        _context.Keys.Budget.Reset(isLimited: !mayWait);
+        try
+        {
+            return CommandExecutor.Read(request, _context, Math.Max(nowMs, clockMs), clockMs) && IsSure;
+        }
+        // A page that is missing or does not fit is probably being written. Only the store's own thread can tell.
+        catch (Exception stopped) when (stopped is BudgetExceededException or StorageCorruptException)
+        {
+            _last = IsSlow || stopped is BudgetExceededException ? StoreRead.Slow : StoreRead.Unsure;
+            return false;
+        }
     }
 
     public bool HoldsSlow(ReadOnlySpan<byte> key) => _store.IsSlow(KeySpace.User, key);
@@ -55,6 +70,7 @@ internal sealed class LeasedReader : IRecordReader
 
     bool IRecordReader.TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)
     {
+        UsedPages |= space == KeySpace.Page;
         // One record that cannot be read is enough.
         if (IsSure)
             _last = _store.TryRead(space, key, into, _mayWait);

@@ -82,7 +82,7 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
         }
         if (reader.IsClosed)
             Volatile.Write(ref _isStale, true);
-        request.Reply.Clear();
+        Discard(request);
         request.IsSlow = reader.IsSlow;
         return reader.IsSlow ? LeasedRead.Slow : LeasedRead.Refused;
     }
@@ -93,14 +93,17 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
     {
         if (Volatile.Read(ref _readers[^1]) is not { } reader)
             return false;
-        if (reader.TryRead(request, NowMs, Volatile.Read(ref _clockMs), mayWait: true))
+        var version = Volatile.Read(ref _version);
+        var isAnswered = reader.TryRead(request, NowMs, Volatile.Read(ref _clockMs), mayWait: true);
+        Volatile.ReadBarrier();
+        if (isAnswered && (!reader.UsedPages || ((version & 1) == 0 && Volatile.Read(ref _version) == version)))
         {
             reader.Count(request, clock.MonotonicMicros);
             return true;
         }
         if (reader.IsClosed)
             Volatile.Write(ref _isStale, true);
-        request.Reply.Clear();
+        Discard(request);
         return false;
     }
 
@@ -110,7 +113,7 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
         if (_readers[loop] is not { } reader)
             return LeasedRead.Refused;
         reader.TryRead(request, NowMs, _clockMs);
-        request.Reply.Clear();
+        Discard(request);
         return reader.IsSlow ? LeasedRead.Slow : LeasedRead.Refused;
     }
 
@@ -119,6 +122,12 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
     {
         OpenIfNew(store);
         return _readers[loop]!.HoldsSlow(key);
+    }
+
+    private static void Discard(ClientRequest request)
+    {
+        request.Reply.Clear();
+        request.Failure = null;
     }
 
     private void OpenIfNew(IKeyValueStore store)

@@ -169,7 +169,7 @@ internal sealed class ShardReads(
     {
         try
         {
-            return shard.TryRead(request, host.Clock.WallMs);
+            return shard.TryRead(request, host.Clock.WallMs, isOnLoop: true);
         }
         catch (StorageCorruptException damage)
         {

@@ -70,10 +70,10 @@ public sealed class ShardReplica : IGroupMachine
 
     /// <summary>Executes a read into the request's reply; completing it is the caller's. False, with no reply, when
     /// only an entry of the leader's may answer it: see <see cref="ShardStateMachine.Read"/>.</summary>
-    public bool TryRead(ClientRequest request, long nowMs)
+    public bool TryRead(ClientRequest request, long nowMs, bool isOnLoop = false)
     {
         var started = Stopwatch.GetTimestamp();
-        var stands = Commands.Read(request, nowMs);
+        var stands = Commands.Read(request, nowMs, isOnLoop);
         request.CpuTicks = Stopwatch.GetTimestamp() - started;
         Meter.AddCpuTicks(request.CpuTicks);
         if (stands)

@@ -31,7 +31,8 @@ internal readonly record struct ShardTarget(int ShardId, int Slot)
             if (error != null)
                 return error;
         }
-        return null;
+        // The keys cannot be found if their count is invalid. The handler then reports the error, on any shard.
+        return target.ShardId == 0 && spec.Keys.Length > 0 ? target.Join(map, [], out target) : null;
     }
 
     /// <summary>Adds a key; the default target joins any shard.</summary>

@@ -1,3 +1,4 @@
+using ShardStore.Engine;
 using ShardStore.Node.Routing;
 using ShardStore.Resp;
 using ShardStore.Storage;
@@ -24,13 +25,16 @@ public sealed class KeyInventory : IRecordVisitor
 
     public void Visit(
         KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence) =>
-        VisitKey(space, key, value.Length, expireAtMs, sequence);
+        Add(space, key, KeyTypes.ValueBytes(sequence, value));
 
-    public void VisitKey(KeySpace space, ReadOnlySpan<byte> key, int valueBytes, long expireAtMs, ulong sequence)
+    public void VisitKey(KeySpace space, ReadOnlySpan<byte> key, int valueBytes, long expireAtMs, ulong sequence) =>
+        Add(space, key, valueBytes);
+
+    private void Add(KeySpace space, ReadOnlySpan<byte> key, long valueBytes)
     {
         if (space != KeySpace.User)
             return;
-        var bytes = (long)key.Length + valueBytes;
+        var bytes = key.Length + valueBytes;
         ref var slot = ref _slots[HashSlot.Of(key)];
         slot = (slot.Keys + 1, slot.Bytes + bytes);
         if (_biggest.Count < BigKeysMax)

@@ -12,6 +12,10 @@ internal sealed record CheckpointManifest
 {
     public const byte Version = 1;
 
+    /// <summary>The same layout. It keeps an older release from restoring collections as if they were strings.
+    /// </summary>
+    private const byte CollectionsVersion = 2;
+
     /// <summary>FASTER's addresses have 48 bits.</summary>
     private const long AddressMax = (1L << 48) - 1;
 
@@ -48,7 +52,7 @@ internal sealed record CheckpointManifest
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes, Encoding.UTF8);
         writer.Write(Magic);
-        writer.Write(Version);
+        writer.Write(Counters.HasCollections ? CollectionsVersion : Version);
         writer.Write(Number);
         writer.Write(Generation);
         writer.Write(Token.ToByteArray());
@@ -95,7 +99,7 @@ internal sealed record CheckpointManifest
             Generation = reader.ReadUInt64(),
             Token = ReadGuid(reader),
             State = ReadState(reader),
-            Counters = ReadCounters(reader),
+            Counters = ReadCounters(reader) with { HasCollections = bytes[sizeof(uint)] == CollectionsVersion },
             PageBytes = reader.ReadInt32(),
             SegmentBytes = reader.ReadInt64(),
             IndexBytes = reader.ReadInt64(),
@@ -114,10 +118,10 @@ internal sealed record CheckpointManifest
         uint expected = Crc32C.Compute(bytes.AsSpan(0, bytes.Length - CrcBytes));
         if (found != expected)
             throw new StorageCorruptException(file, bytes.Length - CrcBytes, $"CRC32C {expected:x8}, found {found:x8}");
-        if (bytes[sizeof(uint)] != Version)
+        if (bytes[sizeof(uint)] is not (Version or CollectionsVersion))
         {
             throw new IOException($"{file}: checkpoint manifest version {bytes[sizeof(uint)]}, this node reads "
-                + $"version {Version}");
+                + $"version {Version} or {CollectionsVersion}");
         }
     }
 

@@ -7,6 +7,7 @@ namespace ShardStore.Storage.Faster;
 internal sealed class ReadSink
 {
     private RecordBuffer? _into;
+    private bool _onlyIfTagged;
 
     public RecordHeader Header { get; private set; }
     public bool IsDamaged { get; private set; }
@@ -19,9 +20,9 @@ internal sealed class ReadSink
     /// <summary>For parts of a value: where the bytes go; empty when not reading a part.</summary>
     public Memory<byte> PartInto { get; private set; }
 
-    public void Begin(RecordBuffer? into)
+    public void Begin(RecordBuffer? into, bool onlyIfTagged = false)
     {
-        _into = into;
+        (_into, _onlyIfTagged) = (into, onlyIfTagged);
         PartInto = default;
         Restart();
     }
@@ -47,7 +48,8 @@ internal sealed class ReadSink
             if (!IsDamaged)
                 value.CopyTo(PartInto.Span);
         }
-        else if (header.Format == RecordCodec.FormatWhole && _into is not null)
+        else if (header.Format == RecordCodec.FormatWhole && _into is not null
+            && (!_onlyIfTagged || RecordTag.Of(header.Stamp.Sequence) != 0))
         {
             value.CopyTo(_into.Reset(value.Length, header.Stamp.ExpireAtMs, header.Stamp.Sequence));
         }

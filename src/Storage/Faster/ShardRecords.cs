@@ -23,7 +23,9 @@ internal sealed class ShardRecords(ShardLog log, in StoreCounters counters)
         return true;
     }
 
-    public void Put(in RecordStamp stamp, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    /// <summary>Returns the sequence of the replaced record, or 0. That record is copied if it has a tag.</summary>
+    public ulong Put(
+        in RecordStamp stamp, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordBuffer? tagged = null)
     {
         StoreLimits.Check(stamp.Space, key.Length);
         StoreLimits.CheckValue(value.Length, stamp.ExpireAtMs);
@@ -32,7 +34,7 @@ internal sealed class ShardRecords(ShardLog log, in StoreCounters counters)
         for (int part = 0; part < parts; part++)
             PutPart(stamp, key, value, part);
         ReadOnlySpan<byte> stored = parts == 0 ? Whole(stamp, crc, value) : Head(stamp, crc, value.Length, key);
-        _sink.Begin(null);
+        _sink.Begin(tagged, onlyIfTagged: true);
         bool replaces = log.Replace(KeyOf(stamp.Space, key), stored, _sink);
         RecordHeader old = _sink.Header;
         for (int part = parts; part < old.Parts; part++)
@@ -40,6 +42,7 @@ internal sealed class ShardRecords(ShardLog log, in StoreCounters counters)
         if (replaces)
             _counters.Remove(old.Stamp, old.Crc, key.Length, old.ValueBytes);
         _counters.Add(stamp, crc, key.Length, value.Length);
+        return replaces ? old.Stamp.Sequence : 0;
     }
 
     public bool Delete(KeySpace space, ReadOnlySpan<byte> key)

@@ -3,8 +3,8 @@ using ShardStore.Engine;
 namespace ShardStore.Cluster.Tests.Commands;
 
 /// <summary>One valid call for every row of the command table, and invalid calls derived from it. K and L stand for
-/// keys that hold a number, N for a key that does not exist, PAYLOAD for the result of DUMP, NODE for a node
-/// ID, and CLIENT for an unused client ID.</summary>
+/// keys that hold a number, H, S, Q and Z for the collections that <see cref="Creating"/> builds, N for a key that
+/// does not exist, PAYLOAD for the result of DUMP, NODE for a node ID, and CLIENT for an unused client ID.</summary>
 internal static class CommandSamples
 {
     private static readonly string[] s_lines =
@@ -38,6 +38,15 @@ internal static class CommandSamples
         "command getkeys mset a 1", "acl cat string", "acl deluser nobody", "acl dryrun default get a",
         "acl genpass 8", "acl getuser default", "acl list", "acl load", "acl log 1", "acl save", "acl setuser a off",
         "acl users", "acl whoami",
+        "hexpire H 1000 nx fields 1 1", "hpexpire H 1000000 fields 1 1", "hexpireat H 9999999999 fields 1 1",
+        "hpexpireat H 9999999999000 fields 1 1", "httl H fields 1 1", "hpttl H fields 1 1", "hexpiretime H fields 1 1",
+        "hpexpiretime H fields 1 1", "hpersist H fields 1 1", "hscan H 0 match * count 1", "hrandfield H -2 withvalues",
+        "spop S 1", "srandmember S -2", "smove S N 1", "sintercard 1 S limit 1", "lpop Q 1", "lset Q 0 2",
+        "lmpop 2 N Q left count 1", "lmove Q N left right", "linsert Q before 1 2", "lpos Q 1 rank 1 count 1 maxlen 1",
+        "sort Q limit 0 1 store N", "sort_ro Z desc", "zadd Z ch 2 1", "zpopmin Z 1", "zmpop 1 Z min count 1",
+        "zrange Z 0 1 byscore limit 0 1", "zrangebylex Z - +", "zrevrangebylex Z + -", "zlexcount Z - +",
+        "zremrangebylex Z - +", "zunion 2 Z S weights 1 2", "zinter 2 Z S", "zdiff 2 Z N", "zintercard 1 Z limit 1",
+        "zunionstore N 1 Z", "zinterstore N 1 Z aggregate min", "zdiffstore N 1 Z",
     ];
 
     private static readonly string[] s_badArguments =
@@ -57,8 +66,21 @@ internal static class CommandSamples
         return s_lines.Select(line => line.Split(' '))
             .FirstOrDefault(words => words.Take(name.Length).SequenceEqual(name))
             ?? [.. name, .. Enumerable.Range(name.Length, Math.Abs(spec.Arity) - name.Length)
-                .Select(at => spec.Keys.Any(keys => keys.Index == at) ? "K" : "1")];
+                .Select(at => spec.Keys.Any(keys => keys.Index == at) ? KeyFor(spec.Group) : "1")];
     }
+
+    /// <summary>The command that creates the key for which a word stands, or null if it stands for none.</summary>
+    public static string[]? Creating(string word, string key, string value) => word switch
+    {
+        "K" or "L" => ["set", key, value],
+        "H" => ["hset", key, "1", value],
+        "S" => ["sadd", key, value],
+        "Q" => ["rpush", key, value],
+        "Z" => ["zadd", key, "1", value],
+        _ => null,
+    };
+
+    public static bool IsKey(string word) => word == "N" || Creating(word, "", "") is not null;
 
     /// <summary>Too few arguments, too many, and each argument replaced by values at and beyond the limits.</summary>
     public static IEnumerable<string[]> InvalidCalls(CommandSpec spec)
@@ -70,8 +92,11 @@ internal static class CommandSamples
         for (var at = spec.Name.Split('|').Length; at < valid.Length; at++)
         {
             // Any bytes are a valid key.
-            foreach (var bad in valid[at] is "K" or "L" or "N" ? s_badArguments[..1] : s_badArguments)
+            foreach (var bad in IsKey(valid[at]) ? s_badArguments[..1] : s_badArguments)
                 yield return [.. valid[..at], bad, .. valid[(at + 1)..]];
         }
     }
+
+    private static string KeyFor(string group) =>
+        group switch { "hash" => "H", "set" => "S", "list" => "Q", "sorted-set" => "Z", _ => "K" };
 }

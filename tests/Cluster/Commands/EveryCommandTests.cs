@@ -151,21 +151,21 @@ public sealed class EveryCommandTests : IAsyncLifetime
             ClusterProcess.ReadyTimeout, () => "the nodes have not all reported the current command level");
         _payload = client.Call("dump other")[1..^1];
         _nodeId = client.Call("cluster myid")[1..^1];
-        var keys = calls.SelectMany(call => call.Words.Where(word => word is "K" or "L")
-            .Select(word => (call.Route, Key: call.KeyPrefix + word))).Distinct().ToLookup(
+        var keys = calls.SelectMany(call => call.Words.Where(word => word != "N" && CommandSamples.IsKey(word))
+            .Select(word => (call.Route, Word: word, Key: call.KeyPrefix + word))).Distinct().ToLookup(
                 pair => pair.Route == s_onDisk || pair.Route == s_followerOnDisk || pair.Route == s_large);
         var (large, filler) = (new string('1', LargeBytes), new string('f', 100_000));
-        Store(client, keys[true].Select(pair => (pair.Key, pair.Route == s_large ? large : Number)));
-        Store(client, Enumerable.Range(0, FillerBytes / filler.Length).Select(index => ($"filler:{index}", filler)));
-        Store(client, keys[false].Select(pair => (pair.Key, Number)));
+        Store(client, keys[true].Select(pair => (pair.Word, pair.Key, pair.Route == s_large ? large : Number)));
+        Store(client, Enumerable.Range(0, FillerBytes / filler.Length).Select(i => ("K", $"filler:{i}", filler)));
+        Store(client, keys[false].Select(pair => (pair.Word, pair.Key, Number)));
     }
 
-    private static void Store(RespClient client, IEnumerable<(string Key, string Value)> pairs)
+    private static void Store(RespClient client, IEnumerable<(string Word, string Key, string Value)> keys)
     {
-        foreach (var batch in pairs.Chunk(20))
+        foreach (var batch in keys.Chunk(20))
         {
-            client.SendRaw([.. batch.SelectMany(pair => Encode(["set", pair.Key, pair.Value]))]);
-            Assert.All(batch, _ => Assert.Equal("+OK", client.Read()));
+            client.SendRaw([.. batch.SelectMany(k => Encode(CommandSamples.Creating(k.Word, k.Key, k.Value)!))]);
+            Assert.All(batch, _ => Assert.Contains(client.Read(), (string[])["+OK", ":1"]));
         }
     }
 
@@ -175,7 +175,7 @@ public sealed class EveryCommandTests : IAsyncLifetime
     {
         var words = call.Words.Select(word => word switch
         {
-            "K" or "L" or "N" => call.KeyPrefix + word,
+            _ when CommandSamples.IsKey(word) => call.KeyPrefix + word,
             "PAYLOAD" => _payload,
             "CLIENT" => $"{Interlocked.Increment(ref _lastClient)}",
             "NODE" => _nodeId,

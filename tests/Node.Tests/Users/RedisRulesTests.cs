@@ -116,6 +116,8 @@ public sealed class RedisRulesTests(ITestOutputHelper output)
     /// <summary>Newer than the server that this is compared with, or only here.</summary>
     private static bool IsOurs(string name) => name.StartsWith("\"shardstore", StringComparison.Ordinal)
         || name.StartsWith("\"admin|", StringComparison.Ordinal)
+        || name.Trim('"') is "hexpire" or "hpexpire" or "hexpireat" or "hpexpireat" or "httl" or "hpttl"
+            or "hexpiretime" or "hpexpiretime" or "hpersist"
         || name is "\"client|setinfo\"" or "\"client|no-touch\"" or "\"client|maint_notifications\""
             or "\"cluster|slot-stats\"";
 }

@@ -8,7 +8,7 @@ internal static class DumpCommands
 {
     public static CommandSpec[] All =>
     [
-        new("dump", 2, CommandFlags.ReadOnly, "Serialize a value for RESTORE")
+        new("dump", 2, CommandFlags.ReadOnly | CommandFlags.Metered, "Serialize a value for RESTORE")
             { Keys = [Key(1, KeyPermissions.Read)], OnKeys = Dump, Level = 1 },
         Restoring("restore", "Create a key from a DUMP payload") with { Level = 1 },
         Restoring("restore-asking", "Create a key from a DUMP payload, as sent by MIGRATE from a Redis Cluster") with
@@ -16,7 +16,7 @@ internal static class DumpCommands
     ];
 
     private static CommandSpec Restoring(string name, string summary) =>
-        new(name, -4, CommandFlags.Write | CommandFlags.DenyOutOfMemory, summary)
+        new(name, -4, CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Metered, summary)
         {
             Keys = [Key(1, KeyPermissions.Write)],
             OnShard = Restore,
@@ -27,8 +27,10 @@ internal static class DumpCommands
     {
         if (!context.Keys.TryRead(arguments[1]))
             context.Reply.WriteNull();
+        else if (context.Keys.Record.Type == KeyType.String)
+            context.Reply.WriteBulk(DumpFormat.OfString(context.Keys.Record.Value));
         else
-            context.Reply.WriteBulk(DumpFormat.Write(context.Keys.Record.Value));
+            context.Reply.WriteBulk(new CollectionDump(context, context.OpenLastRead(arguments[1])).Write());
     }
 
     /// <summary>RESTORE key ttl payload [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency].</summary>
@@ -46,19 +48,54 @@ internal static class DumpCommands
         if (expireAtMs > 0 && !isAbsolute && error is null
             && !ExpiryTime.TryAbsolute(expireAtMs, ExpiryUnit.Milliseconds, context.NowMs, out expireAtMs))
             error = RespErrorText.InvalidExpire("restore");
-        var value = error is null ? DumpFormat.Read(arguments[3], context.ValueBytesMax, out error) : [];
         if (error is not null)
-        {
-            context.Reply.WriteError(error);
-            return;
-        }
-        if (!context.Keys.IsExpired(expireAtMs))
-            context.Keys.Replace(arguments[1], value, expireAtMs);
-        else if (exists)
+            throw new CommandException(error);
+        var reader = DumpFormat.Open(arguments[3], context.ValueBytesMax, context.Keys.Budget);
+        RdbReader.Require(reader.Rest.Length >= 2);
+        if ((RdbType)reader.ReadByte() is var encoding and not RdbType.String)
+            RestoreCollection(context, arguments[1], encoding, reader, expireAtMs);
+        else
+            RestoreString(context, arguments[1], reader, expireAtMs);
+        if (exists && context.Keys.IsExpired(expireAtMs))
             context.Keys.Delete(arguments[1]);
         if (exists || !context.Keys.IsExpired(expireAtMs))
             context.NotifyGeneric(context.Keys.IsExpired(expireAtMs) ? "del"u8 : "restore"u8, arguments[1]);
         context.Reply.WriteOk();
+    }
+
+    private static void RestoreString(ShardContext context, ReadOnlySpan<byte> key, RdbReader reader, long expireAtMs)
+    {
+        var value = reader.ReadString();
+        RdbReader.Require(reader.Rest.IsEmpty);
+        CommandException.ThrowIf(value.Length > context.ValueBytesMax, RespErrorText.StringTooLong);
+        if (!context.Keys.IsExpired(expireAtMs))
+            context.Keys.Replace(key, value, expireAtMs);
+    }
+
+    private static void RestoreCollection(
+        ShardContext context, ReadOnlySpan<byte> key, RdbType encoding, RdbReader reader, long expireAtMs)
+    {
+        // Earlier releases may store this reply in a session, so its text must not change.
+        if (context.Level < CommandLevel.Release12)
+            throw new CommandException("ERR Bad data format: only strings can be restored here");
+        var collection = context.Create(key, CollectionLoader.TypeOf(encoding));
+        try
+        {
+            new CollectionLoader(collection, context.Keys, encoding).Load(ref reader);
+            RdbReader.Require(reader.Rest.IsEmpty);
+        }
+        catch (CommandException)
+        {
+            collection.Abandon(key);
+            throw;
+        }
+        if (context.Keys.IsExpired(collection.ExpireAtMs = expireAtMs))
+        {
+            collection.Abandon(key);
+            return;
+        }
+        context.Keys.Delete(key);
+        collection.Save(key, []);
     }
 
     /// <summary>How often and when a key was used is not kept here: checked, and left out.</summary>

@@ -1,0 +1,202 @@
+using ShardStore.Resp;
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>A hash, set, list, sorted set or stream while one command uses it: a few counters and trees, whose meaning
+/// depends on the type. A command that has changed a collection must save it, and must not have it open twice.
+/// <para>The key's own record is the head. It consists of varints and pages: the size of the other pages and, unless
+/// that is 0, their id and last number; the time at which an element expires next; the number of counters and the
+/// counters; the number of trees and their roots. The roots of a small collection are leaves, so it is one record.
+/// </para></summary>
+internal sealed class Collection(KeyReader keys)
+{
+    /// <summary>Limits the arguments of a command, so that no page can exceed the largest record.</summary>
+    public const int ElementBytesMax = 128 << 20;
+
+    private const int TreesMax = 4;
+    private const int CountersMax = 8;
+    private const int HeaderBytesMax = (7 + CountersMax) * Varint.BytesMax;
+
+    private readonly CollectionPages _pages = new(keys);
+    private readonly CountedTree[] _trees = new CountedTree[TreesMax];
+    private readonly long[] _counters = new long[CountersMax];
+    private readonly RecordBuffer _keyRoom = new();
+    private readonly RecordBuffer _valueRoom = new();
+    private int _treeCount;
+    private long _storedDueAtMs;
+
+    public KeyType Type { get; private set; }
+
+    /// <summary>The key holds this collection. Otherwise, saving it replaces whatever the key holds.</summary>
+    public bool Exists { get; private set; }
+
+    /// <summary>The key's expiry time, or 0. Unit: Unix milliseconds.</summary>
+    public long ExpireAtMs { get; set; }
+
+    /// <summary>The earliest expiry time of an element, or 0. Unit: Unix milliseconds.</summary>
+    public long DueAtMs { get; set; }
+
+    public Span<long> Counters => _counters;
+
+    /// <summary>The first tree, which has one entry per element.</summary>
+    public CountedTree Elements => Tree(0);
+
+    public long Count => Elements.Count;
+    public bool IsPaged => _pages.Bytes > 0;
+
+    private Keyspace Writable => (Keyspace)keys;
+
+    public static long PageBytesOf(ReadOnlySpan<byte> head)
+    {
+        var at = 0;
+        return Varint.Read(head, ref at);
+    }
+
+    public CountedTree Tree(int index)
+    {
+        for (; _treeCount <= index; _treeCount++)
+            _trees[_treeCount] ??= new CountedTree(_pages);
+        return _trees[index];
+    }
+
+    /// <summary>Room in which to build the key of an entry. It is valid until the next call.</summary>
+    public Span<byte> KeyRoom(int length) => _keyRoom.Reset(length, expireAtMs: 0, sequence: 0);
+
+    /// <summary>Room in which to build the value of an entry. It is valid until the next call or save.</summary>
+    public Span<byte> ValueRoom(int length) => _valueRoom.Reset(length, expireAtMs: 0, sequence: 0);
+
+    public Collection Create(ReadOnlySpan<byte> key, KeyType type)
+    {
+        (Type, _pages.Id) = (type, new CollectionId(HashSlot.Of(key), 0, 0));
+        return this;
+    }
+
+    public Collection Load(ReadOnlySpan<byte> key, RecordBuffer record)
+    {
+        Create(key, record.Type);
+        (Exists, ExpireAtMs) = (true, record.ExpireAtMs);
+        var head = record.Value;
+        var at = 0;
+        keys.Budget.Charge(head.Length);
+        if ((_pages.Bytes = Varint.Read(head, ref at)) > 0)
+        {
+            _pages.Id = new(_pages.Id.Slot, (ulong)Varint.Read(head, ref at), (int)Varint.Read(head, ref at));
+            _pages.LastNumber = Varint.Read(head, ref at);
+        }
+        DueAtMs = _storedDueAtMs = Varint.Read(head, ref at);
+        foreach (ref var counter in _counters.AsSpan(0, head[at++]))
+            counter = Varint.Read(head, ref at);
+        for (int i = 0, trees = head[at++]; i < trees; i++)
+            at += Tree(i).Load(head[at..]);
+        return this;
+    }
+
+    /// <summary>Stores the changes and sends a keyspace notification, unless its name is empty. Only a stream can exist
+    /// without elements; any other collection is deleted.</summary>
+    public void Save(ReadOnlySpan<byte> key, ReadOnlySpan<byte> eventName)
+    {
+        var (existed, isKept) = (Exists, Count > 0 || Type == KeyType.Stream);
+        if (isKept && existed)
+            Writable.PutRecord(KeySpace.User, key, EncodeHead(), ExpireAtMs, Type);
+        else if (isKept)
+            Writable.Put(key, EncodeHead(), ExpireAtMs, Type);
+        else if (existed)
+            Writable.DeleteRecord(KeySpace.User, key);
+        SetDeadline(key, DueAtMs);
+        if ((isKept || existed) && !eventName.IsEmpty)
+            Writable.Events?.Notify(Type.EventKind, eventName, key);
+        if (!isKept && (existed || Writable.Delete(key)))
+            Writable.Events?.Notify(KeyEventKinds.Generic, "del"u8, key);
+        (Exists, ExpireAtMs) = (isKept, isKept ? ExpireAtMs : 0);
+    }
+
+    /// <summary>Gives the collection to another key of the same slot, without touching its pages.</summary>
+    public void Rename(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    {
+        SetDeadline(from, 0);
+        Writable.DeleteRecord(KeySpace.User, from);
+        Exists = false;
+        Save(to, []);
+    }
+
+    public void CopyFrom(Collection source)
+    {
+        (ExpireAtMs, DueAtMs) = (source.ExpireAtMs, source.DueAtMs);
+        source.Counters.CopyTo(_counters);
+        for (var i = 0; i < source._treeCount; i++)
+            Tree(i).Append(source._trees[i]);
+    }
+
+    /// <summary>Releases the other records of a collection whose head is gone, or will never be saved.</summary>
+    public void Abandon(ReadOnlySpan<byte> key)
+    {
+        SetDeadline(key, 0);
+        var trees = FlushTrees();
+        if (IsPaged)
+            PageReclaimer.Schedule(Writable, _pages.Id, trees);
+    }
+
+    /// <summary>Prepares the object for another collection.</summary>
+    public void Reset()
+    {
+        for (; _treeCount > 0; _treeCount--)
+            _trees[_treeCount - 1].Reset();
+        Counters.Clear();
+        (Exists, ExpireAtMs, DueAtMs, _storedDueAtMs, _pages.Bytes, _pages.LastNumber) = (false, 0, 0, 0, 0, 0);
+        _keyRoom.Release();
+        _valueRoom.Release();
+    }
+
+    private void SetDeadline(ReadOnlySpan<byte> key, long dueAtMs)
+    {
+        if (dueAtMs == _storedDueAtMs)
+            return;
+        if (dueAtMs == 0)
+            Writable.DeleteRecord(KeySpace.Deadline, key);
+        else
+            Writable.PutRecord(KeySpace.Deadline, key, [], dueAtMs);
+        _storedDueAtMs = dueAtMs;
+    }
+
+    /// <summary>Returns the trees up to the last one that has entries.</summary>
+    private ReadOnlySpan<CountedTree> FlushTrees()
+    {
+        var used = 0;
+        for (var i = 0; i < _treeCount; i++)
+        {
+            _trees[i].Flush();
+            used = _trees[i].Count > 0 ? i + 1 : used;
+        }
+        return _trees.AsSpan(0, used);
+    }
+
+    private ReadOnlySpan<byte> EncodeHead()
+    {
+        var trees = FlushTrees();
+        var head = ValueRoom(HeaderBytesMax + ((trees.Length + 1) * TreePage.BytesMax));
+        var at = 0;
+        Varint.Write(head, ref at, _pages.Bytes);
+        if (IsPaged)
+        {
+            Varint.Write(head, ref at, (long)_pages.Id.Version);
+            Varint.Write(head, ref at, _pages.Id.Ordinal);
+            Varint.Write(head, ref at, _pages.LastNumber);
+        }
+        Varint.Write(head, ref at, DueAtMs);
+        var counters = Counters[..(Counters.LastIndexOfAnyExcept(0) + 1)];
+        head[at++] = (byte)counters.Length;
+        foreach (var counter in counters)
+            Varint.Write(head, ref at, counter);
+        head[at++] = (byte)trees.Length;
+        foreach (var tree in trees)
+        {
+            tree.Root.Encode(tree.Root.Bytes).CopyTo(head[at..]);
+            at += tree.Root.Bytes;
+        }
+        // Most changes keep the padded size, which lets FASTER overwrite the record in place.
+        var padding = at <= 256 ? 32 : 128;
+        head.Slice(at, padding).Clear();
+        return head[..((at + padding - 1) & -padding)];
+    }
+}

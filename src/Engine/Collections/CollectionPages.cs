@@ -1,0 +1,95 @@
+using System.Buffers.Binary;
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>Identifies the pages of a collection. The versions of a slot never repeat, even across splits and merges,
+/// and the ordinal distinguishes the collections that one transaction creates.</summary>
+internal readonly record struct CollectionId(int Slot, ulong Version, int Ordinal)
+{
+    public const int KeyBytes = 22;
+
+    public static CollectionId OfKey(ReadOnlySpan<byte> key) => new(BinaryPrimitives.ReadUInt16LittleEndian(key),
+        BinaryPrimitives.ReadUInt64LittleEndian(key[2..]), BinaryPrimitives.ReadInt32LittleEndian(key[10..]));
+
+    /// <summary>The key of a page: slot (u16), version (u64), ordinal (i32) and page number (i64).</summary>
+    public ReadOnlySpan<byte> KeyOf(long page, Span<byte> into)
+    {
+        BinaryPrimitives.WriteUInt16LittleEndian(into, (ushort)Slot);
+        BinaryPrimitives.WriteUInt64LittleEndian(into[2..], Version);
+        BinaryPrimitives.WriteInt32LittleEndian(into[10..], Ordinal);
+        BinaryPrimitives.WriteInt64LittleEndian(into[14..], page);
+        return into[..KeyBytes];
+    }
+}
+
+/// <summary>Reads, writes and numbers the pages of one collection, which are records in <see cref="KeySpace.Page"/>.
+/// </summary>
+internal sealed class CollectionPages(KeyReader keys)
+{
+    /// <summary>FASTER overwrites a record in place only if its size stays the same.</summary>
+    private const int PaddingBytes = 256;
+
+    private readonly byte[] _key = new byte[CollectionId.KeyBytes];
+
+    public WorkBudget Budget { get; } = keys.Budget;
+
+    /// <summary>Only its slot is set until the first page is allocated.</summary>
+    public CollectionId Id { get; set; }
+
+    public long LastNumber { get; set; }
+
+    /// <summary>The total size of the stored pages.</summary>
+    public long Bytes { get; set; }
+
+    private Keyspace Writable => (Keyspace)keys;
+
+    public long Allocate()
+    {
+        if (LastNumber == 0)
+            Id = Writable.NewCollectionId(Id.Slot);
+        return ++LastNumber;
+    }
+
+    /// <summary>A reader on another thread may see pages of different states. Checking each page against its parent
+    /// keeps such a read within the tree's bounds until its result is discarded.</summary>
+    public void ReadChild(TreePage parent, int child, TreePage into)
+    {
+        Read(parent.ChildAt(child), into);
+        if (into.Height != parent.Height - 1 || into.Elements != parent.ElementsAt(child))
+            throw Corrupt(into.Number, $"a page with {parent.ElementsAt(child)} elements, found {into.Elements}");
+    }
+
+    public void Read(long number, TreePage into)
+    {
+        if (!keys.TryReadPage(Id.KeyOf(number, _key), out var stored))
+            throw Corrupt(number, "a page, found none");
+        into.Decode(stored, number);
+        into.StoredBytes = stored.Length;
+    }
+
+    /// <summary>Does nothing if the page is unchanged.</summary>
+    public void Write(TreePage page)
+    {
+        if (!page.IsDirty)
+            return;
+        var stored = page.Encode((page.Bytes + PaddingBytes - 1) & -PaddingBytes);
+        Writable.PutRecord(KeySpace.Page, Id.KeyOf(page.Number, _key), stored, expireAtMs: 0);
+        Bytes += stored.Length - page.StoredBytes;
+        (page.StoredBytes, page.IsDirty) = (stored.Length, false);
+    }
+
+    /// <summary>Deletes the page's record. Its entries stay in memory.</summary>
+    public void Free(TreePage page)
+    {
+        if (page.StoredBytes > 0)
+            Delete(page.Number);
+        Bytes -= page.StoredBytes;
+        (page.Number, page.StoredBytes, page.IsDirty) = (TreePage.Unnumbered, 0, false);
+    }
+
+    public void Delete(long number) => Writable.DeleteRecord(KeySpace.Page, Id.KeyOf(number, _key));
+
+    private StorageCorruptException Corrupt(long number, string expected) =>
+        new($"collection {Id.Version}.{Id.Ordinal} of slot {Id.Slot}", number, expected);
+}

@@ -1,0 +1,95 @@
+namespace ShardStore.Engine;
+
+/// <summary>The pages from a tree's root down to one leaf. They are all that a tree keeps in memory, so its size is not
+/// limited by memory, and neighboring elements are reached without a lookup. A changed page is written when another
+/// takes its place.</summary>
+internal sealed class TreePath(CollectionPages pages)
+{
+    // Indexed by height. Each inner page has the index of the child through which the path continues.
+    private (TreePage Page, int Child)[] _steps = [(new TreePage(), 0)];
+    private bool _isValid;
+
+    public int Height { get; private set; }
+    public TreePage Root => _steps[Height].Page;
+    public TreePage Leaf => _steps[0].Page;
+
+    /// <summary>The rank of the leaf's first element.</summary>
+    public long LeafStart { get; private set; }
+
+    public ref (TreePage Page, int Child) this[int height] => ref _steps[height];
+
+    public void Reset()
+    {
+        foreach (var (page, _) in _steps)
+            page.Reset();
+        SetHeight(0);
+    }
+
+    public void SetHeight(int height)
+    {
+        while (_steps.Length <= height)
+            _steps = [.. _steps, (new TreePage(), 0)];
+        (Height, _isValid) = (height, false);
+    }
+
+    /// <summary>Must be called after pages were split, merged or removed.</summary>
+    public void Invalidate() => _isValid = false;
+
+    /// <summary>Returns the index in the leaf. The rank after the last element belongs to the last leaf.</summary>
+    public int Seek(long rank)
+    {
+        if (_isValid && (ulong)(rank - LeafStart) < (ulong)Leaf.Count)
+            return (int)(rank - LeafStart);
+        var rest = rank;
+        for (var height = Height; height > 0; height--)
+        {
+            var (page, child) = (_steps[height].Page, 0);
+            for (; child < page.Count - 1 && page.ElementsAt(child) is var elements && elements <= rest; child++)
+                rest -= elements;
+            Descend(height, child);
+        }
+        (LeafStart, _isValid) = (rank - rest, true);
+        return (int)rest;
+    }
+
+    /// <summary>Finds the leaf and the index at which a key is or would be inserted.</summary>
+    public bool Seek(ReadOnlySpan<byte> key, out int index)
+    {
+        if (_isValid && Leaf.Find(key, out index) is var isFound && (isFound || (index > 0 && index < Leaf.Count)))
+            return isFound;
+        LeafStart = 0;
+        for (var height = Height; height > 0; height--)
+        {
+            var page = _steps[height].Page;
+            var child = page.Find(key, out var next) ? next : next - 1;
+            LeafStart += page.ElementsBefore(child);
+            Descend(height, child);
+        }
+        _isValid = true;
+        return Leaf.Find(key, out index);
+    }
+
+    public void Descend(int height, int child)
+    {
+        _steps[height].Child = child;
+        var (parent, page) = (_steps[height].Page, _steps[height - 1].Page);
+        if (page.Number == parent.ChildAt(child))
+            return;
+        pages.Write(page);
+        pages.ReadChild(parent, child, page);
+    }
+
+    /// <summary>Corrects the element counts along the path.</summary>
+    public void AddElements(long change, int fromHeight = 1)
+    {
+        for (var height = fromHeight; height <= Height; height++)
+            _steps[height].Page.AddElements(_steps[height].Child, change);
+    }
+
+    /// <summary>Writes the changed pages below the root.</summary>
+    public void Flush()
+    {
+        for (var height = 0; height < Height; height++)
+            pages.Write(_steps[height].Page);
+    }
+}

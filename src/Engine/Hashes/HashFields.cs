@@ -1,0 +1,121 @@
+using System.Buffers.Binary;
+
+namespace ShardStore.Engine;
+
+/// <summary>What is stored for a field: a varint with twice its ordinal, plus one if its expiry time follows as another
+/// varint, and then its value.</summary>
+internal readonly ref struct HashField
+{
+    public HashField(ReadOnlySpan<byte> stored)
+    {
+        var at = 0;
+        var first = Varint.Read(stored, ref at);
+        Ordinal = first >> 1;
+        ExpireAtMs = (first & 1) == 0 ? 0 : Varint.Read(stored, ref at);
+        Value = stored[at..];
+    }
+
+    /// <summary>The number of fields that were created before this one.</summary>
+    public long Ordinal { get; }
+
+    /// <summary>0 if the field does not expire. Unit: Unix milliseconds.</summary>
+    public long ExpireAtMs { get; }
+
+    public ReadOnlySpan<byte> Value { get; }
+}
+
+/// <summary>A collection as a hash. The first tree maps each <see cref="MemberKey"/> to a <see cref="HashField"/>. The
+/// keys of the second are the expiry times (big-endian) and names of the fields that expire.</summary>
+internal readonly struct HashFields(Collection collection, KeyReader keys)
+{
+    public Collection Collection => collection;
+
+    /// <summary>The number of fields that have not expired.</summary>
+    public long Count => collection.Count - CountExpired();
+
+    private CountedTree ByExpiry => collection.Tree(1);
+
+    /// <summary>It may have expired.</summary>
+    public HashField this[long rank] => new(collection.Elements[rank].Value);
+
+    public static HashFields Open(ReadContext context, ReadOnlySpan<byte> key) =>
+        new(context.Open(key, KeyType.Hash), context.Keys);
+
+    public bool TryGet(scoped ReadOnlySpan<byte> name, out HashField field) =>
+        TryGetStored(collection.KeyOf(name), out field) && !keys.IsExpired(field.ExpireAtMs);
+
+    /// <summary>Returns true if the field is new. The value may be the field's own.</summary>
+    public bool Set(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expireAtMs = 0)
+    {
+        var key = collection.KeyOf(name);
+        var isNew = !TryGetStored(key, out var old) || keys.IsExpired(old.ExpireAtMs);
+        var ordinal = isNew ? collection.Counters[0]++ : old.Ordinal;
+        var stored = collection.ValueRoom((2 * Varint.BytesMax) + value.Length);
+        var at = 0;
+        Varint.Write(stored, ref at, (2 * ordinal) + (expireAtMs == 0 ? 0 : 1));
+        if (expireAtMs != 0)
+            Varint.Write(stored, ref at, expireAtMs);
+        value.CopyTo(stored[at..]);
+        collection.Elements.Set(key, stored[..(at + value.Length)]);
+        Reschedule(name, old.ExpireAtMs, expireAtMs);
+        return isNew;
+    }
+
+    public bool Remove(ReadOnlySpan<byte> name)
+    {
+        if (!TryGet(name, out var old))
+            return false;
+        collection.Elements.Remove(collection.KeyOf(name));
+        Reschedule(name, old.ExpireAtMs, 0);
+        return true;
+    }
+
+    public void DeleteExpired(ReadOnlySpan<byte> key, int countMax)
+    {
+        var count = Math.Min(CountExpired(), countMax);
+        for (var rank = 0; rank < count; rank++)
+            collection.Elements.Remove(collection.KeyOf(ByExpiry[rank].Key[sizeof(long)..]));
+        ByExpiry.RemoveRange(0, count);
+        UpdateDueTime();
+        collection.Save(key, "hexpired"u8);
+    }
+
+    private bool TryGetStored(scoped ReadOnlySpan<byte> key, out HashField field)
+    {
+        var isFound = collection.Elements.TryGet(key, out var stored);
+        field = isFound ? new HashField(stored) : default;
+        return isFound;
+    }
+
+    private long CountExpired()
+    {
+        if (!keys.IsExpired(collection.DueAtMs))
+            return 0;
+        ByExpiry.Find(ExpiryKey(keys.NowMs + 1, []), out var count);
+        // The reader must see the latest of these times, to know whether the result depends on this node's clock.
+        return keys.IsExpired(ExpiryAt(count - 1)) ? count : 0;
+    }
+
+    private void Reschedule(ReadOnlySpan<byte> name, long fromMs, long toMs)
+    {
+        if (fromMs == toMs)
+            return;
+        if (fromMs != 0)
+            ByExpiry.Remove(ExpiryKey(fromMs, name));
+        if (toMs != 0)
+            ByExpiry.Set(ExpiryKey(toMs, name), []);
+        UpdateDueTime();
+    }
+
+    private void UpdateDueTime() => collection.DueAtMs = ByExpiry.Count == 0 ? 0 : ExpiryAt(0);
+
+    private long ExpiryAt(long rank) => BinaryPrimitives.ReadInt64BigEndian(ByExpiry[rank].Key);
+
+    private ReadOnlySpan<byte> ExpiryKey(long expireAtMs, scoped ReadOnlySpan<byte> name)
+    {
+        var key = collection.KeyRoom(sizeof(long) + name.Length);
+        BinaryPrimitives.WriteInt64BigEndian(key, expireAtMs);
+        name.CopyTo(key[sizeof(long)..]);
+        return key;
+    }
+}

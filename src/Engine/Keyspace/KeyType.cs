@@ -1,0 +1,52 @@
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>What a key holds. The values are stored, as the tag of the key's record.</summary>
+public enum KeyType : byte
+{
+    String = 0,
+    Hash = 1,
+    Set = 2,
+    List = 3,
+    SortedSet = 4,
+    Stream = 5,
+}
+
+public static class KeyTypes
+{
+    public static KeyType Of(ulong sequence) => (KeyType)RecordTag.Of(sequence);
+
+    /// <summary>The size of a value including its pages, from the key's record.</summary>
+    public static long ValueBytes(ulong sequence, ReadOnlySpan<byte> stored) =>
+        stored.Length + (Of(sequence) == KeyType.String ? 0 : Collection.PageBytesOf(stored));
+
+    extension(RecordBuffer record)
+    {
+        public KeyType Type => Of(record.Sequence);
+    }
+
+    extension(KeyType type)
+    {
+        /// <summary>As TYPE returns it.</summary>
+        public string Name => type switch
+        {
+            KeyType.Hash => "hash",
+            KeyType.Set => "set",
+            KeyType.List => "list",
+            KeyType.SortedSet => "zset",
+            KeyType.Stream => "stream",
+            _ => "string",
+        };
+
+        internal KeyEventKinds EventKind => type switch
+        {
+            KeyType.Hash => KeyEventKinds.Hash,
+            KeyType.Set => KeyEventKinds.Set,
+            KeyType.List => KeyEventKinds.List,
+            KeyType.SortedSet => KeyEventKinds.SortedSet,
+            KeyType.Stream => KeyEventKinds.Stream,
+            _ => KeyEventKinds.String,
+        };
+    }
+}

@@ -1,0 +1,32 @@
+namespace ShardStore.Engine;
+
+/// <summary>Limits the work of a command on an event loop, since the arguments do not show how long a command on a
+/// collection takes. It decides only on which thread a command runs, never its result. One unit is about the work of
+/// reading one byte of a page.</summary>
+public sealed class WorkBudget
+{
+    /// <summary>The cost of visiting an element.</summary>
+    public const int Element = 32;
+
+    /// <summary>About a millisecond.</summary>
+    private const long PerCommand = 512 << 10;
+
+    private long _left;
+
+    public bool IsLimited { get; private set; }
+
+    /// <summary>Starts a new budget, or lifts the limit.</summary>
+    public void Reset(bool isLimited) => (IsLimited, _left) = (isLimited, PerCommand);
+
+    public void Charge(long work)
+    {
+        if ((_left -= work) < 0 && IsLimited)
+            Exceed();
+    }
+
+    internal static void Exceed() => throw new BudgetExceededException();
+}
+
+/// <summary>The command takes too long for an event loop, or needs the disk. Whoever limited the budget discards the
+/// command's effects and runs it again in the background.</summary>
+public sealed class BudgetExceededException : Exception;

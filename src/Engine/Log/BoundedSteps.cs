@@ -1,0 +1,61 @@
+namespace ShardStore.Engine;
+
+/// <summary>One command or expired record of a log entry.</summary>
+internal interface IEntryStep
+{
+    /// <summary>Its duration depends on the stored data.</summary>
+    bool MayTakeLong { get; }
+
+    void Run(ShardContext context);
+}
+
+/// <summary>Runs the steps of an entry on an event loop. A step that may take long runs on the write buffer, within a
+/// <see cref="WorkBudget"/>. If it exceeds that, it is rolled back, and the next attempt, which the caller makes in the
+/// background, has no limit. Consecutive steps share the buffer, so a page that they all change is stored once.
+/// </summary>
+internal sealed class BoundedSteps(ShardContext context)
+{
+    private const int BufferedBytesMax = 48 << 10;
+
+    private DeferredEvents? _deferred;
+    private bool _wasExceeded;
+
+    /// <summary>Returns false if the step had no effect and must be repeated.</summary>
+    public bool TryRun<TStep>(scoped in TStep step, bool isOnLoop) where TStep : IEntryStep, allows ref struct
+    {
+        var isLimited = isOnLoop && !_wasExceeded && step.MayTakeLong;
+        if (!isLimited || context.Keys.Buffer.PendingBytes > BufferedBytesMax)
+            context.Keys.Buffer.Commit();
+        if (!isLimited)
+            step.Run(context);
+        _wasExceeded = isLimited && !TryRunLimited(step);
+        return !_wasExceeded;
+    }
+
+    private bool TryRunLimited<TStep>(scoped in TStep step) where TStep : IEntryStep, allows ref struct
+    {
+        var keys = context.Keys;
+        var (events, savepoint) = (keys.Events, keys.Buffer.Begin());
+        if (events is not null)
+            keys.Events = _deferred?.Target == events ? _deferred : _deferred = new DeferredEvents(events);
+        keys.Budget.Reset(isLimited: true);
+        try
+        {
+            step.Run(context);
+            _deferred?.Deliver();
+            return true;
+        }
+        catch (BudgetExceededException)
+        {
+            keys.Buffer.RollBack(savepoint);
+            _deferred?.Discard();
+            context.EndCommand();
+            return false;
+        }
+        finally
+        {
+            keys.Budget.Reset(isLimited: false);
+            keys.Events = events;
+        }
+    }
+}

@@ -1,0 +1,43 @@
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>Handles one record of an expiry entry, if it has really expired. A key or a session is deleted. The other
+/// records stand for the pages of a deleted collection or the expired fields of a hash, some of which are deleted.
+/// </summary>
+internal readonly ref struct ExpiryStep(KeySpace space, ReadOnlySpan<byte> key, int recordsOfEntry) : IEntryStep
+{
+    private const int DeletionsPerEntry = 256;
+    private const int DeletionsMin = 8;
+
+    private readonly ReadOnlySpan<byte> _key = key;
+
+    public bool MayTakeLong => IsIncremental(space);
+
+    public static bool IsIncremental(KeySpace space) => space is KeySpace.Page or KeySpace.Deadline;
+
+    public void Run(ShardContext context)
+    {
+        var keys = context.Keys;
+        if (!keys.Buffer.TryRead(space, _key, keys.Record) || !keys.IsExpired(keys.Record.ExpireAtMs))
+            return;
+        var deletionsMax = Math.Max(DeletionsMin, DeletionsPerEntry / recordsOfEntry);
+        switch (space)
+        {
+            case KeySpace.User:
+                keys.DeleteLastRead(_key);
+                keys.Events?.NotifyExpired(_key);
+                break;
+            case KeySpace.Page:
+                PageReclaimer.Step(keys, _key, keys.Record.Value, deletionsMax);
+                break;
+            case KeySpace.Deadline when keys.TryRead(_key):
+                new HashFields(context.OpenLastRead(_key), keys).DeleteExpired(_key, deletionsMax);
+                context.EndCommand();
+                break;
+            default:
+                keys.DeleteRecord(space, _key);
+                break;
+        }
+    }
+}

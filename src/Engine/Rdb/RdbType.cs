@@ -1,0 +1,23 @@
+namespace ShardStore.Engine;
+
+/// <summary>The encodings of values in the RDB format, with Redis's numbers.</summary>
+internal enum RdbType : byte
+{
+    String = 0,
+    List = 1,
+    Set = 2,
+    SortedSetAsText = 3,
+    Hash = 4,
+    SortedSet = 5,
+    ListZiplist = 10,
+    SetIntset = 11,
+    SortedSetZiplist = 12,
+    HashZiplist = 13,
+    ListOfZiplists = 14,
+    HashListpack = 16,
+    SortedSetListpack = 17,
+    ListOfListpacks = 18,
+    SetListpack = 20,
+    ExpiringHash = 24,
+    ExpiringHashListpack = 25,
+}

@@ -1,0 +1,129 @@
+using ShardStore.Resp;
+
+namespace ShardStore.Engine;
+
+internal enum SetOperation
+{
+    Union,
+    Intersection,
+    Difference,
+}
+
+/// <summary>Enumerates the union, intersection or difference of sets or sorted sets in the order of their
+/// <see cref="MemberKey"/>s. It holds one path of each input in memory, and nothing of the result.</summary>
+internal sealed class SetAlgebra
+{
+    private readonly SetOperation _operation;
+    private readonly Input[] _given;
+    private readonly Input[] _inputs;
+
+    // For a union, the inputs by their next key. The one that has supplied the current key is taken out.
+    private readonly PriorityQueue<int, int> _queue;
+    private int _current;
+
+    public SetAlgebra(ReadContext context, ArgumentList keys, SetOperation operation, bool allowsSorted = false)
+    {
+        (_operation, _given) = (operation, new Input[keys.Count]);
+        for (var i = 0; i < keys.Count; i++)
+        {
+            context.Hold(TreePage.BytesMax);
+            var set = context.Open(keys[i], KeyType.Set, allowsSorted ? KeyType.SortedSet : KeyType.Set);
+            _given[i] = new Input(set.Elements);
+        }
+        // The smallest set drives an intersection. Redis also adds scores in this order, which affects the rounding.
+        _inputs = operation == SetOperation.Difference ? _given : [.. _given.OrderBy(static input => input.Tree.Count)];
+        _queue = new(Comparer<int>.Create((left, right) =>
+            _inputs[left].Key.SequenceCompareTo(_inputs[right].Key) is var order and not 0 ? order : left - right));
+        for (var i = 1; i < _inputs.Length && operation == SetOperation.Union; i++)
+            Advance(i);
+    }
+
+    /// <summary>Combines the weighted scores of a member. The members of a plain set have the score 1.</summary>
+    public Func<double, double, double> Aggregate { get; set; } = Sum;
+
+    public ReadOnlySpan<byte> Key => _inputs[_current].Key;
+    public ReadOnlySpan<byte> Member => Key[MemberKey.HashBytes..];
+    public double CombinedScore { get; private set; }
+
+    public static double Sum(double left, double right) => ZeroIfNaN(left + right);
+
+    /// <summary>Parses the LIMIT option of SINTERCARD and ZINTERCARD.</summary>
+    public static long ParseLimit(ArgumentList options)
+    {
+        long limit = 0;
+        for (var i = 0; i < options.Count; i += 2)
+        {
+            CommandException.ThrowIf(i + 1 == options.Count || !Token.Is(options[i], "LIMIT"u8));
+            limit = Token.Integer(options[i + 1], min: 0, "ERR LIMIT can't be negative");
+        }
+        return limit == 0 ? long.MaxValue : limit;
+    }
+
+    public void SetWeight(int input, double weight) => _given[input].Weight = weight;
+
+    public long Count(long limit)
+    {
+        long count = 0;
+        while (count < limit && MoveNext())
+            count++;
+        return count;
+    }
+
+    public bool MoveNext()
+    {
+        if (_operation == SetOperation.Union)
+            return NextOfUnion();
+        while (++_inputs[0].Rank < _inputs[0].Tree.Count)
+        {
+            if (PassesOtherInputs())
+                return true;
+        }
+        return false;
+    }
+
+    private static double ZeroIfNaN(double score) => double.IsNaN(score) ? 0 : score;
+
+    private bool PassesOtherInputs()
+    {
+        CombinedScore = ZeroIfNaN(_inputs[0].WeightedScore);
+        foreach (var other in _inputs.AsSpan(1))
+        {
+            var isFound = other.Tree.Find(Key, out other.Rank);
+            if (isFound != (_operation == SetOperation.Intersection))
+                return false;
+            if (isFound)
+                CombinedScore = Aggregate(CombinedScore, other.WeightedScore);
+        }
+        return true;
+    }
+
+    private bool NextOfUnion()
+    {
+        Advance(_current);
+        if (!_queue.TryDequeue(out _current, out _))
+            return false;
+        CombinedScore = ZeroIfNaN(_inputs[_current].WeightedScore);
+        while (_queue.TryPeek(out var next, out _) && _inputs[next].Key.SequenceEqual(Key))
+        {
+            CombinedScore = Aggregate(CombinedScore, ZeroIfNaN(_inputs[next].WeightedScore));
+            Advance(_queue.Dequeue());
+        }
+        return true;
+    }
+
+    private void Advance(int input)
+    {
+        if (++_inputs[input].Rank < _inputs[input].Tree.Count)
+            _queue.Enqueue(input, input);
+    }
+
+    private sealed class Input(CountedTree tree)
+    {
+        public long Rank = -1;
+
+        public CountedTree Tree => tree;
+        public double Weight { get; set; } = 1;
+        public ReadOnlySpan<byte> Key => tree[Rank].Key;
+        public double WeightedScore => Weight * (tree[Rank].Value is { Length: > 0 } score ? Score.Decode(score) : 1);
+    }
+}

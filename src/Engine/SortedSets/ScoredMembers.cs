@@ -1,0 +1,67 @@
+using System.Buffers.Binary;
+
+namespace ShardStore.Engine;
+
+/// <summary>A collection as a sorted set. The first tree maps each <see cref="MemberKey"/> to its score. The keys of
+/// the second are the scores followed by their members, so its ranks are those of the sorted set.</summary>
+internal readonly struct ScoredMembers(Collection collection)
+{
+    public Collection Collection => collection;
+    public long Count => collection.Count;
+
+    private CountedTree ByScore => collection.Tree(1);
+
+    public static ScoredMembers Open(ReadContext context, ReadOnlySpan<byte> key) =>
+        new(context.Open(key, KeyType.SortedSet));
+
+    public ReadOnlySpan<byte> MemberAt(long rank) => ByScore[rank].Key[Score.Bytes..];
+
+    public double ScoreAt(long rank) => Score.Decode(ByScore[rank].Key);
+
+    public double? ScoreOf(ReadOnlySpan<byte> member) =>
+        collection.Elements.TryGet(collection.KeyOf(member), out var stored) ? Score.Decode(stored) : null;
+
+    /// <summary>Returns -1 if there is no such member.</summary>
+    public long RankOf(ReadOnlySpan<byte> member) =>
+        ScoreOf(member) is { } score ? CountBelow(score, member, orEqual: false) : -1;
+
+    public long CountBelow(double score, bool orEqual)
+    {
+        ByScore.Find(ScoreKey(Score.OrderOf(score) + (orEqual ? 1UL : 0), []), out var rank);
+        return rank;
+    }
+
+    public long CountBelow(double score, ReadOnlySpan<byte> member, bool orEqual) =>
+        ByScore.Find(ScoreKey(Score.OrderOf(score), member), out var rank) && orEqual ? rank + 1 : rank;
+
+    /// <summary>Sets a member's score. <paramref name="old"/> is its current one, or null if it is new.</summary>
+    public void Set(ReadOnlySpan<byte> member, double score, double? old = null)
+    {
+        if (old is not null)
+            ByScore.Remove(ScoreKey(Score.OrderOf(old.Value), member));
+        var key = ScoreKey(Score.OrderOf(score), member);
+        ByScore.Set(key, []);
+        collection.Elements.Set(collection.KeyOf(member), key[..Score.Bytes]);
+    }
+
+    public bool Remove(ReadOnlySpan<byte> member) => ScoreOf(member) is { } score
+        && collection.Elements.Remove(collection.KeyOf(member))
+        && ByScore.Remove(ScoreKey(Score.OrderOf(score), member));
+
+    public void Remove(RankRange range)
+    {
+        if (range.Count == Count)
+            collection.Elements.RemoveRange(0, Count);
+        for (long i = 0; i < range.Count && Count > 0; i++)
+            collection.Elements.Remove(collection.KeyOf(MemberAt(range[i])));
+        ByScore.RemoveRange(range.Start, range.Count);
+    }
+
+    private ReadOnlySpan<byte> ScoreKey(ulong order, scoped ReadOnlySpan<byte> member)
+    {
+        var key = collection.ValueRoom(Score.Bytes + member.Length);
+        BinaryPrimitives.WriteUInt64BigEndian(key, order);
+        member.CopyTo(key[Score.Bytes..]);
+        return key;
+    }
+}

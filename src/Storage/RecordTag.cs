@@ -1,0 +1,15 @@
+namespace ShardStore.Storage;
+
+/// <summary>The highest byte of a record's sequence is a tag, which says how to interpret the value. The other bytes are
+/// the version. Checksums, content hashes and copies therefore cover the tag, and a record with tag 0 is the same as in
+/// the releases that had no tags.</summary>
+public static class RecordTag
+{
+    private const int Shift = 56;
+
+    public static byte Of(ulong sequence) => (byte)(sequence >> Shift);
+
+    public static ulong VersionOf(ulong sequence) => sequence & ((1UL << Shift) - 1);
+
+    public static ulong Add(byte tag, ulong version) => ((ulong)tag << Shift) | version;
+}
