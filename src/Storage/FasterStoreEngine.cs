@@ -73,7 +73,7 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
             return;
         Directory.Move(directory, doomed);
         LibC.SyncDirectory(DurableFile.ParentOf(directory));
-        Directory.Delete(doomed, recursive: true);
+        DiskFileSystem.UnlinkAll(doomed);
     }
 
     public ISnapshotReceiver Receive(string directory)

@@ -50,6 +50,15 @@ internal sealed class CheckpointRun
     private async Task<CheckpointManifest> Complete(CheckpointManifest draft)
     {
         byte[] metadata = await Log.CompleteCheckpoint(draft.Token).ConfigureAwait(false);
+        // This can block for seconds, and the thread pool of a small node has no thread to spare.
+        return await Task.Factory.StartNew(
+            () => MakeDurable(draft, metadata), CancellationToken.None, TaskCreationOptions.LongRunning,
+            TaskScheduler.Default).ConfigureAwait(false);
+    }
+
+    private CheckpointManifest MakeDurable(CheckpointManifest draft, byte[] metadata)
+    {
+        Log.Device.Sync();
         CheckpointManifest? sameLog = _before?.Generation == draft.Generation ? _before : null;
         CheckpointManifest manifest = draft with
         {

@@ -40,13 +40,13 @@ internal static class StoreFiles
                 || (Path.GetFileName(path).StartsWith(ManifestPrefix, StringComparison.Ordinal)
                     && string.CompareOrdinal(path, keptManifest) < 0);
             if (outdated)
-                File.Delete(path);
+                DiskFileSystem.Unlink(path);
         }
         foreach (string path in Directory.GetDirectories(directory, GenerationPrefix + "*"))
         {
             ulong generation = NumberIn(path, GenerationPrefix);
             if (generation != newest?.Generation && (current is null || generation < current))
-                Directory.Delete(path, recursive: true);
+                DiskFileSystem.UnlinkAll(path);
         }
     }
 

@@ -21,13 +21,18 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
 
     /// <summary>No record is longer: it holds at most one key and one part of a value.</summary>
     private const int CachedBytesMax = 128 << 10;
+
+    /// <summary>Beyond this many unsynced bytes, each page goes to the disk at once. The kernel would otherwise write
+    /// them back in one burst, ahead of the Raft log.</summary>
+    private const long UnsyncedBytesMax = 64L << 20;
+    private readonly PageWriteQueue _writes = new();
     private readonly ConcurrentDictionary<int, SafeFileHandle> _segments = new();
     private readonly ConcurrentDictionary<int, bool> _dirty = new();
     private readonly Lock _creating = new();
     private IOException? _failure;
     private volatile bool _directoryDirty = true;
     private bool _disposed;
-    private int _writesInFlight;
+    private long _unsyncedBytes;
     private ReadCache? _cache;
     private long _cacheKey;
     private Func<long> _head = () => 0;
@@ -54,22 +59,15 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
     public override void WriteAsync(nint sourceAddress, int segmentId, ulong destinationAddress,
         uint numBytesToWrite, DeviceIOCompletionCallback callback, object context)
     {
-        Interlocked.Increment(ref _writesInFlight);
-        ThreadPool.UnsafeQueueUserWorkItem(_ =>
+        _writes.Add(() =>
         {
             uint error = TryWrite(sourceAddress, segmentId, (long)destinationAddress, (int)numBytesToWrite) ? 0u : 1u;
             callback(error, numBytesToWrite, context);
-            Interlocked.Decrement(ref _writesInFlight);
-        }, null);
+        });
     }
 
     /// <summary>Waits for the writes under way: they read FASTER's memory, which must not go before them.</summary>
-    public void Drain()
-    {
-        SpinWait wait = default;
-        while (Volatile.Read(ref _writesInFlight) != 0)
-            wait.SpinOnce();
-    }
+    public void Drain() => _writes.WaitUntilEmpty();
 
     /// <summary>Reads at once: the caller, the store's own thread, waits for the record anyway. A reader does so a
     /// little later; and the page that the owner's scan waits for is not its business, though FASTER may ask on its
@@ -114,6 +112,7 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
     public void Sync()
     {
         ThrowIfFailed();
+        Volatile.Write(ref _unsyncedBytes, 0);
         try
         {
             foreach (int segment in _dirty.Keys)
@@ -172,11 +171,17 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
         }
     }
 
-    /// <summary>Frees the disk space of a segment's bytes below an address. They read as zeros afterwards.</summary>
+    /// <summary>Frees the disk space of a segment's bytes below an address, in the background.</summary>
     public void PunchBelow(long address)
     {
-        if (address % SegmentSize != 0)
-            LibC.PunchHole(Open((int)(address / SegmentSize)), address % SegmentSize);
+        long length = address % SegmentSize;
+        if (length == 0 || LibC.TryOpenForWriting(PathOf(directory, (int)(address / SegmentSize))) is not { } file)
+            return;
+        Reclaimer.Queue(() =>
+        {
+            using (file)
+                LibC.PunchHole(file, length);
+        });
     }
 
     public override void Dispose()
@@ -234,6 +239,8 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
         {
             RandomAccess.Write(Open(segment), new ReadOnlySpan<byte>((void*)source, length), offset);
             _dirty[segment] = true;
+            if (Interlocked.Add(ref _unsyncedBytes, length) > UnsyncedBytesMax)
+                LibC.WriteBack(PathOf(directory, segment), offset, length);
             return true;
         }
         catch (Exception failure)

@@ -104,8 +104,11 @@ internal sealed class LogPages
     public void LeavePool() => FasterInternals.Set(_allocator, PoolField, _ownPool);
 
     /// <summary>Called once nothing reads or writes the pages. It would take too long for an event loop.</summary>
-    public void ReleaseAll() =>
-        ThreadPool.QueueUserWorkItem(static all => Array.ForEach(all, LibC.GiveBack), Arrays, preferLocal: false);
+    public void ReleaseAll()
+    {
+        byte[][] arrays = Arrays;
+        Reclaimer.Queue(() => Array.ForEach(arrays, LibC.GiveBack));
+    }
 
     private static object NewPool(int pageBytes, Type pool)
     {

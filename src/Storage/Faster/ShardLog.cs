@@ -227,11 +227,10 @@ internal sealed class ShardLog : IDisposable
         return token;
     }
 
-    /// <summary>Waits in the background until everything is written, then makes it durable.</summary>
+    /// <summary>Waits in the background until everything is written. It is not durable yet.</summary>
     public async Task<byte[]> CompleteCheckpoint(Guid token)
     {
         await _faster.CompleteCheckpointAsync().ConfigureAwait(false);
-        _device.Sync();
         return _tokens.Take(token)
             ?? throw new IOException($"{Directory}: FASTER ended checkpoint {token} without its metadata");
     }

@@ -42,7 +42,16 @@ public sealed class DiskFileSystem : IFileSystem
     {
         var handle = LibC.TryOpenForReading(path);
         File.Delete(path);
-        ThreadPool.QueueUserWorkItem(static handle => handle?.Dispose(), handle, preferLocal: false);
+        if (handle is not null)
+            Reclaimer.Queue(handle.Dispose);
+    }
+
+    /// <summary>The same for a directory and everything in it.</summary>
+    internal static void UnlinkAll(string directory)
+    {
+        foreach (var path in Directory.GetFiles(directory, "*", SearchOption.AllDirectories))
+            Unlink(path);
+        Directory.Delete(directory, recursive: true);
     }
 
     public void CreateDirectory(string path) => Directory.CreateDirectory(path);

@@ -50,6 +50,15 @@ internal static partial class LibC
         SyncFile(handle, path);
     }
 
+    /// <summary>Writes a part of a file from the cache to the disk, without making it durable. The kernel reports a
+    /// write error once to each descriptor, so this uses its own and leaves the error to the writer's sync.</summary>
+    public static void WriteBack(string path, long offset, long length)
+    {
+        using var handle = TryOpenForWriting(path);
+        if (handle is not null)
+            _ = SyncFileRange(handle, offset, length, WriteRangeAndWait);
+    }
+
     /// <summary>Makes a directory's entries durable: files created, renamed and deleted in it.</summary>
     /// <exception cref="FatalStorageException">The sync failed.</exception>
     public static void SyncDirectory(string path)
@@ -81,6 +90,8 @@ internal static partial class LibC
     public static SafeFileHandle? TryOpenDirect(string path) => TryOpen(path, WriteOnly | s_direct);
 
     public static SafeFileHandle? TryOpenForReading(string path) => TryOpen(path, ReadOnly);
+
+    public static SafeFileHandle? TryOpenForWriting(string path) => TryOpen(path, WriteOnly);
 
     /// <summary>Reserves space without a failed sync's consequences: nothing was promised yet.</summary>
     public static void Preallocate(SafeFileHandle handle, string path, long length)

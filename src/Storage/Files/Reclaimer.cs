@@ -1,0 +1,47 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+
+namespace ShardStore.Storage.Files;
+
+/// <summary>Returns disk blocks and memory to the operating system on a thread of its own. Freeing a file can occupy
+/// the disk for milliseconds, so the thread rests after each one and lets the syncs of the Raft log through.</summary>
+internal static class Reclaimer
+{
+    /// <summary>Most items hold a file descriptor. Beyond this many, the caller does the work itself.</summary>
+    private const int QueuedMax = 512;
+    private const int RestMsMax = 20;
+    private static readonly BlockingCollection<Action> s_queue = Start();
+
+    /// <summary>The work must not throw.</summary>
+    public static void Queue(Action work)
+    {
+        if (!s_queue.TryAdd(work))
+            work();
+    }
+
+    private static BlockingCollection<Action> Start()
+    {
+        BlockingCollection<Action> queue = new(QueuedMax);
+        new Thread(() => Run(queue)) { Name = "reclaimer", IsBackground = true }.UnsafeStart();
+        return queue;
+    }
+
+    private static void Run(BlockingCollection<Action> queue)
+    {
+        while (true)
+        {
+            var tookMs = RunNext(queue);
+            if (queue.Count < QueuedMax / 2)
+                Thread.Sleep(Math.Min(tookMs, RestMsMax));
+        }
+    }
+
+    /// <summary>A method of its own, so that the waiting thread does not keep the last item's memory alive.</summary>
+    private static int RunNext(BlockingCollection<Action> queue)
+    {
+        var work = queue.Take();
+        var started = Stopwatch.GetTimestamp();
+        work();
+        return (int)Stopwatch.GetElapsedTime(started).TotalMilliseconds;
+    }
+}
