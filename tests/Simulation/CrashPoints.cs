@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
 
 namespace ShardStore.Simulation;
@@ -11,6 +12,7 @@ public sealed class CrashPoints
     private readonly SortedDictionary<string, int> _existing = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, int> _tried = new(StringComparer.Ordinal);
     private readonly List<(DiskCut Cut, string Kind)> _points = [];
+    private readonly HashSet<string> _stages = [];
     private readonly bool _withReshards;
 
     private CrashPoints(int seed, bool withReshards) => (Seed, _withReshards) = (seed, withReshards);
@@ -22,6 +24,9 @@ public sealed class CrashPoints
     /// <summary>The same for a run that splits and merges shards.</summary>
     private static readonly string[] NeededOfReshards = ["splits done", "merges done"];
 
+    /// <summary>A split has three stages, and a merge has a fourth in which its shards move to the same nodes.
+    /// </summary>
+    private const int ReshardStages = 7;
     private const int SeedsMax = 200;
     private const long ScriptMicros = 2_500_000;
 
@@ -48,7 +53,8 @@ public sealed class CrashPoints
             var script = Simulator.Run(found.PlanOf(null) with { OnDiskOperation = found.Note });
             if (script.Failure is not null)
                 found.Failures.Add(script.Report);
-            if (script.Failure is not null || needed.All(name => script.Counters[name] > 0))
+            var hasAllStages = !withReshards || found._stages.Count == ReshardStages;
+            if (script.Failure is not null || (hasAllStages && needed.All(name => script.Counters[name] > 0)))
                 return found;
         }
         throw new InvalidOperationException(
@@ -90,12 +96,17 @@ public sealed class CrashPoints
 
     private static bool HasDied(string counted) => counted.StartsWith("died in", StringComparison.Ordinal);
 
-    private void Note(int node, int number, string operation)
+    private void Note(SimulatedNode node, int number, string operation)
     {
+        if (node.Core?.Meta.State.Reshards.Active is { } reshard)
+        {
+            _stages.Add($"{reshard.Kind} {reshard.Stage}");
+            operation = $"{reshard.Kind} {reshard.Stage}: {operation}";
+        }
         foreach (var moment in Moments)
         {
             var kind = $"{operation}, {moment.ToString().ToLowerInvariant()}";
-            _points.Add((new DiskCut(node, number, moment), kind));
+            _points.Add((new DiskCut(node.Number, number, moment), kind));
             _existing[kind] = _existing.GetValueOrDefault(kind) + 1;
         }
     }

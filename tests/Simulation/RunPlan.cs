@@ -17,7 +17,7 @@ public sealed record RunPlan(int Seed)
     public DiskCut? Cut { get; init; }
 
     /// <summary>Called for each disk operation of each node: node, number, what it was.</summary>
-    public Action<int, int, string>? OnDiskOperation { get; init; }
+    public Action<Nodes.SimulatedNode, int, string>? OnDiskOperation { get; init; }
 
     public TextWriter? Echo { get; init; }
 }

@@ -52,7 +52,7 @@ public sealed class Simulator
         var checker = new StateChecker(_cluster) { Rivals = _probe.OnRivals };
         foreach (var node in _cluster.Nodes)
         {
-            Watch(node.Number, node.Disk, plan);
+            WatchDisk(node, plan);
             node.Started = started => OnStarted(started, checker);
             node.Turned = (turned, host) =>
             {
@@ -97,11 +97,12 @@ public sealed class Simulator
         };
     }
 
-    private static void Watch(int node, SimulatedDisk disk, RunPlan plan)
+    private static void WatchDisk(SimulatedNode node, RunPlan plan)
     {
+        var disk = node.Disk;
         if (plan.OnDiskOperation is { } listener)
             disk.OnOperation = (number, operation) => listener(node, number, operation);
-        if (plan.Cut is not { } cut || cut.Node != node)
+        if (plan.Cut is not { } cut || cut.Node != node.Number)
             return;
         disk.Moment = cut.Moment;
         disk.CutAfter(cut.Operation);

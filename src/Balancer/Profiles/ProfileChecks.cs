@@ -36,6 +36,9 @@ public static class ProfileChecks
         ProfileConflicts.Check(profiles);
     }
 
+    /// <summary>Whether two valid profiles share a shard and cannot both apply to it.</summary>
+    public static bool Contradict(UsageProfile one, UsageProfile other) => ProfileConflicts.Contradict(one, other);
+
     private static void CheckProfile(string path, UsageProfile profile)
     {
         CheckWhose(path, profile);

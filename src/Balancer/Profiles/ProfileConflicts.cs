@@ -47,6 +47,20 @@ internal static class ProfileConflicts
         }
     }
 
+    public static bool Contradict(UsageProfile one, UsageProfile other)
+    {
+        try
+        {
+            if (Share(one, other))
+                Check([one, other]);
+            return false;
+        }
+        catch (PolicyException)
+        {
+            return true;
+        }
+    }
+
     private static UsageSpan[] Spans(UsageTimes? times, double from, double to)
         => times is null ? [] : [.. times.Between(from, to)];
 

@@ -5,17 +5,18 @@ using ShardStore.Node.Metadata;
 namespace ShardStore.Node.Balancing;
 
 /// <summary>The effective policy, and the usage profiles of each shard. Comparing profiles is slow, so this is
-/// recomputed only when the document or the map changes. Not thread-safe.</summary>
+/// recomputed only when the document or the slot ranges change. Not thread-safe.</summary>
 internal sealed class PolicyInForce
 {
-    private (string? Json, long Version, long Epoch, BalancingPolicy Default, bool Splits)? _read;
+    private (string? Json, long Version, (int, int) Shards, BalancingPolicy Default, bool Splits)? _read;
     private Dictionary<int, KnownUsage> _usages = [];
 
     public BalancingPolicy Policy { get; private set; } = BalancingPolicy.Default;
 
     public void Read(MetaView view, BalancingPolicy byDefault)
     {
-        var now = (view.Policy?.Json, view.Policy?.Version ?? 0, view.Map.Epoch, byDefault, view.SplitsByDefault);
+        var shards = (view.Map.Shards.Length, view.Map.Retired.Count);
+        var now = (view.Policy?.Json, view.Policy?.Version ?? 0, shards, byDefault, view.SplitsByDefault);
         if (_read == now)
             return;
         Policy = view.Policy is { } set ? PolicyDocument.Parse(set.Json) with { Version = set.Version } : byDefault;

@@ -10,13 +10,12 @@ namespace ShardStore.Node.Balancing;
 internal static class ProfileShards
 {
     /// <summary>The profiles with the shard of its slot in place of every tag, and with the successors of
-    /// every retired shard.</summary>
-    public static ImmutableArray<UsageProfile> Resolve(ImmutableArray<UsageProfile> profiles, ShardMap map) =>
-    [
-        .. profiles.Select(profile => profile.Tag is { } tag
-            ? profile with { Tag = null, Shards = [.. ShardsOf(tag, map)] }
-            : profile with { Shards = SuccessorsOf(profile.Shards, map) }),
-    ];
+    /// every retired shard. Where a merge has made profiles contradict each other, the first one applies.</summary>
+    public static ImmutableArray<UsageProfile> Resolve(ImmutableArray<UsageProfile> profiles, ShardMap map)
+    {
+        var resolved = OnShardsOf(profiles, map);
+        return map.Retired.IsEmpty ? resolved : WithoutContradictions(resolved);
+    }
 
     /// <summary>Replaces each retired shard by those that hold its slots now.</summary>
     public static ImmutableArray<int> SuccessorsOf(ImmutableArray<int> shards, ShardMap map) =>
@@ -40,7 +39,37 @@ internal static class ProfileShards
             }
         }
         if (!map.Shards.IsEmpty)
-            ProfileChecks.Check(Resolve(profiles, map));
+            ProfileChecks.Check(OnShardsOf(profiles, map.Retired.IsEmpty ? map : WithoutMerges(map)));
+    }
+
+    private static ImmutableArray<UsageProfile> OnShardsOf(ImmutableArray<UsageProfile> profiles, ShardMap map) =>
+    [
+        .. profiles.Select(profile => profile.Tag is { } tag
+            ? profile with { Tag = null, Shards = [.. ShardsOf(tag, map)] }
+            : profile with { Shards = SuccessorsOf(profile.Shards, map) }),
+    ];
+
+    /// <summary>A map that is cut wherever a shard has ever begun. A policy that is valid on it stays valid.</summary>
+    private static ShardMap WithoutMerges(ShardMap map)
+    {
+        var ranges = map.Retired.SetItems(map.Shards.Select(shard => KeyValuePair.Create(shard.Id, shard.Range)));
+        int[] edges = [.. ranges.Values.Select(range => range.FirstSlot).Distinct().Order(), ShardMap.SlotCount];
+        var firstId = ranges.Keys.Max() + 1;
+        var pieces = edges[..^1].Select((first, i) => new ShardEntry(firstId + i, first, edges[i + 1] - 1, [], 0, 0));
+        return new ShardMap(map.Epoch, map.ClusterId, [], [.. pieces]) { Retired = ranges };
+    }
+
+    private static ImmutableArray<UsageProfile> WithoutContradictions(ImmutableArray<UsageProfile> profiles)
+    {
+        List<UsageProfile> kept = [];
+        foreach (var profile in profiles)
+        {
+            var taken = kept.Where(earlier => ProfileChecks.Contradict(earlier, profile))
+                .SelectMany(earlier => earlier.Shards);
+            if (profile.Shards.Except(taken).ToImmutableArray() is [_, ..] shards)
+                kept.Add(profile with { Shards = shards });
+        }
+        return [.. kept];
     }
 
     /// <summary>One, or none while the map does not cover the slot.</summary>

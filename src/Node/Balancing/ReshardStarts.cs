@@ -21,10 +21,16 @@ internal static class ReshardStarts
         var maySplit = isAutomatic && policy.Splits == SplitMode.Automatic && view.Reshards.Active is null
             && round.Snapshot.HasAllSizes;
         var starts = round.Decision.Reshards
-            .Where(proposal => maySplit && proposal.StartMs <= round.AtMs && IsInformed(proposal)).Take(1)
+            .Where(proposal => maySplit && proposal.StartMs <= round.AtMs && IsInformed(proposal))
+            .Where(proposal => !proposal.Shards.Any(IsCoolingDown)).Take(1)
             .Select(proposal => new StartReshard(
                 proposal.Kind, [.. proposal.Shards.Select(id => (int)id.Value)], proposal.Cuts, proposal.Explanation));
         return [.. spreads, .. starts];
+
+        // Otherwise, a copy that has failed or that an operator has cancelled would start again in the next round.
+        bool IsCoolingDown(ShardId shard) => view.Reshards.Records.Values.Any(record =>
+            record.Stage == ReshardStage.Failed && record.Shards.Contains((int)shard.Value)
+            && round.AtMs - record.EndedMs < 1000.0 * policy.Limits.CooldownSeconds);
 
         // Until the nodes have answered, the planner assumes an even load per slot and may cut in the wrong place.
         bool IsInformed(ReshardProposal proposal) => proposal.Cause != ReshardCause.Overload

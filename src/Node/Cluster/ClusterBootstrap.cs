@@ -24,9 +24,9 @@ public sealed class ClusterBootstrap(
     private long? _leadingSinceMicros;
     private long _nextMicros;
     private bool _isProposing;
-    private bool _hasBootstrapped;
 
-    /// <summary>Nobody chose the number of shards, so a cluster that this node creates may change it.</summary>
+    /// <summary>Nobody chose the number of shards, so a cluster that this node creates may change it. That can be
+    /// recorded only once all nodes have registered, so the command must have the same id after a restart.</summary>
     public bool SplitsByDefault { get; init; }
 
     /// <summary>The initial nodes that this node has no connection to, while there is no cluster yet.</summary>
@@ -40,8 +40,8 @@ public sealed class ClusterBootstrap(
     {
         if (_isProposing || nowMicros < _nextMicros)
             return;
-        if (_hasBootstrapped && SplitsByDefault && meta.State.Cluster is { SplitsByDefault: false }
-            && meta.State.Level >= CommandLevel.Release12)
+        if (SplitsByDefault && meta.State.Cluster is { SplitsByDefault: false } created
+            && created.ClusterId == command.ClusterId && meta.State.Level >= CommandLevel.Release12)
             Propose(new EnableSplits());
         else if (meta.State.Cluster is { } cluster)
             RecordReplicaCount(cluster);
@@ -94,10 +94,6 @@ public sealed class ClusterBootstrap(
     {
         _isProposing = true;
         _nextMicros = host.NowMicros + RetryMicros;
-        meta.Propose(proposal, result =>
-        {
-            _isProposing = false;
-            _hasBootstrapped |= proposal is FoundCluster && result.Ok;
-        });
+        meta.Propose(proposal, _ => _isProposing = false);
     }
 }

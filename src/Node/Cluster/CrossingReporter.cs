@@ -12,18 +12,21 @@ public sealed class CrossingReporter(IClock clock, MetaGroup meta, SlotCrossings
 {
     private const long PeriodMicros = 1_000_000;
     private long _nextMicros;
+    private bool _isProposing;
 
     public void Tick(long nowMicros)
     {
-        if (nowMicros < _nextMicros || meta.State.Level < CommandLevel.Release12)
+        // A small shard is split in less than a period, and its cuts are checked once more when the copy ends.
+        var isDue = nowMicros >= _nextMicros || meta.State.Reshards.Active is { Stage: ReshardStage.Copying };
+        if (_isProposing || !isDue || meta.State.Level < CommandLevel.Release12)
             return;
         _nextMicros = nowMicros + PeriodMicros;
         if (crossings.Take() is not [_, ..] slots || Unrecorded(slots) is not [_, ..] ranges)
             return;
-        _nextMicros = long.MaxValue;
+        _isProposing = true;
         meta.Propose(new NoteCrossings(ranges), result =>
         {
-            _nextMicros = clock.MonotonicMicros + PeriodMicros;
+            (_isProposing, _nextMicros) = (false, clock.MonotonicMicros + PeriodMicros);
             foreach (var (first, last) in result.Ok ? [] : ranges)
                 crossings.Add(first - 1, last);
         });

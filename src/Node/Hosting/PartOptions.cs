@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Numerics;
 using System.Security.Cryptography;
+using System.Text;
 using Microsoft.Extensions.Logging;
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Node.Balancing;
@@ -86,12 +87,11 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
 
     public NodeFounding Founding => new()
     {
-        // Drawn anew: the same addresses may have been another cluster before, whose backups are kept.
-        ClusterId = RandomNumberGenerator.GetHexString(ClusterIdDigits, lowercase: true),
+        ClusterId = NewClusterId(),
         NodeCount = identity.NodeCount,
         Shards = options.Shards,
         Replicas = options.Replicas,
-        SplitsByDefault = options.Demands.Shards is null && options.Shards == NodeOptions.DefaultShards,
+        SplitsByDefault = SplitsByDefault,
         SeasonMs = options.ForecastSeasonMs,
         Self = new NodeRecord(
             identity.Number, options.Id, HexId, options.Announce.Host, options.Announce.Port, options.PeerListen.Port,
@@ -154,4 +154,12 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
     private string HexId => options.Enter is null
         ? BootstrapLayout.HexIdOf(identity.ClusterId, options.Id)
         : BootstrapLayout.HexIdOf(identity.ClusterId, options.Id, identity.Number);
+
+    private bool SplitsByDefault => options.Demands.Shards is null && options.Shards == NodeOptions.DefaultShards;
+
+    /// <summary>Random, because the same addresses may have been another cluster before, whose backups are kept. By an
+    /// id that comes from its random disk id, a restarted node recognizes a cluster that it has bootstrapped.</summary>
+    private string NewClusterId() => SplitsByDefault
+        ? Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(diskId)))[..ClusterIdDigits]
+        : RandomNumberGenerator.GetHexString(ClusterIdDigits, lowercase: true);
 }

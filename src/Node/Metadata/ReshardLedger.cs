@@ -29,6 +29,7 @@ internal static class ReshardLedger
             Stage = AreAligned(state, parents) ? ReshardStage.Copying : ReshardStage.Aligning,
             StartedMs = change.NowMs,
             Reason = start.Reason,
+            IsForced = start.IsForced,
         };
         Enter(change, record);
         change.Record(EventOf(EventTypes.ReshardStarted, record, start.Reason));
@@ -47,6 +48,11 @@ internal static class ReshardLedger
             || state.ActiveMigrations.Any(migration => record.Shards.Contains(migration.Shard))))
             return MetaResult.Refused($"the shards of {name} are not on the same nodes yet");
         record = record with { Stage = advance.Next, Error = advance.Error };
+        // A copy can take minutes, during which clients may have begun to cross a cut.
+        var cuts = record.Children.Skip(1).Select(child => child.FirstSlot);
+        if (record is { Stage: ReshardStage.Sealing, IsForced: false }
+            && ReshardRules.RefuseCrossed(cuts, state.Reshards.Crossings, change.NowMs) is { } why)
+            record = record with { Stage = ReshardStage.Failed, Error = why };
         if (record.Stage == ReshardStage.Retiring)
             record = Switch(change, record, advance.Children);
         Enter(change, record.IsOver ? record with { EndedMs = change.NowMs } : record);

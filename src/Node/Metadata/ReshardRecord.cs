@@ -34,6 +34,9 @@ public sealed record ReshardRecord(
     public string Reason { get; init; } = "";
     public string Error { get; init; } = "";
 
+    /// <inheritdoc cref="StartReshard.IsForced"/>
+    public bool IsForced { get; init; }
+
     [JsonIgnore]
     public bool IsOver => Stage is ReshardStage.Done or ReshardStage.Failed;
 

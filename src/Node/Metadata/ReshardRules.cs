@@ -46,6 +46,14 @@ public static class ReshardRules
         ? $"the split of shard {record.Parents[0].Id}"
         : $"the merge of shards {record.Parents[0].Id} and {record.Parents[1].Id}";
 
+    /// <summary>Why one of the cuts would break clients' commands, or null.</summary>
+    internal static string? RefuseCrossed(IEnumerable<int> cuts, CrossedCuts crossings, long nowMs) =>
+        cuts.FirstOrDefault(cut => crossings.WasCrossed(cut, nowMs)) is > 0 and var slot
+            ? $"slot {slot}: in the last {CrossedCuts.DaysKept} days, commands have used keys on both sides of it, and "
+                + "they would fail with CROSSSLOT after the split; give those keys a common hash tag, choose another "
+                + "slot, or use --force"
+            : null;
+
     private static string? RefuseSplit(ShardRecord shard, StartReshard start, CrossedCuts crossings, long nowMs)
     {
         if (shard.FirstSlot == shard.LastSlot)
@@ -60,15 +68,9 @@ public static class ReshardRules
                 return $"slot {cut}: the cuts of shard {shard.Id} must be different slots from {shard.FirstSlot + 1} "
                     + $"to {shard.LastSlot}, in ascending order";
             }
-            if (!start.IsForced && crossings.WasCrossed(cut, nowMs))
-            {
-                return $"slot {cut}: in the last {CrossedCuts.DaysKept} days, commands have used keys on both sides of "
-                    + "it, and they would fail with CROSSSLOT after the split; give those keys a common hash tag, "
-                    + "choose another slot, or use --force";
-            }
             previous = cut;
         }
-        return null;
+        return start.IsForced ? null : RefuseCrossed(start.Cuts, crossings, nowMs);
     }
 
     private static string? RefuseMerge(ShardRecord one, ShardRecord other)

@@ -26,6 +26,10 @@ internal sealed class CopySource : IRecordMirror
 
     public bool IsBackedUp => _feeds.Exists(static feed => feed.Scan.PendingBytes > BacklogBytesMax);
 
+    /// <summary>The other parent of a merge has stopped serving, and this one is about to. Clearing the store now would
+    /// restart the copy while clients wait for it.</summary>
+    public bool MustNotRestart => _feeds.Exists(static feed => feed.WasScanned && feed.Stream.Target.IsAwaited);
+
     /// <summary>Clients get most of the time, unless they are waiting for the copy.</summary>
     private bool IsUrgent => _machine.Lifecycle.IsSealed || !_host.Snapshots.HasClients;
 
@@ -40,7 +44,10 @@ internal sealed class CopySource : IRecordMirror
 
     /// <summary>Whether a seal now would make the children wait only for a moment.</summary>
     public bool IsCaughtUp(int children) => _feeds.Count == children && _feeds.TrueForAll(
-        static feed => feed is { Scan: { IsScanned: true, PendingBytes: < SliceBytesMax }, Stream.IsClosed: false });
+        static feed => !feed.Stream.IsClosed
+            && feed.Scan is { IsScanned: true, IsOutdated: false, PendingBytes: < SliceBytesMax });
+
+    public void NoteSeal() => _feeds.ForEach(static feed => feed.Stream.Target.IsAwaited = true);
 
     public void Tick()
     {
@@ -165,6 +172,7 @@ internal sealed class CopySource : IRecordMirror
     private void Confirm()
     {
         var (lifecycle, copied) = (_machine.Lifecycle, _feeds.Sum(feed => feed.Keys));
+        NoteSeal();
         Detach();
         if (_feeds.Count == lifecycle.Successors.Length && copied != _machine.Store.KeyCount)
         {

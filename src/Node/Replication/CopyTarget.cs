@@ -10,16 +10,13 @@ namespace ShardStore.Node.Replication;
 internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
 {
     private const int OnLoopBytesMax = 64 << 10;
-
-    /// <summary>A larger batch means that the copy is falling behind, which would soon hold up the parent's writes.
-    /// </summary>
-    private const int BehindBytes = 4 << 20;
     private const long RetryMicros = 200_000;
     private (ShardRange Range, ImmutableArray<int> Parents)? _order;
     private Parent[] _parents = [];
     private CopyImport? _import;
     private bool _isDirty;
     private bool _isResetting;
+    private volatile bool _isAwaited;
     private long _retryMicros;
     private Term _proposedTerm;
 
@@ -27,6 +24,9 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
 
     /// <summary>The parents may already be sealed, so the copy must be made at any cost.</summary>
     public bool IsCommitted { get; private set; }
+
+    /// <summary>A parent has stopped serving, so its clients wait for this copy. Any thread.</summary>
+    public bool IsAwaited { get => _isAwaited; set => _isAwaited = value; }
 
     public bool LacksDiskSpace { get; private set; }
 
@@ -113,11 +113,12 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
                 _parents[stream.Place].IsScanned = isScanned;
                 acknowledge(import.KeysFrom(stream.Place));
             }
-            var isUrgent = isScanned || IsCommitted || batch.Bytes > BehindBytes;
+            // The parent's scan sets the pace. A thread of low priority would also run the garbage collections that
+            // the new pages cause, while all other threads wait for it.
             if (batch.Bytes <= OnLoopBytesMax && group.Machine.Store.IsInMemory)
                 Done(Try(Work));
             else
-                group.Applier.RunInBackground(Work, Done, atLeisure: !isUrgent);
+                group.Applier.RunInBackground(Work, Done);
         });
 
     /// <summary>The parent is sealed, and all its batches have been imported.</summary>

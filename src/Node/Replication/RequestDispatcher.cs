@@ -234,7 +234,8 @@ public sealed class RequestDispatcher(ReplicaHost host)
             DispatchElsewhere(request, shard);
             return;
         }
-        if (!host.Clock.IsSettled)
+        var wouldRestartCopy = request is { Slot: < 0, IsWrite: true } && shard.Group.CopyOut?.MustNotRestart == true;
+        if (!host.Clock.IsSettled || wouldRestartCopy)
         {
             Hold(request);
             return;

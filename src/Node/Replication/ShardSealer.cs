@@ -20,6 +20,7 @@ internal sealed class ShardSealer(ReplicaHost host, ReplicaGroup group) : IPropo
         if (IsSealing || !group.IsServing || !group.IsReadyLeader || group.Raft.IsTransferring
             || group.CopyOut?.IsCaughtUp(successors.Length) != true)
             return;
+        group.CopyOut.NoteSeal();
         _entry = ShardLifecycle.EncodeSeal(successors);
         _untilMicros = host.NowMicros + (host.Options.HoldMsMax * 1000L / 4);
     }

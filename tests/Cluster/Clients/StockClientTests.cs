@@ -8,8 +8,8 @@ namespace ShardStore.Cluster.Tests.Clients;
 [Collection(ThreeNodesCollection.Name)]
 public sealed class StockClientTests(ThreeNodes nodes, ITestOutputHelper output)
 {
-    private const string Python = "/usr/bin/python3";
-    private const string RedisPy = "/usr/lib/python3/dist-packages/redis/cluster.py";
+    internal const string Python = "/usr/bin/python3";
+    internal const string RedisPy = "/usr/lib/python3/dist-packages/redis/cluster.py";
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
     /// <summary>Longer than a request is held, a silent connection is kept and a machine may be silent.</summary>

@@ -1,4 +1,6 @@
 using ShardStore.Client;
+using ShardStore.Cluster.Tests.Clients;
+using ShardStore.Cluster.Tests.Forecasts;
 using ShardStore.Cluster.Tests.Load;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Tests.Ordering;
@@ -56,6 +58,56 @@ public sealed class SplitTests(ITestOutputHelper output)
         await using var copy = await ClusterProcess.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1 });
         await CtlAsync(copy, "restore", "--from", directory);
         await AssertFilledAsync(copy, keys: 100_000, valueBytes: 1_000);
+    }
+
+    [LongToolFact(StockClientTests.Python, StockClientTests.RedisPy, NodePackages.Npm, RedisCliLoad.Program)]
+    public async Task Stock_clients_get_no_error_from_a_split_and_a_merge()
+    {
+        await NodePackages.InstallAsync();
+        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = 6 });
+        var (place, port) = (new ClientPlace(cluster.Ports[0], Certificates: null), $"{cluster.Ports[0]}");
+        var script = Path.Combine(AppContext.BaseDirectory, "Clients", "python_cluster.py");
+        await using var python = await ScriptLoad.StartAsync(StockClientTests.Python, script, port, "py");
+        await using var ioredis = await ScriptLoad.StartAsync(NodePackages.Node, NodePackages.Script, "ioredis", port);
+        await using var node = await ScriptLoad.StartAsync(NodePackages.Node, NodePackages.Script, "node-redis", port);
+        await using var stackExchange = await StackExchangeLoad.StartAsync(place);
+
+        await CtlAsync(cluster, "split", "1", "--watch");
+        await CtlAsync(cluster, "merge", "8", "2", "--watch");
+
+        foreach (var report in await Task.WhenAll(
+            python.StopAsync(), ioredis.StopAsync(), node.StopAsync(), stackExchange.StopAsync()))
+            await report.AssertFlawlessAsync(cluster);
+    }
+
+    [LongFact]
+    public async Task The_children_inherit_history_pins_and_profiles_and_can_be_planned_with()
+    {
+        const string Policy = """
+            { "format": 1, "mode": "predictive", "pinnedShards": [1],
+              "profiles": [{ "shards": [1], "growthPercentPerDay": 5 }, { "shards": [2], "growthPercentPerDay": 9 }] }
+            """;
+        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = 3 });
+        using var api = new AdminApi(cluster.AdminPorts);
+        var history = Path.Combine(cluster.Folder, "history.csv");
+        await File.WriteAllTextAsync(history, DayCurves.Trace(shards: 3));
+        await CtlAsync(cluster, "series", "import", history);
+        await api.SetPolicyAsync(Policy);
+
+        await CtlAsync(cluster, "split", "1", "--watch");
+        await CtlAsync(cluster, "merge", "5", "2", "--watch");
+
+        await api.SetPolicyAsync(Policy);
+        await Waiting.UntilAsync(
+            async () => (await api.ForecastsAsync()).Count(forecast => forecast is
+            { Shard: 4 or 6, HistorySteps: > DayCurves.Steps / 2, Parts: [{ Name: "growth" }] }) == 2,
+            Patience, () => "the children's forecasts lack the history or the profile");
+        Assert.Contains("is assumed to repeat the last day", await CtlAsync(cluster, "plan", "--days", "2"));
+        await api.DrainAsync((await api.ShardAsync(4)).Leader!);
+        var why = "";
+        await Waiting.UntilAsync(
+            async () => (why = await api.WhyAsync(4)).Contains("the policy pins the shard", StringComparison.Ordinal),
+            ClusterProcess.ReadyTimeout, () => why);
     }
 
     [LongFact]

@@ -95,6 +95,20 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
         return JsonSerializer.Deserialize<MigrationView>(text, JsonSerializerOptions.Web)!;
     }
 
+    /// <summary>Runs a split or merge to its end. Returns why it was refused or has failed, or null.</summary>
+    public async Task<string?> ReshardAsync(ReshardRequest request)
+    {
+        using var answer = await FirstAsync(endpoint => _http.PostAsJsonAsync(
+            Url(endpoint, "reshards"), request, JsonSerializerOptions.Web));
+        if (!answer.IsSuccessStatusCode)
+            return await answer.Content.ReadAsStringAsync();
+        var view = (await answer.Content.ReadFromJsonAsync<ReshardView>(JsonSerializerOptions.Web))!;
+        await Waiting.UntilAsync(
+            async () => (view = await GetAsync<ReshardView>($"reshards/{view.Id}")).EndedUnixMs is not null,
+            ClusterProcess.ReadyTimeout, () => $"{view}");
+        return view.Error;
+    }
+
     public async Task DrainAsync(string node)
     {
         using var answer = await FirstAsync(endpoint => _http.PostAsync(Url(endpoint, $"nodes/{node}/drain"), null));

@@ -1,6 +1,7 @@
 using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Balancing;
 using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Tests.Admin;
@@ -59,6 +60,59 @@ public sealed class ReshardEndpointTests : IAsyncLifetime
         using var forced = await _bench.SendAsync(
             HttpMethod.Post, Reshards, """{"kind":"split","shards":[3],"force":true}""");
         Assert.Equal(202, (int)forced.StatusCode);
+    }
+
+    [Theory]
+    [InlineData(5120, false, "Failed")]
+    [InlineData(5120, true, "Sealing")]
+    [InlineData(5121, false, "Sealing")]
+    public async Task A_cut_that_is_crossed_during_the_copy_needs_force_too(int crossed, bool isForced, string stage)
+    {
+        _cluster.Apply(new StartReshard(ReshardKind.Split, [3], [5120], "") { IsForced = isForced });
+        _cluster.Apply(new NoteCrossings([new CrossedSlots(crossed, 5200)]));
+        _cluster.Apply(new AdvanceReshard(1, ReshardStage.Copying, ReshardStage.Sealing));
+        Assert.Equal(stage, Assert.Single((await AllAsync()).Reshards).Stage);
+    }
+
+    [Fact]
+    public async Task The_balancer_repeats_a_cancelled_split_only_after_the_cooldown()
+    {
+        _cluster.Decide(BalancingPolicy.Default with { Splits = SplitMode.Automatic });
+        _cluster.Propose(new ReshardProposal(
+            ReshardKind.Split, [new ShardId(3)], [5000], ReshardCause.Size, "too large", _cluster.WallMs));
+        var round = _cluster.Round! with { Snapshot = _cluster.Round.Snapshot with { HasAllSizes = true } };
+        _cluster.Apply(Assert.Single(DueAfter(seconds: 0)));
+
+        using var cancelled = await _bench.SendAsync(HttpMethod.Post, $"{Reshards}/1/cancel");
+
+        Assert.Empty(DueAfter(seconds: 599));
+        Assert.Single(DueAfter(seconds: 600));
+
+        IEnumerable<MetaCommand> DueAfter(int seconds) => ReshardStarts.Due(
+            _cluster.ViewOf(1), round with { AtMs = round.AtMs + (1000 * seconds) }, new ShardLayouts(_cluster.Loads));
+    }
+
+    [Fact]
+    public void Profiles_that_meet_in_a_merged_shard_stay_valid_and_the_first_one_applies()
+    {
+        _cluster.Apply(new StartReshard(ReshardKind.Split, [3], [5120], ""));
+        Complete(id: 1);
+        _cluster.Apply(new StartReshard(ReshardKind.Merge, [9, 10], [], ""));
+        Complete(id: 2);
+        var map = _cluster.ViewOf(1).Map;
+
+        ProfileShards.Check([Growing(9), Growing(10, 4)], map);
+        Assert.Equal([11, 4], ProfileShards.Resolve([Growing(9), Growing(10, 4)], map).Select(p => p.Shards.Single()));
+        Assert.Throws<PolicyException>(() => ProfileShards.Check([Growing(9), Growing(3)], map));
+        Assert.Throws<PolicyException>(() => ProfileShards.Check([Growing(9), Growing(11)], map));
+
+        static UsageProfile Growing(params int[] shards) => new() { Shards = [.. shards], GrowthPercentPerDay = 5 };
+
+        void Complete(long id)
+        {
+            for (var stage = ReshardStage.Copying; stage < ReshardStage.Done; stage++)
+                Assert.True(_cluster.Apply(new AdvanceReshard(id, stage, stage + 1)).Ok);
+        }
     }
 
     [Fact]

@@ -1,0 +1,53 @@
+using System.Text;
+using ShardStore.Balancer;
+using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
+using ShardStore.Simulation.Nodes;
+using Xunit;
+
+namespace ShardStore.Simulation.Tests;
+
+/// <summary>Moments of splits and merges that are too short to meet on real nodes.</summary>
+public sealed class ReshardTests
+{
+    private const int Child = 3;
+    private readonly CalmCluster _calm = new();
+
+    [Fact]
+    public void A_flush_between_the_seals_of_a_merge_is_left_to_the_child_and_does_not_restart_the_copy()
+    {
+        var node = _calm.NodeOf(_calm.Leader!);
+        node.OnLoop(core => core.Meta.Propose(new StartReshard(ReshardKind.Merge, [1, 2], [], ""), _ => { }));
+        _calm.World.Events.RunUntil(_calm.World.NowMicros + 20_000_000, () => IsReady(1) && IsReady(2));
+        Assert.True(IsReady(1) && IsReady(2));
+        ControlReply? answer = null;
+        byte[][] words = [[.. "flushall"u8]];
+        var flush = new ControlRequest { Id = 0, Kind = ControlKind.Execute, Shard = 2, Arguments = words };
+
+        node.Requests(1)!.Seal(node.Core!.Meta.State.Reshards.Active!.Children);
+        node.OnLoop(core => core.Control.Ask(node.Number, flush, reply => answer = reply));
+
+        _calm.WaitUntil(() => answer is not null);
+        Assert.StartsWith($"-REPLACED {Child}:", Encoding.ASCII.GetString(answer!.Reply));
+
+        bool IsReady(ulong parent) => node.Group(parent) is { IsReadyLeader: true, Applier.IsBusy: false }
+            && node.Group(Child)?.CopyIn is { IsCaughtUp: true };
+    }
+
+    [Theory]
+    [InlineData(ClusterShape.ClusterId, true)]
+    [InlineData("another", false)]
+    public void After_a_restart_only_the_node_that_bootstrapped_the_cluster_enables_splits(string id, bool isEnabled)
+    {
+        var node = _calm.Cluster.Node(1);
+        node.OnLoop(core => core.Hosts.First.Ticked += new ClusterBootstrap(
+            core.Hosts.First, core.Meta, core.Control, ClusterShape.RecordOf(1), new FoundCluster(id, 4, 2, 3))
+        {
+            SplitsByDefault = true,
+        }.Tick);
+
+        _calm.Run(2_000_000);
+
+        Assert.Equal(isEnabled, node.Core!.Meta.State.Cluster!.SplitsByDefault);
+    }
+}
