@@ -24,13 +24,9 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
     /// <summary>The memory that counts against <see cref="StoreOptions.TotalMemoryBytes"/>.</summary>
     internal long UsedMemoryBytes => _budget.UsedBytes;
 
-    public IKeyValueStore Create(string directory)
-    {
-        if (Directory.Exists(directory))
-            throw new IOException($"{directory}: already contains a store or part of one");
-        DurableFile.CreateDirectories(DurableFile.ParentOf(directory));
-        return CreateEmpty(directory, FirstGeneration);
-    }
+    public IKeyValueStore Create(string directory) => Create(directory, isLazy: false);
+
+    public IKeyValueStore CreateLazily(string directory) => Create(directory, isLazy: true);
 
     public IKeyValueStore Open(string directory, out CheckpointState? state)
     {
@@ -85,12 +81,20 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
         return new FasterSnapshotReceiver(directory, _options, _budget, log => _received[directory] = log);
     }
 
-    private IKeyValueStore CreateEmpty(string directory, ulong generation)
+    private IKeyValueStore Create(string directory, bool isLazy)
+    {
+        if (Directory.Exists(directory))
+            throw new IOException($"{directory}: already contains a store or part of one");
+        DurableFile.CreateDirectories(DurableFile.ParentOf(directory));
+        return CreateEmpty(directory, FirstGeneration, isLazy);
+    }
+
+    private IKeyValueStore CreateEmpty(string directory, ulong generation, bool isLazy = false)
     {
         string path = StoreFiles.Generation(directory, generation);
         // The first checkpoint makes the directories durable. Until then they hold nothing that a restart needs.
         Directory.CreateDirectory(path);
-        return _budget.Logs < _options.EagerStoresMax ? Open() : new LazyStore(Open);
+        return !isLazy && _budget.Logs < _options.EagerStoresMax ? Open() : new LazyStore(Open);
 
         FasterKeyValueStore Open() => new(directory, _options, _budget,
             ShardLog.Create(path, generation, LogShape.New(_options), _budget), newest: null);

@@ -165,6 +165,9 @@ public interface IStoreEngine
     /// <summary>An empty store in a directory that does not exist yet.</summary>
     IKeyValueStore Create(string directory);
 
+    /// <summary>The same, but the store's tables are allocated by the thread that first writes to it.</summary>
+    IKeyValueStore CreateLazily(string directory) => Create(directory);
+
     /// <summary>Opens the newest complete checkpoint; an existing directory without one gives an empty store and a
     /// null state.</summary>
     IKeyValueStore Open(string directory, out CheckpointState? state);

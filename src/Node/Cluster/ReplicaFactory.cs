@@ -105,7 +105,10 @@ public sealed class ReplicaFactory(ReplicaHost host)
         // A crash between creating the directory and the log's first record leaves an orphan behind.
         if (host.Stores.Exists(identity.Directory))
             host.Stores.Delete(identity.Directory);
-        return host.Stores.Create(identity.Directory);
+        // After the bootstrap the loop serves clients, and a new replica is filled in the background.
+        return BootstrapLayout.IncarnationOf(identity.Replica) == BootstrapLayout.FirstIncarnation
+            ? host.Stores.Create(identity.Directory)
+            : host.Stores.CreateLazily(identity.Directory);
     }
 
     private (IKeyValueStore Store, RaftStart Start, Term Term, long ClockMs) Recover(ReplicaIdentity identity)

@@ -7,6 +7,8 @@ public sealed class RootedStores(IStoreEngine engine, string root) : IStoreEngin
 {
     public IKeyValueStore Create(string directory) => engine.Create(PathOf(directory));
 
+    public IKeyValueStore CreateLazily(string directory) => engine.CreateLazily(PathOf(directory));
+
     public IKeyValueStore Open(string directory, out CheckpointState? state) =>
         engine.Open(PathOf(directory), out state);
 

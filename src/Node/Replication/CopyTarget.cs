@@ -99,6 +99,8 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
             if (!IsCurrent(stream))
                 return;
             var import = _import!;
+            // The first write allocates the store's tables.
+            var isQuick = _isDirty && batch.Bytes <= OnLoopBytesMax && group.Machine.Store.IsInMemory;
             _isDirty |= batch.Bytes > 0;
             void Work() => import.Import(stream.Place, batch);
             void Done(Exception? failure)
@@ -115,7 +117,7 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
             }
             // The parent's scan sets the pace. A thread of low priority would also run the garbage collections that
             // the new pages cause, while all other threads wait for it.
-            if (batch.Bytes <= OnLoopBytesMax && group.Machine.Store.IsInMemory)
+            if (isQuick)
                 Done(Try(Work));
             else
                 group.Applier.RunInBackground(Work, Done);

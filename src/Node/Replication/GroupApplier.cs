@@ -73,16 +73,13 @@ public sealed class GroupApplier
     }
 
     /// <summary>Runs what would take too long for a turn. The machine must be free.</summary>
-    public void RunInBackground(Action work, Action<Exception?> then, bool atLeisure = false)
+    public void RunInBackground(Action work, Action<Exception?> then)
     {
         IsBusy = true;
         lock (_atWork)
             _isAtWork = true;
         _group.Raft.HoldsCommitted = true;
-        if (atLeisure)
-            _host.Background.RunAtLeisure(() => RunAndTell(work), OnEnded);
-        else
-            _host.Background.Run(() => RunAndTell(work), OnEnded);
+        _host.Background.Run(() => RunAndTell(work), OnEnded);
 
         void OnEnded(Exception? failure)
         {

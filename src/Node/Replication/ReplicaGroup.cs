@@ -208,7 +208,7 @@ public sealed class ReplicaGroup
         var generation = _host.Snapshots.NextGeneration(this);
         var directory = Identity.DirectoryOf(generation);
         _host.Stores.Delete(directory);
-        SwapStore(_host.Stores.Create(directory), generation, clockMs: 0);
+        SwapStore(_host.Stores.CreateLazily(directory), generation, clockMs: 0);
     }
 
     /// <summary>Writes the state that the log has of this replica once more.</summary>

@@ -12,7 +12,8 @@ namespace ShardStore.Storage.Faster;
 /// write, so the first failure is kept here and every later use of the store throws it. FASTER's requests to delete
 /// segments are not followed: the newest checkpoint may need them; <see cref="DeleteBelow"/> does it when told.
 /// </summary>
-internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combine(directory, "log"), Sector, -1)
+internal sealed class LogDevice(string directory, StoreBudget budget)
+    : StorageDeviceBase(Path.Combine(directory, "log"), Sector, -1)
 {
     public const uint Sector = 512;
 
@@ -25,6 +26,9 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
     /// <summary>Beyond this many unsynced bytes, each page goes to the disk at once. The kernel would otherwise write
     /// them back in one burst, ahead of the Raft log.</summary>
     private const long UnsyncedBytesMax = 64L << 20;
+
+    /// <summary>While the stores exceed their memory by more than this, eviction must not wait for the disk.</summary>
+    private const long ExcessBytesMax = 32L << 20;
     private readonly PageWriteQueue _writes = new();
     private readonly ConcurrentDictionary<int, SafeFileHandle> _segments = new();
     private readonly ConcurrentDictionary<int, bool> _dirty = new();
@@ -239,7 +243,7 @@ internal sealed class LogDevice(string directory) : StorageDeviceBase(Path.Combi
         {
             RandomAccess.Write(Open(segment), new ReadOnlySpan<byte>((void*)source, length), offset);
             _dirty[segment] = true;
-            if (Interlocked.Add(ref _unsyncedBytes, length) > UnsyncedBytesMax)
+            if (Interlocked.Add(ref _unsyncedBytes, length) > UnsyncedBytesMax && budget.FreeBytes > -ExcessBytesMax)
                 LibC.WriteBack(PathOf(directory, segment), offset, length);
             return true;
         }

@@ -27,7 +27,7 @@ internal sealed class ShardLog : IDisposable
         Directory = directory;
         Generation = generation;
         Shape = shape;
-        _device = new LogDevice(directory);
+        _device = new LogDevice(directory, budget);
         _faster = new FasterKV<SpanByte, SpanByte>(new FasterKVSettings<SpanByte, SpanByte>
         {
             LogDevice = _device,

@@ -63,7 +63,8 @@ public sealed class IdleCompactionTests : StoreTestBase
         }
         store.Maintenance!.Tick(1000);
         string segment = Directory.GetFiles(PathOf("a"), "log.00000000", SearchOption.AllDirectories).Single();
-        Assert.Equal(-1, File.ReadAllBytes(segment).AsSpan(0, 1 << 20).IndexOfAnyExcept((byte)0));
+        Assert.True(SpinWait.SpinUntil(
+            () => !File.ReadAllBytes(segment).AsSpan(0, 1 << 20).ContainsAnyExcept((byte)0), TimeSpan.FromSeconds(60)));
         AssertHolds(store, 490..500);
     }
 }

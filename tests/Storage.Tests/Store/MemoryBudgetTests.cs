@@ -63,10 +63,14 @@ public sealed class MemoryBudgetTests : StoreTestBase
     }
 
     /// <summary>Lets time pass until the budget is kept. Pages are evicted once they have been flushed.</summary>
-    private void Settle(params IKeyValueStore[] stores) => Assert.True(SpinWait.SpinUntil(() =>
+    private void Settle(params IKeyValueStore[] stores)
     {
+        // Time stands still during the wait, or the stores' recent use would depend on the speed of the disk.
         _nowMs += 1000;
-        Array.ForEach(stores, store => store.Maintenance!.Tick(_nowMs));
-        return _engine.UsedMemoryBytes <= Budget;
-    }, TimeSpan.FromSeconds(60)), $"{_engine.UsedMemoryBytes} bytes are in use");
+        Assert.True(SpinWait.SpinUntil(() =>
+        {
+            Array.ForEach(stores, store => store.Maintenance!.Tick(_nowMs));
+            return _engine.UsedMemoryBytes <= Budget;
+        }, TimeSpan.FromSeconds(60)), $"{_engine.UsedMemoryBytes} bytes are in use");
+    }
 }
