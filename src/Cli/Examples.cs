@@ -68,7 +68,7 @@ internal static class Examples
         ],
         ["train"] =
         [
-            "shardstore simulate train --scenario all --trace traces/ --days 1 --leave-out --out agent.json",
+            "shardstore simulate train --scenario office --days 4 --hidden costly-moves --out agent.json",
             "shardstore simulate --scenario office --balancer predictive,learned --agent agent.json",
         ],
         ["series"] =

@@ -1,8 +1,7 @@
 using System.CommandLine;
-using System.Text;
+using System.Text.Json;
 using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
-using ShardStore.Balancer.Learning;
 using ShardStore.Balancer.Simulation;
 using ShardStore.Cli.Files;
 using ShardStore.Cli.Settings;
@@ -94,7 +93,7 @@ internal static class SimulateVerb
     internal static readonly Setting<int> Seeds = Whole("seeds", "seeds", 1, (1, 1000),
         "Number of random clusters per trace. The table shows the medians.");
 
-    private static readonly Setting<string> Policy = SettingKinds.Path("policy",
+    internal static readonly Setting<string> Policy = SettingKinds.Path("policy",
         "Policy file, in the format of `ctl policy get`. Its mode is ignored.") with
     { DefaultWords = "the default policy" };
 
@@ -107,9 +106,9 @@ internal static class SimulateVerb
     { DefaultWords = "the bundled model" };
 
     private static readonly Setting<string> Agent = SettingKinds.Path("agent",
-        "Agent file for the learned balancer, as written by `simulate train`. Its .sha256 file must be in the same "
-        + "directory.") with
-    { DefaultWords = "the bundled model" };
+        "Initial state of the learned balancer's agent, as written by `simulate train`. Its .sha256 file must be in "
+        + "the same directory.") with
+    { DefaultWords = "the agent starts without knowledge" };
 
     internal static readonly Setting<int> Threads = Whole("threads", "threads", 1, (1, 64),
         "Number of loads to simulate in parallel. More threads use more memory and do not change the results.") with
@@ -148,14 +147,14 @@ internal static class SimulateVerb
         if (hasScenario && values.TryGet(Trace, out _))
             throw new UsageException(values.Refusal(Trace, "cannot be combined with --scenario"));
         var strategies = values.Get(Balancer);
-        return ReadLoads(values) with
+        var options = ReadLoads(values) with
         {
             Strategies = strategies,
             Parts = PartsOf(values),
             Policy = PolicyOf(values),
-            Agent = strategies.Contains(SimulatedStrategy.Learned) ? AgentOf(values) : null,
             HtmlPath = values.FileToWrite(Html),
         };
+        return strategies.Contains(SimulatedStrategy.Learned) ? WithAgent(options, values) : options;
     }
 
     /// <summary>What `simulate` and `simulate train` are both told: loads, clusters and forecasters.</summary>
@@ -214,7 +213,7 @@ internal static class SimulateVerb
             : throw new UsageException(values.Refusal(Trace, "does not exist; specify a CSV file or a directory"));
     }
 
-    private static BalancingPolicy PolicyOf(SettingValues values)
+    internal static BalancingPolicy PolicyOf(SettingValues values)
     {
         if (!values.TryGet(Policy, out var path))
             return BalancingPolicy.Default;
@@ -228,15 +227,17 @@ internal static class SimulateVerb
         }
     }
 
-    private static LearnedAgent AgentOf(SettingValues values)
+    private static SimulateOptions WithAgent(SimulateOptions options, SettingValues values)
     {
+        if (!values.TryGet(Agent, out var path))
+            return options;
         try
         {
-            return values.TryGet(Agent, out var path)
-                ? AgentDocument.Parse(Encoding.UTF8.GetString(ForecastModelFile.Read(path)))
-                : AgentDocument.Shipped;
+            return AgentFile.Read(path) is { } state
+                ? options with { Agent = state }
+                : options with { Notes = [$"{path} is from an earlier release; the agent starts without knowledge"] };
         }
-        catch (Exception e) when (e is AgentException or ForecastModelException)
+        catch (Exception e) when (e is JsonException or ForecastModelException)
         {
             throw new UsageException(values.Refusal(Agent, e.Message));
         }

@@ -39,7 +39,7 @@ internal sealed class MeasuredCurves(ClusterSnapshot snapshot, PlanState state, 
         var costs = ShardCosts.OfCpu(state.Shards, snapshot.Costs);
         var curves = new ResourceCurves(
             Resource.Cpu, state.Grid, costs, Array.ConvertAll(_nodes, node => node.CapacityCores),
-            snapshot.Policy.Triggers.Threshold)
+            snapshot.Policy.CpuThreshold)
         {
             Noise = Array.ConvertAll(_nodes, node => node.NoiseCores),
         };

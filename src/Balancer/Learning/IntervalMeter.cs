@@ -1,109 +1,107 @@
-using ShardStore.Balancer.Simulation;
-
 namespace ShardStore.Balancer.Learning;
 
-/// <summary>What the time since the last reading cost, from nothing but the snapshots that decisions are made from, so
-/// that a real controller and a simulated one keep the same account. Latency is the estimate of a node's queue by its
-/// utilization, since what clients wait for elsewhere is no matter of knobs.</summary>
-/// <param name="policy">The policy itself, not as its knobs are turned: that would be another yardstick.</param>
-/// <param name="softness">Share of the threshold to both sides of it within which being over it counts in part. 0: it
-/// counts or it does not, as scores do.</param>
-internal sealed class IntervalMeter(BalancingPolicy policy, double softness = 0)
+/// <summary>Collects the feedback of one interval. The seconds of nodes that take part in a move are kept apart from
+/// the others, so that the effect of load and the effect of moves can be learned separately.</summary>
+/// <param name="countedUntilMs">Moves that ended up to this time belong to earlier intervals.</param>
+internal sealed class IntervalMeter(long countedUntilMs)
 {
-    /// <summary>Longest time that one snapshot stands for: beyond it nothing is known. Unit: ms.</summary>
-    private const long GapMsMax = 120_000;
+    /// <summary>How long a move can affect its nodes after it has ended, unless the policy says that nodes settle
+    /// sooner.</summary>
+    private const double AftermathSeconds = 10;
 
-    private long? _lastMs;
-    private ObjectiveParts _sum;
+    private double _degradedSeconds;
+    private double _slowSeconds;
+    private double _ops;
+    private double _writes;
 
-    public void Observe(ClusterSnapshot seen, long nowMs)
+    /// <summary>The end of the latest move that was counted. Moves are reported with a delay, so the clock cannot tell
+    /// which of them are new.</summary>
+    public long CountedUntilMs { get; private set; } = countedUntilMs;
+
+    public double Seconds { get; private set; }
+
+    public LoadHistogram Undisturbed { get; } = new();
+
+    /// <summary>Only the busiest node of each moment.</summary>
+    public LoadHistogram Busiest { get; } = new();
+
+    public MoveTally Transfers { get; } = new();
+
+    public MoveTally Copies { get; } = new();
+
+    /// <summary>Null if there were no requests.</summary>
+    public double? WriteShare => _ops > 0 ? _writes / _ops : null;
+
+    /// <summary>The measured cost, which is the negative of the agent's reward.</summary>
+    public ObjectiveParts Cost => new(_degradedSeconds, _slowSeconds, Transfers.Points + Copies.Points);
+
+    public void Add(ClusterSnapshot seen, IReadOnlyList<NodeOutcome> outcomes, long nowMs, double seconds)
     {
-        if (_lastMs is { } lastMs && nowMs > lastMs)
+        Seconds += seconds;
+        CountMoves(seen);
+        var serving = outcomes.Where(outcome => outcome.OpsPerSecond > 0).ToList();
+        if (serving.Count == 0)
+            return;
+        var aftermath = Math.Min(AftermathSeconds, seen.Policy.Limits.SettleSeconds);
+        var disturbed = Disturbed(seen, nowMs - (long)(1000 * (seconds + aftermath)));
+        var ops = serving.Sum(outcome => outcome.OpsPerSecond);
+        foreach (var outcome in serving)
         {
-            var seconds = Math.Min(nowMs - lastMs, GapMsMax) / 1000.0;
-            _sum += Load(seen, seconds) + new ObjectiveParts(0, 0, Moved(seen, lastMs, nowMs));
+            (disturbed.GetValueOrDefault(outcome.Node)?.Seconds ?? Undisturbed).Add(outcome, seconds);
+            _degradedSeconds += seconds * outcome.DegradedShare;
+            _slowSeconds += seconds * outcome.SlowShare * outcome.OpsPerSecond / ops;
+            _writes += seconds * outcome.WritesPerSecond;
         }
-
-        _lastMs = nowMs;
+        _ops += seconds * ops;
+        Busiest.Add(serving.MaxBy(outcome => outcome.Cpu), seconds);
     }
 
-    /// <summary>Since the last reading.</summary>
-    public ObjectiveParts Read()
+    private void CountMoves(ClusterSnapshot seen)
     {
-        var read = _sum;
-        _sum = default;
-        return read;
+        var sinceMs = CountedUntilMs;
+        foreach (var move in seen.RecentMoves.Where(move => move.EndedMs > sinceMs))
+        {
+            var points = move.Kind.CopiesData()
+                ? ActionWorth.PointsOfCopy(seen.Shards.FirstOrDefault(shard => shard.Id == move.Shard)?.SizeBytes ?? 0)
+                : ObjectiveParts.PointsPerTransfer;
+            TallyOf(move.Kind).Add(points, isForLoad: move.Cause?.IsForLoad() == true);
+            CountedUntilMs = Math.Max(CountedUntilMs, move.EndedMs);
+        }
     }
 
-    private ObjectiveParts Load(ClusterSnapshot seen, double seconds)
+    /// <summary>A node that takes part in both kinds of move counts for the copy.</summary>
+    private Dictionary<NodeId, MoveTally> Disturbed(ClusterSnapshot seen, long sinceMs)
     {
-        var led = new Dictionary<NodeId, double>();
-        foreach (var shard in seen.Shards)
-        {
-            led[shard.Leader] = led.GetValueOrDefault(shard.Leader) + shard.Demand.OpsPerSecond;
-        }
-
-        double over = 0, slow = 0, ops = 0, up = 0;
-        foreach (var node in seen.Nodes)
-        {
-            if (node.State == NodeState.Down)
-            {
-                continue;
-            }
-
-            var cpu = node.Utilization.Cpu;
-            up++;
-            over += Over(cpu / policy.Triggers.Threshold);
-            var own = led.GetValueOrDefault(node.Id);
-            ops += own;
-            slow += own * LatencyTail.ShareSlower(ObjectiveParts.SlowMs, cpu, waitMs: 0);
-        }
-
-        return new ObjectiveParts(seconds * over, ops > 0 ? seconds * slow / ops : 0,
-            ObjectiveParts.PointsPerNodeHour * up * seconds / 3600);
+        var moves = seen.InFlight.Select(move => (move.From, move.To, move.Kind)).Concat(
+            seen.RecentMoves.Where(move => move.EndedMs > sinceMs).Select(move => (move.From, move.To, move.Kind)));
+        var disturbed = new Dictionary<NodeId, MoveTally>();
+        foreach (var (from, to, kind) in moves.OrderBy(move => move.Kind.CopiesData()))
+            disturbed[from] = disturbed[to] = TallyOf(kind);
+        return disturbed;
     }
 
-    private double Over(double filled) => softness > 0
-        ? Math.Clamp(0.5 + ((filled - 1) / (2 * softness)), 0, 1)
-        : filled > 1 ? 1 : 0;
+    private MoveTally TallyOf(MoveKind kind) => kind.CopiesData() ? Copies : Transfers;
+}
 
-    private double Moved(ClusterSnapshot seen, long lastMs, long nowMs)
+/// <summary>The moves of one kind that ended in an interval, and the node-seconds that such moves disturbed.</summary>
+internal sealed class MoveTally
+{
+    private double _pointsForLoad;
+
+    public LoadHistogram Seconds { get; } = new();
+
+    public int Moves { get; private set; }
+
+    /// <summary>What the untuned planner charges for the moves.</summary>
+    public double Points { get; private set; }
+
+    /// <summary>The share that relieved load. The agent has no influence on repairs, drains and manual moves.</summary>
+    public double ShareForLoad => Points > 0 ? _pointsForLoad / Points : 0;
+
+    public void Add(double points, bool isForLoad)
     {
-        double bytes = 0;
-        int transfers = 0, reversals = 0;
-        foreach (var move in seen.RecentMoves)
-        {
-            // The knobs have no say in moves that maintain the placement.
-            if (move.EndedMs <= lastMs || move.EndedMs > nowMs || move.Cause?.IsForPlacement() == true)
-            {
-                continue;
-            }
-
-            transfers += move.Kind == MoveKind.LeaderTransfer ? 1 : 0;
-            bytes += move.Kind.CopiesData() ? SizeOf(seen, move.Shard) : 0;
-            reversals += Undoes(seen, move) ? 1 : 0;
-        }
-
-        return ObjectiveParts.EffortOf(bytes, transfers, reversals);
-    }
-
-    private bool Undoes(ClusterSnapshot seen, FinishedMove move)
-    {
-        var sinceMs = move.EndedMs - (long)(1000 * policy.Limits.CooldownSeconds);
-        return seen.RecentMoves.Any(old => old.Succeeded && old.Shard == move.Shard && old.From == move.To
-            && old.To == move.From && old.EndedMs > sinceMs && old.EndedMs < move.EndedMs);
-    }
-
-    private static double SizeOf(ClusterSnapshot seen, ShardId id)
-    {
-        foreach (var shard in seen.Shards)
-        {
-            if (shard.Id == id)
-            {
-                return shard.SizeBytes;
-            }
-        }
-
-        return 0;
+        Moves++;
+        Points += points;
+        _pointsForLoad += isForLoad ? points : 0;
     }
 }

@@ -1,78 +1,68 @@
 using System.Collections.Immutable;
-using ShardStore.Balancer.Learning.Backtesting;
 
 namespace ShardStore.Balancer.Learning;
 
-/// <summary>What a cluster has learnt of an agent since it has it: small, so that it can be kept with the cluster and
-/// outlive whoever decides.</summary>
+/// <summary>Everything that the tuning agent has learned about a cluster. Its size is bounded.</summary>
 public sealed record LearningState
 {
-    public LearningGuard Guard { get; init; } = new();
+    private const int EvidenceBandPercent = 5;
 
-    /// <summary>Arms that have been in force, by name.</summary>
-    public ImmutableArray<ArmTally> Arms { get; init; } = [];
+    /// <summary>The weight that displayed evidence keeps per interval, for a half-life of 17 hours.</summary>
+    private const double EvidenceKept = 0.99;
 
-    /// <summary>What every arm would have cost here lately; null: not known yet.</summary>
-    public BacktestResult? Backtest { get; init; }
+    /// <summary>The workload mix changes at these shares of writes. The gap keeps it from flapping.</summary>
+    private const double MostlyWritesFrom = 0.55;
+    private const double MostlyReadsFrom = 0.45;
 
-    /// <summary>What is to be added to the change that an agent expects of an arm.</summary>
-    public double Correction(string arm)
+    /// <summary>The latency target that the evidence refers to.</summary>
+    public double LatencyTargetMs { get; init; } = AgentRules.Default.LatencyTargetMs;
+
+    public long Intervals { get; init; }
+
+    /// <summary>The current workload mix. Writes wait for disks and followers, so they have their own knee.</summary>
+    public bool IsMostlyWrites { get; init; }
+
+    /// <summary>The belief for the current workload mix.</summary>
+    public KneeBelief Belief { get; init; } = KneeBelief.Prior;
+
+    /// <summary>The belief for the other workload mix, if that has ever occurred.</summary>
+    public KneeBelief? OtherBelief { get; init; }
+
+    public MoveCost Transfers { get; init; }
+
+    public MoveCost Copies { get; init; }
+
+    public KneeMargin Margin { get; init; }
+
+    /// <summary>The agent's latest choice, whether it applies or not.</summary>
+    public TuningKnobs Choice { get; init; } = TuningKnobs.Neutral;
+
+    public LearningGuard Guard { get; init; }
+
+    /// <summary>Recent undisturbed node-seconds by utilization, in steps of five percent, for operators.</summary>
+    public ImmutableArray<LoadBin> Evidence { get; init; } = [];
+
+    /// <summary>Whether a state that was read from a file can be used.</summary>
+    public bool IsWellFormed() => Choice is not null && Fits(Belief) && (OtherBelief is null || Fits(OtherBelief))
+        && Transfers.Variance >= 0 && Copies.Variance >= 0 && Margin is { LoadPoints: >= 0, MovePoints: >= 0 }
+        && !Evidence.IsDefault && Evidence.All(bin => bin.Percent is >= 0 and <= LoadHistogram.PercentMax);
+
+    /// <summary>A mix that occurs for the first time starts from the belief for the other one.</summary>
+    internal LearningState WithMix(double? writeShare) =>
+        (IsMostlyWrites ? writeShare < MostlyReadsFrom : writeShare > MostlyWritesFrom)
+            ? this with { IsMostlyWrites = !IsMostlyWrites, Belief = OtherBelief ?? Belief, OtherBelief = Belief }
+            : this;
+
+    internal LearningState WithEvidence(LoadBin[] bins)
     {
-        foreach (var tally in Arms)
-        {
-            if (tally.Name == arm)
-            {
-                return tally.Correction;
-            }
-        }
-
-        return 0;
+        var bands = new LoadHistogram();
+        foreach (var (percent, seconds, degraded) in Evidence.Where(band => band.Seconds >= 1))
+            bands.Add(new LoadBin(percent, EvidenceKept * seconds, EvidenceKept * degraded));
+        foreach (var bin in bins)
+            bands.Add(bin with { Percent = (bin.Percent + 2) / EvidenceBandPercent * EvidenceBandPercent });
+        return this with { Intervals = Intervals + 1, Belief = Belief.After(bins), Evidence = [.. bands.Bins()] };
     }
 
-    /// <summary>The state after an interval with an agent's arm in force.</summary>
-    /// <param name="arm">Its name.</param>
-    /// <param name="cost">Points a node.</param>
-    /// <param name="expected">What the policy's own values would have cost.</param>
-    /// <param name="change">What the agent expected of the arm.</param>
-    public LearningState With(string arm, double cost, double expected, double change)
-    {
-        var tallies = Arms.ToList();
-        var place = tallies.FindIndex(tally => tally.Name == arm);
-        if (place < 0)
-        {
-            place = tallies.FindIndex(tally => string.CompareOrdinal(tally.Name, arm) > 0);
-            place = place < 0 ? tallies.Count : place;
-            tallies.Insert(place, new ArmTally(arm, 0, 0, 0, 0));
-        }
-
-        tallies[place] = tallies[place].With(cost, expected, change);
-        return this with { Arms = [.. tallies] };
-    }
-}
-
-/// <summary>What came of one arm while it was in force, older intervals counting less.</summary>
-/// <param name="Name">Of the arm.</param>
-/// <param name="Intervals">How many.</param>
-/// <param name="Cost">Points a node.</param>
-/// <param name="Expected">What the policy's own values would have cost in them.</param>
-/// <param name="Change">Sum of what the agent expected, in shares of cost.</param>
-public readonly record struct ArmTally(string Name, double Intervals, double Cost, double Expected, double Change)
-{
-    /// <summary>About ten days of intervals are remembered.</summary>
-    private const double Kept = 0.999;
-
-    /// <summary>Intervals that training is worth: two days. An hour of luck changes nothing.</summary>
-    private const double TrainingWorth = 192;
-
-    private const double CorrectionMin = -0.5;
-    private const double CorrectionMax = 2;
-
-    /// <summary>How much worse it came than expected, as far as it has been seen; below 0: better.</summary>
-    public double Correction => Expected > 0 && Intervals > 0
-        ? Intervals / (Intervals + TrainingWorth)
-            * Math.Clamp((Cost / Expected) - 1 - (Change / Intervals), CorrectionMin, CorrectionMax)
-        : 0;
-
-    public ArmTally With(double cost, double expected, double change) => new(
-        Name, (Kept * Intervals) + 1, (Kept * Cost) + cost, (Kept * Expected) + expected, (Kept * Change) + change);
+    private static bool Fits(KneeBelief? belief) => belief is { Chances.IsDefault: false }
+        && belief.Chances.Length == LatencyCurve.All.Count && belief.Chances.All(chance => chance is >= 0 and <= 1);
 }

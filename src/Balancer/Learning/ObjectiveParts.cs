@@ -37,10 +37,6 @@ public readonly record struct ObjectiveParts(double Overload, double Latency, do
     /// <summary>Of the three weights together, so that points are comparable between policies.</summary>
     private const double WeightSum = 3;
 
-    public const int Count = 3;
-
-    public double this[int part] => part switch { 0 => Overload, 1 => Latency, _ => Effort };
-
     public static ObjectiveParts operator +(ObjectiveParts left, ObjectiveParts right) =>
         new(left.Overload + right.Overload, left.Latency + right.Latency, left.Effort + right.Effort);
 

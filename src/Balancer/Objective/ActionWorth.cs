@@ -62,12 +62,12 @@ internal sealed class ActionWorth
     {
         var policy = round.Policy;
         (_round, _times) = (round, round.State.Grid.Times);
-        _effort = Math.Max(EffortMin, ObjectiveParts.WeightsOf(policy.Weights).Effort) * policy.Tuning.WaitingFactor;
-        _sightFactor = policy.Tuning.SightFactor * Math.Min(1, policy.Triggers.HorizonMinutes / 60);
+        _effort = EffortWeightOf(policy.Weights);
+        _sightFactor = Math.Min(1, policy.Triggers.HorizonMinutes / 60);
         (_afterTransfer, _afterCopy) = (new double[_times.Count], new double[_times.Count]);
         (_gains, _sending) = (new double[_times.Count], new double[_times.Count]);
         Fade(_afterTransfer, (_sightFactor * TransferSightSeconds) + _times.End(1));
-        TransferRent = _effort * ObjectiveParts.PointsPerTransfer / PaybackSeconds;
+        TransferRent = _effort * policy.Tuning.TransferPrice * ObjectiveParts.PointsPerTransfer / PaybackSeconds;
     }
 
     /// <summary>Unit: points a second.</summary>
@@ -75,6 +75,11 @@ internal sealed class ActionWorth
 
     /// <summary>What one point of effort counts under the policy.</summary>
     public double EffortWeight => _effort;
+
+    public static double EffortWeightOf(ObjectiveWeights weights) =>
+        Math.Max(EffortMin, ObjectiveParts.WeightsOf(weights).Effort);
+
+    public static double PointsOfCopy(double bytes) => CopyPoints + ObjectiveParts.EffortOf(bytes, 0, 0);
 
     /// <summary>What a node is expected to cost, in the unit of <see cref="PlannedAction.Worth"/>.</summary>
     public double HarmOf(int node) => Mean(_round.Harm.Of(node));
@@ -134,7 +139,7 @@ internal sealed class ActionWorth
         var sight = (_sightFactor * CopySightSeconds) + (PerCopySecond * cost.Seconds);
         if (sight != _copySight)
             Fade(_afterCopy, _copySight = sight);
-        rent += _effort * (CopyPoints + ObjectiveParts.EffortOf(cost.WireBytes, 0, 0))
+        rent += _effort * _round.Policy.Tuning.CopyPrice * PointsOfCopy(cost.WireBytes)
             / (PaybackSeconds + (PerCopySecond * cost.Seconds));
         return Best(action, starts, rent, cost.Seconds);
     }

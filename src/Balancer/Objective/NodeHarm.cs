@@ -26,14 +26,13 @@ internal sealed class NodeHarm
     private readonly int _spans;
     private readonly double _overload;
     private readonly double _latency;
-    private readonly double _spread;
     private readonly double[] _rates;
     private readonly double[] _after;
     private readonly (double Median, double Spread)[] _loads;
 
     public NodeHarm(PlanState state, BalancingPolicy policy)
     {
-        (_state, _spans, _spread) = (state, state.Grid.Times.Count, policy.Tuning.SpreadFactor);
+        (_state, _spans) = (state, state.Grid.Times.Count);
         (_overload, _latency, _) = ObjectiveParts.WeightsOf(policy.Weights);
         // Slowness counts by the share of all requests, of which a node has about its part.
         _latency /= state.Nodes.Length;
@@ -75,7 +74,7 @@ internal sealed class NodeHarm
             for (var span = 1; span < rates.Length; span++)
             {
                 var median = loads[span].Median + busy + lead;
-                var spread = _spread * double.Lerp(loads[1].Spread, loads[span].Spread, OpenPart);
+                var spread = double.Lerp(loads[1].Spread, loads[span].Spread, OpenPart);
                 rates[span] += curves.IsFilled
                     ? _overload * PerFill * double.MaxNative(0, median - curves.Limit)
                     : (_overload * HarmTable.Overload(median - curves.Limit, spread))

@@ -43,7 +43,7 @@ public sealed record BalancingPolicy
     /// it are two questions.</summary>
     public ExecutionMode Execution { get; init; } = ExecutionMode.Automatic;
 
-    /// <summary>What a trained agent may do with the knobs. Default shadow: it is to be seen what it would do before
+    /// <summary>What the tuning agent may do with the knobs. Default shadow: it is to be seen what it would do before
     /// it does anything.</summary>
     public LearningMode Learning { get; init; } = LearningMode.Shadow;
 
@@ -54,6 +54,7 @@ public sealed record BalancingPolicy
     public ObjectiveWeights Weights { get; init; } = new();
     public TriggerRules Triggers { get; init; } = new();
     public MoveLimits Limits { get; init; } = new();
+    public AgentRules Agent { get => field ?? AgentRules.Default; init; } = AgentRules.Default;
 
     /// <summary>Shards that are never moved, nor their leadership. Ids from 1.</summary>
     public ImmutableArray<int> PinnedShards { get; init; } = [];
@@ -68,6 +69,9 @@ public sealed record BalancingPolicy
     /// <summary>As the agent has turned them; no part of the document.</summary>
     [JsonIgnore]
     public TuningKnobs Tuning { get => field ?? TuningKnobs.Neutral; init; } = TuningKnobs.Neutral;
+
+    /// <summary>The effective threshold for CPU. Other resources always have the policy's own.</summary>
+    internal double CpuThreshold => Tuning.CpuThreshold ?? Triggers.Threshold;
 
     internal bool IsQuiet(long unixMs) => QuietHours.Any(window => window.Holds((int)(unixMs / 60_000 % (24 * 60))));
 }

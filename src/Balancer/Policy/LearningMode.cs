@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace ShardStore.Balancer;
 
-/// <summary>What a trained agent may do with the knobs of a policy. Whatever it may, it stays within the policy's
+/// <summary>What the tuning agent may do with the knobs of a policy. Whatever it may, it stays within the policy's
 /// limits.</summary>
 public enum LearningMode : byte
 {

@@ -30,6 +30,10 @@ public static class PolicyChecks
         new("$.limits.rowsMax", 1, 1000, "rows", p => p.Limits.RowsMax),
         new("$.limits.repairAfterSeconds", 0, 604_800, "seconds", p => p.Limits.RepairAfterSeconds),
         new("$.limits.shardBytesMax", 1e6, 1e13, "bytes", p => p.Limits.ShardBytesMax),
+        new("$.agent.latencyTargetMs", 0.1, 10_000, "ms", p => p.Agent.LatencyTargetMs),
+        new("$.agent.thresholdMin", 0.2, 1, "fraction of capacity", p => p.Agent.ThresholdMin),
+        new("$.agent.thresholdRaiseMax", 0, 0.5, "fraction of capacity", p => p.Agent.ThresholdRaiseMax),
+        new("$.agent.movePriceMax", 1, 100, "", p => p.Agent.MovePriceMax),
     ];
 
     /// <summary>Fields that are read, checked and written back, and change nothing.</summary>

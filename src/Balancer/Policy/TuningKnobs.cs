@@ -1,13 +1,31 @@
 namespace ShardStore.Balancer;
 
-/// <summary>What the objective leaves open, as factors of the planner's own values. Only the agent turns them, and none
-/// touches a threshold, a weight or a limit of the policy.</summary>
-/// <param name="WaitingFactor">Of what an action must save each second before it is taken.</param>
-/// <param name="SpreadFactor">Of the measured errors of forecasts.</param>
-/// <param name="SightFactor">Of the time ahead by which actions are judged.</param>
-public sealed record TuningKnobs(double WaitingFactor = 1, double SpreadFactor = 1, double SightFactor = 1)
+/// <summary>The values of the planner that the tuning agent sets.</summary>
+/// <param name="CpuThreshold">Replaces the policy's threshold for CPU. Null keeps the policy's.</param>
+/// <param name="TransferPrice">Multiplies the cost of a leader transfer.</param>
+/// <param name="CopyPrice">Multiplies the cost of a replica move.</param>
+public sealed record TuningKnobs(double? CpuThreshold = null, double TransferPrice = 1, double CopyPrice = 1)
 {
     public static readonly TuningKnobs Neutral = new();
 
-    public BalancingPolicy Apply(BalancingPolicy policy) => policy with { Tuning = this };
+    /// <summary>The policy with these values, as far as its learning mode and its bounds allow them.</summary>
+    public BalancingPolicy Apply(BalancingPolicy policy) =>
+        policy with { Tuning = policy.Learning == LearningMode.Live ? Within(policy) : Neutral };
+
+    /// <summary>The nearest values within the policy's bounds.</summary>
+    public TuningKnobs Within(BalancingPolicy policy)
+    {
+        var (bounds, own) = (policy.Agent, policy.Triggers.Threshold);
+        var threshold = Math.Clamp(
+            CpuThreshold ?? own, Math.Min(own, bounds.ThresholdMin), Math.Min(1, own + bounds.ThresholdRaiseMax));
+        return new TuningKnobs(
+            threshold == own ? null : threshold,
+            Math.Clamp(TransferPrice, 1, bounds.MovePriceMax), Math.Clamp(CopyPrice, 1, bounds.MovePriceMax));
+    }
+
+    /// <summary>The best interval between actions with a fixed cost grows with the square root of that cost. The result
+    /// is never below the policy's limit, and does not grow beyond the cooldown of a replica move.</summary>
+    public double LeaderCooldownSeconds(MoveLimits limits) => Math.Max(
+        limits.LeaderCooldownSeconds,
+        Math.Min(limits.CooldownSeconds, limits.LeaderCooldownSeconds * Math.Sqrt(TransferPrice)));
 }

@@ -14,11 +14,13 @@ internal sealed class MoveHistory
     private readonly HashSet<int> _failedTargets = [];
     private readonly long[] _lastLeftMs;
     private readonly MoveLimits _limits;
+    private readonly double _leaderCooldownSeconds;
     private readonly long _nowMs;
 
     public MoveHistory(ClusterSnapshot snapshot, PlanState state, long nowMs)
     {
         (_limits, _nowMs) = (snapshot.Policy.Limits, nowMs);
+        _leaderCooldownSeconds = snapshot.Policy.Tuning.LeaderCooldownSeconds(_limits);
         _lastLeftMs = new long[state.Nodes.Length];
         Array.Fill(_lastLeftMs, long.MinValue);
         var goesBySamples = snapshot.Policy.Mode == BalancerMode.Reactive;
@@ -95,7 +97,7 @@ internal sealed class MoveHistory
     }
 
     private double Cooldown(FinishedMove move) =>
-        move.Kind == MoveKind.LeaderTransfer ? _limits.LeaderCooldownSeconds : _limits.CooldownSeconds;
+        move.Kind == MoveKind.LeaderTransfer ? _leaderCooldownSeconds : _limits.CooldownSeconds;
 
     private bool IsWithin(long endedMs, double seconds) =>
         endedMs != long.MinValue && _nowMs - endedMs < seconds * 1000;

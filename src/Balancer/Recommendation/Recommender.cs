@@ -67,7 +67,7 @@ internal sealed class Recommender(Round round)
         return untrusted < UntrustedShareMax * all || _state.Resources.Any(curves =>
             (curves.IsFilled ? curves.Peak(node) : curves.Median(node, 0)) > curves.Limit
             && (curves != _state.Cpu || (recent.Length >= rules.AgreeingSamples
-                && recent.TakeLast(rules.AgreeingSamples).All(cpu => cpu > rules.Threshold))));
+                && recent.TakeLast(rules.AgreeingSamples).All(cpu => cpu > curves.Limit))));
     }
 
     private void Relieve(MoveKind kind, (int First, int Last) starts, Func<int, bool> isSource)

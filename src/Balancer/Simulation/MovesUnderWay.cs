@@ -39,6 +39,12 @@ internal sealed class MovesUnderWay(ClusterDesign design, BalancingPolicy policy
     /// <summary>Mean cores that transfers took of each node in the last tick.</summary>
     public double[] Cores { get; } = new double[design.Nodes];
 
+    /// <summary>How long each node sent or received copies in the last tick.</summary>
+    public double[] CopySeconds { get; } = new double[design.Nodes];
+
+    /// <summary>The leader transfers that each node took part in during the last tick.</summary>
+    public int[] Handovers { get; } = new int[design.Nodes];
+
     public ImmutableArray<MoveInFlight> Running =>
         [.. _running.Where(transfer => transfer.EndMs is null).Select(transfer => transfer.Move)];
 
@@ -75,6 +81,8 @@ internal sealed class MovesUnderWay(ClusterDesign design, BalancingPolicy policy
     public void Advance(long fromMs, double seconds)
     {
         Array.Clear(Cores);
+        Array.Clear(CopySeconds);
+        Array.Clear(Handovers);
         foreach (var transfer in _running)
         {
             if (transfer.EndMs is null)
@@ -119,9 +127,9 @@ internal sealed class MovesUnderWay(ClusterDesign design, BalancingPolicy policy
     private void Advance(Transfer transfer, long fromMs, double seconds)
     {
         var sending = 0.0;
+        var (from, to) = (transfer.Move.From.Value - 1, transfer.Move.To.Value - 1);
         if (transfer.BytesLeft > 0)
         {
-            var (from, to) = (transfer.Move.From.Value - 1, transfer.Move.To.Value - 1);
             var share = design.LinkBytesPerSecond / Math.Max(_transfersOf[from], _transfersOf[to]);
             var rate = Math.Min(policy.Limits.BytesPerSecondMax, share);
             var headway = Math.Max(rate - transfer.WriteRate, HeadwayMin * rate);
@@ -131,6 +139,13 @@ internal sealed class MovesUnderWay(ClusterDesign design, BalancingPolicy policy
             var cores = rate * CoresPerByte * sending / seconds;
             Cores[from] += cores;
             Cores[to] += cores;
+            CopySeconds[from] += sending;
+            CopySeconds[to] += sending;
+        }
+        else if (transfer.Move.Kind == MoveKind.LeaderTransfer)
+        {
+            Handovers[from]++;
+            Handovers[to]++;
         }
 
         var rest = seconds - sending;

@@ -37,9 +37,6 @@ internal sealed class ShardForecasts
         _histories = [.. Enumerable.Range(0, demand.Shards).Select(_ => new LoadHistory(capacity))];
     }
 
-    /// <summary>What the latest were made from.</summary>
-    public IReadOnlyList<SeriesView> Past { get; private set; } = [];
-
     /// <summary>Rounds before scoring begins.</summary>
     public static int RunInRounds(int shards, int historySteps)
     {
@@ -77,7 +74,6 @@ internal sealed class ShardForecasts
             };
         }
 
-        Past = views;
         var round = _forecaster.Forecast(views, Horizon);
         var latest = new QuantileForecast[views.Length];
         for (var shard = 0; shard < latest.Length; shard++)

@@ -10,7 +10,10 @@ namespace ShardStore.Balancer.Simulation;
 public sealed record SimulatedCluster(
     ClusterDesign Design, BalancingPolicy Policy, ImmutableArray<ClusterEvent> Events)
 {
-    /// <summary>Whose hand is on the knobs under <see cref="SimulatedStrategy.Learned"/>; null: the agent that was
-    /// built with this program.</summary>
-    public LearnedAgent? Agent { get; init; }
+    /// <summary>What the agent of <see cref="SimulatedStrategy.Learned"/> knows at the start, if anything.</summary>
+    public LearningState? Agent { get; init; }
+
+    /// <summary>The hidden properties for which points are measured. An agent experiences the first of them, or
+    /// nominal ones if there are none.</summary>
+    public IReadOnlyList<HiddenKind> Hidden { get; init; } = [];
 }

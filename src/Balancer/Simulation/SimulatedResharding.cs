@@ -24,7 +24,6 @@ internal sealed class SimulatedResharding(ClusterDesign design, SimulatedPlaceme
         {
             Ops = Divide(demand.Ops),
             OpsBefore = Divide(demand.OpsBefore),
-            Past = new DividedPast(demand.Past, _slots),
         };
     }
 

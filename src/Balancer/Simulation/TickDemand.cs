@@ -22,7 +22,4 @@ internal sealed record TickDemand
 
     /// <summary>The same in the one before: what is known when it starts.</summary>
     public required double[] OpsBefore { get; init; }
-
-    /// <summary>The demand of all steps before, as a cluster has it on record; empty where nobody forecasts.</summary>
-    public IReadOnlyList<SeriesView> Past { get; init; } = [];
 }

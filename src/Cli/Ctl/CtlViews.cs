@@ -29,7 +29,7 @@ internal static class CtlViews
         new("migrations", "List running and finished moves.", "migrations", MoveViews.DrawMigrations),
         new("recommendations", "List the recommended moves in order of priority, with their "
             + "reasons.", "recommendations", MoveViews.DrawRecommendations),
-        new("learning", "Show what the tuning agent chose, why, and with what result.", "learning",
+        new("learning", "Show what the tuning agent has learned, and from what evidence.", "learning",
             LearningDrawing.Draw),
         new("outcomes", "List finished recommendations and whether they helped.", "recommendations/history",
             OutcomeViews.Draw),

@@ -2,6 +2,7 @@ using System.Globalization;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
 using Spectre.Console;
+using static System.FormattableString;
 using static ShardStore.Cli.Ctl.Screen;
 
 namespace ShardStore.Cli.Ctl;
@@ -13,6 +14,9 @@ internal static class LearningDrawing
     {
         var learning = client.Parse(json, AdminJson.Default.LearningView);
         screen.Say(learning.Problem is { } problem ? $"The agent cannot be used: {problem}" : Tell(learning));
+        if (learning.Learned is { } learned)
+            Draw(learned, screen);
+        // Only nodes before 1.2.0 report arms and a backtest.
         if (learning.Arms.Count > 0)
         {
             var arms = Table("setting", "15-min intervals>", "expected cost>", "observed cost>");
@@ -32,6 +36,21 @@ internal static class LearningDrawing
             screen.Say($"{Quantity.Time(choice.AtUnixMs)}  {choice.Text}");
     }
 
+    private static void Draw(LearnedView learned, IAnsiConsole screen)
+    {
+        foreach (var sentence in learned.Sentences)
+            screen.Say(sentence);
+        if (learned.Evidence.Count == 0)
+            return;
+        var evidence = Table("CPU>", "recent node-seconds>", "degraded>");
+        foreach (var (cpu, seconds, degraded) in learned.Evidence)
+        {
+            evidence.Row(
+                [Text(Invariant($"{cpu:P0}")), Text(Invariant($"{seconds:0}")), Text(Invariant($"{degraded:P1}"))]);
+        }
+        screen.Write(evidence);
+    }
+
     private static void Draw(LearningBacktestView backtest, IAnsiConsole screen)
     {
         screen.Say($"Cost of other settings in a replay of the days before {Quantity.Time(backtest.AtUnixMs)}:");
@@ -47,7 +66,7 @@ internal static class LearningDrawing
         "shadow" => "The agent is in shadow mode: its choices are shown but not applied.",
         _ => "The agent is live"
             + (learning.CostRatio is { } ratio
-                ? $": its cost is {Change(ratio - 1)} relative to the untuned planner"
+                ? $": its cost is an estimated {Change(ratio - 1)} relative to the untuned planner"
                 : "")
             + $", and it has been suspended {learning.Falls.ToString(CultureInfo.InvariantCulture)} times.",
     };

@@ -57,8 +57,11 @@ internal sealed record SimulateOptions
     /// <summary>Null: the model that was built with this program.</summary>
     public string? ModelPath { get; init; }
 
-    /// <summary>Of the learned balancer; null: the one that was built with this program.</summary>
-    public LearnedAgent? Agent { get; init; }
+    /// <summary>What the agent of the learned balancer knows at the start, if anything.</summary>
+    public LearningState? Agent { get; init; }
+
+    /// <summary>Remarks on the options, for the report.</summary>
+    public IReadOnlyList<string> Notes { get; init; } = [];
 
     /// <summary>Loads at once.</summary>
     public int Threads { get; init; } = 1;

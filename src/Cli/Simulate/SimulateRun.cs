@@ -16,14 +16,14 @@ internal sealed record SimulateOutcome(
 /// </summary>
 internal sealed class SimulateRun(SimulateOptions options, RunProgress progress) : IDisposable
 {
-    private readonly List<string> _notes = [];
+    private readonly List<string> _notes = [.. options.Notes];
     private IReadOnlyList<Maker> _makers = [];
     private LstmForecaster? _lstm;
 
     /// <exception cref="SimulateException">There is nothing to simulate, or it was interrupted.</exception>
     public SimulateOutcome Run(CancellationToken stop)
     {
-        var results = Begin(passes: 1).Each(Simulate, stop);
+        var results = Begin().Each(Simulate, stop);
         return new SimulateOutcome([.. results.SelectMany(of => of)], LeftOut, Notes);
     }
 
@@ -34,16 +34,15 @@ internal sealed class SimulateRun(SimulateOptions options, RunProgress progress)
     public IReadOnlyList<string> Notes => _notes;
 
     /// <summary>Finds out what there is to run.</summary>
-    /// <param name="passes">How often <see cref="Each"/> will be called.</param>
     /// <exception cref="SimulateException">There is nothing to simulate.</exception>
-    public SimulateRun Begin(int passes)
+    public SimulateRun Begin()
     {
         if (options.Strategies.Any(SimulationRun.NeedsForecasts))
             LoadModel();
         (var traces, LeftOut) = options.TracePath is null ? ([], []) : SimulateTraces.Read(options, progress.Warn);
         _makers = [.. traces.Select(MakeTrace), .. options.Scenarios.SelectMany(scenario =>
             options.Seeds.Select(seed => MakeScenario(scenario, seed)))];
-        progress.Begin(passes * _makers.Sum(maker => maker.Cost), passes * _makers.Count);
+        progress.Begin(_makers.Sum(maker => maker.Cost), _makers.Count);
         return this;
     }
 

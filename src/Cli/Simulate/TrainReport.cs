@@ -1,91 +1,88 @@
 using System.Globalization;
+using System.Text.Json;
 using System.Text.Json.Nodes;
-using ShardStore.Balancer.Learning;
+using ShardStore.Balancer;
+using ShardStore.Balancer.Simulation;
 using ShardStore.Cli.Ctl;
 using ShardStore.Cli.Evaluate;
 using Spectre.Console;
+using static System.FormattableString;
 
 namespace ShardStore.Cli.Simulate;
 
-/// <summary>What training came to: points under the policy's own values, the best arm in hindsight, and the agent that
-/// had not seen the load.</summary>
-internal static class TrainReport
+/// <summary>Reports the measured points of the agent, of the untuned planner and of the best fixed setting.</summary>
+internal sealed class TrainReport(
+    IReadOnlyList<LearningTrial> trials, IReadOnlyList<string> leftOut, IReadOnlyList<string> notes)
 {
-    public static void Print(TrainOutcome outcome, TextWriter output)
-    {
-        var screen = Screen.Open(output, output == Console.Out && !Console.IsOutputRedirected);
-        foreach (var note in outcome.Notes)
-            output.WriteLine(note);
-        foreach (var reason in outcome.LeftOut)
-            output.WriteLine("left out: " + reason);
-        output.WriteLine(outcome.Agent.Training);
-        screen.Write(Loads(outcome));
-        screen.Write(Policies(outcome));
-    }
+    private string Summary => $"{trials.DistinctBy(trial => trial.Load).Count()} loads, {trials.Count} runs; "
+        + $"in longer runs, the first {LearningTrial.LearningDays} days are not scored";
 
-    public static string Json(TrainOutcome outcome)
+    public static string Word(HiddenKind kind) => JsonNamingPolicy.KebabCaseLower.ConvertName(kind.ToString());
+
+    public void Print(TextWriter output)
     {
-        var document = new JsonObject
+        foreach (var line in notes.Concat(leftOut.Select(reason => "left out: " + reason)).Append(Summary))
+            output.WriteLine(line);
+        var table = new FittedTable(
+            ["load", "policy", "hidden", "untuned points>", "best fixed>", "learned>", "suspensions>"])
         {
-            ["training"] = outcome.Agent.Training,
-            ["left_out"] = new JsonArray([.. outcome.LeftOut.Select(reason => JsonValue.Create(reason))]),
-            ["notes"] = new JsonArray([.. outcome.Notes.Select(note => JsonValue.Create(note))]),
-            ["results"] = new JsonArray([.. outcome.Lines.Select(Line)]),
+            Keys = 3,
         };
-        return document.ToJsonString(IndentedJson.Options);
+        var totals = trials.GroupBy(trial => (Load: StrategyScores.AllTraces, trial.Policy, trial.Hidden));
+        foreach (var runs in trials.GroupBy(trial => (trial.Load, trial.Policy, trial.Hidden)).Concat(totals))
+        {
+            double[] sums =
+            [
+                runs.Sum(run => run.Untuned.Points), runs.Sum(run => run.Best.Points), runs.Sum(run => run.Points),
+                runs.Sum(run => run.State.Guard.Falls),
+            ];
+            table.Row(
+            [
+                Screen.Text(runs.Key.Load), Screen.Text(runs.Key.Policy), Screen.Text(Word(runs.Key.Hidden)),
+                .. sums.Select(sum => Screen.Text(sum.ToString("F0", CultureInfo.InvariantCulture))),
+            ]);
+        }
+        Screen.Open(output, output == Console.Out && !Console.IsOutputRedirected).Write(table);
     }
 
-    private static JsonObject Line(TrainLine line)
+    public string Json() => new JsonObject
+    {
+        ["training"] = Summary,
+        ["left_out"] = new JsonArray([.. leftOut.Select(reason => JsonValue.Create(reason))]),
+        ["notes"] = new JsonArray([.. notes.Select(note => JsonValue.Create(note))]),
+        ["results"] = new JsonArray([.. trials.Select(Result)]),
+    }.ToJsonString(IndentedJson.Options);
+
+    private static JsonObject Result(LearningTrial trial)
     {
         var arms = new JsonObject();
-        for (var arm = 0; arm < KnobArm.All.Count; arm++)
-            arms[KnobArm.All[arm].Name] = EvaluateJson.Number(line.Points(arm));
+        foreach (var run in trial.Fixed)
+            arms[NameOf(run.Setting)] = EvaluateJson.Number(run.Points);
         return new JsonObject
         {
-            ["load"] = line.Load,
-            ["policy"] = line.Policy.Name,
+            ["load"] = trial.Load,
+            ["policy"] = trial.Policy,
+            ["seed"] = trial.Seed,
+            ["hidden"] = Word(trial.Hidden),
             ["arms"] = arms,
-            ["learned"] = line.JudgedPoints is { } points ? EvaluateJson.Number(points) : null,
-            ["falls"] = line.Falls,
+            ["learned"] = EvaluateJson.Number(trial.Points),
+            ["falls"] = trial.State.Guard.Falls,
+            ["true_knee"] = EvaluateJson.Number(trial.Truth.Knee),
+            ["learned_knee"] = trial.State.Belief.Knee(),
+            ["learned_setting"] = NameOf(trial.State.Choice),
+            ["days"] = new JsonObject
+            {
+                ["own"] = Numbers(trial.Untuned.Days),
+                ["best"] = Numbers(trial.Best.Days),
+                ["learned"] = Numbers(trial.Days),
+            },
         };
     }
 
-    private static FittedTable Loads(TrainOutcome outcome)
-    {
-        var table = Screen.Table(
-            ["load", "policy", "untuned points>", "best arm", "its change>", "learned>", "suspensions>"]);
-        foreach (var line in outcome.Lines)
-        {
-            table.Row(
-            [
-                Screen.Text(line.Load), Screen.Text(line.Policy.Name),
-                Screen.Text(line.OwnPoints.ToString("F0", CultureInfo.InvariantCulture)),
-                Screen.Text(line.Best.Name), Screen.Text(Share(line.Change(line.Best.Points))),
-                Screen.Text(line.JudgedPoints is { } points ? Share(line.Change(points)) : "-"),
-                Screen.Text(line.Falls?.ToString(CultureInfo.InvariantCulture) ?? "-"),
-            ]);
-        }
-        return table;
-    }
+    private static JsonArray Numbers(IEnumerable<double> values) =>
+        new([.. values.Select(value => EvaluateJson.Number(value))]);
 
-    /// <summary>Means over loads, and the worst load.</summary>
-    private static FittedTable Policies(TrainOutcome outcome)
-    {
-        var table = Screen.Table(["policy", "best arm of each load>", "learned>", "worst load>"]);
-        foreach (var lines in outcome.Lines.GroupBy(line => line.Policy.Name))
-        {
-            var changes = lines.Where(line => line.JudgedPoints is not null)
-                .Select(line => line.Change(line.JudgedPoints!.Value)).ToList();
-            table.Row(
-            [
-                Screen.Text(lines.Key), Screen.Text(Share(lines.Average(line => line.Change(line.Best.Points)))),
-                Screen.Text(changes.Count > 0 ? Share(changes.Average()) : "-"),
-                Screen.Text(changes.Count > 0 ? Share(changes.Max()) : "-"),
-            ]);
-        }
-        return table;
-    }
-
-    private static string Share(double change) =>
-        (100 * change).ToString("+0.0;-0.0;0.0", CultureInfo.InvariantCulture) + " %";
+    private static string NameOf(TuningKnobs setting) => setting == TuningKnobs.Neutral ? "own"
+        : (setting.CpuThreshold is { } threshold ? Invariant($"threshold {threshold:0.###}, ") : "")
+            + Invariant($"prices {setting.TransferPrice}/{setting.CopyPrice}");
 }

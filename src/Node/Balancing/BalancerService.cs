@@ -25,7 +25,7 @@ public sealed class BalancerService(
     private readonly DemandCalibration _demand = new();
     private readonly EarlyForecasts _early = new(loads);
     private readonly PolicyInForce _policy = new();
-    private readonly LearningInForce _learning = new();
+    private readonly LearningInForce _learning = new(telemetry, loads);
     private readonly RecommendationKeeper _recommendations = new(loads);
     private ControllerRound? _latest;
 
@@ -41,32 +41,36 @@ public sealed class BalancerService(
     public void AddSamples(MetaView view, long nowMonotonicMs, long unixMs)
     {
         loads.AddSamples(telemetry, nowMonotonicMs, unixMs, SampleAgeMsMax);
-        Observe(view, nowMonotonicMs);
+        var second = Observe(view, nowMonotonicMs);
+        _policy.Read(view, DefaultPolicy);
+        _learning.Observe(view, second with { Policy = _policy.Policy }, nowMonotonicMs, unixMs);
     }
 
     /// <summary>Each second on every node, since every one hears the load of all: learns what demand costs, so that the
-    /// next controller need not begin anew.</summary>
-    public void Observe(MetaView view, long nowMonotonicMs)
+    /// next controller need not begin anew. Returns what it measured.</summary>
+    public ClusterSnapshot Observe(MetaView view, long nowMonotonicMs)
     {
         loads.Origins = view.Reshards.Origins;
         if (!view.Map.Retired.IsEmpty)
             telemetry.ForgetShards(view.Map.Retired.ContainsKey);
         foreach (var sample in CostSamples.Of(view, telemetry))
             _costs.Add(sample);
-        _calibration.Observe(snapshots.OfSecond(view, _costs.Solve(), nowMonotonicMs));
+        var second = snapshots.OfSecond(view, _costs.Solve(), nowMonotonicMs);
+        _calibration.Observe(second);
+        return second;
     }
 
     /// <summary>Forecasts and decides anew.</summary>
     public ControllerRound Decide(MetaView view, long nowMonotonicMs, long unixMs)
     {
-        var (views, known) = Forecast(view);
+        var known = Forecast(view);
         var round = _early.Complete(known, [.. view.Map.Shards.Select(shard => shard.Id)], Steps, unixMs);
         var forecasts = round.Series.ToDictionary(
             shard => (int)shard.Id.Value,
             shard => shard.Forecast with { AgeSeconds = AgeOf(shard, unixMs) });
-        var policy = _learning.Tune(_policy.Policy, view.Learning);
+        var policy = _learning.Tune(view, _policy.Policy);
         var snapshot = _demand.Refine(Measure(view, forecasts, policy, nowMonotonicMs, unixMs), nowMonotonicMs);
-        _learning.Observe(snapshot, views, unixMs);
+        _learning.Learn(view, snapshot, unixMs);
         snapshot = Layouts.Complete(snapshot, view, unixMs);
         var decision = Planner.Decide(snapshot, unixMs, seed: (ulong)view.Map.Epoch);
         var latest = new ControllerRound(unixMs, snapshot, decision, round)
@@ -83,7 +87,7 @@ public sealed class BalancerService(
     {
         if (models.Due() is { } move)
             yield return move;
-        if (_learning.TryTake(round.AtMs, out var learning))
+        if (_learning.TakeUnsaved() is { } learning)
             yield return learning;
         foreach (var command in _recommendations.Due(view, round).Concat(ReshardStarts.Due(view, round, Layouts)))
             yield return command;
@@ -99,7 +103,7 @@ public sealed class BalancerService(
         _policy.Read(view, DefaultPolicy);
         var forecasts = last.Forecasts.Series.ToDictionary(
             shard => (int)shard.Id.Value, shard => shard.Forecast with { AgeSeconds = AgeOf(shard, unixMs) });
-        var policy = _policy.Policy with { Tuning = last.Snapshot.Policy.Tuning };
+        var policy = _learning.Tune(view, _policy.Policy);
         var snapshot = Measure(view, forecasts, policy, nowMonotonicMs, unixMs) with
         {
             Corrections = last.Snapshot.Corrections,
@@ -112,7 +116,7 @@ public sealed class BalancerService(
     }
 
     /// <summary>Where another node is the controller: forecasts what it forecasts.</summary>
-    public ForecastRound Follow(MetaView view) => Forecast(view).Round;
+    public ForecastRound Follow(MetaView view) => Forecast(view);
 
     /// <summary>No longer the controller: what was decided here is no longer true.</summary>
     public void StepDown()
@@ -135,13 +139,13 @@ public sealed class BalancerService(
     /// <summary>Time since the last step that the forecast knows.</summary>
     private static double AgeOf(SeriesForecast shard, long unixMs) => Math.Max(0, unixMs - shard.StartUnixMs) / 1000.0;
 
-    private (IReadOnlyList<SeriesView> Views, ForecastRound Round) Forecast(MetaView view)
+    private ForecastRound Forecast(MetaView view)
     {
         _policy.Read(view, DefaultPolicy);
         var shards = view.Map.Shards.Select(shard => shard.Id).Order();
         SeriesView[] views = [.. series.Read(shards).Select(_policy.WithUsage)];
         models.Read(view);
-        return (views, models.Forecast(views, Steps));
+        return models.Forecast(views, Steps);
     }
 }
 

@@ -1,86 +1,79 @@
-using System.Diagnostics.CodeAnalysis;
 using ShardStore.Balancer;
 using ShardStore.Balancer.Learning;
+using ShardStore.Engine;
 using ShardStore.Node.Metadata;
+using ShardStore.Node.Telemetry;
 
 namespace ShardStore.Node.Balancing;
 
-/// <summary>The trained agent beside the controller: what to plan with, and what the cluster is to remember. It begins
-/// with what the meta group has whenever the policy changes or another node becomes the controller. Owned by one
-/// caller at a time.</summary>
-internal sealed class LearningInForce
+/// <summary>Runs the tuning agent on the controller: feeds it the samples of all nodes, and turns what it learns into
+/// metadata commands. A new controller continues from the stored record. Not thread-safe.</summary>
+internal sealed class LearningInForce(ClusterTelemetry telemetry, LoadKeeper loads)
 {
-    private BalancingPolicy? _policy;
-    private KnobTuner? _tuner;
-    private LearningRecord? _known;
-    private string? _told;
-    private readonly BacktestBeside _backtest = new();
+    private const long SampleAgeMsMax = 3_000;
 
-    /// <summary>The policy as it is to be planned with.</summary>
-    /// <param name="policy">As its owner wrote it.</param>
-    /// <param name="stored">What the meta group has.</param>
-    public BalancingPolicy Tune(BalancingPolicy policy, LearningRecord? stored)
-    {
-        if (policy != _policy)
-            Begin(policy, stored);
-        return _tuner?.Policy ?? policy;
-    }
+    private readonly Dictionary<int, uint> _sequences = [];
+    private TuningAgent? _agent;
+    private SetLearning? _unsaved;
 
-    /// <param name="seen">What the decision of this moment is made from.</param>
-    /// <param name="past">What its forecasts are made from.</param>
-    /// <param name="nowMs">Unix time.</param>
-    public void Observe(ClusterSnapshot seen, IReadOnlyList<SeriesView> past, long nowMs)
+    /// <summary>The policy to plan with.</summary>
+    public BalancingPolicy Tune(MetaView view, BalancingPolicy policy) => AgentOf(view, policy)?.Tune(policy) ?? policy;
+
+    /// <summary>Passes one second's samples to the agent.</summary>
+    /// <param name="second">The nodes, the shards and the policy.</param>
+    public void Observe(MetaView view, ClusterSnapshot second, long nowMonotonicMs, long unixMs)
     {
-        if (_tuner is null)
+        if (AgentOf(view, second.Policy) is not { } agent)
             return;
-        _tuner.Learn(_backtest.TryTake());
-        if (!_backtest.IsRunning && _tuner.IsBacktestDue(nowMs) && _tuner.BacktestOf(seen, past, nowMs) is { } due)
-            _backtest.Start(due);
-        _tuner.Observe(seen, nowMs);
-    }
-
-    /// <summary>What is to be remembered, if there is something new.</summary>
-    public bool TryTake(long nowMs, [MaybeNullWhen(false)] out SetLearning command)
-    {
-        command = null;
-        if (_tuner is not { Explanation.Length: > 0 } tuner
-            || (tuner.State == _known?.State && tuner.Explanation == _told))
+        var outcomes = new List<NodeOutcome>();
+        foreach (var known in telemetry.Nodes().Where(known => known.AgeMs(nowMonotonicMs) <= SampleAgeMsMax))
         {
-            return false;
+            var sample = known.Utilization;
+            if (sample.Sequence != _sequences.GetValueOrDefault(sample.Node))
+                outcomes.Add(OutcomeOf(sample, second.Policy.Agent));
+            _sequences[sample.Node] = sample.Sequence;
         }
-        var choice = new LearningChoice(
-            nowMs, tuner.ArmName, tuner.Hand, tuner.Explanation, _policy!.Version);
-        var choices = (_known?.Choices ?? []).Add(choice);
-        _known = new LearningRecord
-        {
-            Agent = AgentDocument.ShippedDigest,
-            State = tuner.State,
-            Choices = [.. choices.TakeLast(LearningRecord.ChoicesKept)],
-        };
-        _told = tuner.Explanation;
-        command = new SetLearning(_known);
-        return true;
+        var seen = second with { InFlight = MoveRecords.InFlight(view), RecentMoves = MoveRecords.Finished(view) };
+        agent.Observe(seen, outcomes, unixMs, seconds: 1);
     }
 
-    /// <summary>No longer the controller: another one goes on.</summary>
-    public void StepDown()
+    /// <param name="seen">What the planner sees in this round.</param>
+    public void Learn(MetaView view, ClusterSnapshot seen, long unixMs)
     {
-        _backtest.Stop();
-        (_policy, _tuner, _known) = (null, null, null);
+        if (_agent is null || !_agent.TryLearn(seen))
+            return;
+        var (state, hand, choices) = (_agent.State, _agent.HandUnder(seen.Policy), view.Learning?.Choices ?? []);
+        if (choices is not [.., var last] || (last.Setting, last.Hand) != (state.Choice, hand))
+            choices = choices.Add(new(unixMs, state.Choice, hand, state.Belief.Knee(), seen.Policy.Version));
+        var record = new LearningRecord { State = state, Choices = [.. choices.TakeLast(LearningRecord.ChoicesKept)] };
+        _unsaved = new SetLearning(record.ToJson());
     }
 
-    private void Begin(BalancingPolicy policy, LearningRecord? stored)
+    /// <summary>The command that stores what was learned since the last call, if anything.</summary>
+    public SetLearning? TakeUnsaved()
     {
-        _backtest.Stop();
-        // What was proposed last may not be there yet.
-        var last = _known ?? stored;
-        _known = last is { Format: LearningRecord.FormatNow } && last.Agent == AgentDocument.ShippedDigest
-            ? last
-            : null;
-        // A cluster is balanced without an agent rather than not at all.
-        _tuner = policy.Learning != LearningMode.Off && AgentDocument.TryShipped(out var agent, out _)
-            ? new KnobTuner(agent, policy, _known?.State ?? new LearningState())
-            : null;
-        (_policy, _told) = (policy, null);
+        (var command, _unsaved) = (_unsaved, null);
+        return command;
+    }
+
+    /// <summary>This node is no longer the controller.</summary>
+    public void StepDown() => (_agent, _unsaved) = (null, null);
+
+    /// <summary>The agent waits for the end of an upgrade, because older nodes cannot read its record.</summary>
+    private TuningAgent? AgentOf(MetaView view, BalancingPolicy policy) =>
+        _agent = policy.Learning == LearningMode.Off || view.Level < CommandLevel.Release12 ? null
+            : _agent ?? new TuningAgent(view.Learning?.State ?? new LearningState());
+
+    private NodeOutcome OutcomeOf(NodeUtilization sample, AgentRules rules)
+    {
+        // CPU is smoothed as it is for the planner. Otherwise a checkpoint, which makes one second both busy and slow,
+        // would look like a knee.
+        var cpu = loads.RecentCpu(sample.Node) is [.., var smoothed] ? smoothed : sample.CpuShare;
+        var errors = sample.ErrorsPerSecond ?? 0;
+        // Rejected requests are not counted as operations.
+        var requests = Math.Max(sample.OpsPerSecond, errors);
+        var outcome = NodeOutcome.OfSecond(
+            new NodeId(sample.Node), cpu, sample.RequestMicrosP99 / 1000.0, errors > 0 ? errors / requests : 0, rules);
+        return outcome with { OpsPerSecond = requests, WritesPerSecond = sample.WritesPerSecond };
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardStore.Balancer;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
 
@@ -58,6 +59,14 @@ public sealed class LoadKeeper(int stepSeconds)
     {
         lock (_lock)
             return _rollups.TryMerge(batch, out error, isImport);
+    }
+
+    /// <summary>A node's smoothed CPU utilization in the last seconds, oldest first.</summary>
+    public ImmutableArray<double> RecentCpu(int node)
+    {
+        var key = new SeriesKey(SeriesKind.Node, node, LoadMetric.CpuShare);
+        var seconds = Series(key, 1, CpuSmoothing.Seconds).Values.Where(float.IsFinite);
+        return CpuSmoothing.Medians([.. seconds.Select(second => (double)second)]);
     }
 
     public LoadSeries Series(SeriesKey key, int widthSeconds, int bucketsMax = int.MaxValue)

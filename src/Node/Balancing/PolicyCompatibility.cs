@@ -23,6 +23,7 @@ public static class PolicyCompatibility
             Drop(limits, "repairAfterSeconds", policy.Limits.RepairAfterSeconds == usual.RepairAfterSeconds),
             Drop(limits, "shardBytesMax", policy.Limits.ShardBytesMax == usual.ShardBytesMax),
             Drop(document, "splits", policy.Splits is null),
+            Drop(document, "agent", policy.Agent == AgentRules.Default),
         ];
         return dropped.Contains(true) ? document.ToJsonString() : json;
     }

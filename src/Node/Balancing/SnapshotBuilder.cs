@@ -116,7 +116,7 @@ public sealed class SnapshotBuilder(
     private NodeLoad NodeOf(NodeRecord node, long nowMs)
     {
         var measured = MeasuredOf(node, nowMs);
-        var recent = RecentCpu(node.Number);
+        var recent = loads.RecentCpu(node.Number);
         if (recent.IsEmpty)
             return measured;
         return measured with
@@ -147,13 +147,6 @@ public sealed class SnapshotBuilder(
                 used.CpuShare * node.CapacityCores, used.MemoryBytes, 0,
                 used.NetworkInBytesPerSecond + used.NetworkOutBytesPerSecond),
         };
-    }
-
-    private ImmutableArray<double> RecentCpu(int node)
-    {
-        var key = new SeriesKey(SeriesKind.Node, node, LoadMetric.CpuShare);
-        var seconds = loads.Series(key, 1, CpuSmoothing.Seconds).Values.Where(float.IsFinite);
-        return CpuSmoothing.Medians([.. seconds.Select(second => (double)second)]);
     }
 
     private ShardLoad SmoothedOf(Routing.ShardEntry shard, QuantileForecast? forecast)

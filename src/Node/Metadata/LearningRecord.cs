@@ -1,32 +1,38 @@
 using System.Collections.Immutable;
+using System.Text.Json;
+using ShardStore.Balancer;
 using ShardStore.Balancer.Learning;
 
 namespace ShardStore.Node.Metadata;
 
-/// <summary>What the cluster knows of its agent: kept by the meta group, so that the next controller goes on with it. A
-/// few kilobytes, written anew each quarter of an hour.</summary>
+/// <summary>The tuning agent's state in the cluster metadata, from which the next controller continues. It takes up to
+/// 16 KB and is replaced after every interval.</summary>
 public sealed record LearningRecord
 {
-    /// <summary>The shape this build writes. What has another one is left alone, and learning begins anew.</summary>
-    public const int FormatNow = 2;
+    /// <summary>Formats 1 and 2 belong to the offline agent of releases 1.0.0 and 1.1.0.</summary>
+    public const int FormatNow = 3;
 
     public const int ChoicesKept = 16;
 
     public int Format { get; init; } = FormatNow;
 
-    /// <summary>Digest of the agent that it is about: another one begins anew.</summary>
-    public required string Agent { get; init; }
-
     public required LearningState State { get; init; }
 
-    /// <summary>The newest last.</summary>
-    public ImmutableArray<LearningChoice> Choices { get; init; } = [];
+    /// <summary>The latest changes, oldest first.</summary>
+    public required ImmutableArray<LearningChoice> Choices { get; init; }
+
+    /// <summary>Returns null for a record in another format, in which case the agent starts from scratch.</summary>
+    /// <exception cref="JsonException">The record has this format, but not its shape.</exception>
+    public static LearningRecord? FromJson(JsonElement json) =>
+        json.ValueKind == JsonValueKind.Object && json.TryGetProperty(nameof(Format), out var format)
+        && format.ValueKind == JsonValueKind.Number && format.GetDouble() == FormatNow
+            ? json.Deserialize(MetaJson.Default.LearningRecord)
+            : null;
+
+    public JsonElement ToJson() => JsonSerializer.SerializeToElement(this, MetaJson.Default.LearningRecord);
 }
 
-/// <summary>What an agent chose for the next quarter of an hour.</summary>
+/// <summary>A change of the agent's setting, or of whether it applies.</summary>
 /// <param name="AtMs">Unix time.</param>
-/// <param name="Arm">Name of the setting.</param>
-/// <param name="Hand">Whose values were in force then.</param>
-/// <param name="Text">Why, in a sentence.</param>
-/// <param name="PolicyVersion">Of the policy that it was chosen under.</param>
-public sealed record LearningChoice(long AtMs, string Arm, KnobHand Hand, string Text, long PolicyVersion);
+/// <param name="Knee">The estimated knee at that time, if there was one.</param>
+public sealed record LearningChoice(long AtMs, TuningKnobs Setting, KnobHand Hand, double? Knee, long PolicyVersion);

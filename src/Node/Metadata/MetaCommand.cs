@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using ShardStore.Balancer;
 using ShardStore.Node.Events;
@@ -142,8 +143,9 @@ public sealed record LoadModel(byte[] Onnx, string Note, bool ByHand) : MetaComm
 /// <param name="Reason">For the record of events.</param>
 public sealed record MoveModel(ModelStep Step, long Number, string Reason) : MetaCommand;
 
-/// <summary>What the cluster has learnt of its agent, as the controller has it now.</summary>
-public sealed record SetLearning(LearningRecord Learning) : MetaCommand;
+/// <summary>Replaces the <see cref="LearningRecord"/>. It is stored verbatim, so that replicas of different releases
+/// store the same bytes whatever its format is.</summary>
+public sealed record SetLearning(JsonElement Learning) : MetaCommand;
 
 /// <summary>Who may use the cluster from now on: the rules of each user by name. Refused unless it takes the place of
 /// version <paramref name="Replaces"/>; the result's id is the new one.</summary>

@@ -165,10 +165,10 @@ public sealed class MetaState
         }
     }
 
-    public void Set(IKeyValueStore store, ulong index, LearningRecord learning)
+    public void SetLearning(IKeyValueStore store, ulong index, JsonElement learning)
     {
-        Learning = learning;
-        Put(store, index, "learning", learning, MetaJson.Default.LearningRecord);
+        Learning = LearningRecord.FromJson(learning);
+        Put(store, index, "learning", learning, MetaJson.Default.JsonElement);
     }
 
     public void Set(IKeyValueStore store, ulong index, UserRecords users)
@@ -308,7 +308,7 @@ public sealed class MetaState
                     state.Policy = JsonSerializer.Deserialize(value, MetaJson.Default.PolicyRecord);
                     break;
                 case "learning":
-                    state.Learning = JsonSerializer.Deserialize(value, MetaJson.Default.LearningRecord);
+                    state.Learning = LearningRecord.FromJson(JsonElement.Parse(value));
                     break;
                 case "users":
                     state.Users = JsonSerializer.Deserialize(value, MetaJson.Default.UserRecords);

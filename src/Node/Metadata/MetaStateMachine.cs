@@ -104,7 +104,7 @@ public sealed class MetaStateMachine : IGroupMachine
             RemoveNode remove => MemberLedger.Remove(Change, remove.Node),
             LoadModel load => Load(load),
             MoveModel move => Move(move),
-            SetLearning learning => Set(learning.Learning),
+            SetLearning learning => Set(learning),
             SetUsers users => Set(users),
             NoteProposals proposals => RecommendationLedger.Note(Change, proposals),
             ApproveRecommendation approve => RecommendationLedger.Approve(Change, approve),
@@ -169,9 +169,9 @@ public sealed class MetaStateMachine : IGroupMachine
     }
 
     /// <summary>No event: there is one each quarter of an hour, and the record has its own list.</summary>
-    private MetaResult Set(LearningRecord learning)
+    private MetaResult Set(SetLearning command)
     {
-        State.Set(Store, _index, learning);
+        State.SetLearning(Store, _index, command.Learning);
         return MetaResult.Success;
     }
 

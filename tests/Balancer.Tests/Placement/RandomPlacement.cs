@@ -39,7 +39,7 @@ internal sealed class RandomPlacement
         var events = Dead.Select(node => new ClusterEvent(0, ClusterEventKind.Fail, node));
         _lane = new SimulationLane(
             new SimulatedCluster(Design, BalancingPolicy.Default, [.. events]), SimulatedStrategy.Predictive,
-            timeline: null, knobs: null);
+            timeline: null);
         _lane.Moves.Started += Started.Add;
     }
 

@@ -66,7 +66,7 @@ public class PolicyDocumentTests
     public void Every_number_of_the_default_policy_is_inside_its_documented_range()
     {
         PolicyChecks.Check(BalancingPolicy.Default);
-        var numbers = new[] { typeof(ObjectiveWeights), typeof(TriggerRules), typeof(MoveLimits) }
+        var numbers = new[] { typeof(ObjectiveWeights), typeof(TriggerRules), typeof(MoveLimits), typeof(AgentRules) }
             .Sum(type => type.GetProperties().Count(property => property.CanWrite));
         Assert.Equal(numbers, PolicyChecks.Numbers.Count + PolicyChecks.Retired.Count);
     }

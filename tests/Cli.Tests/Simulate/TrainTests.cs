@@ -1,7 +1,6 @@
+using System.Security.Cryptography;
 using System.Text.Json;
-using ShardStore.Balancer.Learning;
 using ShardStore.Cli.Tests.Evaluate;
-using ShardStore.Node.Tests.Ordering;
 
 namespace ShardStore.Cli.Tests.Simulate;
 
@@ -10,58 +9,48 @@ public class TrainTests
 {
     private static readonly string[] s_small =
     [
-        "--scenario", "bursts,office", "--shards", "9", "--nodes", "4", "--tick", "300", "--forecasters", "baselines",
+        "--scenario", "day-phases", "--shards", "16", "--nodes", "4", "--tick", "300", "--forecasters", "baselines",
+        "--load", "0.5", "--peak-load", "0.55", "--seed", "7", "--json",
     ];
 
-    [LongFact]
-    public async Task Training_writes_an_agent_that_simulate_takes_and_tells_what_it_is_worth_on_loads_left_out()
+    [Fact]
+    public async Task The_agent_finds_a_hidden_knee_and_simulate_can_start_from_its_state()
     {
         using var folder = new TraceFolder();
-        var path = folder.At("agent.json");
-        var trained = await CliRun.OfAsync(
-            ["simulate", "train", .. s_small, "--leave-out", "--out", path, "--json"]);
-        Assert.True(trained.ExitCode == 0, trained.Errors);
-        using var document = JsonDocument.Parse(trained.Output);
-        var lines = document.RootElement.GetProperty("results").EnumerateArray().ToList();
-        Assert.Equal(
-            from load in (string[])["office", "bursts"]
-            from policy in (string[])["default", "cost", "performance", "availability"]
-            select $"{load} {policy}",
-            lines.Select(line => $"{line.GetProperty("load")} {line.GetProperty("policy")}"));
-        Assert.All(lines, line =>
-        {
-            Assert.Equal(
-                KnobArm.All.Select(arm => arm.Name),
-                line.GetProperty("arms").EnumerateObject().Select(arm => arm.Name));
-            Assert.True(line.GetProperty("learned").GetDouble() > 0);
-        });
+        var (path, policy) = (folder.At("agent.json"), folder.At("policy.json"));
+        File.WriteAllText(policy, """{"format":1,"agent":{"movePriceMax":1}}""");
+        var trial = await ResultAsync(
+            ["train", .. s_small, "--hidden", "early-knee", "--policy", policy, "--leave-out", "--out", path]);
+        Assert.Equal(Number(trial, "true_knee"), Number(trial, "learned_knee"), tolerance: 0.03);
+        Assert.True(Number(trial, "learned") < 0.75 * Number(trial.GetProperty("arms"), "own"), $"{trial}");
 
-        string[] simulate =
-        [
-            "simulate", "--scenario", "bursts", "--shards", "9", "--nodes", "4", "--tick", "300", "--forecasters",
-            "baselines", "--balancer", "learned,predictive", "--json", "--agent", path,
-        ];
-        var used = await CliRun.OfAsync(simulate);
-        Assert.True(used.ExitCode == 0, used.Errors);
-        using var scores = JsonDocument.Parse(used.Output);
-        // The built-in policy with its own values is the first arm.
-        var own = scores.RootElement.GetProperty("results").EnumerateArray()
-            .Single(result => result.GetProperty("strategy").GetString() == "predictive");
-        Assert.Equal(
-            own.GetProperty("objective").GetDouble(),
-            lines.Single(line => $"{line.GetProperty("load")} {line.GetProperty("policy")}" == "bursts default")
-                .GetProperty("arms").GetProperty("own").GetDouble(), 3);
+        string[] learned = [.. s_small, "--balancer", "learned"];
+        Assert.True(Number(await ResultAsync([.. learned, "--agent", path]), "leader_transfers")
+            > Number(await ResultAsync(learned), "leader_transfers"));
 
         File.AppendAllText(path, " ");
-        var refused = await CliRun.OfAsync(simulate);
+        var refused = await CliRun.OfAsync(["simulate", .. learned, "--agent", path]);
         Assert.Equal(2, refused.ExitCode);
         Assert.Contains("SHA-256", refused.Errors);
-        Assert.Single(refused.Errors.TrimEnd('\n').Split('\n'));
     }
 
     [Theory]
-    [InlineData("--scenario office --shards 6 --nodes 3 --tick 900 --forecasters baselines --leave-out", 1,
-        "--leave-out: office is the only load; two or more are needed")]
+    [InlineData("""{"format":1,"arms":["own"]}""", 0, "is from an earlier release")]
+    [InlineData("""{"Format":3,"State":{"Belief":{"Chances":[1]}},"Choices":[]}""", 2, "is not an agent file")]
+    [InlineData("[]", 2, "is not an agent file")]
+    public async Task Older_agent_files_are_accepted_and_other_files_are_not(string text, int exitCode, string expected)
+    {
+        using var folder = new TraceFolder();
+        var path = folder.At("agent.json");
+        File.WriteAllText(path, text);
+        File.WriteAllText(path + ".sha256", Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path))));
+        var run = await CliRun.OfAsync(["simulate", .. s_small, "--balancer", "learned", "--agent", path]);
+        Assert.Equal(exitCode, run.ExitCode);
+        Assert.Contains(expected, run.Output + run.Errors);
+    }
+
+    [Theory]
+    [InlineData("--scenario office --hidden knee", 2, "early-knee")]
     [InlineData("--out /no/such/agent", 2, "--trace or --scenario is missing")]
     [InlineData("--scenario office --out /no/such/agent", 2, "must be a file in an existing directory")]
     [InlineData("--scenario office --balancer off", 2, "'--balancer' is not recognized; expected one of --trace")]
@@ -72,5 +61,14 @@ public class TrainTests
         Assert.Contains(expected, run.Errors);
         if (exitCode == 2)
             Assert.Single(run.Errors.TrimEnd('\n').Split('\n'));
+    }
+
+    private static double Number(JsonElement parent, string name) => parent.GetProperty(name).GetDouble();
+
+    private static async Task<JsonElement> ResultAsync(string[] options)
+    {
+        var run = await CliRun.OfAsync(["simulate", .. options]);
+        Assert.True(run.ExitCode == 0, run.Errors);
+        return Assert.Single(JsonElement.Parse(run.Output).GetProperty("results").EnumerateArray());
     }
 }

@@ -17,6 +17,7 @@ public sealed class DashboardTests(ThreeNodes nodes)
         await page.WaitTextAsync("3 of 3 nodes up");
         await page.WaitTextAsync("Every shard, requests/s");
         await page.WaitTextAsync("leadership of shard 3, n");
+        await page.WaitTextAsync("(shadow mode)");
         var text = await page.TextAsync();
         Assert.All(Enumerable.Range(1, nodes.Cluster.Count), node =>
             Assert.Contains($"\nn{node}\t", text, StringComparison.Ordinal));

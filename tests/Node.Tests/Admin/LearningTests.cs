@@ -1,19 +1,18 @@
-using System.Text.Json;
+using System.Text;
 using ShardStore.Balancer;
-using ShardStore.Balancer.Learning;
-using ShardStore.Balancer.Learning.Backtesting;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Engine;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Metadata;
+using ShardStore.Node.Telemetry;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Tests.Admin;
 
-[Trait("Category", "Timing")]
 [Trait("Category", "Slow")]
 public sealed class LearningTests : IAsyncLifetime
 {
-    private const int MinuteSeconds = 60;
+    private const int IntervalSeconds = 60;
     private readonly TestCluster _cluster = new();
     private AdminBench _bench = null!;
 
@@ -21,128 +20,124 @@ public sealed class LearningTests : IAsyncLifetime
 
     public Task DisposeAsync() => _bench.DisposeAsync().AsTask();
 
-    [Fact]
-    public async Task Before_the_first_choice_the_agent_is_in_the_shadow_and_has_done_nothing()
+    private double PlannedThreshold => _cluster.Round!.Decision.Outlooks[0].Threshold;
+
+    [Theory]
+    [InlineData(30_000, 0)]
+    [InlineData(1_000, 50)]
+    public async Task Slow_or_failed_requests_on_a_busy_node_lower_the_planners_threshold(uint micros, float errors)
     {
-        var view = await ViewAsync();
-        Assert.Equal("shadow", view.Mode);
-        Assert.Equal(AgentDocument.ShippedDigest, view.AgentSha256);
-        Assert.Empty(view.Choices);
-        Assert.Null(view.CostRatio);
+        Start("live");
+        Run(intervals: 10, micros, errors);
+        var learned = (await ViewAsync()).Learned!;
+        Assert.InRange(learned.Knee!.Value, 0.55, 0.62);
+        Assert.InRange(learned.Threshold, 0.5, 0.6);
+        Assert.Equal(learned.Threshold, PlannedThreshold);
+        Assert.Matches(
+            @"^Latency degrades above \d\d % CPU on these nodes; acting at \d\d % instead of 80 %\.$",
+            learned.Sentences[0]);
+        Assert.Equal(0, learned.Evidence[0].DegradedShare);
+        Assert.True(learned.Evidence[^1].DegradedShare > 0.9);
+        Assert.InRange(StoredText().Length, 100, 16 << 10);
     }
 
     [Fact]
-    public async Task In_the_shadow_choices_are_made_told_and_kept_but_the_policys_own_values_plan()
+    public async Task In_shadow_mode_the_agent_learns_and_reports_but_does_not_act()
     {
-        LiveThrough(minutes: 33);
+        Start("shadow");
+        Run(intervals: 6);
         var view = await ViewAsync();
-        Assert.Equal(2, view.Choices.Count);
-        Assert.All(view.Choices, choice =>
+        Assert.Contains("would act at", view.Learned!.Sentences[0]);
+        Assert.Equal(("learned", "ownInShadow"), (view.Choices[^1].Arm, view.Choices[^1].InForce));
+        Assert.Equal(0.8, PlannedThreshold);
+    }
+
+    [Fact]
+    public async Task Turning_learning_off_restores_the_policys_threshold_at_once()
+    {
+        Start("live");
+        Run(intervals: 6);
+        Start("off");
+        Run(intervals: 1);
+        Assert.Null((await ViewAsync()).Learned);
+        Assert.Equal((0.8, 6), (PlannedThreshold, _cluster.State.Learning!.State.Intervals));
+    }
+
+    [Fact]
+    public void The_next_controller_continues_from_the_stored_state()
+    {
+        Start("live");
+        Run(intervals: 6);
+        var threshold = MetaState.Load(_cluster.Store).Learning!.State.Choice.CpuThreshold;
+        _cluster.ChangeController();
+        _cluster.Decide();
+        Assert.Equal(threshold, PlannedThreshold);
+        Run(intervals: 1);
+        Assert.Equal(7, _cluster.State.Learning!.State.Intervals);
+    }
+
+    [Fact]
+    public async Task The_record_of_an_older_release_is_stored_verbatim_until_all_nodes_are_upgraded()
+    {
+        const string old = """{"Format":2,"Agent":"6412","State":{"Guard":{"OwnCost":1E-05,"AcquittedAt":null},"""
+            + """
+            "Arms":[],"Backtest":null},"Choices":[{"AtMs":1,"Arm":"own","Hand":4,"Text":"policy\u0027s \u00B1"}]}
+            """;
+        Assert.True(_cluster.Apply(new SetLearning(System.Text.Json.JsonElement.Parse(old))).Ok);
+        Start("live", upgraded: TestCluster.Nodes - 1);
+        Run(intervals: 2);
+        Assert.Equal(old, StoredText());
+        Assert.Null(MetaState.Load(_cluster.Store).Learning);
+        Assert.Contains("1.2.0", (await ViewAsync()).Problem);
+
+        Start("live");
+        Run(intervals: 1);
+        Assert.Equal(1, _cluster.State.Learning!.State.Intervals);
+    }
+
+    [Fact]
+    public void The_agents_bounds_are_kept_from_older_nodes()
+    {
+        Assert.DoesNotContain(
+            "agent", PolicyCompatibility.For(CommandLevel.Release11, PolicyDocument.Write(BalancingPolicy.Default)));
+        Assert.Throws<PolicyException>(
+            () => PolicyCompatibility.For(CommandLevel.Release11, """{"format":1,"agent":{"movePriceMax":2}}"""));
+    }
+
+    private void Start(string learning, int upgraded = TestCluster.Nodes)
+    {
+        for (var node = 1; node <= upgraded; node++)
+            _cluster.Apply(new ReportNode(_cluster.State.Nodes[node] with { Level = CommandLevel.Release12 }));
+        Assert.True(_cluster.Apply(new SetPolicy(
+            $$"""{"format":1,"triggers":{"horizonMinutes":4},"execution":"advise","learning":"{{learning}}"}""")).Ok);
+    }
+
+    /// <summary>The first node's CPU swings around 60 %, above which it has the given p99 and errors.</summary>
+    private void Run(int intervals, uint micros = 30_000, float errors = 0)
+    {
+        for (var second = 1; second <= intervals * IntervalSeconds; second++)
         {
-            Assert.Equal("ownInShadow", choice.InForce);
-            Assert.StartsWith("The agent ", choice.Text);
-        });
-        Assert.Equal(BalancingPolicy.Default with { Splits = SplitMode.Approve }, _cluster.Round!.Snapshot.Policy);
-        Assert.InRange(JsonSerializer.Serialize(_cluster.State.Learning).Length, 100, 32 << 10);
-    }
-
-    [Fact]
-    public async Task Live_the_first_hour_belongs_to_the_policy_and_then_the_agent_has_its_way()
-    {
-        SetPolicy("live");
-        LiveThrough(minutes: 95);
-        var view = await ViewAsync();
-        Assert.Equal("live", view.Mode);
-        Assert.Equal("ownForComparison", view.Choices[0].InForce);
-        Assert.Equal("agent", view.Choices[^1].InForce);
-        // Hours in which it finds nothing better than the policy's own values are not counted as its own.
-        Assert.Equal(
-            view.Choices.SkipLast(1).Any(choice => choice is { InForce: "agent", Arm: not "own" }),
-            view.AgentIntervals > 0);
-        var arm = KnobArm.All.Single(arm => arm.Name == view.Choices[^1].Arm);
-        var own = PolicyDocument.Parse(_cluster.State.Policy!.Json) with { Version = 1, Splits = SplitMode.Approve };
-        Assert.Equal(
-            arm.Knobs.Apply(own) with { PinnedShards = [], QuietHours = [], Profiles = [] },
-            _cluster.Round!.Snapshot.Policy with { PinnedShards = [], QuietHours = [], Profiles = [] });
-    }
-
-    [Fact]
-    public async Task Live_the_setting_that_the_clusters_own_days_speak_for_is_planned_with()
-    {
-        SetPolicy("live");
-        var arms = KnobArm.All.Skip(1).Select(arm => new ArmBacktest(arm.Name, arm.Name == "patient" ? -0.5 : 0, 0.01));
-        var state = new LearningState { Backtest = new BacktestResult(_cluster.WallMs, 1, OwnPoints: 1, [.. arms]) };
-        _cluster.Apply(new SetLearning(new LearningRecord { Agent = AgentDocument.ShippedDigest, State = state }));
-        LiveThrough(minutes: 33);
-        Assert.True((await ViewAsync()).AgentIntervals > 0);
-        Assert.Equal(2.5, _cluster.Round!.Snapshot.Policy.Tuning.WaitingFactor);
-    }
-
-    [Fact]
-    public async Task Switched_off_nobody_asks_the_agent()
-    {
-        SetPolicy("off");
-        LiveThrough(minutes: 40);
-        var view = await ViewAsync();
-        Assert.Equal("off", view.Mode);
-        Assert.Empty(view.Choices);
-    }
-
-    [Fact]
-    public void The_next_controller_goes_on_with_what_was_learnt_unless_the_agent_is_another()
-    {
-        SetPolicy("live");
-        LiveThrough(minutes: 95);
-        var known = _cluster.State.Learning!;
-        Assert.True(known.State.Guard.Intervals > 3);
-        var policy = _cluster.Round!.Snapshot.Policy;
-        Assert.Equal(known.State.Guard.Intervals, Successor(known).State.Guard.Intervals - 1);
-        Assert.Equal(0, Successor(known with { Agent = "another" }).State.Guard.Intervals - 1);
-        Assert.Equal(0, Successor(known with { Format = LearningRecord.FormatNow + 1 }).State.Guard.Intervals - 1);
-
-        LearningRecord Successor(LearningRecord stored)
-        {
-            var next = new LearningInForce();
-            next.Tune(policy, stored);
-            var atMs = _cluster.WallMs;
-            // The first interval has no context before it and is not counted; the second is.
-            for (var minute = 0; minute <= 31; minute++)
-                next.Observe(_cluster.Round!.Snapshot, [], atMs += MinuteSeconds * 1000);
-            Assert.True(next.TryTake(atMs, out var command));
-            Assert.False(next.TryTake(atMs, out _), "nothing is new");
-            return command.Learning;
-        }
-    }
-
-    [Fact]
-    public async Task A_controller_with_a_day_on_record_tries_the_settings_on_it_beside_its_work_and_keeps_the_result()
-    {
-        _cluster.Pass(20 * 3600, 0.3f, 1, 2, 3, 4);
-        // It computes with what others leave over, which is little beside other tests.
-        await Waiting.UntilAsync(
-            () =>
+            var busy = 0.6f + (0.1f * MathF.Sin(second * MathF.Tau / IntervalSeconds));
+            _cluster.PassSecond(((float[])[busy, 0.3f, 0.3f, 0.3f]).Select((cpu, i) => new NodeUtilization(i + 1, 0)
             {
-                LiveThrough(minutes: 1);
-                return _cluster.State.Learning?.State.Backtest is not null;
-            },
-            TimeSpan.FromMinutes(10), () => "no result");
-        var backtest = (await ViewAsync()).Backtest;
-        Assert.NotNull(backtest);
-        Assert.Equal(KnobArm.All.Skip(1).Select(arm => arm.Name), backtest.Arms.Select(arm => arm.Name));
-        Assert.Equal(BalancingPolicy.Default with { Splits = SplitMode.Approve }, _cluster.Round!.Snapshot.Policy);
-    }
-
-    private void SetPolicy(string learning) =>
-        Assert.True(_cluster.Apply(new SetPolicy($$"""{"format":1,"learning":"{{learning}}"}""")).Ok);
-
-    private void LiveThrough(int minutes)
-    {
-        for (var minute = 0; minute < minutes; minute++)
-        {
-            _cluster.Pass(MinuteSeconds, 0.3f, 1, 2, 3, 4);
+                CpuShare = cpu,
+                ReadsPerSecond = 1000,
+                RequestMicrosP99 = cpu > 0.6 ? micros : 1_000,
+                ErrorsPerSecond = cpu > 0.6 ? errors : 0,
+            }));
+            if (second % IntervalSeconds != 0)
+                continue;
             _cluster.Decide();
             _cluster.Act();
         }
+        _cluster.Decide();
+    }
+
+    private string StoredText()
+    {
+        var record = new RecordBuffer();
+        Assert.True(_cluster.Store.TryRead(KeySpace.User, "learning"u8, record));
+        return Encoding.UTF8.GetString(record.Value);
     }
 
     private Task<LearningView> ViewAsync() => _bench.GetAsync("/api/v1/learning", AdminJson.Default.LearningView);

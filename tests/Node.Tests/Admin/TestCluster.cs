@@ -113,6 +113,16 @@ internal sealed class TestCluster : IClock
         Loads.TakeBatches(WallMs);
     }
 
+    /// <summary>One second passes in which the controller receives these samples.</summary>
+    public void PassSecond(IEnumerable<NodeUtilization> samples)
+    {
+        MonotonicMicros += 1_000_000;
+        WallMs += 1_000;
+        foreach (var sample in samples)
+            Telemetry.AcceptOwn(sample with { Sequence = (uint)(WallMs / 1000) }, [], MonotonicMicros / 1000);
+        _balancer.AddSamples(ViewOf(LeaderNode), MonotonicMicros / 1000, WallMs);
+    }
+
     public void Decide() => Round = _balancer.Decide(ViewOf(LeaderNode), MonotonicMicros / 1000, WallMs);
 
     /// <summary>A round with these rows instead of what the planner would say, under that policy.</summary>

@@ -6,10 +6,10 @@ public sealed record LearningView
     /// <summary>Of the policy in force: "off", "shadow" or "live".</summary>
     public required string Mode { get; init; }
 
-    /// <summary>SHA-256 of the agent of this node's program.</summary>
+    /// <summary>Empty. Before 1.2.0, the SHA-256 of the node's offline agent.</summary>
     public required string AgentSha256 { get; init; }
 
-    /// <summary>What the agent was trained on; empty where it cannot be used.</summary>
+    /// <summary>What the agent was trained on.</summary>
     public required string Training { get; init; }
 
     /// <summary>Why the agent cannot be used; then the policy's own values are in force.</summary>
@@ -25,15 +25,42 @@ public sealed record LearningView
     /// <summary>Quarters of an hour that <see cref="CostRatio"/> rests on, older ones counting less.</summary>
     public required double AgentIntervals { get; init; }
 
-    /// <summary>Settings that have been in force.</summary>
+    /// <summary>Empty. Before 1.2.0, the settings that had been applied.</summary>
     public required IReadOnlyList<LearningArmView> Arms { get; init; }
 
-    /// <summary>What every setting would have cost on the last days of this cluster; null: not known yet.</summary>
+    /// <summary>Only nodes before 1.2.0 report this.</summary>
     public LearningBacktestView? Backtest { get; init; }
 
     /// <summary>The newest choices, the newest last.</summary>
     public required IReadOnlyList<LearningChoiceView> Choices { get; init; }
+
+    /// <summary>Null if the agent is not running.</summary>
+    public LearnedView? Learned { get; init; }
 }
+
+/// <summary>What the agent has learned about this cluster, and its current choice.</summary>
+public sealed record LearnedView
+{
+    /// <summary>The main finding comes first.</summary>
+    public required IReadOnlyList<string> Sentences { get; init; }
+
+    /// <summary>As in <see cref="LearningChoiceView"/>.</summary>
+    public required string InForce { get; init; }
+
+    /// <summary>The CPU utilization at which load degrades one second in ten, if one has been found.</summary>
+    public double? Knee { get; init; }
+
+    public required double Threshold { get; init; }
+
+    public required double TransferPrice { get; init; }
+
+    public required double CopyPrice { get; init; }
+
+    public required IReadOnlyList<LearningEvidenceView> Evidence { get; init; }
+}
+
+/// <summary>The recent node-seconds at about one CPU utilization, and the share of them that was degraded.</summary>
+public sealed record LearningEvidenceView(double Cpu, double Seconds, double DegradedShare);
 
 /// <summary>A setting of the knobs. Changes are of cost against the policy's own values; −0.1: a tenth less.</summary>
 /// <param name="Name">Of the setting.</param>

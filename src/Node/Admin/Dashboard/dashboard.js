@@ -7,6 +7,7 @@ import { element, show, table } from './elements.js';
 import { demandMap, drawMap, pointedAt } from './heatmap.js';
 import { readHistory, showHistory } from './history.js';
 import { showBigKeys, showHotKeys } from './keys.js';
+import { showLearning } from './learning.js';
 import { showMoves, showRecommendations } from './moves.js';
 import { showNodes } from './nodes.js';
 import { readSeries, selectedRange } from './range.js';
@@ -23,6 +24,7 @@ const PAUSE_MS_PER_SHARD = 30;
 const HOT_KEYS_EVERY_MS = 3000;
 const SLOW_LOG_EVERY_MS = 3000;
 const ZONES_EVERY_MS = 5000;
+const LEARNING_EVERY_MS = 5000;
 const EVENTS_SHOWN = 15;
 
 const canvas = document.getElementById('demand');
@@ -163,5 +165,6 @@ addEventListener('hashchange', () => {
 repeat(showState, () => STATE_EVERY_MS);
 repeat(showHotKeys, () => HOT_KEYS_EVERY_MS);
 repeat(showSlowLog, () => SLOW_LOG_EVERY_MS);
+repeat(showLearning, () => LEARNING_EVERY_MS);
 repeat(showZones, () => Math.max(ZONES_EVERY_MS, PAUSE_MS_PER_SHARD * (cluster?.shardCount ?? 0)));
 repeat(() => performance.now() >= pastDueMs && showPast(), () => PAST_EVERY_MS[0]);

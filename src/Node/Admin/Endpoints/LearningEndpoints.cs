@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using ShardStore.Balancer;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Admin.Views;
 
@@ -11,8 +10,7 @@ internal sealed class LearningEndpoints(AdminContext context)
     public async Task GetAsync(HttpContext http)
     {
         var reading = await context.ReadAsync(http.RequestAborted);
-        var policy = reading.View.Policy is { } set ? PolicyDocument.Parse(set.Json) : BalancingPolicy.Default;
         await AdminContext.WriteAsync(
-            http, LearningViews.Of(reading.View.Learning, policy), AdminJson.Default.LearningView);
+            http, LearningViews.Of(reading.View, reading.Policy), AdminJson.Default.LearningView);
     }
 }

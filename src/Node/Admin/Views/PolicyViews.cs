@@ -30,11 +30,10 @@ internal static class PolicyViews
     public static PolicyCheckView Check(ClusterReading reading, ControllerRound round, BalancingPolicy proposed)
     {
         var current = round.Snapshot.Policy;
-        var policy = PolicyInForce.Resolve(proposed, reading.View) with
-        {
-            Version = current.Version + 1,
-            Tuning = current.Tuning,
-        };
+        // An agent in shadow mode has a choice too, which applies as soon as the policy makes it live.
+        var tuning = current.Learning != LearningMode.Live
+            && reading.View.Learning?.State is { Guard.SuspendedIntervals: 0 } state ? state.Choice : current.Tuning;
+        var policy = tuning.Apply(PolicyInForce.Resolve(proposed, reading.View) with { Version = current.Version + 1 });
         var then = Planner.Decide(round.Snapshot with { Policy = policy }, round.AtMs, (ulong)reading.View.Map.Epoch);
         var now = RecommendationViews.Rows(reading, round);
         var next = RecommendationViews.Rows(reading, round with { Decision = then });

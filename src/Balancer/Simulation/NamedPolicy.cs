@@ -1,6 +1,4 @@
-using ShardStore.Balancer.Simulation;
-
-namespace ShardStore.Balancer.Learning.Training;
+namespace ShardStore.Balancer.Simulation;
 
 /// <summary>A policy that agents are trained and judged under.</summary>
 public sealed record NamedPolicy(string Name, BalancingPolicy Policy)
