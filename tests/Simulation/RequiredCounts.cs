@@ -34,6 +34,6 @@ public static class RequiredCounts
         "reads at a leader", "reads at a follower", "reads at a learner", "reads met a leader without a lease",
         "redirects", "unknown outcomes", "writes sent again", "repeats answered from the session",
         "repeats met at another node", "repeats met at a replica that moved in",
-        "keys expired", "keys prefetched", "groups fell asleep among faults",
+        "keys expired", "expiries watched on two clocks", "keys prefetched", "groups fell asleep among faults",
     ];
 }

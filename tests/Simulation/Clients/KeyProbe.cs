@@ -42,6 +42,16 @@ public sealed class KeyProbe(
 
     public void Read(string key, IReadOnlyList<Place> places) => WriteAndRead(key, 0, places);
 
+    /// <summary>Writes a key once, with a TTL, and keeps reading it while it expires.</summary>
+    public void WatchExpiry(string key, int writeAt, long lifeMs, IReadOnlyList<Place> places)
+    {
+        if (IsOver || _roundsLeft > 0 || !writer.IsIdle)
+            return;
+        cluster.World.Counters.Count("expiries watched on two clocks");
+        writer.DoAt(writeAt, draw.WriteTo(key) with { LifeMs = lifeMs });
+        Read(key, places);
+    }
+
     public void WriteAndRead(string key, int writeAt, IReadOnlyList<Place> places)
     {
         var isRunning = _roundsLeft > 0;

@@ -37,7 +37,8 @@ public sealed class FaultPlan
             ("flipped bits", FlipBits), ("flipped bits", FlipBits), ("unreadable file", MakeUnreadable),
             ("damaged record", DamageRecord), ("full disk", FillDisk),
             ("figure 8", plays.OldTerm.Strike), ("cut at an answer", plays.AnswerCut.Strike),
-            ("slow leader", plays.SlowLeader.Strike),
+            ("slow leader", plays.SlowLeader.Strike), ("fast clock", plays.FastClock.Strike),
+            ("fast clock", plays.FastClock.Strike),
         ];
         // Swarm: each run has only some kinds, so that one kind does not hide what another could show.
         _kinds = [.. all.Where(_ => _world.Chance(0.6))];

@@ -16,10 +16,11 @@ public sealed class PlayBook
         OldTerm = new OldTermPlay(cluster);
         AnswerCut = new AnswerCutPlay(cluster, probe);
         SlowLeader = new SlowLeaderPlay(cluster, probe);
+        FastClock = new FastClockPlay(cluster, probe);
         _all =
         [
             LeaseEdge, OldTerm, AnswerCut, SlowLeader, new HandoverPlay(cluster), new InstallPlay(cluster),
-            new CutoverPlay(cluster, probe),
+            new CutoverPlay(cluster, probe), FastClock,
         ];
     }
 
@@ -27,6 +28,7 @@ public sealed class PlayBook
     public OldTermPlay OldTerm { get; }
     public AnswerCutPlay AnswerCut { get; }
     public SlowLeaderPlay SlowLeader { get; }
+    public FastClockPlay FastClock { get; }
 
     public void OnEvent(SimulatedNode node, ReplicaGroup group, RaftEvent raftEvent)
     {
