@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using ShardStore.Storage.Segments;
 
@@ -10,7 +11,6 @@ internal sealed class MemorySnapshotReceiver : ISnapshotReceiver
     private readonly IBlobStore _blobs;
     private readonly string _directory;
     private readonly string _prefix;
-    private readonly byte[] _raw = new byte[ChunkCodec.RawBytesMax];
 
     public MemorySnapshotReceiver(IBlobStore blobs, string directory)
     {
@@ -27,9 +27,10 @@ internal sealed class MemorySnapshotReceiver : ISnapshotReceiver
     {
         if (number != NextChunk)
             throw new StorageCorruptException(NameOf(number), 0, $"chunk {NextChunk} next, got {number}");
-        int rawBytes = ChunkCodec.Read(NameOf(number), number, chunk, _raw);
+        using var raw = MemoryPool<byte>.Shared.Rent(ChunkCodec.RawBytesMax);
+        int rawBytes = ChunkCodec.Read(NameOf(number), number, chunk, raw.Memory.Span);
         CheckSnapshot(number, ChunkCodec.SnapshotOf(chunk));
-        _blobs.Write(NameOf(number), _raw.AsSpan(0, rawBytes));
+        _blobs.Write(NameOf(number), raw.Memory.Span[..rawBytes]);
         NextChunk++;
     }
 

@@ -105,7 +105,7 @@ public sealed class RoutingPublisher : IClusterView
             }
             led.Sort();
             Led = led.ToImmutable();
-            Map = new ShardMap(replicated.Epoch, replicated.ClusterId, nodes, shards.ToImmutable())
+            Map = new ShardMap(replicated.Epoch, replicated.ClusterId, nodes, shards.ToImmutable(), replicated)
             {
                 Retired = replicated.Retired,
             };

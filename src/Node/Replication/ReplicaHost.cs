@@ -43,7 +43,7 @@ public sealed class ReplicaHost
     /// </summary>
     private const long TurnMicrosMax = 10_000;
 
-    private readonly SortedDictionary<ulong, ReplicaGroup> _groups = [];
+    private readonly List<ReplicaGroup> _groups = [];
     private readonly Dictionary<ulong, ReplicaGroup> _groupsById = [];
     private readonly List<ReplicaGroup> _dirty = [];
     private readonly HostSeams _seams;
@@ -98,7 +98,7 @@ public sealed class ReplicaHost
     public ReplayBudget Replay { get; }
 
     /// <summary>All groups, by id.</summary>
-    public IReadOnlyCollection<ReplicaGroup> Groups => _groups.Values;
+    public IReadOnlyList<ReplicaGroup> Groups => _groups;
 
     /// <summary>The groups that are being ticked: those that are awake, and now and then each of the others. Read it by
     /// index, because marking a group dirty may add to it.</summary>
@@ -162,15 +162,15 @@ public sealed class ReplicaHost
 
     public void Add(ReplicaGroup group)
     {
-        _groups.Add(group.Id, group);
         _groupsById.Add(group.Id, group);
+        _groups.Insert(_groups.FindLastIndex(other => other.Id < group.Id) + 1, group);
         MarkDirty(group);
     }
 
     /// <summary>Takes a replica away for good: its log stream and its directory are deleted.</summary>
     public void Remove(ReplicaGroup group)
     {
-        _groups.Remove(group.Id);
+        _groups.Remove(group);
         _groupsById.Remove(group.Id);
         Requests.OnGroupRemoved(group);
         Damage.OnRemoved(group);

@@ -100,7 +100,7 @@ internal sealed class StorageMaintenance(ReplicaHost host)
         _nextCleaningMicros = nowMicros + CleaningMicros;
         var isQuiet = host.Pump.CommittedBatches - _batchesSeen <= 1 && host.Pump.BusyMicros(nowMicros) == 0;
         _batchesSeen = host.Pump.CommittedBatches;
-        if (isQuiet && host.Log.CanShrink && !host.Space.IsLow)
-            host.Groups.FirstOrDefault()?.RewriteState();
+        if (isQuiet && host.Log.CanShrink && !host.Space.IsLow && host.Groups is [var first, ..])
+            first.RewriteState();
     }
 }

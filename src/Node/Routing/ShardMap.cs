@@ -41,26 +41,33 @@ public sealed class ShardMap
 
     public static readonly ShardMap Empty = new(0, "", [], []);
 
-    // Places in Shards from 1, 0 for no shard: a map is made at every change of a leader, and references would be four
-    // times as many bytes, too many for a young object.
-    private readonly ushort[] _placeOfSlot = new ushort[SlotCount];
+    // Places in Shards from 1, 0 for no shard. A map is made at every change of a leader, so maps with the same ranges
+    // share these tables.
+    private readonly ushort[] _placeOfSlot;
     private readonly ushort[] _placeOfId;
     private readonly Dictionary<int, NodeEntry> _nodesByNumber = [];
     private ShardMap? _secure;
 
     public ShardMap(
-        long epoch, string clusterId, ImmutableArray<NodeEntry> nodes, ImmutableArray<ShardEntry> shards)
+        long epoch, string clusterId, ImmutableArray<NodeEntry> nodes, ImmutableArray<ShardEntry> shards,
+        ShardMap? previous = null)
     {
         Epoch = epoch;
         ClusterId = clusterId;
         Nodes = nodes;
         Shards = shards;
-        _placeOfId = new ushort[shards.IsEmpty ? 0 : shards.Max(shard => shard.Id) + 1];
         foreach (var node in nodes)
         {
             _nodesByNumber[node.Number] = node;
             Level = Math.Min(Level, node.Level);
         }
+        if (previous is not null && previous.Shards.SequenceEqual(shards, (one, other) => one.Range == other.Range))
+        {
+            (_placeOfSlot, _placeOfId) = (previous._placeOfSlot, previous._placeOfId);
+            return;
+        }
+        _placeOfSlot = new ushort[SlotCount];
+        _placeOfId = new ushort[shards.IsEmpty ? 0 : shards.Max(shard => shard.Id) + 1];
         for (var place = 0; place < shards.Length; place++)
         {
             var shard = shards[place];
@@ -80,7 +87,7 @@ public sealed class ShardMap
 
     /// <summary>The same with the nodes' ports for TLS clients.</summary>
     internal ShardMap Secure => _secure ??= new ShardMap(
-        Epoch, ClusterId, [.. Nodes.Select(node => node with { Port = node.TlsPort })], Shards)
+        Epoch, ClusterId, [.. Nodes.Select(node => node with { Port = node.TlsPort })], Shards, this)
     {
         Retired = Retired,
     };

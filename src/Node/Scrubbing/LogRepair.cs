@@ -23,7 +23,7 @@ public sealed class LogRepair(ReplicaHosts hosts)
     public void Tick(long nowMicros)
     {
         if (_known.Count > 0 && hosts.First.Pump.Batch.Count == 0)
-            hosts.First.Groups.First().RewriteState();
+            hosts.First.Groups[0].RewriteState();
         if (nowMicros < _nextMicros)
             return;
         _nextMicros = nowMicros + PeriodMicros;

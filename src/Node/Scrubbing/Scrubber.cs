@@ -98,7 +98,7 @@ public sealed class Scrubber(ReplicaHost host)
         if (failure is StorageCorruptException damage)
             OnDamage(damage);
         else if (failure is not null)
-            host.NoteBackground(_group ?? host.Groups.First(), "scrubbing data on disk", failure);
+            host.NoteBackground(_group ?? host.Groups[0], "scrubbing data on disk", failure);
         // The log goes on behind what is damaged; a damaged store is replaced as a whole.
         var goesOn = failure is null ? read > 0 : _group is null && failure is StorageCorruptException;
         if (goesOn)

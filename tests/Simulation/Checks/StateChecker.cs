@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using ShardStore.Engine;
 using ShardStore.Node.Replication;
 using ShardStore.Raft;
@@ -13,12 +14,11 @@ namespace ShardStore.Simulation.Checks;
 public sealed class StateChecker(SimulatedCluster cluster)
 {
     private readonly SimulatedWorld _world = cluster.World;
-    private readonly Dictionary<ReplicaGroup, ulong> _checkpoints = [];
     private readonly Dictionary<(ulong Group, ulong Term), ReplicaId> _leaders = [];
     private readonly Dictionary<(ulong Group, ulong Index), (ulong Term, uint Crc)> _entries = [];
     private readonly Dictionary<(ulong Group, ulong Index), (ulong Hash, int Node)> _contents = [];
     private readonly Dictionary<(ulong Group, ulong Index), (uint Crc, int Node)> _members = [];
-    private readonly Dictionary<ReplicaGroup, (ulong Applied, uint Generation)> _seen = [];
+    private readonly Dictionary<ReplicaGroup, (ulong Applied, uint Generation, ulong Checkpointed)> _seen = [];
     private readonly List<LogRecord> _records = [];
     private readonly SuccessionChecker _succession = new(cluster);
 
@@ -36,19 +36,24 @@ public sealed class StateChecker(SimulatedCluster cluster)
     /// <summary>After a turn of one of a node's hosts.</summary>
     public void Look(SimulatedNode node, ReplicaHost host)
     {
-        foreach (var group in host.Groups)
+        for (var i = 0; i < host.Groups.Count; i++)
         {
+            var group = host.Groups[i];
             if (group.Raft.Role == RaftRole.Leader)
                 CheckLease(node, group);
-            CountCheckpoints(group);
-            _world.Counters.Count("turns beside a busy machine", group.Applier.IsBusy ? 1 : 0);
+            ref var latest = ref CollectionsMarshal.GetValueRefOrAddDefault(_seen, group, out _);
+            var seen = latest;
+            latest.Checkpointed = group.Checkpoints.Checkpointed.Value;
+            if (latest.Checkpointed > seen.Checkpointed)
+                _world.Counters.Count("checkpoints");
+            if (group.Applier.IsBusy)
+                _world.Counters.Count("turns beside a busy machine");
             if (group is { IsClosed: true, IsBroken: true })
                 _world.Counters.Count("turns of a child that lost its parents");
             var applied = group.Raft.AppliedIndex.Value;
-            var seen = _seen.GetValueOrDefault(group);
             if (applied == seen.Applied)
                 continue;
-            _seen[group] = (applied, group.Identity.Generation);
+            (latest.Applied, latest.Generation) = (applied, group.Identity.Generation);
             if (applied < seen.Applied)
                 SimulatedWorld.Fail($"node {node.Number} group {group.Id}: applied {applied} after {seen.Applied}");
             // What a checkpoint brought is not in the log, where older, lost entries may lie for another moment.
@@ -69,23 +74,15 @@ public sealed class StateChecker(SimulatedCluster cluster)
         if (!group.Raft.HoldsLease(node.Clock.Reading))
             return;
         _world.Counters.Count("leases held");
-        foreach (var other in OthersThatLead(node, group.Id))
+        for (var number = 1; number <= cluster.Shape.Nodes; number++)
         {
-            if (other.Group(group.Id)!.Raft.HoldsLease(other.Clock.Reading))
+            var other = cluster.Node(number);
+            if (other != node && Leads(other, group.Id) && other.Group(group.Id)!.Raft.HoldsLease(other.Clock.Reading))
                 SimulatedWorld.Fail($"group {group.Id}: nodes {node.Number} and {other.Number} both hold a lease");
         }
     }
 
-    private IEnumerable<SimulatedNode> OthersThatLead(SimulatedNode node, ulong group) => cluster.Alive.Where(
-        other => other != node && other.Group(group) is { Raft.Role: RaftRole.Leader });
-
-    private void CountCheckpoints(ReplicaGroup group)
-    {
-        var index = group.Checkpoints.Checkpointed.Value;
-        if (index > _checkpoints.GetValueOrDefault(group))
-            _world.Counters.Count("checkpoints");
-        _checkpoints[group] = index;
-    }
+    private static bool Leads(SimulatedNode node, ulong group) => node.Group(group) is { Raft.Role: RaftRole.Leader };
 
     private void OnLeadership(SimulatedNode node, ReplicaGroup group)
     {
@@ -94,7 +91,7 @@ public sealed class StateChecker(SimulatedCluster cluster)
         var key = (group.Id, group.Raft.Term.Value);
         _world.Note($"node {node.Number} leads group {group.Id} in term {group.Raft.Term}");
         _world.Counters.Count("elections won");
-        if (OthersThatLead(node, group.Id).FirstOrDefault() is { } old)
+        if (cluster.Nodes.FirstOrDefault(other => other != node && Leads(other, group.Id)) is { } old)
         {
             _world.Counters.Count("old leader beside a new one");
             Rivals(group.Id, old.Number, node.Number);

@@ -7,7 +7,7 @@ namespace ShardStore.Simulation.Nodes;
 /// as the process died may be there or not.</summary>
 public sealed class DurableContent
 {
-    private readonly SortedDictionary<ulong, Stream> _streams = [];
+    private readonly SortedList<ulong, Stream> _streams = [];
 
     public void Note(AppendLog log)
     {

@@ -53,7 +53,7 @@ public sealed class SimulatedClock(SimulatedWorld world, double rate, long bootM
     /// <summary>True time until the monotonic clock shows <paramref name="micros"/>.</summary>
     public long Until(long micros) => (long)((micros - bootMicros) / rate) - world.NowMicros + 1;
 
-    private long At(long trueMicros) => bootMicros + (long)(trueMicros * rate);
+    private long At(long trueMicros) => bootMicros + double.ConvertToIntegerNative<long>(trueMicros * rate);
 
     private void MayStall()
     {

@@ -100,11 +100,13 @@ public sealed class SimulatedNode
 
     /// <summary>Does a piece of the process's work. False when the process died in it, inside a disk operation: then it
     /// is started again after a while.</summary>
-    public bool Survives(Action work)
+    public bool Survives(Action work) => Survives(work, static work => work());
+
+    private bool Survives<T>(T state, Action<T> work)
     {
         try
         {
-            work();
+            work(state);
         }
         catch (Exception failure) when (Disk.IsCut && failure is not ViolationException)
         {
@@ -304,7 +306,7 @@ public sealed class SimulatedNode
     public bool TryTurn(ReplicaHost host)
     {
         var core = Core!;
-        if (!Survives(() => TurnOrFail(host)) || Core != core)
+        if (!Survives((Node: this, Host: host), static turn => turn.Node.TurnOrFail(turn.Host)) || Core != core)
             return false;
         // A stall stops the whole process.
         Pause(Clock.StallMicros);

@@ -4,7 +4,7 @@ namespace ShardStore.Simulation.World;
 /// </summary>
 public sealed class EventQueue
 {
-    private readonly PriorityQueue<Action, (long Micros, long Number)> _events = new();
+    private readonly PriorityQueue<Action, Due> _events = new();
     private long _number;
 
     /// <summary>True time since the run began. Unit: microseconds. Nodes only see it through their own clocks.
@@ -14,7 +14,7 @@ public sealed class EventQueue
     public long Executed { get; private set; }
 
     public void After(long delayMicros, Action action) =>
-        _events.Enqueue(action, (NowMicros + Math.Max(0, delayMicros), _number++));
+        _events.Enqueue(action, new Due(NowMicros + Math.Max(0, delayMicros), _number++));
 
     /// <summary>Runs everything up to a time, or until <paramref name="isDone"/> says so.</summary>
     public void RunUntil(long micros, Func<bool>? isDone = null)
@@ -28,5 +28,11 @@ public sealed class EventQueue
                 return;
         }
         NowMicros = Math.Max(NowMicros, micros);
+    }
+
+    private readonly record struct Due(long Micros, long Number) : IComparable<Due>
+    {
+        public int CompareTo(Due other) =>
+            Math.Sign(Micros != other.Micros ? Micros - other.Micros : Number - other.Number);
     }
 }
