@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Runtime.InteropServices;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Log;
@@ -18,27 +16,21 @@ public sealed class AppendLog : IDisposable
     private readonly Lock _gate = new();
     private readonly LogIndex _index;
     private readonly LogSegments _segments;
-    private readonly LogCleaner _cleaner;
-    private readonly LogBatchCheck _check;
-    private readonly LogFrame _frame;
     private readonly LogEvacuation _evacuation = new();
-    private readonly AppendLogOptions _options;
+    private readonly LogEntryReader _reader;
+    private readonly LogWriter _writer;
     private readonly ulong _salt;
-    private readonly List<LogOperation> _operations = [];
-    private ulong _sequence;
     private volatile Exception? _failure;
     private volatile bool _canShrink;
 
     private AppendLog(LogRecovery recovered, LogSegments segments, AppendLogOptions options)
     {
-        _options = options;
         _index = recovered.Index;
         _segments = segments;
         _salt = recovered.Salt;
-        _sequence = recovered.NextSequence;
-        _cleaner = new LogCleaner(_index, options, _salt) { GivenUp = GivenUp, OnDamage = GiveUp };
-        _check = new LogBatchCheck(_index);
-        _frame = new LogFrame(_salt);
+        var state = new LogState(_gate, _index, segments, _evacuation, _salt);
+        _reader = new LogEntryReader(state, Counters);
+        _writer = new LogWriter(state, _reader, options, recovered.NextSequence);
     }
 
     /// <summary>Bytes reserved by all segment files.</summary>
@@ -75,11 +67,10 @@ public sealed class AppendLog : IDisposable
             var isPrepared = false;
             try
             {
-                var copiedBytes = Prepare(all);
+                var copiedBytes = _writer.Prepare(all);
                 isPrepared = true;
-                Counters.CountCommit(_frame.Length, copiedBytes, WriteFrame());
-                Publish();
-                _canShrink = _cleaner.HasWork(_segments.All);
+                Counters.CountCommit(_writer.FrameBytes, copiedBytes, _writer.Write());
+                _canShrink = _writer.CanShrink;
             }
             catch (Exception error) when (isPrepared || error is not (ArgumentException or LogSpaceException))
             {
@@ -181,29 +172,7 @@ public sealed class AppendLog : IDisposable
     public int Read(ulong stream, ulong from, ulong to, long bytesMax, List<LogRecord> into)
     {
         ThrowIfFailed();
-        var start = into.Count;
-        List<UncachedEntry>? uncached = null;
-        lock (_gate)
-        {
-            if (_index.Find(stream) is not { } found || !found.Holds(from))
-                return 0;
-            var bytes = 0L;
-            for (var position = from; position <= to && found.Holds(position); position++)
-            {
-                ref var slot = ref found[position];
-                bytes += slot.PayloadBytes;
-                if (into.Count > start && bytes > bytesMax)
-                    break;
-                into.Add(new LogRecord(position, slot.Tag, slot.Kind, slot.Payload));
-                if (slot.IsCached)
-                    continue;
-                slot.Segment!.Pins++;
-                (uncached ??= []).Add(new UncachedEntry(into.Count - 1, slot));
-            }
-        }
-        if (uncached is not null)
-            ReadUncached(stream, uncached, into);
-        return into.Count - start;
+        return _reader.Read(stream, from, to, bytesMax, into);
     }
 
     /// <summary>Reads all that is durable again, in the background. Damage it meets is in <see cref="Damage"/> from
@@ -271,69 +240,6 @@ public sealed class AppendLog : IDisposable
         }
     }
 
-    // Everything that may fail without consequence: afterwards the frame is complete and has its room. Returns the
-    // bytes of live records moved along.
-    private long Prepare(in LogBatches batch)
-    {
-        _segments.DeleteDead(_gate);
-        SkipDamage();
-        _operations.Clear();
-        var copiedBytes = _cleaner.Collect(
-            _segments.All, _options.CleanBytesMax + (2 * batch.Bytes), _operations);
-        Encode(batch, copiedBytes);
-        if (copiedBytes > 0 && !batch.HasEntries && !_segments.HasRoom(_frame.Length, withEntries: true))
-        {
-            // On a full disk compaction must still get through, with the reserve; moving records can wait.
-            _operations.Clear();
-            copiedBytes = 0;
-            Encode(batch, copiedBytes);
-        }
-        _segments.EnsureRoom(_frame.Length, batch.HasEntries || copiedBytes > 0, _sequence);
-        return copiedBytes;
-    }
-
-    // Nothing more is written into a damaged segment, and all up to it are emptied.
-    private void SkipDamage()
-    {
-        lock (_gate)
-        {
-            if (_evacuation.Through > 0 && _segments.All.Count > 0)
-                _evacuation.OnOldest(_segments.All[0].Number);
-            _cleaner.EmptyThrough = _segments.SealedThrough = _evacuation.Through;
-        }
-    }
-
-    private ulong GivenUp(ulong stream)
-    {
-        lock (_gate)
-            return _evacuation.GivenUp(stream);
-    }
-
-    // An entry cannot be read. Its neighbours in the segment are given up with it: whoever checkpoints past one passes
-    // them too, and a disk with a bad spot is not asked for each of them.
-    private void GiveUp(ulong stream, LogSegment segment, StorageCorruptException failure)
-    {
-        lock (_gate)
-        {
-            _evacuation.TryAdd(segment.Number, failure);
-            if (_index.Find(stream) is { } found)
-                _evacuation.GiveUp(stream, found.LastIn(segment));
-        }
-    }
-
-    private ReadOnlyMemory<byte> ReadPayload(in LogSlot slot, ulong stream, ulong position)
-    {
-        try
-        {
-            return LogRecordReader.ReadPayload(slot, _salt, stream, position);
-        }
-        catch (StorageCorruptException damage)
-        {
-            GiveUp(stream, slot.Segment!, damage);
-            throw;
-        }
-    }
-
     private LogSegment? Pin(Predicate<LogSegment> wanted, out int end)
     {
         end = 0;
@@ -351,67 +257,6 @@ public sealed class AppendLog : IDisposable
         }
     }
 
-    private void Encode(in LogBatches batch, long copiedBytes)
-    {
-        _check.Begin();
-        foreach (var each in batch.All)
-            _check.Resolve(each.Operations, _operations);
-        _frame.Begin(batch.Bytes + copiedBytes);
-        foreach (ref readonly var operation in CollectionsMarshal.AsSpan(_operations))
-            _frame.Add(operation, _sequence);
-        _frame.End(_sequence);
-    }
-
-    private TimeSpan WriteFrame()
-    {
-        var segment = _segments.Active;
-        _frame.WriteTo(segment.File, segment.Tail);
-        var started = Stopwatch.GetTimestamp();
-        segment.File.Sync();
-        return Stopwatch.GetElapsedTime(started);
-    }
-
-    private void Publish()
-    {
-        var segment = _segments.Active;
-        lock (_gate)
-        {
-            for (var i = 0; i < _operations.Count; i++)
-            {
-                var operation = _operations[i];
-                _index.Apply(operation, new LogPlace(
-                    segment, segment.Tail + _frame.OffsetOf(i), operation.Payload.Length));
-                if (operation.Type == LogRecordType.Entry)
-                    _evacuation.OnRewritten(operation.Stream, operation.Position);
-            }
-        }
-        segment.Tail += _frame.Length;
-        _sequence++;
-        _operations.Clear();
-    }
-
-    private void ReadUncached(ulong stream, List<UncachedEntry> uncached, List<LogRecord> into)
-    {
-        try
-        {
-            foreach (var entry in uncached)
-            {
-                var record = into[entry.At];
-                var payload = ReadPayload(entry.Slot, stream, record.Position);
-                into[entry.At] = record with { Payload = payload };
-                Counters.CountDiskRead();
-            }
-        }
-        finally
-        {
-            lock (_gate)
-            {
-                foreach (var entry in uncached)
-                    entry.Slot.Segment!.Pins--;
-            }
-        }
-    }
-
     private void ThrowIfFailed()
     {
         if (_failure is { } failure)
@@ -419,6 +264,4 @@ public sealed class AppendLog : IDisposable
                 ? new ObjectDisposedException(nameof(AppendLog))
                 : new FatalStorageException("an earlier commit", "the log", 0, failure);
     }
-
-    private readonly record struct UncachedEntry(int At, LogSlot Slot);
 }
