@@ -76,6 +76,7 @@ public sealed class ShardControl(ReplicaHost host)
         {
             IsCaughtUp = isSound && group.CopyIn is { IsCaughtUp: true },
             IsOpen = !group.IsClosed,
+            NeedsRepair = !isSound,
             IsDurable = isSound && !group.IsClosed && group.Checkpoints.Checkpointed.Value > 0,
             LacksDiskSpace = host.Space.IsLow || group.CopyIn is { LacksDiskSpace: true },
             Bytes = group.Machine.Store.LiveBytes,

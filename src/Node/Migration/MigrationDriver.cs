@@ -21,6 +21,7 @@ public sealed class MigrationDriver(
     private bool _hasNewVoters;
     private bool _hashesMatch;
     private ulong? _confirmedTerm;
+    private bool _areOthersIntact;
     private readonly ReadShift _reads = new(pace);
     private int _quickLooks = pace.QuickLooks;
     private long _bytes;
@@ -140,10 +141,31 @@ public sealed class MigrationDriver(
     /// <summary>A new replica gets no vote before its content is known to equal the leader's.</summary>
     private void SwitchOver(MembershipSteps steps, ShardStatus status)
     {
+        var (step, areOthersIntact) = (steps.SwitchOver(), _areOthersIntact);
+        _areOthersIntact = false;
         if (MigrationRules.CreatesReplica(Migration.Kind) && !_hashesMatch && !_hasNewVoters && status.Outgoing.IsEmpty)
             CompareHashes();
+        else if (Migration.Kind == MoveKind.RemoveReplica && step.Request is { Remove: not 0 } && !areOthersIntact)
+            CheckOthers(status);
         else
-            Take(steps.SwitchOver(), status);
+            Take(step, status);
+    }
+
+    /// <summary>A replica whose store awaits repair still acknowledges entries, so the leader reports it as up to date.
+    /// Without this check, the replica that is removed could be the last one that has the data.</summary>
+    private void CheckOthers(ShardStatus status)
+    {
+        int[] others = [.. status.Voters.Select(voter => ReplicaHost.NodeOf(new(voter))).Except([Migration.From])];
+        FindIntact([.. others.Where(IsConnected)], (others.Length / 2) + 1);
+    }
+
+    private void FindIntact(int[] nodes, int needed)
+    {
+        _areOthersIntact = needed == 0;
+        if (_areOthersIntact || nodes.Length < needed)
+            return;
+        Ask(nodes[0], Request(ControlKind.CopyStatus), reply =>
+            FindIntact(nodes[1..], reply.Copy is { IsOpen: true, NeedsRepair: false } ? needed - 1 : needed));
     }
 
     /// <summary>A replica that has left the group is deleted only once a majority has stored an entry after that

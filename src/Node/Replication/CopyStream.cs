@@ -34,6 +34,9 @@ public sealed record CopyStatus
 
     public bool IsOpen { get; init; }
 
+    /// <summary>Its store is corrupt or was never filled, and must be fetched from another replica.</summary>
+    public bool NeedsRepair { get; init; }
+
     /// <summary>It has a checkpoint, so it no longer needs the parents after a restart.</summary>
     public bool IsDurable { get; init; }
 

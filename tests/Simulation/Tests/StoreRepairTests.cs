@@ -1,3 +1,5 @@
+using ShardStore.Balancer;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Storage;
@@ -39,6 +41,37 @@ public sealed class StoreRepairTests
 
         Assert.InRange(_calm.World.NowMicros - ledElsewhereMicros, 0, RepairMicrosMax);
         _calm.WaitUntil(() => _calm.IsAtRest);
+    }
+
+    [Fact]
+    public void A_surplus_replica_stays_while_another_one_awaits_repair()
+    {
+        var leader = _calm.NodeOf(_calm.Leader!);
+        var followers = _calm.Cluster.Nodes.Take(3).Where(node => node != leader).ToArray();
+        var (corrupt, leaving) = (followers[0], followers[1]);
+        var isDiskBad = true;
+        corrupt.Turned = (_, host) =>
+        {
+            if (isDiskBad && host.Group(CalmCluster.Shard) is { } group)
+                host.Damage.Report(group, new StorageCorruptException("store", 0, "another byte"));
+        };
+        Commit(new SetReplicaCount(2));
+        Commit(new StartMigration(MoveKind.RemoveReplica, CalmCluster.Shard, leaving.Number, leader.Number, "test", 0));
+
+        _calm.Run(RepairMicrosMax);
+        Assert.NotNull(leaving.Group(CalmCluster.Shard));
+
+        isDiskBad = false;
+        _calm.WaitUntil(() => IsSound(corrupt) && leaving.Group(CalmCluster.Shard) is null);
+    }
+
+    private void Commit(MetaCommand command)
+    {
+        string? outcome = null;
+        _calm.Cluster.Node(1).OnLoop(
+            core => core.Meta.Propose(command, result => outcome = result.Ok ? "ok" : result.Error));
+        _calm.WaitUntil(() => outcome is not null);
+        Assert.Equal("ok", outcome);
     }
 
     private static bool IsSound(SimulatedNode node) => node.DamagedStores == 0;
