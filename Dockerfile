@@ -10,6 +10,7 @@ COPY src/Cli/ShardStore.Cli.csproj src/Cli/
 COPY src/Engine/ShardStore.Engine.csproj src/Engine/
 COPY src/Node/ShardStore.Node.csproj src/Node/
 COPY src/Raft/ShardStore.Raft.csproj src/Raft/
+COPY src/Lua/ShardStore.Lua.csproj src/Lua/
 COPY src/Resp/ShardStore.Resp.csproj src/Resp/
 COPY src/Storage/ShardStore.Storage.csproj src/Storage/
 RUN --mount=type=cache,target=/root/.nuget/packages dotnet restore src/Cli

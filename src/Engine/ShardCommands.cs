@@ -5,15 +5,25 @@ namespace ShardStore.Engine;
 /// <summary>The commands that run on a shard. Only these can appear in a log entry.</summary>
 public static class ShardCommands
 {
+    /// <summary>The release of Redis whose behavior the commands follow.</summary>
+    public const string RedisVersion = "7.0.15";
+
+    /// <summary>The longest key that a store accepts.</summary>
+    public const int KeyBytesMax = 65_535;
+
     public static CommandTable Table { get; } = new(
         extended: null, ("string", StringCommands.All), ("string", RangeCommands.All), ("string", CounterCommands.All),
         ("string", VersionCommands.All), ("bitmap", BitCommands.All), ("generic", DumpCommands.All),
         ("generic", ExpiryCommands.All), ("generic", KeyspaceCommands.All), ("generic", WholeShardCommands.All),
         ("generic", [OnceCommand.Row]), ("transactions", [ExecCommand.Row]),
+        ("scripting", EvalCommands.All), ("scripting", EffectsCommand.All),
         ("hash", HashCommands.All), ("hash", FieldExpiryCommands.All), ("set", SetCommands.All),
         ("list", QueueCommands.All), ("list", ListCommands.All), ("generic", SortCommand.All),
         ("sorted-set", SortedSetCommands.All), ("sorted-set", SortedRangeCommands.All),
         ("sorted-set", SortedAlgebraCommands.All));
+
+    public static string KeyTooLong(int bytes) =>
+        $"ERR key is too long: {bytes} bytes; at most {KeyBytesMax} are allowed";
 
     /// <summary>Whether a write may increase the stored data. Only such writes are rejected when the memory or the disk
     /// is full, because deletes are how an operator makes room.</summary>

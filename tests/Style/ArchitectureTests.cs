@@ -11,12 +11,13 @@ public class ArchitectureTests
     {
         ["Cli"] = ["Balancer", "Client", "Node", "Resp", "Storage"],
         ["Node"] = ["Balancer", "Engine", "Raft", "Resp", "Storage"],
-        ["Engine"] = ["Resp", "Storage"],
+        ["Engine"] = ["Lua", "Resp", "Storage"],
         ["Client"] = ["Resp"],
         ["Extensions"] = ["Client"],
         ["Raft"] = [],
         ["Storage"] = [],
         ["Balancer"] = [],
+        ["Lua"] = [],
         ["Resp"] = [],
     };
 
@@ -95,6 +96,7 @@ public class ArchitectureTests
     [Theory]
     [InlineData("src/Raft")]
     [InlineData("src/Balancer")]
+    [InlineData("src/Lua")]
     [InlineData("src/Resp")]
     [InlineData("src/Engine")]
     public void Pure_projects_have_no_time_no_chance_and_no_outside(string folder)

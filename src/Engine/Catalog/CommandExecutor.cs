@@ -11,10 +11,13 @@ public static class CommandExecutor
     /// caught, because the replicas may differ after it.</summary>
     public static void Execute(CommandSpec spec, ShardContext context, ArgumentList arguments)
     {
-        if (spec.IsWrite)
-            Call(spec, context, arguments);
-        else
+        if (!spec.IsWrite)
+        {
             CallGuarded(spec, context, arguments);
+            return;
+        }
+        context.ScriptRun?.Record(spec, arguments);
+        Call(spec, context, arguments);
     }
 
     /// <summary>Executes a read into its reply. A plain <see cref="ReadContext"/> is enough if the command reads only

@@ -39,6 +39,9 @@ public enum CommandFlags
     /// COMMAND does not list it.</summary>
     Unsupported = 1 << 18,
 
+    /// <summary>Runs Lua code, so whether it writes is known only afterwards.</summary>
+    Script = 1 << 26,
+
     /// <summary>Used within a node. Clients cannot call it, and COMMAND does not list it.</summary>
     Internal = 1 << 14,
 }

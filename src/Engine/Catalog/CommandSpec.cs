@@ -63,6 +63,7 @@ public record CommandSpec(string Name, int Arity, CommandFlags Flags, string Sum
     public bool ReadsKeysOnly => OnKeys is not null;
     public bool IsListed => !Has(CommandFlags.Internal | CommandFlags.Unsupported);
     public bool IsWrite => Has(CommandFlags.Write);
+    public bool IsScript => Has(CommandFlags.Script);
 
     /// <summary>The first argument is the only key.</summary>
     public bool HasSingleKey => Keys is [{ Index: 1, Last: 0, IsFixed: true }];

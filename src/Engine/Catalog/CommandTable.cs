@@ -98,6 +98,7 @@ public sealed class CommandTable
                 "generic" when row.Name is not ("memory|usage" or "sort" or "sort_ro") => CommandCategories.Keyspace,
                 "transactions" => CommandCategories.Transaction,
                 "connection" => CommandCategories.Connection,
+                "scripting" => CommandCategories.Scripting,
                 "pubsub" => CommandCategories.PubSub,
                 _ => 0,
             };

@@ -30,6 +30,12 @@ public class Invocation
     /// <summary>The unexpected exception that the reply reports. The caller logs and counts it.</summary>
     public Exception? Failure { get; set; }
 
+    /// <summary>Null unless the call contains scripts.</summary>
+    public ScriptCall? Script { get; set; }
+
+    /// <summary>What a log entry contains for the call.</summary>
+    public RespArguments Logged => Script?.Effects ?? Arguments;
+
     /// <summary>The key whose whole value the call reads or rewrites. Empty if there is none.</summary>
     public ReadOnlySpan<byte> ValueKey
     {

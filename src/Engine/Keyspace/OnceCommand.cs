@@ -17,7 +17,7 @@ public static class OnceCommand
         "SHARDSTORE.APPLIED this write was already applied, but its reply was too large to keep for a retry";
 
     private const int FirstInner = 4;
-    private const int KeptReplyBytesMax = 4096;
+    internal const int KeptReplyBytesMax = 4096;
     private const long SessionMs = 3_600_000;
 
     // Value of a session record: format version, whether the reply was kept, request number, reply.
@@ -45,7 +45,8 @@ public static class OnceCommand
                 + "request number (64 bits, from 1)");
             return;
         }
-        if (spec is not { IsWrite: true, IsListed: true, Keys.Length: > 0 } || !spec.TakesCount(inner.Count))
+        if (spec is not ({ IsWrite: true, IsListed: true, Keys.Length: > 0 } or { IsScript: true }
+            or { Name: EffectsCommand.ReplyName }) || !spec.TakesCount(inner.Count))
         {
             context.Reply.WriteError(InnerRefused);
             return;

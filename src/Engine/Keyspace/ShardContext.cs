@@ -21,6 +21,9 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
     internal ScanCursors Cursors { get; } = new(seed);
     internal ulong RandomCursor { get; set; }
 
+    /// <summary>Is set only while a <see cref="ScriptBatch"/> runs a request with scripts.</summary>
+    internal ScriptRun? ScriptRun { get; set; }
+
     /// <summary>Room to build a value in; valid until the next call.</summary>
     public Span<byte> Scratch(int length) => _scratch.Reset(length, expireAtMs: 0, sequence: 0);
 

@@ -15,7 +15,7 @@ internal static class VersionCommands
             { Keys = [Key(1, KeyPermissions.All)], OnShard = CompareAndSet },
         new("shardstore.getv", 2, CommandFlags.ReadOnly | CommandFlags.Fast, "Get a value and its version")
             { Keys = [Key(1, KeyPermissions.Read)], OnKeys = GetVersioned },
-        new("shardstore.hash", 2, CommandFlags.ReadOnly | CommandFlags.Fast,
+        new("shardstore.hash", 2, CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.NoScript,
             "Return the content hash of a key's shard on this replica")
         {
             Keys = [Key(1, KeyPermissions.Read)],

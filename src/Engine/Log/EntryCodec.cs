@@ -84,7 +84,7 @@ public static class EntryCodec
 
     private static void WriteCommand(Invocation request, IBufferWriter<byte> into)
     {
-        var arguments = request.Arguments.List;
+        var arguments = request.Logged.List;
         var level = (request.Level << LevelShift) | (request.Level >= 1 ? FlagLevel1 : 0);
         WriteByte((byte)((request.Reply.Protocol >= 3 ? FlagResp3 : 0) | level), into);
         WriteNumber(arguments.Count, into);

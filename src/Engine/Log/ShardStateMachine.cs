@@ -14,7 +14,7 @@ public sealed class ShardStateMachine
     public const int CommandsPerEntryMax = 1 << OrdinalBits;
 
     /// <summary>The limit of Redis. Unit: bytes.</summary>
-    private const int ValueBytesMax = 512 * 1024 * 1024;
+    internal const int ValueBytesMax = 512 * 1024 * 1024;
 
     private const int OrdinalBits = 12;
 

@@ -31,6 +31,11 @@ public sealed class ControlHandler(ReplicaHosts hosts, MetaGroup meta, string zo
             done(new ControlReply { Id = request.Id, Ok = true, Index = (ulong)(meta.State.Users?.Version ?? 0) });
             return;
         }
+        if (request.Kind == ControlKind.ScriptsVersion)
+        {
+            done(new ControlReply { Id = request.Id, Ok = true, Index = (ulong)meta.State.Scripts.Version });
+            return;
+        }
         if (request.Kind is ControlKind.LoadBySlot or ControlKind.LoadByHour)
         {
             done(SlotLoadQuery.Answer(request, slots));

@@ -40,4 +40,7 @@ public enum ControlKind : byte
     /// <summary>The two questions of <see cref="SlotLoadQuery"/>; for any node.</summary>
     LoadBySlot = 15,
     LoadByHour = 16,
+
+    /// <summary>Like <see cref="UsersVersion"/>, for the scripts and functions.</summary>
+    ScriptsVersion = 17,
 }

@@ -16,7 +16,7 @@ public sealed class RequestsPassedOn(RoutingPublisher routing, ControlPlane cont
     /// <summary>On any loop: whether a request is one to pass on.</summary>
     public bool Takes(ClientRequest request) =>
         request.Slot >= 0 && request.PayloadBytes <= RequestBytesMax && routing.Map.Level > 0
-        && routing.LedWithin(NoticeTime).Contains(request.ShardId);
+        && request.Script is null && routing.LedWithin(NoticeTime).Contains(request.ShardId);
 
     /// <param name="request">One that was not begun here.</param>
     /// <param name="leader">Node that leads its shard.</param>

@@ -15,6 +15,7 @@ using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Server;
 using ShardStore.Node.Server.Commands;
+using ShardStore.Node.Server.Scripting;
 using ShardStore.Node.Sockets;
 using ShardStore.Node.Surroundings;
 using ShardStore.Node.Telemetry;
@@ -112,6 +113,7 @@ public sealed class NodeRuntime : IAsyncDisposable
             Parameters = options.Parameters,
             Time = () => Clock.WallMicros,
             Users = new UserDirectory(Core.Metadata, options.Access, AllCommands.Table, _logger),
+            Scripts = new ScriptDirectory(Core.Metadata, _logger),
             Tls = options.Tls.Listen is { } listen ? new TlsClients(tls!, listen) : null,
         };
         Resp = new RespServer(clients, router, Core.Routing, events, environment.Loggers.CreateLogger<RespServer>());

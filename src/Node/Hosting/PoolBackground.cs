@@ -9,11 +9,18 @@ namespace ShardStore.Node.Hosting;
 /// </summary>
 public sealed class PoolBackground(Mailbox mailbox) : IBackground
 {
+    // Copying and scrubbing shards must not take the cores from clients. A long script has a client waiting for it.
+    private static readonly Lazy<WorkerThreads> s_lowPriority = new(() => new("leisure", isLowPriority: true));
+    private static readonly Lazy<WorkerThreads> s_longWork = new(() => new("long-work", isLowPriority: false));
+
     public void Run(Action work, Action<Exception?> done) =>
         ThreadPool.UnsafeQueueUserWorkItem(_ => RunAndTell(work, done), null);
 
     public void RunAtLeisure(Action work, Action<Exception?> done) =>
-        LeisureThreads.Shared.Queue(() => RunAndTell(work, done));
+        s_lowPriority.Value.Queue(() => RunAndTell(work, done));
+
+    public void RunLong(Action work, Action<Exception?> done) =>
+        s_longWork.Value.Queue(() => RunAndTell(work, done));
 
     public void RunDiskRead(Action work, Action<Exception?> done) =>
         DiskReadPool.Shared.Queue(() => RunAndTell(work, done));
@@ -34,25 +41,23 @@ public sealed class PoolBackground(Mailbox mailbox) : IBackground
     }
 }
 
-/// <summary>As many threads as there are cores, for work that must not take them from clients: copies of shards that
-/// are sent and received, and what is read again to find damage.</summary>
-internal sealed class LeisureThreads
+/// <summary>As many threads as there are cores, apart from the thread pool.</summary>
+internal sealed class WorkerThreads
 {
-    public static readonly LeisureThreads Shared = new();
-
     private readonly BlockingCollection<Action> _work = [];
 
-    private LeisureThreads()
+    public WorkerThreads(string name, bool isLowPriority)
     {
         for (var i = 0; i < Environment.ProcessorCount; i++)
-            new Thread(Run) { Name = $"leisure-{i}", IsBackground = true }.Start();
+            new Thread(() => Run(isLowPriority)) { Name = $"{name}-{i}", IsBackground = true }.Start();
     }
 
     public void Queue(Action work) => _work.Add(work);
 
-    private void Run()
+    private void Run(bool isLowPriority)
     {
-        ThreadPriorities.Lower();
+        if (isLowPriority)
+            ThreadPriorities.Lower();
         foreach (var work in _work.GetConsumingEnumerable())
             work();
     }

@@ -37,6 +37,10 @@ namespace ShardStore.Node.Metadata;
 [JsonDerivedType(typeof(NoteCrossings), "crossings")]
 [JsonDerivedType(typeof(EnableSplits), "enable-splits")]
 [JsonDerivedType(typeof(SpreadReads), "spread-reads")]
+[JsonDerivedType(typeof(StoreScript), "store-script")]
+[JsonDerivedType(typeof(FlushScripts), "flush-scripts")]
+[JsonDerivedType(typeof(AddLibraries), "add-libraries")]
+[JsonDerivedType(typeof(DeleteLibrary), "delete-library")]
 public abstract record MetaCommand;
 
 /// <summary>The first command of a cluster: shards spread evenly over the slots and the nodes 1 to

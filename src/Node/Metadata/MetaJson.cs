@@ -19,4 +19,7 @@ namespace ShardStore.Node.Metadata;
 [JsonSerializable(typeof(ReshardRecord))]
 [JsonSerializable(typeof(ShardOrigin))]
 [JsonSerializable(typeof(Engine.ShardRange))]
+[JsonSerializable(typeof(Engine.FunctionLibrary))]
+[JsonSerializable(typeof(StoredScript))]
+[JsonSerializable(typeof(ScriptVersions))]
 internal sealed partial class MetaJson : JsonSerializerContext;

@@ -40,6 +40,8 @@ public sealed class MetaState
 
     public ReshardState Reshards { get; internal set; } = ReshardState.Empty;
 
+    public ScriptState Scripts { get; internal set; } = ScriptState.Empty;
+
     /// <summary>The highest id that a shard has had.</summary>
     public int LastShard => Cluster is { LastShard: > 0 } cluster ? cluster.LastShard : Shards.Count;
 
@@ -352,6 +354,9 @@ public sealed class MetaState
                     // One that cannot be read was never taken; it goes with the next batch.
                     LoadBatchReader.TryReadExpiry(value, out var expires, out _);
                     state.History[long.Parse(name[(slash + 1)..])] = expires;
+                    break;
+                case ScriptState.KeyPrefix:
+                    state.Scripts = state.Scripts.WithStored(name, value);
                     break;
                 case var kind:
                     state.Reshards = state.Reshards.WithStored(kind, value);

@@ -74,7 +74,7 @@ public sealed class MetaStateMachine : IGroupMachine
     private static bool ChangesMap(MetaCommand command) =>
         command is not (AppendHistory or RecordEvent or SetPolicy or LoadModel or MoveModel or NoteProposals
             or ApproveRecommendation or KeepApproval or EndApproval or VetoRecommendation or JudgeRecommendation
-            or SetLearning or SetUsers or NoteCrossings or EnableSplits);
+            or SetLearning or SetUsers or ScriptChange or NoteCrossings or EnableSplits);
 
     private MetaResult ApplyCommand(MetaCommand command)
     {
@@ -106,6 +106,7 @@ public sealed class MetaStateMachine : IGroupMachine
             MoveModel move => Move(move),
             SetLearning learning => Set(learning),
             SetUsers users => Set(users),
+            ScriptChange scripts => ScriptState.Apply(Change, scripts),
             NoteProposals proposals => RecommendationLedger.Note(Change, proposals),
             ApproveRecommendation approve => RecommendationLedger.Approve(Change, approve),
             KeepApproval keep => RecommendationLedger.Keep(Change, keep),

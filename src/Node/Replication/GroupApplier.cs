@@ -73,13 +73,16 @@ public sealed class GroupApplier
     }
 
     /// <summary>Runs what would take too long for a turn. The machine must be free.</summary>
-    public void RunInBackground(Action work, Action<Exception?> then)
+    public void RunInBackground(Action work, Action<Exception?> then, bool isLong = false)
     {
         IsBusy = true;
         lock (_atWork)
             _isAtWork = true;
         _group.Raft.HoldsCommitted = true;
-        _host.Background.Run(() => RunAndTell(work), OnEnded);
+        if (isLong)
+            _host.Background.RunLong(() => RunAndTell(work), OnEnded);
+        else
+            _host.Background.Run(() => RunAndTell(work), OnEnded);
 
         void OnEnded(Exception? failure)
         {

@@ -11,6 +11,9 @@ public interface IBackground
     /// <summary>The same for work that nobody waits for: it gets what others leave of the processor.</summary>
     void RunAtLeisure(Action work, Action<Exception?> done) => Run(work, done);
 
+    /// <summary>The same for work that may compute for seconds, and would starve the thread pool.</summary>
+    void RunLong(Action work, Action<Exception?> done) => Run(work, done);
+
     /// <summary>The same for work that mostly waits for the disk, much of which may run at the same time.</summary>
     void RunDiskRead(Action work, Action<Exception?> done) => Run(work, done);
 }

@@ -38,6 +38,7 @@ public static class ReplacedShards
             if (!range.Holds(Math.Max(0, request.Slot)) || !ShardCommands.StaysIn(range, request.Arguments.List))
                 continue;
             request.ShardId = range.Id;
+            request.Script?.Range = range;
             var other = host.HostOf(range.Id);
             host.Tell(other, () => other.Requests.Accept(request));
             return;

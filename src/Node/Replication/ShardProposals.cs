@@ -18,8 +18,11 @@ internal sealed class ShardProposals(
     private const int PartsPerSlowEntry = 4;
 
     private readonly List<ClientRequest> _waiting = [];
+    private ShardScripts? _scripts;
 
-    public bool AnyWaits => _waiting.Count > 0;
+    public bool AnyWaits => _waiting.Count > 0 || _scripts is { AnyWaits: true };
+
+    public bool CanContinue => _scripts is { CanContinue: true };
 
     public void Add(ClientRequest request) => _waiting.Add(request);
 
@@ -33,12 +36,21 @@ internal sealed class ShardProposals(
     /// <summary>All that wait, in their order.</summary>
     public ClientRequest[] TakeAll()
     {
-        ClientRequest[] taken = [.. _waiting];
+        ClientRequest[] taken = [.. _scripts?.TakeAll() ?? [], .. _waiting];
         _waiting.Clear();
         return taken;
     }
 
     public void Propose()
+    {
+        ProposeWaiting();
+        if (_scripts?.Continue() is not { Length: > 0 } leftOver)
+            return;
+        _waiting.AddRange(leftOver);
+        ProposeWaiting();
+    }
+
+    private void ProposeWaiting()
     {
         ClientBatch? batch = null;
         var bytes = 0;
@@ -46,6 +58,11 @@ internal sealed class ShardProposals(
         {
             if (slow.TryAddBehind(request))
                 continue;
+            if (request.Script is not null || _scripts is { AnyWaits: true })
+            {
+                (_scripts ??= new ShardScripts(host, group, this, slow, activate)).Add(request);
+                continue;
+            }
             var isSlow = IsSlow(request);
             if (isSlow && slow.Writes.IsUnderWay)
             {
@@ -74,7 +91,7 @@ internal sealed class ShardProposals(
     }
 
     /// <summary>Writes a large value, or reads one where there is no lease.</summary>
-    private bool IsSlow(ClientRequest request) => request.PayloadBytes >= host.Options.SlowEntryBytes
+    internal bool IsSlow(ClientRequest request) => request.PayloadBytes >= host.Options.SlowEntryBytes
         || (request.ValueKey is { Length: > 0 } key
             && group.Leased?.HoldsSlow(shard.Store, host.Options.Loop, key) == true);
 
@@ -96,7 +113,7 @@ internal sealed class ShardProposals(
         ReadOnlyMemory<byte>[] parts = [];
         var timeMs = shard.Commands.TimeAt(host.Clock.WallMs);
         slow.Writes.Begin(request);
-        host.Background.Run(() => parts = EncodeAlone(batch, timeMs), failure =>
+        host.Background.Run(() => parts = Encode(batch.Requests, timeMs), failure =>
         {
             if (failure is not null)
                 ExceptionDispatchInfo.Throw(failure);
@@ -105,18 +122,19 @@ internal sealed class ShardProposals(
         });
     }
 
-    private ReadOnlyMemory<byte>[] EncodeAlone(ClientBatch batch, long timeMs)
+    /// <summary>May run in the background.</summary>
+    internal ReadOnlyMemory<byte>[] Encode(List<ClientRequest> requests, long timeMs)
     {
-        var request = batch.Requests[0];
-        var payload = new ArrayBufferWriter<byte>(request.PayloadBytes + EntryHeadBytesMax);
-        ShardStateMachine.Encode(batch.Requests, timeMs, payload);
-        return request.Level >= CommandLevel.Release12 && payload.WrittenCount >= host.Options.SlowEntryBytes
+        var bytes = requests.Sum(request => request.Logged.ByteCount + (2 * request.Logged.Count));
+        var payload = new ArrayBufferWriter<byte>(bytes + EntryHeadBytesMax);
+        ShardStateMachine.Encode(requests, timeMs, payload);
+        return requests is [{ Level: >= CommandLevel.Release12 }] && payload.WrittenCount >= host.Options.SlowEntryBytes
             ? EntryParts.Split(payload.WrittenSpan, host.Options.SlowEntryBytes / PartsPerSlowEntry)
             : [payload.WrittenMemory];
     }
 
     /// <summary>Returns the index at which the requests take effect, or 0 if they must be tried elsewhere.</summary>
-    private LogIndex Propose(ClientBatch batch, params ReadOnlySpan<ReadOnlyMemory<byte>> parts)
+    internal LogIndex Propose(ClientBatch batch, params ReadOnlySpan<ReadOnlyMemory<byte>> parts)
     {
         var isAccepted = !group.Stopped && group.Raft.Role == RaftRole.Leader;
         for (var i = 0; isAccepted && i < parts.Length - 1; i++)

@@ -85,7 +85,7 @@ public sealed class ShardReplica : IGroupMachine
 
     private void Count(ClientRequest request)
     {
-        if (request.IsWrite)
+        if (request.Script?.HasWrites ?? request.IsWrite)
             Meter.AddWrite(request.PayloadBytes, request.Reply.Length);
         else
             Meter.AddRead(request.PayloadBytes, request.Reply.Length);

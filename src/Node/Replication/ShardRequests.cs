@@ -95,14 +95,14 @@ public sealed class ShardRequests
         _expiry.Continue();
         if (_sealer.IsSealing)
             _sealer.Continue(AnyWaits);
-        return _reads.CanGoOn || _expiry.CanContinue;
+        return _reads.CanGoOn || _expiry.CanContinue || _proposals.CanContinue;
     }
 
     /// <summary>On the leader, now and then: deletes what has expired.</summary>
     public void ProposeExpiry()
     {
         _expiry.Poll();
-        if (_expiry.CanContinue || _sealer.IsSealing)
+        if (_expiry.CanContinue || _sealer.IsSealing || _proposals.CanContinue)
             Activate();
     }
 
@@ -145,8 +145,9 @@ public sealed class ShardRequests
             return;
         _followerReads.AfterApply();
         _mayHaveRequests = isLeader || _followerReads.AnyWaits || _reads.AnyWaits || _following.Count > 0
-            || _slow.AnyWaits || IsActive;
-        if (_reads.AnyWaits || _following.Count > 0 || _slow.CanGoOn || _expiry.CanContinue || _sealer.IsSealing)
+            || _slow.AnyWaits || _proposals.AnyWaits || IsActive;
+        if (_reads.AnyWaits || _following.Count > 0 || _slow.CanGoOn || _expiry.CanContinue || _sealer.IsSealing
+            || _proposals.CanContinue)
             Activate();
     }
 

@@ -14,18 +14,17 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory)
     /// <summary>Other nodes that said that their disk is nearly full.</summary>
     public IReadOnlySet<int> LowNodes { get; set; } = new HashSet<int>();
 
+    public string? MemoryRefusal => memory.IsReached ? MemoryLimit.Refusal : null;
+
     /// <summary>Null when the write may be proposed by <paramref name="group"/>, which leads here.</summary>
-    public string? RefusalOf(ClientRequest request, ReplicaGroup group)
+    public string? RefusalOf(ClientRequest request, ReplicaGroup group) =>
+        (MemoryRefusal ?? DiskRefusalOf(group)) is { } refusal && NeedsRoom(request) ? refusal : null;
+
+    public string? DiskRefusalOf(ReplicaGroup group)
     {
-        if (memory.IsReached && NeedsRoom(request))
-            return MemoryLimit.Refusal;
-        if (!space.IsLow && LowNodes.Count == 0)
-            return null;
-        if (!NeedsRoom(request))
-            return null;
         if (space.IsLow)
             return space.Refusal;
-        return HasMajority(group.Raft.Configuration.Voters) ? null : ByOthers;
+        return LowNodes.Count == 0 || HasMajority(group.Raft.Configuration.Voters) ? null : ByOthers;
     }
 
     private static bool NeedsRoom(ClientRequest request) =>

@@ -94,6 +94,7 @@ public sealed class ClientRequest : Invocation
     /// request back.</summary>
     public void Fail(string respErrorLine)
     {
+        Script = null;
         Reply.Clear();
         Reply.WriteError(respErrorLine.StartsWith('-') ? respErrorLine[1..] : respErrorLine);
         Complete();
@@ -148,6 +149,7 @@ public sealed class ClientRequest : Invocation
     {
         Reply.Clear();
         Arguments.Clear();
+        Script = null;
         Volatile.Write(ref _state, Idle);
     }
 

@@ -8,7 +8,7 @@ namespace ShardStore.Node.Routing;
 internal readonly record struct ShardTarget(int ShardId, int Slot)
 {
     /// <summary>Longest key that every store takes. Unit: bytes.</summary>
-    public const int KeyBytesMax = 65_535;
+    public const int KeyBytesMax = ShardCommands.KeyBytesMax;
 
     /// <summary>The lowest and the highest slot of the keys. A split between them would break the command.</summary>
     public (int Lowest, int Highest) Span { get; private init; } = (ShardMap.SlotCount, -1);
@@ -32,7 +32,7 @@ internal readonly record struct ShardTarget(int ShardId, int Slot)
                 return error;
         }
         // The keys cannot be found if their count is invalid. The handler then reports the error, on any shard.
-        return target.ShardId == 0 && spec.Keys.Length > 0 ? target.Join(map, [], out target) : null;
+        return target.ShardId == 0 && spec.Keys.Length > 0 && !spec.IsScript ? target.Join(map, [], out target) : null;
     }
 
     /// <summary>Adds a key; the default target joins any shard.</summary>
@@ -40,7 +40,7 @@ internal readonly record struct ShardTarget(int ShardId, int Slot)
     {
         joined = this;
         if (key.Length > KeyBytesMax)
-            return $"ERR key is too long: {key.Length} bytes; at most {KeyBytesMax} are allowed";
+            return ShardCommands.KeyTooLong(key.Length);
         var slot = HashSlot.Of(key);
         var shard = map.ShardOfSlot(slot);
         if (shard == null)

@@ -105,6 +105,8 @@ public sealed class ConfigValues
             value => access.LengthMax = (int)value),
         ConfigRow.Number("latency-monitor-threshold", (0, long.MaxValue), () => live.LatencyMsMin,
             value => live.LatencyMsMin = value),
+        .. ((string[])["busy-reply-threshold", "lua-time-limit"]).Select(name =>
+            ConfigRow.Number(name, (0, long.MaxValue), () => live.BusyMsMin, value => live.BusyMsMin = value)),
         ConfigRow.Of("client-output-buffer-limit", () => OutputLimits.Write(live.Subscribers),
             text => OutputLimits.TryParse(text, live.Subscribers, out _),
             text =>
@@ -130,8 +132,6 @@ public sealed class ConfigValues
         {
             ["maxmemory-samples"] = "5",
             ["hz"] = "10",
-            ["busy-reply-threshold"] = "5000",
-            ["lua-time-limit"] = "5000",
             ["activedefrag"] = "no",
             ["lazyfree-lazy-expire"] = "no",
             ["lazyfree-lazy-user-del"] = "no",

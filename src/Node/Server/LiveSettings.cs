@@ -26,6 +26,9 @@ public sealed class LiveSettings(KeyEvents events, MemoryLimit memory)
     /// <summary>latency-monitor-threshold. Unit: ms; 0 = nothing is recorded.</summary>
     public long LatencyMsMin { get; set; }
 
+    /// <summary>busy-reply-threshold. 0 means that requests always wait for a script.</summary>
+    public long BusyMsMin { get; set; } = 5_000;
+
     /// <summary>client-output-buffer-limit of the class pubsub.</summary>
     public OutputLimit Subscribers { get; set; } = OutputLimit.Default;
 }

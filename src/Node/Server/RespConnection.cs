@@ -391,6 +391,7 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
             _visitBytes += request.Reply.Length;
             _replyBytes = Math.Max(request.Reply.Length, _replyBytes - (_replyBytes / 8));
             _argumentBytes -= request.Arguments.ByteCount;
+            request.Script?.Finish();
             if (request.Afterwards is not null)
                 TransactionExec.Finish(request);
             if (!request.IsSilent)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using ShardStore.Node.Channels;
 using ShardStore.Node.Requests;
+using ShardStore.Node.Server.Scripting;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Tls;
 using ShardStore.Node.Users;
@@ -23,6 +24,8 @@ public sealed record RespServerOptions
 
     /// <summary>The cluster's users; null where a test has none.</summary>
     public UserDirectory? Users { get; init; }
+
+    public ScriptDirectory Scripts { get; init; } = new();
 
     /// <summary>How long a stop waits for requests in flight. Default 10 s.</summary>
     public TimeSpan DrainTime { get; init; } = TimeSpan.FromSeconds(10);

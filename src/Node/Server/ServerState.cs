@@ -8,6 +8,7 @@ using ShardStore.Node.Clocks;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Server.Commands;
+using ShardStore.Node.Server.Scripting;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Users;
 
@@ -46,6 +47,7 @@ public sealed class ServerState
     public IRequestRouter Router { get; }
     public IClusterView Cluster { get; }
     public UserDirectory Users { get; }
+    public ScriptDirectory Scripts => Options.Scripts;
     public CommandCalls Calls { get; } = new();
     public ErrorCounts Errors { get; } = new();
     public ClientTraffic Traffic { get; } = new();

@@ -23,7 +23,7 @@ public sealed class AccessLog
     /// <summary>Entries that are kept; acllog-max-len.</summary>
     public int LengthMax { get; set; } = 128;
 
-    internal void Add(RefusalKind kind, bool isInTransaction, string about, string user, Func<string> client)
+    internal void Add(RefusalKind kind, string context, string about, string user, Func<string> client)
     {
         about = about.Length > ObjectLengthMax ? about[..ObjectLengthMax] : about;
         user = user.Length > ObjectLengthMax ? user[..ObjectLengthMax] : user;
@@ -31,11 +31,11 @@ public sealed class AccessLog
         {
             var same = _entries.FirstOrDefault(entry =>
                 (entry.Kind, entry.About, entry.User) == (kind, about, user)
-                && entry.IsInTransaction == isInTransaction && entry.Age.TotalSeconds < SameSeconds);
+                && entry.Context == context && entry.Age.TotalSeconds < SameSeconds);
             if (same is not null)
                 _entries.Remove(same);
             _entries.AddFirst(new Entry(
-                (same?.Count ?? 0) + 1, kind, isInTransaction, about, user, Stopwatch.GetTimestamp(), client()));
+                (same?.Count ?? 0) + 1, kind, context, about, user, Stopwatch.GetTimestamp(), client()));
             while (_entries.Count > LengthMax)
                 _entries.RemoveLast();
         }
@@ -48,7 +48,7 @@ public sealed class AccessLog
     }
 
     public sealed record Entry(
-        long Count, RefusalKind Kind, bool IsInTransaction, string About, string User, long At, string Client)
+        long Count, RefusalKind Kind, string Context, string About, string User, long At, string Client)
     {
         public TimeSpan Age => Stopwatch.GetElapsedTime(At);
     }

@@ -22,7 +22,7 @@ public sealed class UserDirectory
 
     private readonly Func<SetUsers, Task<MetaResult>> _propose;
     private readonly UserFileSync? _files;
-    private readonly UserRollout? _rollout;
+    private readonly MetadataRollout? _rollout;
     private readonly bool _isPasswordRequired;
     private long _nextFoundingMicros;
     private bool _isSettled;
@@ -34,7 +34,7 @@ public sealed class UserDirectory
         var recorded = RecoveredUsers.Find(access.Meta) is { } known
             ? UserTable.Read(known, UserTable.Founding) : null;
         _files = new UserFileSync(options, commands, recorded, log);
-        _rollout = new UserRollout(access, log);
+        _rollout = new MetadataRollout(access, ControlKind.UsersVersion, log);
         _isPasswordRequired = options.IsPasswordRequired;
         Accounts = new Accounts(_files.Protect(_files.Initial), commands);
         _propose = command => ProposeAsync(access, command);

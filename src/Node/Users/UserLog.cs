@@ -25,8 +25,4 @@ internal static partial class UserLog
     [LoggerMessage(5205, LogLevel.Warning, "--users-file '{Path}' does not define the default user, so clients need no "
         + "password; add 'user default off' to the file, or set --password-file")]
     public static partial void DefaultOpen(ILogger log, string path);
-
-    [LoggerMessage(5206, LogLevel.Warning,
-        "{Node} did not confirm version {Version} of the users in time; it will apply it when it catches up")]
-    public static partial void NotConfirmed(ILogger log, string node, long version);
 }

@@ -48,7 +48,7 @@ internal sealed class LoginCheck(UserDirectory users)
     public void Note(HttpContext http, RefusalKind kind, string about, string user)
     {
         var connection = http.Connection;
-        users.Log.Add(kind, isInTransaction: false, about, user, () =>
+        users.Log.Add(kind, "toplevel", about, user, () =>
             $"addr={connection.RemoteIpAddress}:{connection.RemotePort} "
             + $"laddr={connection.LocalIpAddress}:{connection.LocalPort} name=admin-api");
     }

@@ -11,7 +11,7 @@ internal static class AccessCheck
     /// <summary>Null when it may; else the error to answer.</summary>
     public static string? Refuse(ConnectionSession session, CommandSpec spec, ArgumentList arguments)
     {
-        var refusal = Check(session, spec, arguments, session.Transaction.IsOpen);
+        var refusal = Check(session.Account!.Rights, spec, arguments, session.Transaction.IsOpen);
         if (refusal.IsNone)
             return null;
         Note(session, refusal, spec, arguments);
@@ -25,7 +25,7 @@ internal static class AccessCheck
         if (session.Account is not { Rights.HasAll: false })
             return null;
         var arguments = command.Arguments.List;
-        var refusal = Check(session, command.Spec, arguments, isInTransaction: true);
+        var refusal = Check(session.Account.Rights, command.Spec, arguments, isNested: true);
         if (refusal.IsNone)
             return null;
         Note(session, refusal, command.Spec, arguments);
@@ -41,24 +41,25 @@ internal static class AccessCheck
     public static void NoteLogin(ConnectionSession session, string command, string user) =>
         Note(session, RefusalKind.Login, command, user);
 
-    private static Refusal Check(
-        ConnectionSession session, CommandSpec spec, ArgumentList arguments, bool isInTransaction)
+    /// <summary>A nested command is part of a transaction or a script.</summary>
+    public static Refusal Check(UserRights rights, CommandSpec spec, ArgumentList arguments, bool isNested)
     {
-        var rights = session.Account!.Rights;
         var refusal = rights.Check(spec, arguments);
         // KEYS answers for all keys then; alone, the forbidden ones are left out.
-        return refusal.IsNone && isInTransaction && spec.Name == "keys" && !rights.HasAllKeys
+        return refusal.IsNone && isNested && spec.Name == "keys" && !rights.HasAllKeys
             ? new Refusal(RefusalKind.Key, 1) : refusal;
     }
 
-    private static void Note(ConnectionSession session, Refusal refusal, CommandSpec spec, ArgumentList arguments)
-    {
-        var about = refusal.Kind == RefusalKind.Command ? (refusal.Inner ?? spec).Name
+    public static string SubjectOf(Refusal refusal, CommandSpec spec, ArgumentList arguments) =>
+        refusal.Kind == RefusalKind.Command ? (refusal.Inner ?? spec).Name
             : Encoding.Latin1.GetString(arguments[refusal.Index]);
-        Note(session, refusal.Kind, about, session.Account!.Name);
-    }
 
-    private static void Note(ConnectionSession session, RefusalKind kind, string about, string user) =>
+    public static void Note(
+        ConnectionSession session, RefusalKind kind, string about, string user, string? context = null) =>
         session.Server.Users.Log.Add(
-            kind, session.Transaction.IsOpen, about, user, () => ClientCommands.Describe(session).TrimEnd());
+            kind, context ?? (session.Transaction.IsOpen ? "multi" : "toplevel"), about, user,
+            () => ClientCommands.Describe(session).TrimEnd());
+
+    private static void Note(ConnectionSession session, Refusal refusal, CommandSpec spec, ArgumentList arguments) =>
+        Note(session, refusal.Kind, SubjectOf(refusal, spec, arguments), session.Account!.Name);
 }

@@ -88,7 +88,7 @@ internal static class AclReplies
         reply.WriteBulk("reason"u8);
         reply.WriteBulk(entry.Kind == RefusalKind.Login ? "auth" : entry.Kind.ToString().ToLowerInvariant());
         reply.WriteBulk("context"u8);
-        reply.WriteBulk(entry.IsInTransaction ? "multi" : "toplevel");
+        reply.WriteBulk(entry.Context);
         reply.WriteBulk("object"u8);
         reply.WriteBulk(Encoding.Latin1.GetBytes(entry.About));
         reply.WriteBulk("username"u8);

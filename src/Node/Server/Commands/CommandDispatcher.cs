@@ -2,6 +2,7 @@ using System.Text;
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
+using ShardStore.Node.Server.Scripting;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Server.Commands;
@@ -90,7 +91,7 @@ internal static class CommandDispatcher
         if (session.IsListening && session.Protocol == 2 && !PubSubCommands.MayCallWhileListening(spec))
             return $"ERR Can't execute '{spec.Name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are "
                 + "allowed in this context";
-        return null;
+        return session.Server.Scripts.Running.Refuse(session, spec, arguments);
     }
 
     private static void Execute(ConnectionSession session, ClientRequest request)
@@ -111,6 +112,12 @@ internal static class CommandDispatcher
         if (error != null)
         {
             request.Fail(error);
+            return;
+        }
+        ClientScriptCall.Attach(session, request, request.Spec, request.Arguments.List);
+        if (request.Script is not null)
+        {
+            ClientScriptCall.Submit(session, request, target);
             return;
         }
         request.IsWrite = request.Spec.IsWrite;

@@ -9,7 +9,7 @@ namespace ShardStore.Node.Server.Commands;
 internal static class ConnectionCommands
 {
     /// <summary>What we claim to speak: clients choose features by it.</summary>
-    public const string RedisVersion = "7.0.15";
+    public const string RedisVersion = ShardCommands.RedisVersion;
 
     private const CommandFlags Open = CommandFlags.Loading | CommandFlags.Stale | CommandFlags.Fast
         | CommandFlags.NoScript;

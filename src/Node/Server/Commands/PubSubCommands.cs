@@ -141,14 +141,22 @@ internal static class PubSubCommands
     public static void PublishAfter(
         ConnectionSession session, QueuedCommand command, ClientRequest exec, RespWriter reply)
     {
+        if (PreparePublish(session, command, reply) is { } send)
+            (exec.Afterwards ??= []).Add(send);
+    }
+
+    /// <summary>Writes the reply, on any thread. Returns the action that sends the message, or null after an error.
+    /// </summary>
+    public static Action? PreparePublish(ConnectionSession session, QueuedCommand command, RespWriter reply)
+    {
         var arguments = command.Arguments;
         if (WhyNotSent(session, command.Spec, arguments.List) is { } error)
         {
             reply.WriteError(error);
-            return;
+            return null;
         }
         reply.WriteInteger(session.Server.Channels.Reach(KindOf(arguments.List), arguments[1]));
-        (exec.Afterwards ??= []).Add(() => Send(session, arguments.List));
+        return () => Send(session, arguments.List);
     }
 
     private static void Publish(ConnectionSession session, ClientRequest request)

@@ -1,5 +1,6 @@
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
+using ShardStore.Node.Server.Scripting;
 
 namespace ShardStore.Node.Server.Commands;
 
@@ -31,5 +32,6 @@ public static class AllCommands
         ("connection", [.. ConnectionCommands.All, .. ClientCommands.All, .. LoginCommands.All]),
         ("server", [.. ServerCommands.All, .. ConfigCommands.All, .. SlowLogCommands.All]),
         ("server", [.. CommandCommands.All, .. AclCommands.All]), ("cluster", ClusterCommands.All),
+        ("scripting", [ScriptCacheCommands.Container, FunctionCommands.Container]),
         ("pubsub", [.. PubSubCommands.All, .. PubSubStateCommands.All]));
 }

@@ -24,34 +24,7 @@ internal static class ServerCommands
         Unsupported("debug", -2, CommandFlags.Admin, RespErrorText.DebugRefused),
         Unsupported("shutdown", -1, CommandFlags.Admin | CommandFlags.NoMulti,
             "ERR SHUTDOWN is not supported; send SIGTERM to the node's process to stop it gracefully"),
-        new("function", -2, CommandFlags.None,
-            "Manage functions; the list is always empty, because functions are not supported")
-        {
-            Subcommands =
-            [
-                Row("function|flush", -2, CommandFlags.NoScript, FlushFunctions) with
-                    { Categories = CommandCategories.Scripting | CommandCategories.Write },
-                Row("function|list", -2, CommandFlags.NoScript, static (_, request) => Empty(request)) with
-                    { Categories = CommandCategories.Scripting },
-                CommandSpec.Help("function", "FLUSH [ASYNC|SYNC]", "LIST") with
-                    { Categories = CommandCategories.Scripting },
-            ],
-        },
     ];
-
-    private static void FlushFunctions(ConnectionSession session, ClientRequest request)
-    {
-        if (NodeWideCommands.IsFlushMode(request.Arguments.List.Slice(1)))
-            ConnectionCommands.Ok(request);
-        else
-            request.Fail("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
-    }
-
-    private static void Empty(ClientRequest request)
-    {
-        request.Reply.WriteArrayHeader(0);
-        request.Complete();
-    }
 
     private static void Time(ConnectionSession session, ClientRequest request)
     {

@@ -1,6 +1,7 @@
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
+using ShardStore.Node.Server.Scripting;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Server.Commands;
@@ -37,6 +38,8 @@ internal static class TransactionExec
     private static void Send(ConnectionSession session, ClientRequest request, ShardTarget target)
     {
         var (watched, queue) = session.Transaction.Take();
+        if (target.ShardId == 0 && queue.Exists(command => command.Spec.IsScript))
+            target = ClientScriptCall.AnyShard(session);
         if (target.ShardId == 0)
         {
             request.Reply.WriteArrayHeader(queue.Count);
@@ -59,7 +62,10 @@ internal static class TransactionExec
             AddCommand(session, request, command);
         request.Spec = ShardCommands.Table.Resolve(arguments.List)!;
         request.IsWrite = queue.Exists(command => command.Spec.IsWrite);
-        session.Submit(request, target);
+        if (request.Script is null)
+            session.Submit(request, target);
+        else
+            ClientScriptCall.Submit(session, request, target);
     }
 
     /// <summary>On the connection, before it sends the reply of EXEC: publishes what was to be, if all was carried out.
@@ -80,6 +86,7 @@ internal static class TransactionExec
         {
             arguments.Add(command.Arguments.Count);
             arguments.AddAll(command.Arguments.List);
+            ClientScriptCall.Attach(session, request, command.Spec, command.Arguments.List);
             return;
         }
         arguments.Add(0);
@@ -129,6 +136,8 @@ internal static class TransactionExec
             var error = command.Spec.Scope == CommandScope.Node
                 ? (map.Shards.Length > 1 ? RespErrorText.CrossSlot : null)
                 : ShardTarget.Find(map, command.Spec, command.Arguments.List, out found);
+            if (error == null && found.ShardId == 0 && command.Spec.IsScript)
+                continue;
             if (error == null && target.ShardId != 0 && found.ShardId != target.ShardId)
                 error = RespErrorText.CrossSlot;
             if (error != null)

@@ -1,15 +1,14 @@
 using Microsoft.Extensions.Logging;
 using ShardStore.Engine;
-using ShardStore.Node.Cluster;
 using ShardStore.Node.Routing;
 
-namespace ShardStore.Node.Users;
+namespace ShardStore.Node.Cluster;
 
-/// <summary>Waits until the other nodes have applied a change of the users. A follower learns of a commit slightly
-/// after the leader, and would honor a revoked permission in between.</summary>
-internal sealed class UserRollout(MetadataAccess access, ILogger log)
+/// <summary>Waits until all nodes have applied a change of the users or the scripts. A follower learns of a commit
+/// slightly after the leader, and would honor a revoked permission or miss a new function in between.</summary>
+internal sealed partial class MetadataRollout(MetadataAccess access, ControlKind question, ILogger log)
 {
-    /// <summary>A node that hangs must not prevent the users from being changed.</summary>
+    /// <summary>A node that hangs must not prevent the change.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_pollPeriod = TimeSpan.FromMilliseconds(5);
 
@@ -25,7 +24,7 @@ internal sealed class UserRollout(MetadataAccess access, ILogger log)
         using var deadline = new CancellationTokenSource(s_timeout);
         try
         {
-            // A node that is down catches up with the users before it serves clients again.
+            // A node that is down catches up before it serves clients again.
             while (await AskAsync(node.Number).WaitAsync(deadline.Token).ConfigureAwait(false) is { Ok: true } reply
                 && (long)reply.Index < version)
             {
@@ -34,10 +33,14 @@ internal sealed class UserRollout(MetadataAccess access, ILogger log)
         }
         catch (OperationCanceledException)
         {
-            UserLog.NotConfirmed(log, node.Name, version);
+            NotConfirmed(log, node.Name, version, question == ControlKind.UsersVersion ? "users" : "scripts");
         }
     }
 
     private Task<ControlReply> AskAsync(int node) => access.Host.CallAsync<ControlReply>(
-        done => access.Control.Ask(node, new ControlRequest { Id = 0, Kind = ControlKind.UsersVersion }, done));
+        done => access.Control.Ask(node, new ControlRequest { Id = 0, Kind = question }, done));
+
+    [LoggerMessage(5206, LogLevel.Warning,
+        "{Node} did not confirm version {Version} of the {Subject} in time; it will apply it when it catches up")]
+    private static partial void NotConfirmed(ILogger log, string node, long version, string subject);
 }

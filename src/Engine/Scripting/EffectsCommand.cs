@@ -1,0 +1,64 @@
+using ShardStore.Resp;
+
+namespace ShardStore.Engine;
+
+/// <summary>Stands for a request with scripts in the log, so that no replica runs Lua code. Its arguments are a version
+/// and the write commands that the request has executed, each as its argument count and its arguments. They have the
+/// same effect as they had on the leader's write buffer, because they see the same keys, time and version. The version
+/// is explicit because a large entry is split into parts, which changes its index.</summary>
+internal static class EffectsCommand
+{
+    /// <summary>The command that returns its argument. Inside SHARDSTORE.ONCE, it records a script's reply.</summary>
+    public const string ReplyName = "shardstore.reply";
+
+    private const int FirstCommand = 2;
+    private const CommandFlags Flags = CommandFlags.Write | CommandFlags.Internal | CommandFlags.Metered;
+
+    public static CommandSpec[] All =>
+    [
+        new("shardstore.effects", -FirstCommand, Flags) { OnShard = Apply, Level = CommandLevel.Release12 },
+        new(ReplyName, 2, Flags)
+        {
+            OnShard = (context, arguments) => context.Reply.WriteRaw(arguments[1]),
+            Level = CommandLevel.Release12,
+        },
+    ];
+
+    public static bool IsEmpty(RespArguments effects) => effects.Count <= FirstCommand;
+
+    public static void Begin(RespArguments effects, ulong version)
+    {
+        effects.Clear();
+        effects.Add("shardstore.effects"u8);
+        effects.Add((long)version);
+    }
+
+    public static void Add(RespArguments effects, ArgumentList command)
+    {
+        effects.Add(command.Count);
+        effects.AddAll(command);
+    }
+
+    /// <summary>Of a reply that is too long to be kept, only enough is logged to show that.</summary>
+    public static void AddReply(RespArguments effects, ArgumentList once, ReadOnlySpan<byte> reply)
+    {
+        effects.Add(once.Count + 2);
+        effects.AddAll(once);
+        effects.Add("shardstore.reply"u8);
+        effects.Add(reply[..Math.Min(reply.Length, OnceCommand.KeptReplyBytesMax + 1)]);
+    }
+
+    /// <summary>Adds nothing to the reply, which on the leader already holds the script's result.</summary>
+    private static void Apply(ShardContext context, ArgumentList arguments)
+    {
+        var replyBytes = context.Reply.Length;
+        context.Keys.Version = (ulong)Token.Integer(arguments[1]);
+        for (var at = FirstCommand; at < arguments.Count;)
+        {
+            var command = arguments.Slice(at + 1, (int)Token.Integer(arguments[at]));
+            CommandExecutor.Execute(ShardCommands.Table.Resolve(command)!, context, command);
+            context.Reply.Truncate(replyBytes);
+            at += 1 + command.Count;
+        }
+    }
+}

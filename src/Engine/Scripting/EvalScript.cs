@@ -1,0 +1,85 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
+using ShardStore.Lua;
+
+namespace ShardStore.Engine;
+
+/// <summary>A script for EVAL. It is compiled by its first run, whose limits keep that work off the event loop if the
+/// script is long.</summary>
+public sealed class EvalScript : LuaProgram
+{
+    /// <summary>Scripts cannot change their globals, so they can all use the same states.</summary>
+    private static readonly ConcurrentBag<LuaInstance> s_instances = [];
+
+    private readonly string _code;
+    private volatile LuaChunk? _chunk;
+
+    /// <exception cref="CommandException">The source is too long, or its shebang line is invalid.</exception>
+    public EvalScript(ReadOnlySpan<byte> source)
+    {
+        _code = DecodeSource(source);
+        Name = DigestOf(source);
+        if (!source.StartsWith("#!"u8))
+            return;
+        (var engine, var options, _code) = SplitShebang(_code, "ERR Invalid script shebang");
+        CommandException.ThrowIf(engine != "lua", $"ERR Unexpected engine in script shebang: #!{engine}");
+        Flags = options.Aggregate(ScriptFlags.None, (flags, option) => flags | ParseOption(option));
+    }
+
+    public override string Name { get; }
+
+    public int Length => _code.Length;
+
+    public bool HasSyntaxError { get; private set; }
+
+    internal override ScriptFlags? Flags { get; }
+
+    [SuppressMessage("Security", "CA5350", Justification = "The protocol names scripts by their SHA-1 digest.")]
+    public static string DigestOf(ReadOnlySpan<byte> source) => Convert.ToHexStringLower(SHA1.HashData(source));
+
+    /// <exception cref="CommandException">The script has a syntax error.</exception>
+    public void Compile() => Compile(new LuaState(RedisLibrary.FunctionGlobals).Meter);
+
+    internal override LuaInstance Rent(ScriptRun run)
+    {
+        if (!s_instances.TryTake(out var instance))
+            instance = new LuaInstance(s_instances, RedisLibrary.CreateGlobals());
+        run.Start(instance.State);
+        return instance;
+    }
+
+    internal override LuaValue Call(LuaInstance instance, LuaTable keys, LuaTable arguments)
+    {
+        var state = instance.State;
+        state.Globals["KEYS"] = keys;
+        state.Globals["ARGV"] = arguments;
+        return state.Invoke((_chunk ?? Compile(state.Meter)).Main);
+    }
+
+    private static ScriptFlags ParseOption(string option)
+    {
+        if (option.Split('=', 2) is not ["flags", var names])
+            throw new CommandException($"ERR Unknown lua shebang option: {option}");
+        var flags = ScriptFlags.None;
+        foreach (var name in names.Split(',', StringSplitOptions.RemoveEmptyEntries))
+        {
+            CommandException.ThrowIf(FlagNamed(name) == 0, $"ERR Unexpected flag in script shebang: {name}");
+            flags |= FlagNamed(name);
+        }
+        return flags;
+    }
+
+    private LuaChunk Compile(LuaMeter meter)
+    {
+        try
+        {
+            return _chunk = new LuaChunk("user_script", _code, meter);
+        }
+        catch (LuaException error)
+        {
+            HasSyntaxError = true;
+            throw new CommandException($"ERR Error compiling script (new function): {error.Message}");
+        }
+    }
+}

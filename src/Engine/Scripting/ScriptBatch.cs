@@ -1,0 +1,126 @@
+using ShardStore.Resp;
+
+namespace ShardStore.Engine;
+
+/// <summary>The outcome of an attempt.</summary>
+/// <param name="Count">The number of requests, from the first on, that are ready to be encoded into the entry.</param>
+/// <param name="IsOverBudget">The next request needs a larger budget.</param>
+/// <param name="NeedsEntry">If false, the replies are valid without an entry while the leader has its lease.</param>
+public readonly record struct ScriptOutcome(int Count, bool IsOverBudget, bool NeedsEntry);
+
+/// <summary>Prepares a log entry that contains scripts, on the leader. It executes the requests in order on a write
+/// buffer that is then discarded. A request with scripts gets its reply and its <see cref="EffectsCommand"/> here.
+/// Other writes run only so that later scripts see them, and get their replies when the entry is applied, as reads do.
+/// Nothing else may use the store meanwhile.</summary>
+public sealed class ScriptBatch
+{
+    private readonly ShardContext _context;
+    private readonly ScriptRun _run;
+    private readonly RespWriter _unseen = new();
+    private bool _needsEntry;
+
+    public ScriptBatch(ShardStateMachine machine, int seed)
+    {
+        Machine = machine;
+        _context = new ShardContext(new Keyspace(machine.Store), seed, ShardStateMachine.ValueBytesMax);
+        _run = new ScriptRun(_context);
+    }
+
+    public ShardStateMachine Machine { get; }
+
+    private Keyspace Keys => _context.Keys;
+
+    public ScriptOutcome Run(IReadOnlyList<Invocation> requests, ScriptAttempt attempt)
+    {
+        try
+        {
+            return RunAll(requests, attempt);
+        }
+        finally
+        {
+            Keys.Buffer.RollBack(0);
+            _context.ReleaseBuffers();
+            _run.Release();
+            _unseen.Clear();
+        }
+    }
+
+    /// <summary>An upper bound for the size of a command in an entry, including the entry's header.</summary>
+    internal static long EncodedBytes(RespArguments command) => 32L + command.ByteCount + (4L * command.Count);
+
+    private ScriptOutcome RunAll(IReadOnlyList<Invocation> requests, ScriptAttempt attempt)
+    {
+        var (version, startMicros) = (Machine.VersionAt(attempt.Index), attempt.NowMicros());
+        var (count, bytes) = (0, 0L);
+        _needsEntry = false;
+        for (; count < requests.Count; count++)
+        {
+            var request = requests[count];
+            if (count > 0 && attempt.NowMicros() - startMicros > attempt.Budget.MicrosMax / 2)
+                break;
+            _needsEntry |= request.Script is null;
+            if (!request.IsWrite)
+                continue;
+            (Keys.Version, Keys.NowMs) = (version++, attempt.TimeMs);
+            (_context.Level, _context.Failure) = (request.Level, null);
+            // Another write could fill the buffer without bound. If it is large, it gets an entry of its own.
+            Keys.Budget.Reset(isLimited: attempt.Budget == ScriptBudget.Short || request.Script is null);
+            if (request.Script is { } call)
+                _run.Begin(call, attempt, startMicros);
+            if (!(request.Script is null ? TryWrite(request) : TryRunScripts(request)))
+                return new ScriptOutcome(count, IsOverBudget: request.Script is not null, _needsEntry);
+            bytes += EncodedBytes(request.Logged);
+            if (count > 0 && bytes >= attempt.EntryBytesMax)
+                break;
+        }
+        return new ScriptOutcome(count, IsOverBudget: false, _needsEntry);
+    }
+
+    private bool TryWrite(Invocation request)
+    {
+        _unseen.Clear();
+        _unseen.Protocol = request.Reply.Protocol;
+        (_context.Reply, _context.ScriptRun) = (_unseen, null);
+        Keys.Buffer.Begin();
+        return TryExecute(request);
+    }
+
+    private bool TryRunScripts(Invocation request)
+    {
+        var (call, savepoint) = (_run.Call, Keys.Buffer.Begin());
+        request.Reply.Clear();
+        (_context.Reply, _context.ScriptRun) = (request.Reply, _run);
+        Keys.BeginRead(request, Keys.NowMs, Machine.ClockMs);
+        var isComplete = TryExecute(request);
+        _needsEntry |= !Keys.EndRead(request);
+        request.Failure = _context.Failure;
+        if ((request.Failure is null ? _run.Error : CommandExecutor.ErrorFor(request.Failure)) is { } error)
+        {
+            Keys.Buffer.RollBack(savepoint);
+            call.BeginRun(Keys.Version);
+            request.Reply.Clear();
+            var isTransaction = request.Spec.Name == ExecCommand.Name;
+            request.Reply.WriteError(isTransaction ? RespErrorText.ExecAbortedBy(error) : error);
+            return true;
+        }
+        if (Keys.Buffer.Begin() == savepoint)
+            EffectsCommand.Begin(call.Effects, Keys.Version);
+        else if (request.Spec.InnerAt is > 0 and var innerAt)
+            EffectsCommand.AddReply(call.Effects, request.Arguments.List.Slice(0, innerAt), request.Reply.Written);
+        _needsEntry |= call.HasWrites;
+        return isComplete;
+    }
+
+    private bool TryExecute(Invocation request)
+    {
+        try
+        {
+            CommandExecutor.Execute(request.Spec, _context, request.Arguments.List);
+            return true;
+        }
+        catch (BudgetExceededException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,173 @@
+using System.Text;
+using ShardStore.Lua;
+using ShardStore.Resp;
+
+namespace ShardStore.Engine;
+
+/// <summary>Checks and executes the commands that a script calls.</summary>
+internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
+{
+    private const string NotAllowed = "ERR This Redis command is not allowed from script";
+    private const int StepsPerCommand = 300;
+
+    private readonly RespArguments _arguments = new();
+    private readonly RespWriter _reply = new();
+    private bool _isReadOnly;
+    private string? _memoryRefusal;
+    private string? _diskRefusal;
+
+    /// <summary>The protocol in which the script receives replies.</summary>
+    public int Protocol { get => _reply.Protocol; set => _reply.Protocol = value; }
+
+    /// <summary>Fails the command if a script with these flags may not start.</summary>
+    public void Begin(ScriptFlags? declared, bool isReadOnly)
+    {
+        var flags = declared ?? ScriptFlags.None;
+        Protocol = 2;
+        _isReadOnly = isReadOnly || flags.HasFlag(ScriptFlags.NoWrites);
+        _memoryRefusal = flags.HasFlag(ScriptFlags.AllowOutOfMemory) ? null : run.Attempt.MemoryRefusal;
+        _diskRefusal = run.Attempt.DiskRefusal;
+        if (flags.HasFlag(ScriptFlags.NoCluster))
+            throw new CommandException("ERR Can not run script on cluster, 'no-cluster' flag is set.");
+        if (declared is null || flags.HasFlag(ScriptFlags.NoWrites))
+            return;
+        CommandException.ThrowIf(isReadOnly, "ERR Can not execute a script with write flag using *_ro command.");
+        if (_memoryRefusal is not null)
+            throw new CommandException(_memoryRefusal);
+    }
+
+    public void Release()
+    {
+        _arguments.Clear();
+        _reply.Clear();
+    }
+
+    public LuaValue Execute(LuaCall call, out bool isError)
+    {
+        _reply.Clear();
+        if ((ReadArguments(call) ?? TryExecute(_arguments.List)) is { } error)
+            _reply.WriteError(error);
+        isError = _reply.Written[0] == '-';
+        call.Meter.Charge(context.Keys.Record.Value.Length / 8);
+        run.CheckSize(addedBytes: 0);
+        // Steps do not reflect how long a command takes without a work budget.
+        if (!context.Keys.Budget.IsLimited)
+            run.CheckTime();
+        return new LuaReplyReader(call.State, _reply.Written).Read();
+    }
+
+    public bool IsPermitted(LuaCall call)
+    {
+        if (ReadArguments(call) is { } error)
+            throw call.State.Raise(call.State.Tagged("err", error));
+        var spec = Resolve(_arguments.List) ?? throw call.Failure("Invalid command passed to redis.acl_check_cmd()");
+        return spec.TakesCount(_arguments.Count) ? run.Call.Authorize(spec, _arguments.List, isDryRun: true) is null
+            : throw call.Failure("Wrong number of args for redis.acl_check_cmd()");
+    }
+
+    private static bool HasBlockOption(ArgumentList arguments)
+    {
+        for (var i = 1; i < arguments.Count && !Token.Is(arguments[i], "STREAMS"u8); i++)
+        {
+            if (Token.Is(arguments[i], "BLOCK"u8))
+                return true;
+            i += Token.Is(arguments[i], "GROUP"u8) ? 2 : 0;
+        }
+        return false;
+    }
+
+    /// <summary>Numbers get 17 digits, so that no precision is lost.</summary>
+    private string? ReadArguments(LuaCall call)
+    {
+        call.Meter.Charge(StepsPerCommand);
+        _arguments.Clear();
+        for (var i = 1; i <= call.Count; i++)
+        {
+            if ((call[i].IsNumber ? LuaNumber.Format(call[i].Number, precision: 17) : call[i].String) is not { } text)
+                return "ERR Lua redis lib command arguments must be strings or integers";
+            call.Meter.Charge(10 + text.Length);
+            run.CheckSize(addedBytes: _arguments.ByteCount + text.Length);
+            var bytes = context.Scratch(text.Length);
+            Encoding.Latin1.GetBytes(text, bytes);
+            _arguments.Add(bytes);
+        }
+        return call.Count == 0 ? "ERR Please specify at least one argument for this redis lib call" : null;
+    }
+
+    private CommandSpec? Resolve(ArgumentList arguments) =>
+        run.Call.Commands.Resolve(arguments) is { } spec && !spec.Has(CommandFlags.Internal) ? spec : null;
+
+    /// <summary>Returns null if the command has written its reply, and otherwise why it was rejected.</summary>
+    private string? TryExecute(ArgumentList arguments)
+    {
+        if (Resolve(arguments) is not { } spec)
+            return "ERR Unknown Redis command called from script";
+        if (!spec.TakesCount(arguments.Count))
+            return "ERR Wrong number of args calling Redis command from script";
+        var readsStreams = spec.Name is "xread" or "xreadgroup";
+        if (spec.Has(CommandFlags.NoScript) || spec.InnerAt > 0 || (spec.Has(CommandFlags.Blocking) && !readsStreams))
+            return NotAllowed;
+        if (readsStreams && HasBlockOption(arguments))
+            return $"ERR {spec.Name} command is not allowed with BLOCK option from scripts";
+        if (run.Call.Authorize(spec, arguments, isDryRun: false) is { } denial)
+            return denial;
+        if (_isReadOnly && (spec.IsWrite || spec.Name is "publish" or "spublish"))
+            return "ERR Write commands are not allowed from read-only scripts.";
+        if (!spec.RunsOnShard)
+            return run.Call.TryExecute(spec, arguments, _reply) ? null : NotAllowed;
+        if ((CheckKeys(spec, arguments) ?? CheckRoom(spec)) is { } refusal)
+            return refusal;
+        ExecuteOnShard(spec, arguments);
+        return null;
+    }
+
+    private string? CheckKeys(CommandSpec spec, ArgumentList arguments)
+    {
+        if (spec.Scope == CommandScope.Node)
+        {
+            if (!ShardCommands.StaysIn(run.Call.Range, arguments))
+                return $"ERR '{spec.Name}' covers several shards and is not allowed from script";
+            if (context.Keys.Budget.IsLimited)
+                WorkBudget.Exceed();
+            run.Call.Use(0);
+            run.Call.Use(HashSlot.Count - 1);
+        }
+        foreach (var (index, _) in spec.KeysOf(arguments))
+        {
+            var slot = HashSlot.Of(arguments[index]);
+            if (!run.Call.Range.Holds(slot))
+                return "ERR Script attempted to access a non local key in a cluster node";
+            if (arguments.LengthOf(index) > ShardCommands.KeyBytesMax)
+                return ShardCommands.KeyTooLong(arguments.LengthOf(index));
+            run.Call.Use(slot);
+        }
+        return null;
+    }
+
+    /// <summary>A script that has begun to write may finish even above maxmemory, as in Redis. On a full disk it must
+    /// not, and it must not be left half done either.</summary>
+    private string? CheckRoom(CommandSpec spec)
+    {
+        if (spec.Has(CommandFlags.DenyOutOfMemory) && _diskRefusal is not null)
+            run.Fail(_diskRefusal);
+        if (spec.Has(CommandFlags.DenyOutOfMemory))
+            return _memoryRefusal;
+        if (spec.IsWrite)
+            _memoryRefusal = null;
+        return null;
+    }
+
+    private void ExecuteOnShard(CommandSpec spec, ArgumentList arguments)
+    {
+        var outer = context.Reply;
+        context.Reply = _reply;
+        try
+        {
+            CommandExecutor.Execute(spec, context, arguments);
+        }
+        finally
+        {
+            context.Reply = outer;
+        }
+    }
+}
