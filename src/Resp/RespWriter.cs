@@ -97,10 +97,16 @@ public sealed class RespWriter : IBufferWriter<byte>
     {
         var end = _length;
         WriteHeader(isSet && Protocol >= 3 ? (byte)'~' : (byte)'*', count);
-        Span<byte> header = stackalloc byte[_length - end];
-        Written[end..].CopyTo(header);
-        Written[start..end].CopyTo(_buffer.AsSpan(start + header.Length));
-        header.CopyTo(_buffer.AsSpan(start));
+        MoveTail(end, start);
+    }
+
+    /// <summary>Moves the few bytes that were written from <paramref name="from"/> on to an earlier position.</summary>
+    public void MoveTail(int from, int to)
+    {
+        Span<byte> tail = stackalloc byte[_length - from];
+        Written[from..].CopyTo(tail);
+        Written[to..from].CopyTo(_buffer.AsSpan(to + tail.Length));
+        tail.CopyTo(_buffer.AsSpan(to));
     }
 
     public void WritePushHeader(int count) => WriteHeader(Protocol >= 3 ? (byte)'>' : (byte)'*', count);

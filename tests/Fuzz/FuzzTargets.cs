@@ -15,6 +15,7 @@ internal static class FuzzTargets
         new MembershipTarget(), new HistoryTarget(),
         new PolicyTarget(), new ConfigTarget(), new TraceTarget(),
         new BackupTarget(), new BackupListTarget(),
+        new RestoreTarget(), new CommandTarget(),
     ];
 
     public static IFuzzTarget? Find(string name) => All().FirstOrDefault(target => target.Name == name);

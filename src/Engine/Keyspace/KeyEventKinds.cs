@@ -36,6 +36,9 @@ public enum KeyEventKinds
 /// <summary>Receives keyspace notifications.</summary>
 public interface IKeyEvents
 {
+    /// <summary>Unlike the notifications, it also hears of the entries that other replicas proposed.</summary>
+    IKeyWatcher? Watcher => null;
+
     /// <summary>Whether any of these kinds would be delivered.</summary>
     bool Wants(KeyEventKinds kinds);
 

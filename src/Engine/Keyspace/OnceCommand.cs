@@ -8,16 +8,24 @@ namespace ShardStore.Engine;
 /// <summary>Writes that may be sent again. A client numbers its writes per lane, one outstanding write a lane; the
 /// shard keeps, per client and lane, the last number and its reply, replicated and moved with the shard. The same
 /// number again gets the kept reply; a smaller one is refused. A reply above <see cref="KeptReplyBytesMax"/> is not
-/// kept: the duplicate is told that the write was applied. A session is forgotten an hour after its last
-/// use.</summary>
+/// kept for the commands of releases before 1.2.0: the duplicate is told that the write was applied. A session is
+/// forgotten an hour after its last use.</summary>
 public static class OnceCommand
 {
     public const string InnerRefused = "ERR SHARDSTORE.ONCE needs a write command with keys and the right arguments";
     public const string ReplyNotKept =
         "SHARDSTORE.APPLIED this write was already applied, but its reply was too large to keep for a retry";
 
+    /// <summary>The variant for the attempts of a blocking command, which does not record an empty result.</summary>
+    public const string AttemptName = "shardstore.attempt";
+
     private const int FirstInner = 4;
-    internal const int KeptReplyBytesMax = 4096;
+    private const int KeptReplyBytesMax = 4096;
+
+    /// <summary>The reply of a pop is the only copy of its elements, so it is kept up to more than the size of any one
+    /// element.</summary>
+    internal const int KeptElementsBytesMax = Collection.ElementBytesMax + (1 << 20);
+
     private const long SessionMs = 3_600_000;
 
     // Value of a session record: format version, whether the reply was kept, request number, reply.
@@ -27,13 +35,24 @@ public static class OnceCommand
     private const CommandFlags Flags = CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.NoMulti;
     private const string Summary = "Apply a write exactly once, however often it is sent";
 
-    internal static CommandSpec Row =>
-        new("shardstore.once", -6, Flags, Summary) { InnerAt = FirstInner, OnShard = Once };
+    internal static CommandSpec[] All =>
+    [
+        new("shardstore.once", -6, Flags, Summary)
+            { InnerAt = FirstInner, OnShard = (c, a) => Once(c, a, isAttempt: false) },
+        new(AttemptName, -6, Flags | CommandFlags.Internal)
+            { InnerAt = FirstInner, OnShard = (c, a) => Once(c, a, isAttempt: true), Level = CommandLevel.Release12 },
+    ];
+
+    /// <summary>The reply of an attempt that found nothing. Null would be the recorded result of a timeout.</summary>
+    public static ReadOnlySpan<byte> StillOpen => "+OPEN\r\n"u8;
+
+    private static ReadOnlySpan<byte> Superseded =>
+        "-SHARDSTORE.STALE the request was canceled by a later one of its lane\r\n"u8;
 
     /// <summary>The number of the last request in a session's record.</summary>
     internal static ulong NumberOf(ReadOnlySpan<byte> session) => BinaryPrimitives.ReadUInt64LittleEndian(session[2..]);
 
-    private static void Once(ShardContext context, ArgumentList arguments)
+    private static void Once(ShardContext context, ArgumentList arguments, bool isAttempt)
     {
         var inner = arguments.Slice(FirstInner);
         var spec = ShardCommands.Table.Resolve(inner);
@@ -54,11 +73,23 @@ public static class OnceCommand
         Span<byte> key = stackalloc byte[10];
         BinaryPrimitives.WriteUInt64BigEndian(key, client);
         BinaryPrimitives.WriteUInt16BigEndian(key[8..], lane);
-        if (context.Keys.TryRead(KeySpace.Session, key) && !IsNew(context, number))
+        var last = context.Keys.TryRead(KeySpace.Session, key) ? NumberOf(context.Keys.Record.Value) : 0;
+        if (last > 0 && !IsNew(context, number))
             return;
         var start = context.Reply.Length;
         CommandExecutor.Execute(spec, context, inner);
-        Keep(context, key, number, start);
+        var reply = context.Reply.Written[start..];
+        var bytesMax = spec.Level >= CommandLevel.Release12 ? KeptElementsBytesMax : KeptReplyBytesMax;
+        if (!isAttempt || !BlockingCommand.IsEmpty(reply))
+        {
+            Keep(context, key, number, reply, isKept: reply.Length <= bytesMax);
+            return;
+        }
+        context.Reply.Truncate(start);
+        context.Reply.WriteRaw(StillOpen);
+        // An earlier call may still be waiting on a connection that the client has given up.
+        if (last < number - 1)
+            Keep(context, key, number - 1, Superseded, isKept: true);
     }
 
     /// <summary>False when the request was seen before: then it is answered.</summary>
@@ -77,10 +108,9 @@ public static class OnceCommand
         return false;
     }
 
-    private static void Keep(ShardContext context, ReadOnlySpan<byte> key, ulong number, int replyStart)
+    private static void Keep(
+        ShardContext context, ReadOnlySpan<byte> key, ulong number, ReadOnlySpan<byte> reply, bool isKept)
     {
-        var reply = context.Reply.Written[replyStart..];
-        var isKept = reply.Length <= KeptReplyBytesMax;
         var value = context.Scratch(HeadBytes + (isKept ? reply.Length : 0));
         value[0] = FormatVersion;
         value[1] = isKept ? (byte)1 : (byte)0;

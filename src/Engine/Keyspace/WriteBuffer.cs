@@ -20,6 +20,7 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
     public IKeyValueStore Store => store;
     public WorkBudget Budget => budget;
     public IRecordMirror? Mirror { get; set; }
+    public IKeyWatcher? Watcher { get; set; }
     public bool IsBuffering { get; private set; }
     public int PendingBytes => _pending.Bytes;
 
@@ -82,6 +83,8 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
         }
         store.Put(space, key, value, expireAtMs, sequence);
         Mirror?.Put(space, key, value, expireAtMs, sequence);
+        if (space == KeySpace.User)
+            Watcher?.OnWritten(key, KeyTypes.Of(sequence));
     }
 
     /// <inheritdoc cref="IKeyValueStore.Exchange"/>
@@ -91,6 +94,7 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
         if (!IsBuffering)
         {
             Mirror?.Put(KeySpace.User, key, value, expireAtMs, sequence);
+            Watcher?.OnWritten(key, KeyTypes.Of(sequence));
             return store.Exchange(key, value, expireAtMs, sequence, tagged);
         }
         var wasTagged = TryRead(KeySpace.User, key, tagged) && tagged.Type != KeyType.String;
@@ -108,6 +112,8 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
         }
         store.Delete(space, key, sequence);
         Mirror?.Delete(space, key);
+        if (space == KeySpace.User)
+            Watcher?.OnDeleted(key);
     }
 
     public void Clear(ulong sequence)
@@ -120,6 +126,7 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
         }
         store.Clear(sequence);
         Mirror?.Clear();
+        Watcher?.OnCleared();
     }
 
     /// <summary>The number of clients' keys, including the pending changes.</summary>

@@ -110,6 +110,7 @@ public sealed class ShardStateMachine
         _context.Keys.Version = VersionAt(index);
         // Only the node that proposed it tells: once, and after a majority has it.
         _context.Keys.Events = waiting is null ? null : Events;
+        _context.Keys.Buffer.Watcher = Events?.Watcher;
         var isWhole = reader.Kind == ShardEntryKind.Expiry
             ? ApplyExpiry(ref reader, isOutOfTime)
             : ApplyCommands(ref reader, index, waiting, isOutOfTime);

@@ -9,6 +9,8 @@ internal readonly struct CollectionDump(ReadContext context, Collection collecti
     {
         if (collection.Type == KeyType.Hash)
             WriteHash();
+        else if (collection.Type == KeyType.Stream)
+            new StreamDump(context, new StreamValue(collection), _payload).Write();
         else
             WriteElements();
         return DumpFormat.Finish(_payload, collection.DueAtMs == 0 ? DumpFormat.Redis70 : DumpFormat.Redis74);

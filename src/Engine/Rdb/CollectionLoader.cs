@@ -18,6 +18,7 @@ internal readonly struct CollectionLoader(Collection collection, KeyReader keys,
             KeyType.SortedSet,
         RdbType.Hash or RdbType.HashZiplist or RdbType.HashListpack or RdbType.ExpiringHash
             or RdbType.ExpiringHashListpack => KeyType.Hash,
+        RdbType.Stream or RdbType.CountedStream or RdbType.StreamWithActivity => KeyType.Stream,
         _ => throw new CommandException($"{BadFormat}: values of RDB type {(byte)encoding} are not supported"),
     };
 

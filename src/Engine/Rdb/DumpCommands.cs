@@ -81,7 +81,10 @@ internal static class DumpCommands
         var collection = context.Create(key, CollectionLoader.TypeOf(encoding));
         try
         {
-            new CollectionLoader(collection, context.Keys, encoding).Load(ref reader);
+            if (collection.Type == KeyType.Stream)
+                reader = new StreamLoader(context, new StreamValue(collection), encoding, reader).Load();
+            else
+                new CollectionLoader(collection, context.Keys, encoding).Load(ref reader);
             RdbReader.Require(reader.Rest.IsEmpty);
         }
         catch (CommandException)

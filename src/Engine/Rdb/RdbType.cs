@@ -14,10 +14,13 @@ internal enum RdbType : byte
     SortedSetZiplist = 12,
     HashZiplist = 13,
     ListOfZiplists = 14,
+    Stream = 15,
     HashListpack = 16,
     SortedSetListpack = 17,
     ListOfListpacks = 18,
+    CountedStream = 19,
     SetListpack = 20,
+    StreamWithActivity = 21,
     ExpiringHash = 24,
     ExpiringHashListpack = 25,
 }

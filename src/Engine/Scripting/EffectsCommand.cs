@@ -45,7 +45,7 @@ internal static class EffectsCommand
         effects.Add(once.Count + 2);
         effects.AddAll(once);
         effects.Add("shardstore.reply"u8);
-        effects.Add(reply[..Math.Min(reply.Length, OnceCommand.KeptReplyBytesMax + 1)]);
+        effects.Add(reply[..Math.Min(reply.Length, OnceCommand.KeptElementsBytesMax + 1)]);
     }
 
     /// <summary>Adds nothing to the reply, which on the leader already holds the script's result.</summary>

@@ -27,9 +27,11 @@ internal static class Score
         TryParse(text, out var score) ? score : throw new CommandException(error);
 
     /// <summary>Writes 17 significant digits, as Redis 7.0 does.</summary>
-    public static void WriteScore(this RespWriter reply, double score, bool asText = false)
+    public static void WriteScore(this RespWriter reply, double score, bool asText = false) =>
+        reply.WriteDouble(Format(score, stackalloc byte[TextBytesMax]), asText);
+
+    public static void WriteDouble(this RespWriter reply, ReadOnlySpan<byte> text, bool asText = false)
     {
-        var text = Format(score, stackalloc byte[TextBytesMax]);
         if (asText || reply.Protocol < 3)
         {
             reply.WriteBulk(text);

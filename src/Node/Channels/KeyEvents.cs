@@ -12,6 +12,9 @@ public sealed class KeyEvents : IKeyEvents
     /// <summary>Of the node: who listens to them, and to all else.</summary>
     public ChannelBoard Channels { get; } = new();
 
+    /// <summary>Wakes the node's blocked clients.</summary>
+    public IKeyWatcher? Watcher { get; set; }
+
     /// <summary>notify-keyspace-events.</summary>
     public KeyEventKinds Kinds
     {

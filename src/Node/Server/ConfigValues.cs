@@ -124,6 +124,8 @@ public sealed class ConfigValues
             + "makes a backup"),
         ConfigRow.Only("replica-read-only", "yes", "replicas accept writes only from their leader"),
         ConfigRow.Only("slave-read-only", "yes", "replicas accept writes only from their leader"),
+        ConfigRow.Only("stream-node-max-entries", "100", "it is fixed, because all replicas must trim alike"),
+        ConfigRow.Only("hll-sparse-max-bytes", "3000", "it is fixed, because all replicas must store the same bytes"),
         ConfigRow.Only("cluster-node-timeout", "15000", "restart all nodes with a different --election-ms instead"),
     ];
 

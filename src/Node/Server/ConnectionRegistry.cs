@@ -22,6 +22,8 @@ internal sealed class ConnectionRegistry
         }
     }
 
+    public RespConnection? Find(long id) => _open.GetValueOrDefault(id);
+
     public void Add(RespConnection connection) => _open[connection.Session.Id] = connection;
 
     public void Remove(RespConnection connection)

@@ -2,6 +2,7 @@ using System.Net;
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
+using ShardStore.Node.Server.Blocking;
 using ShardStore.Node.Users;
 
 namespace ShardStore.Node.Server;
@@ -85,7 +86,10 @@ public sealed class ConnectionSession
 
     /// <summary>The last command is carried out beside the loop, and what follows depends on it: nothing is read until
     /// it is answered. The next command ends it.</summary>
-    public bool IsHeld => _isHeld;
+    public bool IsHeld => _isHeld || Blocked is not null;
+
+    /// <summary>The last command if it is a blocking one, whether or not it still waits.</summary>
+    internal BlockedCall? Blocked { get; set; }
 
     /// <summary>READONLY was given.</summary>
     public bool IsReadOnly { get; set; }
@@ -151,6 +155,9 @@ public sealed class ConnectionSession
         // What is about a whole shard no client sends elsewhere: any replica that is still here answers reads.
         request.ReadOnlyConnection = IsReadOnly || request.Slot < 0;
         request.IsToldOfMoves = WantsMaintenance;
+        // A client can wait only on the leader, so it must be redirected there.
+        if (Blocked is not null)
+            request.ReadOnlyConnection = request.IsToldOfMoves = false;
         request.Level = Server.Cluster.Map.Level;
         if (!request.IsWrite && Server.Live.Events.Wants(KeyEventKinds.Missed))
             request.MissedKeys = [];
@@ -186,12 +193,14 @@ public sealed class ConnectionSession
     internal void EndHold()
     {
         _isHeld = false;
+        Blocked = null;
         FollowUser();
     }
 
     /// <summary>For its connection, once that is over. A login may still be under way.</summary>
     internal void Leave()
     {
+        Blocked?.Interrupt(Interruption.Disconnected);
         if (Interlocked.Exchange(ref _standing, Gone) == Stranger)
             Server.Strangers.Leave(Address);
     }

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using ShardStore.Node.Channels;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
+using ShardStore.Node.Server.Blocking;
 using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Sockets;
 using ShardStore.Resp;
@@ -234,6 +235,8 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
             Collect();
             if (!_isStopping && !_isAborted)
                 Read();
+            if (_isHungUp || _isStopping)
+                Session.Blocked?.Interrupt(_isHungUp ? Interruption.Disconnected : Interruption.Stopping);
             Collect();
             Send();
         }

@@ -105,7 +105,11 @@ public sealed class RespServer : IAsyncDisposable
     }
 
     /// <summary>Now and then: tells clients that want to know where slots have gone.</summary>
-    public void TellMoves() => _moves.Look();
+    public void TellMoves()
+    {
+        _moves.Look();
+        State.Blocked.FollowLeaders();
+    }
 
     /// <summary>Sends a RESP3 push to every client that asked for maintenance notifications. Returns how many.
     /// </summary>

@@ -7,6 +7,7 @@ using ShardStore.Node.Channels;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
+using ShardStore.Node.Server.Blocking;
 using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Server.Scripting;
 using ShardStore.Node.Telemetry;
@@ -30,6 +31,7 @@ public sealed class ServerState
         Live = options.Live;
         Config = new ConfigValues(options, Live, Users.Log);
         Channels = Live.Events.Channels;
+        Live.Events.Watcher = Blocked = new BlockedClients(cluster);
         Memory = new ClientMemory(options.Limits.AllHeldBytesMax);
         Users.Accounts.Changed += () =>
         {
@@ -58,6 +60,7 @@ public sealed class ServerState
     public ConfigValues Config { get; }
     public ChannelBoard Channels { get; }
     public ClientMemory Memory { get; }
+    internal BlockedClients Blocked { get; }
     internal Strangers Strangers { get; } = new();
     internal ConnectionRegistry Connections { get; } = new();
 

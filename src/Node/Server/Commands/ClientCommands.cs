@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
+using ShardStore.Node.Server.Blocking;
 using ShardStore.Resp;
 using static ShardStore.Node.Server.Commands.ServerCommand;
 
@@ -27,6 +28,7 @@ internal static class ClientCommands
                 Row("client|info", 2, Flags, Info),
                 Row("client|list", -2, Flags, List) with { Categories = Administration },
                 Row("client|kill", -3, Flags, ClientKill.Run) with { Categories = Administration },
+                Row("client|unblock", -3, Flags, Unblock) with { Categories = Administration },
                 Row("client|no-evict", 3, Flags, static (session, request) =>
                     SetSwitch(request, value => session.IsNoEvict = value)) with { Categories = Administration },
                 Row("client|no-touch", 3, Flags, static (session, request) =>
@@ -35,7 +37,7 @@ internal static class ClientCommands
                 Row("client|maint_notifications", -3, Flags, Maintenance),
                 CommandSpec.Help("client", "GETNAME", "ID", "INFO", "KILL <option> ...", "LIST [options ...]",
                     "NO-EVICT (ON|OFF)", "NO-TOUCH (ON|OFF)", "REPLY (ON|OFF|SKIP)", "SETINFO <option> <value>",
-                    "SETNAME <name>", "MAINT_NOTIFICATIONS (ON|OFF)") with
+                    "SETNAME <name>", "UNBLOCK <id> [TIMEOUT|ERROR]", "MAINT_NOTIFICATIONS (ON|OFF)") with
                     { Categories = CommandCategories.Connection },
             ],
         },
@@ -55,6 +57,7 @@ internal static class ClientCommands
     {
         var now = ServerState.NowMicros();
         var flags = (session.IsListening ? "P" : "") + (session.Transaction.IsOpen ? "x" : "")
+            + (session.Blocked is { IsWaiting: true } ? "b" : "")
             + (session.IsReadOnly ? "r" : "") + (session.IsNoEvict ? "e" : "") + (session.IsNoTouch ? "T" : "");
         var listens = session.Subscriptions;
         var queued = session.Transaction.IsOpen ? session.Transaction.Queue.Count : -1;
@@ -133,6 +136,23 @@ internal static class ClientCommands
         foreach (var connection in filter.Select())
             text.Append(Describe(connection.Session));
         request.Reply.WriteVerbatim(text.ToString());
+        request.Complete();
+    }
+
+    private static void Unblock(ConnectionSession session, ClientRequest request)
+    {
+        var arguments = request.Arguments;
+        var isError = arguments.Count == 4 && Token.Is(arguments[3], "ERROR"u8);
+        if (arguments.Count > 4 || (arguments.Count == 4 && !isError && !Token.Is(arguments[3], "TIMEOUT"u8)))
+        {
+            request.Reply.WriteError("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
+        }
+        else if (Token.TryInteger(request.Reply, arguments[2], out var id))
+        {
+            var call = session.Server.Connections.Find(id)?.Session.Blocked;
+            var wasBlocked = call?.Interrupt(isError ? Interruption.Error : Interruption.Timeout) == true;
+            request.Reply.WriteInteger(wasBlocked ? 1 : 0);
+        }
         request.Complete();
     }
 

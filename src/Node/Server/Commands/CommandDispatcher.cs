@@ -2,6 +2,7 @@ using System.Text;
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
+using ShardStore.Node.Server.Blocking;
 using ShardStore.Node.Server.Scripting;
 using ShardStore.Resp;
 
@@ -121,7 +122,9 @@ internal static class CommandDispatcher
             return;
         }
         request.IsWrite = request.Spec.IsWrite;
-        session.Submit(request, target);
+        var mayBlock = request.Spec is BlockingCommand or { InnerAt: > 0 };
+        if (!mayBlock || !BlockedCall.TryStart(session, request, target))
+            session.Submit(request, target);
     }
 
     /// <summary>The redirection for a slot that another node is known to lead; null when it is ours or held by the

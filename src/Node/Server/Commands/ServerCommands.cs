@@ -21,6 +21,8 @@ internal static class ServerCommands
         Row("wait", 3, CommandFlags.NoScript, Wait, "Count the replicas known to have the preceding writes") with
             { Categories = CommandCategories.Connection },
         Row("lolwut", -1, CommandFlags.ReadOnly | CommandFlags.Fast, LolWut, "Return the version"),
+        Row("pfselftest", 1, CommandFlags.Admin, TestHyperLogLog, "Check the HyperLogLog implementation") with
+            { Group = "hyperloglog" },
         Unsupported("debug", -2, CommandFlags.Admin, RespErrorText.DebugRefused),
         Unsupported("shutdown", -1, CommandFlags.Admin | CommandFlags.NoMulti,
             "ERR SHUTDOWN is not supported; send SIGTERM to the node's process to stop it gracefully"),
@@ -78,6 +80,14 @@ internal static class ServerCommands
             .Select(shard => shard.Replicas.Count(replica => replica.IsVoter) / 2).DefaultIfEmpty(0).Min();
         request.Reply.WriteInteger(followers);
         request.Complete();
+    }
+
+    private static void TestHyperLogLog(ConnectionSession session, ClientRequest request)
+    {
+        if (HyperLogLog.PassesSelfTest())
+            ConnectionCommands.Ok(request);
+        else
+            request.Fail("TESTFAILED a HyperLogLog has a wrong estimate or encoding");
     }
 
     private static void LolWut(ConnectionSession session, ClientRequest request)

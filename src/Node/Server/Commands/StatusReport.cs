@@ -65,7 +65,7 @@ internal static class StatusReport
         "connected_clients:" + Number(server.Connections.Count),
         "cluster_connections:0",
         "maxclients:" + Number(server.Options.Limits.ConnectionsMax),
-        "blocked_clients:0",
+        "blocked_clients:" + Number(server.Blocked.Count),
         "client_bytes_max:" + Number(server.Options.Limits.HeldBytesMax),
         "clients_bytes:" + Number(server.Memory.Bytes),
         "clients_bytes_max:" + Number(server.Memory.BytesMax),

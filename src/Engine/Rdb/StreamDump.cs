@@ -1,0 +1,147 @@
+using System.Buffers.Binary;
+
+namespace ShardStore.Engine;
+
+/// <summary>Serializes a stream as Redis 7.0 does. <see cref="StreamLoader"/> describes the format.</summary>
+internal readonly struct StreamDump(ReadContext context, StreamValue stream, RdbWriter payload)
+{
+    public void Write()
+    {
+        payload.WriteByte((byte)RdbType.CountedStream);
+        payload.WriteLength((ulong)stream.BlockCount);
+        for (long rank = 0; rank < stream.Count; rank += StreamValue.BlockEntries)
+            WriteBlock(rank, Math.Min(StreamValue.BlockEntries, stream.Count - rank));
+        payload.WriteLength((ulong)stream.Count);
+        WriteId(stream.LastId);
+        WriteId(stream.FirstId);
+        WriteId(stream.MaxDeletedId);
+        payload.WriteLength((ulong)stream.AddedCount);
+        for (var (rank, end) = Begin(stream.Groups); rank < end; rank++)
+        {
+            WriteName(stream.Groups.NameAt(rank));
+            WriteGroup(ConsumerGroup.At(stream, rank));
+        }
+    }
+
+    /// <summary>The block has no shared field names, so each entry lists its own.</summary>
+    private void WriteBlock(long first, long count)
+    {
+        var (block, firstId) = (new ListpackWriter(), stream.IdAt(first));
+        block.AddIntegers(count, 0, 0, 0);
+        for (var rank = first; rank < first + count; rank++)
+        {
+            var entry = stream.Entries[rank];
+            var fields = new StreamFields(entry.Value);
+            var (id, words) = (StreamId.Decode(entry.Key), fields.Count());
+            context.Hold(entry.Value.Length + words);
+            block.AddIntegers(0, (long)(id.Ms - firstId.Ms), (long)(id.Sequence - firstId.Sequence), words / 2);
+            foreach (var field in fields)
+                block.AddString(field);
+            block.AddIntegers(4 + words);
+        }
+        payload.WriteLength(StreamId.Bytes);
+        WriteRawId(firstId);
+        block.WriteTo(payload);
+    }
+
+    private void WriteGroup(ConsumerGroup group)
+    {
+        WriteId(group.LastDeliveredId);
+        payload.WriteLength((ulong)group.ReadCount);
+        for (var (rank, end) = Begin(group.Pending); rank < end; rank++)
+        {
+            var delivery = group.DeliveryAt(group.Pending, rank);
+            context.Hold(StreamId.Bytes);
+            WriteRawId(delivery.Id);
+            payload.WriteInt64(delivery.TimeMs);
+            payload.WriteLength((ulong)delivery.Count);
+        }
+        for (var (rank, end) = Begin(group.Consumers); rank < end; rank++)
+        {
+            var consumer = group.ConsumerAt(rank);
+            WriteName(group.Consumers.NameAt(rank));
+            payload.WriteInt64(consumer.SeenMs);
+            for (var (owned, ownedEnd) = Begin(consumer.Owned); owned < ownedEnd; owned++)
+                WriteRawId(consumer.Owned.IdAt(owned));
+        }
+    }
+
+    /// <summary>Writes the size of a section, and returns its ranks.</summary>
+    private (long Start, long End) Begin(TreeSection section)
+    {
+        payload.WriteLength((ulong)section.Count);
+        return (section.Start, section.End);
+    }
+
+    private void WriteName(ReadOnlySpan<byte> name)
+    {
+        context.Hold(name.Length);
+        payload.WriteString(name);
+    }
+
+    private void WriteId(StreamId id)
+    {
+        payload.WriteLength(id.Ms);
+        payload.WriteLength(id.Sequence);
+    }
+
+    private void WriteRawId(StreamId id) => payload.WriteRaw(id.Encode(stackalloc byte[StreamId.Bytes]));
+}
+
+/// <summary>Builds a listpack, which <see cref="PackedReader"/> reads.</summary>
+internal sealed class ListpackWriter
+{
+    private readonly RdbWriter _elements = new();
+    private int _count;
+
+    public void AddIntegers(params ReadOnlySpan<long> numbers)
+    {
+        Span<byte> wide = stackalloc byte[sizeof(long)];
+        foreach (var number in numbers)
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(wide, number);
+            if (number is >= 0 and < 0x80)
+                Add((byte)number, []);
+            else if (number == (int)number)
+                Add(0xF3, wide[..sizeof(int)]);
+            else
+                Add(0xF4, wide);
+        }
+    }
+
+    public void AddString(ReadOnlySpan<byte> text)
+    {
+        Span<byte> length = stackalloc byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32LittleEndian(length, text.Length);
+        if (text.Length < 64)
+            Add((byte)(0x80 | text.Length), [], text);
+        else
+            Add(0xF0, length, text);
+    }
+
+    /// <summary>Writes the listpack as an RDB string.</summary>
+    public void WriteTo(RdbWriter payload)
+    {
+        Span<byte> header = stackalloc byte[6];
+        var bytes = header.Length + _elements.Written.Length + 1;
+        BinaryPrimitives.WriteInt32LittleEndian(header, bytes);
+        BinaryPrimitives.WriteUInt16LittleEndian(header[4..], ushort.CreateSaturating(_count));
+        payload.WriteLength((ulong)bytes);
+        payload.WriteRaw(header);
+        payload.WriteRaw(_elements.Written);
+        payload.WriteByte(0xFF);
+    }
+
+    private void Add(byte code, ReadOnlySpan<byte> number, ReadOnlySpan<byte> text = default)
+    {
+        _count++;
+        _elements.WriteByte(code);
+        _elements.WriteRaw(number);
+        _elements.WriteRaw(text);
+        // The size follows in groups of seven bits. From two groups on, Redis adds the next one a size too early.
+        var size = 1 + number.Length + text.Length;
+        var groups = size < 0x80 ? 1 : Varint.SizeOf(size + 1);
+        for (var i = 1; i <= groups; i++)
+            _elements.WriteByte((byte)((size >> (7 * (groups - i))) | (i > 1 ? 0x80 : 0)));
+    }
+}

@@ -1,0 +1,167 @@
+using ShardStore.Resp;
+
+namespace ShardStore.Engine;
+
+/// <summary>A consumer group of an open stream; see <see cref="StreamValue"/> for the layout. Its position is stored by
+/// <see cref="Store"/>, and everything else as it changes.</summary>
+internal struct ConsumerGroup(StreamValue stream, long number)
+{
+    public StreamId LastDeliveredId { get; set; }
+
+    /// <summary>The entries that were ever added up to the last delivered one, or <see cref="StreamValue.Unknown"/>.
+    /// </summary>
+    public long ReadCount { get; set; }
+
+    public readonly StreamValue Stream => stream;
+    public readonly TreeSection Consumers => stream.Directory(number);
+    public readonly TreeSection Pending => stream.PendingOf(number);
+
+    /// <summary>The number of entries that have not been delivered yet, if it is known.</summary>
+    public readonly long? Lag
+    {
+        get
+        {
+            var read = stream.AddedCount > 0 && IsCountValidFrom(LastDeliveredId)
+                ? ReadCount : stream.AddedUpTo(LastDeliveredId);
+            return read == StreamValue.Unknown ? null : stream.AddedCount - read;
+        }
+    }
+
+    public static ConsumerGroup? Find(StreamValue stream, ReadOnlySpan<byte> name) =>
+        stream.Groups.Tree.Find(stream.Groups.Key(name), out var rank) ? At(stream, rank) : null;
+
+    /// <summary>Fails the command if the stream or the group does not exist.</summary>
+    public static ConsumerGroup Open(
+        ReadContext context, ReadOnlySpan<byte> key, ReadOnlySpan<byte> name, string errorSuffix = "") =>
+        Find(StreamValue.Open(context, key), name) ?? throw new CommandException(
+            $"NOGROUP No such key '{RespErrorText.Show(key)}' or consumer group '{RespErrorText.Show(name)}'"
+            + errorSuffix);
+
+    /// <summary>For XGROUP and XINFO, whose subcommand is followed by the key and the group.</summary>
+    public static ConsumerGroup OfSubcommand(StreamValue stream, ArgumentList arguments) =>
+        Find(stream, arguments[3]) ?? throw new CommandException("NOGROUP No such consumer group "
+            + $"'{RespErrorText.Show(arguments[3])}' for key name '{RespErrorText.Show(arguments[2])}'");
+
+    public static ConsumerGroup At(StreamValue stream, long rank)
+    {
+        var value = stream.Groups.Tree[rank].Value;
+        var at = 0;
+        return new ConsumerGroup(stream, Varint.Read(value, ref at))
+        {
+            LastDeliveredId = new((ulong)Varint.Read(value, ref at), (ulong)Varint.Read(value, ref at)),
+            ReadCount = Varint.Read(value, ref at),
+        };
+    }
+
+    public readonly void Store(ReadOnlySpan<byte> name) => stream.Groups.Set(
+        stream.Groups.Key(name), number, (long)LastDeliveredId.Ms, (long)LastDeliveredId.Sequence, ReadCount);
+
+    public void AdvanceTo(StreamId next) =>
+        (LastDeliveredId, ReadCount) = (next, IsCountValidFrom(next) ? ReadCount + 1 : stream.AddedUpTo(next));
+
+    public readonly void Destroy(ReadOnlySpan<byte> name)
+    {
+        // A consumer's number is above that of its group, so removing its name does not change these ranks.
+        for (long rank = Consumers.Start, end = Consumers.End; rank < end; rank++)
+            ConsumerAt(rank).Clear();
+        Consumers.Clear();
+        Pending.Clear();
+        stream.Groups.Tree.Remove(stream.Groups.Key(name));
+    }
+
+    public readonly Consumer? FindConsumer(ReadOnlySpan<byte> name) =>
+        Consumers.Tree.Find(Consumers.Key(name), out var rank) ? ConsumerAt(rank) : null;
+
+    public readonly Consumer ConsumerAt(long rank)
+    {
+        var value = Consumers.Tree[rank].Value;
+        var at = 0;
+        return new Consumer(stream, Varint.Read(value, ref at), Varint.Read(value, ref at));
+    }
+
+    public readonly Consumer AddConsumer(ReadOnlySpan<byte> name, long seenMs)
+    {
+        var consumer = new Consumer(stream, stream.NewNumber(), seenMs);
+        Consumers.Set(Consumers.Key(name), consumer.Number, seenMs);
+        Consumers.Tree.Set(stream.Directory(consumer.Number).Key([]), name);
+        return consumer;
+    }
+
+    /// <summary>Records that a consumer is active, and creates it if necessary.</summary>
+    public readonly Consumer Touch(ShardContext context, ReadOnlySpan<byte> key, ReadOnlySpan<byte> name)
+    {
+        if (FindConsumer(name) is { } consumer)
+        {
+            Consumers.Set(Consumers.Key(name), consumer.Number, context.NowMs);
+            return consumer;
+        }
+        context.Notify(KeyEventKinds.Stream, "xgroup-createconsumer"u8, key);
+        return AddConsumer(name, context.NowMs);
+    }
+
+    public readonly void RemoveConsumer(Consumer consumer, ReadOnlySpan<byte> name)
+    {
+        for (long rank = consumer.Owned.Start, end = consumer.Owned.End; rank < end; rank++)
+            Pending.Tree.Remove(Pending.Key(consumer.Owned.IdAt(rank)));
+        consumer.Clear();
+        Consumers.Tree.Remove(Consumers.Key(name));
+    }
+
+    public readonly ReadOnlySpan<byte> OwnerOf(Delivery delivery) =>
+        Consumers.Tree[stream.Directory(delivery.Consumer).Start].Value;
+
+    public readonly Delivery? FindDelivery(StreamId id)
+    {
+        var at = 0;
+        return Pending.Tree.TryGet(Pending.Key(id), out var value)
+            ? new(id, Varint.Read(value, ref at), Varint.Read(value, ref at), Varint.Read(value, ref at)) : null;
+    }
+
+    /// <summary>For a rank in the pending entries of the group, or of one of its consumers.</summary>
+    public readonly Delivery DeliveryAt(TreeSection section, long rank) => FindDelivery(section.IdAt(rank))!.Value;
+
+    /// <summary>Makes an entry pending for a consumer, in place of any other.</summary>
+    public readonly void Assign(Delivery delivery)
+    {
+        if (FindDelivery(delivery.Id) is { } previous && previous.Consumer != delivery.Consumer)
+            Disown(previous);
+        Pending.Set(Pending.Key(delivery.Id), delivery.Consumer, delivery.TimeMs, delivery.Count);
+        var owned = stream.OwnedBy(delivery.Consumer);
+        owned.Set(owned.Key(delivery.Id));
+    }
+
+    /// <summary>Returns whether the entry was pending.</summary>
+    public readonly bool Acknowledge(StreamId id)
+    {
+        if (FindDelivery(id) is not { } delivery)
+            return false;
+        Disown(delivery);
+        return Pending.Tree.Remove(Pending.Key(id));
+    }
+
+    private readonly void Disown(Delivery delivery)
+    {
+        var owned = stream.OwnedBy(delivery.Consumer);
+        owned.Tree.Remove(owned.Key(delivery.Id));
+    }
+
+    private readonly bool IsCountValidFrom(StreamId id) => ReadCount != StreamValue.Unknown && !stream.HasGapFrom(id);
+}
+
+internal readonly record struct Consumer(StreamValue Stream, long Number, long SeenMs)
+{
+    /// <summary>The IDs of its pending entries.</summary>
+    public TreeSection Owned => Stream.OwnedBy(Number);
+
+    public void Clear()
+    {
+        Owned.Clear();
+        Stream.Directory(Number).Clear();
+    }
+}
+
+/// <summary>An entry that was delivered to a consumer and has not been acknowledged.</summary>
+internal readonly record struct Delivery(StreamId Id, long Consumer, long TimeMs, long Count)
+{
+    public long IdleMs(long nowMs) => Math.Max(nowMs - TimeMs, 0);
+}

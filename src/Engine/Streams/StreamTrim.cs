@@ -1,0 +1,66 @@
+using ShardStore.Resp;
+using static ShardStore.Engine.CommandException;
+
+namespace ShardStore.Engine;
+
+/// <summary>The options MAXLEN, MINID and LIMIT of XADD and XTRIM.</summary>
+internal struct StreamTrim
+{
+    private const long DefaultLimit = 100 * StreamValue.BlockEntries;
+
+    private long? _lengthMax;
+    private StreamId? _idMin;
+    private long? _limit;
+    private bool _isApproximate;
+
+    private readonly bool HasThreshold => _lengthMax is not null || _idMin is not null;
+
+    /// <summary>If the argument is one of these options, moves on to its last value.</summary>
+    public bool TryParse(ArgumentList arguments, ref int at)
+    {
+        if (at + 1 == arguments.Count)
+            return false;
+        if (Token.Is(arguments[at], "LIMIT"u8))
+        {
+            _limit = Token.Integer(arguments[++at]);
+            ThrowIf(_limit < 0, "ERR The LIMIT argument must be >= 0.");
+            return true;
+        }
+        var isLength = Token.Is(arguments[at], "MAXLEN"u8);
+        if (!isLength && !Token.Is(arguments[at], "MINID"u8))
+            return false;
+        ThrowIf(HasThreshold, "ERR syntax error, MAXLEN and MINID options at the same time are not compatible");
+        if (arguments[++at] is [(byte)'~' or (byte)'='] && at + 1 < arguments.Count)
+            _isApproximate = arguments[at++][0] == '~';
+        if (isLength)
+            _lengthMax = Token.Integer(arguments[at]);
+        else
+            _idMin = StreamId.Parse(arguments[at]);
+        ThrowIf(_lengthMax < 0, "ERR The MAXLEN argument must be >= 0.");
+        return true;
+    }
+
+    public readonly void Check(bool needsThreshold)
+    {
+        ThrowIf(_limit > 0 && !HasThreshold,
+            "ERR syntax error, LIMIT cannot be used without specifying a trimming strategy");
+        ThrowIf(needsThreshold && !HasThreshold, "ERR syntax error, XTRIM must be called with a trimming strategy");
+        ThrowIf(_limit is not null && !_isApproximate,
+            "ERR syntax error, LIMIT cannot be used without the special ~ option");
+    }
+
+    /// <summary>Returns the number of removed entries. Approximate trimming removes whole blocks, so that most calls of
+    /// XADD do not have to rewrite the first page.</summary>
+    public readonly long Apply(StreamValue stream)
+    {
+        var count = Math.Max(stream.Count - (_lengthMax ?? stream.Count), 0);
+        if (_idMin is { } id)
+            stream.Find(id, out count);
+        if (_isApproximate && _limit != 0)
+            count = Math.Min(count, _limit ?? DefaultLimit);
+        if (_isApproximate && count < stream.Count)
+            count -= count % StreamValue.BlockEntries;
+        stream.Entries.RemoveRange(0, count);
+        return count;
+    }
+}

@@ -1,0 +1,138 @@
+using System.Buffers.Binary;
+using ShardStore.Resp;
+
+namespace ShardStore.Engine;
+
+/// <summary>A collection seen as a stream. Each consumer group and each consumer has a number that is never reused, and
+/// the keys of the last three trees begin with such a number:
+/// <code>
+/// entries    ID                  -> the fields and values, each preceded by its length
+/// directory  0, name             -> a group: its number, last delivered ID and count of entries read
+///            group, name         -> a consumer: its number and the time at which it was last seen
+///            consumer            -> its name
+/// pending    group, ID           -> the consumer, the time of the last delivery and the number of deliveries
+/// owned      consumer, ID        -> nothing
+/// </code></summary>
+internal readonly struct StreamValue(Collection collection)
+{
+    /// <summary>The default of stream-node-max-entries in Redis, which trims and dumps in such blocks.</summary>
+    public const int BlockEntries = 100;
+
+    /// <summary>A count of entries that deletions have made impossible to determine.</summary>
+    public const long Unknown = -1;
+
+    public Collection Collection => collection;
+    public bool Exists => collection.Exists;
+    public long Count => collection.Count;
+    public long BlockCount => (Count + BlockEntries - 1) / BlockEntries;
+    public CountedTree Entries => collection.Elements;
+    public TreeSection Groups => Directory(0);
+
+    public StreamId LastId { get => IdIn(0); set => PutId(0, value); }
+    public StreamId MaxDeletedId { get => IdIn(4); set => PutId(4, value); }
+
+    /// <summary>The number of entries that the stream has ever had.</summary>
+    public ref long AddedCount => ref collection.Counters[2];
+
+    public StreamId FirstId => Count > 0 ? IdAt(0) : StreamId.Zero;
+
+    public static StreamValue Open(ReadContext context, ReadOnlySpan<byte> key) =>
+        new(context.Open(key, KeyType.Stream));
+
+    public void Save(ReadOnlySpan<byte> key, ReadOnlySpan<byte> eventName = default) => collection.Save(key, eventName);
+
+    public TreeSection Directory(long number) => new(collection, collection.Tree(1), number);
+
+    public TreeSection PendingOf(long group) => new(collection, collection.Tree(2), group);
+
+    public TreeSection OwnedBy(long consumer) => new(collection, collection.Tree(3), consumer);
+
+    public long NewNumber() => ++collection.Counters[3];
+
+    public StreamId IdAt(long rank) => StreamId.Decode(Entries[rank].Key);
+
+    /// <summary>The rank is the number of smaller IDs in any case.</summary>
+    public bool Find(StreamId id, out long rank) => Entries.Find(id.Encode(stackalloc byte[StreamId.Bytes]), out rank);
+
+    public long RankAfter(StreamId id) => Find(id, out var rank) ? rank + 1 : rank;
+
+    public void Append(StreamId id, ArgumentList fields)
+    {
+        var (bytes, at) = (0, 0);
+        for (var i = 0; i < fields.Count; i++)
+            bytes += Varint.SizeOf(fields.LengthOf(i)) + fields.LengthOf(i);
+        var encoded = collection.ValueRoom(bytes);
+        for (var i = 0; i < fields.Count; at += fields.LengthOf(i++))
+        {
+            Varint.Write(encoded, ref at, fields.LengthOf(i));
+            fields[i].CopyTo(encoded[at..]);
+        }
+        Entries.Set(id.Encode(stackalloc byte[StreamId.Bytes]), encoded);
+        LastId = id;
+        AddedCount++;
+    }
+
+    /// <summary>Whether XDEL may have left a gap at or after an ID.</summary>
+    public bool HasGapFrom(StreamId id) =>
+        Count > 0 && MaxDeletedId > StreamId.Zero && MaxDeletedId >= id && MaxDeletedId >= FirstId;
+
+    /// <summary>Returns how many entries were ever added up to an ID. Like Redis, it returns <see cref="Unknown"/>
+    /// except at the two ends of the stream.</summary>
+    public long AddedUpTo(StreamId id)
+    {
+        if (AddedCount == 0 || id == LastId || (Count == 0 && id < LastId))
+            return AddedCount;
+        return id > FirstId || HasGapFrom(StreamId.Zero) ? Unknown : AddedCount - Count + (id == FirstId ? 1 : 0);
+    }
+
+    private StreamId IdIn(int at) => new((ulong)collection.Counters[at], (ulong)collection.Counters[at + 1]);
+
+    private void PutId(int at, StreamId id) =>
+        (collection.Counters[at], collection.Counters[at + 1]) = ((long)id.Ms, (long)id.Sequence);
+}
+
+/// <summary>The part of a tree whose keys begin with one number. Ranks are those of the whole tree, and each value is a
+/// few varints unless it is accessed through <see cref="Tree"/>.</summary>
+internal readonly struct TreeSection(Collection collection, CountedTree tree, long number)
+{
+    public CountedTree Tree => tree;
+    public long Start => RankOf(Key([]));
+    public long End => new TreeSection(collection, tree, number + 1).Start;
+    public long Count => End - Start;
+
+    /// <summary>A key is valid until the next one is built for the same collection.</summary>
+    public ReadOnlySpan<byte> Key(scoped ReadOnlySpan<byte> name)
+    {
+        var key = collection.KeyRoom(sizeof(long) + name.Length);
+        BinaryPrimitives.WriteInt64BigEndian(key, number);
+        name.CopyTo(key[sizeof(long)..]);
+        return key;
+    }
+
+    public ReadOnlySpan<byte> Key(StreamId id) => Key(id.Encode(stackalloc byte[StreamId.Bytes]));
+
+    public long RankOf(StreamId id) => RankOf(Key(id));
+
+    public long RankAfter(StreamId id) => id == StreamId.Max ? End : RankOf(id.Next);
+
+    public ReadOnlySpan<byte> NameAt(long rank) => tree[rank].Key[sizeof(long)..];
+
+    public StreamId IdAt(long rank) => StreamId.Decode(tree[rank].Key);
+
+    public void Set(ReadOnlySpan<byte> key, params ReadOnlySpan<long> numbers)
+    {
+        Span<byte> value = stackalloc byte[numbers.Length * Varint.BytesMax];
+        var length = 0;
+        foreach (var each in numbers)
+            Varint.Write(value, ref length, each);
+        tree.Set(key, value[..length]);
+    }
+
+    public void Clear() => tree.RemoveRange(Start, Count);
+
+    private long RankOf(ReadOnlySpan<byte> key)
+    {
+        tree.Find(key, out var rank);
+        return rank;
+    }
+}

@@ -1,0 +1,243 @@
+using ShardStore.Engine;
+using ShardStore.Node.Requests;
+using ShardStore.Node.Routing;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Server.Blocking;
+
+/// <summary>One call of a blocking command. The client's request stays here, and each attempt is an ordinary request to
+/// the shard, so the time between attempts counts toward no deadline and no latency. The steps run one after another,
+/// on whichever thread caused them.</summary>
+internal sealed class BlockedCall : IRequestOwner
+{
+    /// <summary>No command waits for a string, so this type marks the queue of a lane of SHARDSTORE.ONCE.</summary>
+    public const KeyType LaneType = KeyType.String;
+
+    private const long TimerMsMax = 24 * 3_600_000;
+
+    private readonly ConnectionSession _session;
+    private readonly ClientRequest _request;
+    private readonly ClientRequest _attempt;
+    private readonly WaitPlan _plan;
+    private readonly long _startedMicros;
+    private RespArguments _arguments;
+    private volatile ITimer? _timer;
+
+    private BlockedCall(ConnectionSession session, ClientRequest request, WaitPlan plan)
+    {
+        (_session, _request, _arguments, _plan) = (session, request, request.Arguments, plan);
+        (Slot, _startedMicros) = (request.Slot, request.ReceivedMicros);
+        _attempt = new ClientRequest(this);
+    }
+
+    public int Slot { get; }
+
+    // BlockedClients changes these under its lock.
+    public List<(WaitQueue Queue, LinkedListNode<BlockedCall> Place)> Places { get; } = [];
+    public Leadership Leadership { get; set; }
+    public Interruption Interruption { get; set; }
+    public bool IsWaiting { get; set; }
+    public bool IsParked { get; set; }
+
+    /// <summary>Something has happened since the current step began.</summary>
+    public bool WasWoken { get; set; }
+
+    /// <summary>The outcome of an attempt matters even after the client has left.</summary>
+    public bool IsGone => false;
+
+    private BlockedClients Clients => _session.Server.Blocked;
+    private bool IsOnce => _request.Spec.InnerAt > 0;
+
+    /// <summary>Takes over a request if it may have to wait. Called on the connection's loop.</summary>
+    public static bool TryStart(ConnectionSession session, ClientRequest request, ShardTarget target)
+    {
+        var arguments = request.Arguments.List;
+        if (ShardCommands.Table.Unwrap(request.Spec, ref arguments) is not BlockingCommand command
+            || command.IsWrite != request.IsWrite)
+            return false;
+        BlockedCall call;
+        (request.ShardId, request.Slot) = (target.ShardId, target.Slot);
+        try
+        {
+            if (command.Plan(arguments) is not { } plan)
+                return false;
+            call = session.Blocked = new BlockedCall(session, request, plan);
+        }
+        catch (CommandException invalid)
+        {
+            request.Fail(invalid.Message);
+            return true;
+        }
+        call.Clients.Add(call);
+        call.PrepareAttempt(isLast: false);
+        session.Submit(call._attempt, target);
+        return true;
+    }
+
+    public void Join(WaitQueues queues)
+    {
+        var arguments = _arguments.List.Slice(_request.Spec.InnerAt);
+        var group = _plan.GroupAt > 0 ? arguments[_plan.GroupAt].ToArray() : null;
+        for (var i = 0; i < _plan.KeyCount; i++)
+            queues.Add(this, arguments[_plan.FirstKey + i], _plan.Type, group);
+        // A client may repeat the call while it still waits on a dead connection. If that one gets the element, this
+        // one must fetch the recorded reply.
+        if (IsOnce)
+            queues.Add(this, [.. _arguments[1], 0, .. _arguments[2]], LaneType, group: null);
+    }
+
+    /// <inheritdoc cref="BlockedClients.Interrupt"/>
+    public bool Interrupt(Interruption reason) => Clients.Interrupt(this, reason);
+
+    /// <summary>The step after being woken.</summary>
+    public void Continue()
+    {
+        var reason = Interruption;
+        // SHARDSTORE.ONCE records the empty result, or a duplicate of the call could still take an element later.
+        if (reason == Interruption.None || (IsOnce && reason < Interruption.Stopping))
+            Retry(isLast: reason != Interruption.None);
+        else
+            FinishEmpty();
+    }
+
+    public void OnCompleted(ClientRequest request, int replyBytes)
+    {
+        _request.CpuTicks += _attempt.CpuTicks;
+        var reply = _attempt.Reply.Written;
+        if (reply.StartsWith("-"u8))
+        {
+            OnError(reply);
+        }
+        else if (_attempt.Spec.Name == StreamReadCommands.LastIdsName)
+        {
+            _arguments = AttemptArguments.WithLastIds(_arguments.List, _plan, _attempt.Reply);
+            Retry(isLast: false);
+        }
+        else if (IsOnce ? reply.SequenceEqual(OnceCommand.StillOpen) : BlockingCommand.IsEmpty(reply))
+        {
+            Park();
+        }
+        else if (BlockingCommand.IsEmpty(reply))
+        {
+            FinishEmpty();
+        }
+        else if (Interruption == Interruption.Disconnected && _plan.Undo is not null && !IsOnce)
+        {
+            PutBack();
+            FinishEmpty();
+        }
+        else
+        {
+            Finish(reply);
+        }
+    }
+
+    /// <summary>As in Redis, replacing a key by another type ends the wait only for a consumer group.</summary>
+    private void OnError(ReadOnlySpan<byte> reply)
+    {
+        var isAboutKey = IsWaiting && (reply.StartsWith("-WRONGTYPE"u8) || reply.StartsWith("-NOGROUP"u8));
+        if (isAboutKey && _plan.GroupAt > 0 && Places.Exists(each => each.Queue.IsKeyGone))
+            Finish("-UNBLOCKED the stream key no longer exists\r\n"u8);
+        else if (isAboutKey && _plan.GroupAt == 0 && !IsOnce && Places.TrueForAll(each => each.Queue.Window == 0))
+            Park();
+        else
+            Finish(reply);
+    }
+
+    private void Park()
+    {
+        if (_timer is null && _plan.TimeoutMs > 0)
+        {
+            _timer = TimeProvider.System.CreateTimer(
+                _ => CheckTimeout(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            CheckTimeout();
+        }
+        Clients.Park(this);
+    }
+
+    private void CheckTimeout()
+    {
+        var leftMs = _plan.TimeoutMs - ((ServerState.NowMicros() - _startedMicros) / 1000);
+        if (leftMs > 0)
+            _timer!.Change(TimeSpan.FromMilliseconds(Math.Min(leftMs, TimerMsMax)), Timeout.InfiniteTimeSpan);
+        else
+            Interrupt(Interruption.Timeout);
+    }
+
+    private void Retry(bool isLast)
+    {
+        PrepareAttempt(isLast);
+        // The user may have lost a permission during the wait.
+        if (_session.Account?.Rights.Check(_request.Spec, _arguments.List) is { IsNone: false } refusal)
+            _attempt.Fail(refusal.Tell(_request.Spec));
+        else
+            Submit(_attempt);
+    }
+
+    private void PrepareAttempt(bool isLast)
+    {
+        _attempt.Arguments.Clear();
+        if (IsOnce && !isLast)
+            AttemptArguments.WriteOpenAttempt(_arguments.List, _attempt.Arguments);
+        else if (!AttemptArguments.TryWriteLastIdsQuery(_arguments.List, _plan, _attempt.Arguments))
+            _attempt.Arguments.AddAll(_arguments.List);
+        Prepare(_attempt);
+    }
+
+    /// <summary>The client left while the pop was being committed.</summary>
+    private void PutBack()
+    {
+        var push = new ClientRequest(DetachedOwner.Instance);
+        AttemptArguments.WriteUndo(_plan, _attempt.Reply, push.Arguments);
+        Prepare(push);
+        // Nobody could follow a redirection, so a node that has just handed the shard over must forward the push.
+        push.IsToldOfMoves = true;
+        Submit(push);
+    }
+
+    private void Prepare(ClientRequest request)
+    {
+        request.Prepare(_request.Reply.Protocol);
+        request.Spec = ShardCommands.Table.Resolve(request.Arguments.List)!;
+        request.IsWrite = request.Spec.IsWrite;
+        request.SubmittedMicros = ServerState.NowMicros();
+    }
+
+    private void Submit(ClientRequest request)
+    {
+        var map = _session.Server.Cluster.Map;
+        if (ShardTarget.Find(map, request.Spec, request.Arguments.List, out var target) is { } error)
+        {
+            request.Fail(error);
+            return;
+        }
+        (request.ShardId, request.Slot, request.Level) = (target.ShardId, target.Slot, map.Level);
+        _session.Server.Router.Submit(request);
+    }
+
+    private void FinishEmpty()
+    {
+        _attempt.SubmittedMicros = ServerState.NowMicros();
+        _attempt.Reply.Clear();
+        if (Interruption <= Interruption.Timeout)
+            _attempt.Reply.WriteNullArray();
+        else if (Interruption == Interruption.Error)
+            _attempt.Reply.WriteError("UNBLOCKED client unblocked via CLIENT UNBLOCK");
+        else
+            _request.ClosesConnection = true;
+        Finish(_attempt.Reply.Written);
+    }
+
+    private void Finish(ReadOnlySpan<byte> reply)
+    {
+        _timer?.Dispose();
+        Clients.Remove(this);
+        _request.Reply.WriteRaw(reply);
+        _request.Failure = _attempt.Failure;
+        (_request.KeysFound, _request.KeysMissed) = (_attempt.KeysFound, _attempt.KeysMissed);
+        // The wait makes neither the command slow nor the connection idle.
+        _request.ReceivedMicros = _session.LastUsedMicros = _attempt.SubmittedMicros;
+        _attempt.Release();
+        _request.Complete();
+    }
+}

@@ -1,0 +1,193 @@
+using System.Collections.Immutable;
+using ShardStore.Engine;
+using ShardStore.Node.Routing;
+
+namespace ShardStore.Node.Server.Blocking;
+
+/// <summary>Decides when each blocked call of a node makes its next attempt. A call joins the queues of its keys before
+/// its first attempt, so it cannot miss a write. It is always either parked or taking exactly one step, and whatever
+/// happens during a step only marks it for another one. A timeout therefore never races with an attempt. The queues
+/// belong to keys instead of shards, so they survive splits and merges. Thread-safe.</summary>
+internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
+{
+    private readonly Lock _gate = new();
+    private readonly WaitQueues _queues = new();
+    private readonly HashSet<BlockedCall> _calls = [];
+    private readonly Queue<BlockedCall> _woken = new();
+    private ShardMap? _seenMap;
+    private bool _isRunning;
+
+    /// <summary>The clients whose first attempt found nothing and that have no reply yet.</summary>
+    public int Count { get; private set; }
+
+    public void Add(BlockedCall call)
+    {
+        lock (_gate)
+        {
+            _calls.Add(call);
+            call.Leadership = LeadershipOf(call.Slot);
+            call.Join(_queues);
+        }
+    }
+
+    /// <summary>The attempt of a call has found nothing.</summary>
+    public void Park(BlockedCall call)
+    {
+        lock (_gate)
+        {
+            Count += call.IsWaiting ? 0 : 1;
+            call.IsWaiting = call.IsParked = true;
+            // Only the oldest call hears of every write, so only its attempt can prove that the key is empty.
+            foreach (var (queue, place) in call.Places)
+                queue.Window = place.Previous is null && !call.WasWoken ? 0 : Math.Min(queue.Window, 1);
+            if (call.WasWoken)
+                Wake(call);
+        }
+        RunWoken();
+    }
+
+    /// <summary>The call may have been woken for an element that it did not take, so the next ones get their turn.
+    /// </summary>
+    public void Remove(BlockedCall call)
+    {
+        lock (_gate)
+        {
+            _calls.Remove(call);
+            Count -= call.IsWaiting ? 1 : 0;
+            call.IsWaiting = false;
+            foreach (var (queue, place) in call.Places)
+            {
+                _queues.Remove(queue, place);
+                if (!queue.IsBroadcast)
+                    Wake(queue, queue.Type == BlockedCall.LaneType ? int.MaxValue : queue.Window);
+            }
+            call.Places.Clear();
+        }
+        RunWoken();
+    }
+
+    /// <summary>Ends the wait. Returns false if the call already has its reply.</summary>
+    public bool Interrupt(BlockedCall call, Interruption reason)
+    {
+        lock (_gate)
+        {
+            if (!_calls.Contains(call))
+                return false;
+            if (reason > call.Interruption)
+                call.Interruption = reason;
+            Wake(call);
+        }
+        RunWoken();
+        return true;
+    }
+
+    /// <summary>Wakes the calls whose shard has a new leader or has been replaced. Their attempts are then redirected
+    /// like any other request.</summary>
+    public void FollowLeaders()
+    {
+        var map = cluster.Map;
+        if (Interlocked.Exchange(ref _seenMap, map) == map)
+            return;
+        lock (_gate)
+        {
+            foreach (var call in _calls)
+            {
+                if (call.Leadership != LeadershipOf(call.Slot))
+                    Wake(call);
+            }
+        }
+        RunWoken();
+    }
+
+    public void OnWritten(ReadOnlySpan<byte> key, KeyType type) => OnChanged(key, type);
+
+    public void OnDeleted(ReadOnlySpan<byte> key) => OnChanged(key, type: null);
+
+    /// <summary>The consumer groups of other shards are woken too, which only costs them an attempt.</summary>
+    public void OnCleared()
+    {
+        lock (_gate)
+        {
+            foreach (var queue in _queues.All.Where(queue => queue.Group is not null))
+                OnChanged(queue, type: null);
+        }
+        RunWoken();
+    }
+
+    private void OnChanged(ReadOnlySpan<byte> key, KeyType? type)
+    {
+        if (!_queues.Contains(key))
+            return;
+        lock (_gate)
+        {
+            foreach (var queue in _queues.Of(key))
+                OnChanged(queue, type);
+        }
+        RunWoken();
+    }
+
+    private void OnChanged(WaitQueue queue, KeyType? type)
+    {
+        queue.IsKeyGone = queue.Type != type;
+        // A consumer group ends with its stream, whereas other clients continue to wait for the key.
+        if (queue.IsKeyGone)
+            queue.Window = queue.Group is null ? 0 : queue.Calls.Count;
+        else
+            queue.Window = queue.IsBroadcast ? queue.Calls.Count : Math.Min(queue.Window + 1, queue.Calls.Count);
+        Wake(queue, queue.Window);
+    }
+
+    private void Wake(WaitQueue queue, int count)
+    {
+        for (var place = queue.Calls.First; place is not null && count-- > 0; place = place.Next)
+            Wake(place.Value);
+    }
+
+    private void Wake(BlockedCall call)
+    {
+        if (call.IsParked)
+            _woken.Enqueue(call);
+        (call.IsParked, call.WasWoken) = (false, true);
+    }
+
+    /// <summary>One thread at a time runs the steps, outside the lock. This keeps the attempts in order, and a step
+    /// that wakes further calls does not recurse.</summary>
+    private void RunWoken()
+    {
+        for (var isRunner = false; TakeWoken(isRunner) is { } call; isRunner = true)
+            call.Continue();
+    }
+
+    private BlockedCall? TakeWoken(bool isRunner)
+    {
+        lock (_gate)
+        {
+            if (_isRunning && !isRunner)
+                return null;
+            _isRunning = _woken.TryDequeue(out var call);
+            if (call is not null)
+                (call.WasWoken, call.Leadership) = (false, LeadershipOf(call.Slot));
+            return call;
+        }
+    }
+
+    private Leadership LeadershipOf(int slot) => cluster.Map.ShardOfSlot(slot) is { } shard
+        ? new Leadership(shard.Id, shard.LeaderTerm, cluster.LedShards.BinarySearch(shard.Id) >= 0) : default;
+}
+
+/// <summary>Changes whenever a slot gets another shard or leader.</summary>
+internal readonly record struct Leadership(int ShardId, ulong Term, bool IsHere);
+
+/// <summary>Why a wait ends without an element. A later reason in this list overrides an earlier one.</summary>
+internal enum Interruption
+{
+    None,
+    Timeout,
+
+    /// <summary>CLIENT UNBLOCK with ERROR.</summary>
+    Error,
+
+    /// <summary>The node is stopping. The connection is closed, which makes clients try another node.</summary>
+    Stopping,
+    Disconnected,
+}

@@ -1,0 +1,138 @@
+using System.Collections.Concurrent;
+using System.Net.Sockets;
+using System.Text.RegularExpressions;
+using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Commands;
+using ShardStore.Node.Tests.Ordering;
+
+namespace ShardStore.Cluster.Tests.Moves;
+
+/// <summary>Producers and blocked consumers on real nodes, while their shard changes.</summary>
+public sealed class BlockedConsumerTests
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+
+    private static readonly (string Push, string Pop)[] s_queues =
+    [
+        ("rpush {q}list #", "blpop {q}list 0.002"),
+        ("zadd {q}zset 1 #", "bzpopmin {q}zset 0.05"),
+        ("xadd {q}stream * job #", "xreadgroup group g c count 2 block 50 streams {q}stream >"),
+    ];
+
+    private readonly ConcurrentQueue<string> _pushed = new();
+    private readonly ConcurrentQueue<string> _popped = new();
+    private volatile bool _isPushing = true;
+    private volatile bool _isPopping = true;
+
+    [LongFact]
+    public async Task Each_element_is_delivered_once_through_a_move_a_split_and_a_killed_leader()
+    {
+        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Nodes = 4, Shards = 1 });
+        using var api = new AdminApi(cluster.AdminPorts);
+        using var main = new Caller(cluster);
+        Assert.Equal("+OK", main.Call("xgroup create {q}stream g $ mkstream"));
+        var producer = Run(cluster, Produce);
+        var consumers = s_queues.Concat(s_queues).Select(queue => Run(cluster, each => Consume(each, queue.Pop)));
+        var sleeper = Run(cluster, each => Assert.Contains("wake", each.Call("blpop {q}rare 0")));
+        Task[] all = [producer, sleeper, .. consumers];
+
+        await UntilPoppedAsync(100, all);
+        var holders = (await api.ShardAsync(1)).Replicas.Select(replica => replica.Node);
+        var spare = Enumerable.Range(1, cluster.Count).Select(number => $"n{number}").Except(holders).Single();
+        var move = new Move(api, await api.MigrateAsync(1, $"n{main.FindLeader() + 1}", spare));
+        await move.WaitEndAsync();
+        Assert.Equal("Done", move.View.Stage);
+        await UntilPoppedAsync(_popped.Count + 100, all);
+        await Ctl.RunAsync(cluster.AdminPorts[0], "split", "1", "--at", "8192", "--watch");
+        await UntilPoppedAsync(_popped.Count + 100, all);
+        await cluster.KillAsync(main.FindLeader());
+        await UntilPoppedAsync(_popped.Count + 100, all);
+
+        main.Call("rpush {q}rare wake");
+        _isPushing = false;
+        await producer.WaitAsync(Patience);
+        await UntilPoppedAsync(_pushed.Count, all);
+        _isPopping = false;
+        await Task.WhenAll(all).WaitAsync(Patience);
+        Assert.Equal(_pushed.Order(), _popped.Order());
+    }
+
+    private static Task Run(ClusterProcess cluster, Action<Caller> work) => Task.Factory.StartNew(
+        () =>
+        {
+            using var caller = new Caller(cluster);
+            work(caller);
+        },
+        TaskCreationOptions.LongRunning);
+
+    private Task UntilPoppedAsync(int count, Task[] tasks) => Waiting.UntilAsync(
+        () => tasks.FirstOrDefault(task => task.IsFaulted) is { } task ? throw task.Exception! : _popped.Count >= count,
+        Patience, () => $"{_popped.Count} of {count} elements");
+
+    private void Produce(Caller caller)
+    {
+        for (var i = 0; _isPushing; i++)
+        {
+            caller.Call(s_queues[i % s_queues.Length].Push.Replace("#", $"job{i}", StringComparison.Ordinal));
+            _pushed.Enqueue($"job{i}");
+        }
+    }
+
+    private void Consume(Caller caller, string pop)
+    {
+        while (_isPopping)
+        {
+            foreach (Match job in Regex.Matches(caller.Call(pop), @"job\d+"))
+                _popped.Enqueue(job.Value);
+        }
+    }
+
+    /// <summary>Sends each command inside SHARDSTORE.ONCE to one node after another, until one executes it.</summary>
+    private sealed class Caller(ClusterProcess cluster) : IDisposable
+    {
+        private static int s_count;
+        private readonly int _id = Interlocked.Increment(ref s_count);
+        private RespClient? _client;
+        private int _node;
+        private long _number;
+
+        public int FindLeader()
+        {
+            Call("del {q}nothing");
+            return _node;
+        }
+
+        public string Call(string command)
+        {
+            var line = $"shardstore.once {_id} 0 {++_number} {command}";
+            for (var tries = 1; ; tries++)
+            {
+                var reply = TryCall(line);
+                if (reply != "closed" && !reply.StartsWith('-'))
+                    return reply;
+                Assert.Matches("^(closed|-MOVED|-CLUSTERDOWN|-SHARDSTORE.UNKNOWN)", reply);
+                Assert.True(tries < 300, reply);
+                Dispose();
+                (_client, _node) = (null, (_node + 1) % cluster.Count);
+                Thread.Sleep(tries);
+            }
+        }
+
+        public void Dispose() => _client?.Dispose();
+
+        private string TryCall(string line)
+        {
+            try
+            {
+                _client ??= cluster.ConnectAsync(_node).GetAwaiter().GetResult();
+                // A client that gave up and asked again would hide a missed wake-up.
+                _client.Socket.ReceiveTimeout = 0;
+                return _client.Call(line);
+            }
+            catch (Exception failure) when (failure is IOException or SocketException)
+            {
+                return "closed";
+            }
+        }
+    }
+}
