@@ -1,19 +1,12 @@
 using System.Text;
 using ShardStore.Resp;
-using static ShardStore.Engine.KeyPermissions;
-using static ShardStore.Engine.KeySpec;
 
 namespace ShardStore.Engine.Tests;
 
 public sealed class KeySpecTests
 {
-    /// <summary>Redis commands with each form of key specification.</summary>
-    private static readonly CommandTable s_table = new(ShardCommands.Table, ("test",
-    [
-        new("eval", -3, CommandFlags.Write) { Keys = [KeysCountedAt(2, All)] },
-        new("xread", -4, CommandFlags.ReadOnly) { Keys = [KeysAfter("STREAMS"u8, searchFrom: 1, Read, limit: 2)] },
-        new("blpop", -3, CommandFlags.Write) { Keys = [Key(1, All) with { Last = -2 }] },
-    ]));
+    private static readonly CommandTable s_table =
+        new(ShardCommands.Table, ("test", [new("extra", 1, CommandFlags.None)]));
 
     [Theory]
     [InlineData("get a", "a:Read")]
@@ -52,6 +45,6 @@ public sealed class KeySpecTests
 
     [Fact]
     public void An_extended_table_keeps_the_ordinals_and_continues_them() => Assert.Equal(
-        Enumerable.Range(1, ShardCommands.Table.WithSubcommands.Count + 3),
+        Enumerable.Range(1, ShardCommands.Table.WithSubcommands.Count + 1),
         s_table.WithSubcommands.Select(spec => spec.Ordinal));
 }

@@ -58,8 +58,9 @@ internal struct StreamTrim
             stream.Find(id, out count);
         if (_isApproximate && _limit != 0)
             count = Math.Min(count, _limit ?? DefaultLimit);
+        // Blocks are counted from the first entry that the stream ever had.
         if (_isApproximate && count < stream.Count)
-            count -= count % StreamValue.BlockEntries;
+            count -= Math.Clamp((stream.AddedCount - stream.Count + count) % StreamValue.BlockEntries, 0, count);
         stream.Entries.RemoveRange(0, count);
         return count;
     }

@@ -120,6 +120,7 @@ public sealed class StreamAndGeoComparisonTests : IAsyncLifetime
     {
         for (var i = 1; i <= 950; i++)
             Compare($"xadd a maxlen ~ 777 {i} f v");
+        Compare("xtrim a maxlen 840");
         foreach (var rule in new[] { "maxlen ~ 0 limit 99", "maxlen ~ 0 limit 150", "minid ~ 555", "maxlen ~ 0" })
             Compare("xtrim a " + rule);
     }
