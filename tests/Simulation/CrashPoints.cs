@@ -61,13 +61,13 @@ public sealed class CrashPoints
             $"no run of seeds {first} to {first + SeedsMax - 1} has {string.Join(", ", needed)}");
     }
 
-    /// <summary>On demand: all of them.</summary>
+    /// <summary>On demand: all of them, or as many as --minutes allows.</summary>
     public static int Run(SimulationArguments options)
     {
         var clock = Stopwatch.StartNew();
         var points = From(options.First, options.Reshards);
         Console.WriteLine($"{points.Existing} crash points in the run of seed {points.Seed}");
-        points.Try(1, options.Threads);
+        points.Try(1, options.Threads, options.Minutes);
         foreach (var line in points.Table)
             Console.WriteLine(line);
         foreach (var failure in points.Failures)
@@ -77,11 +77,15 @@ public sealed class CrashPoints
         return points.Failures.Count == 0 ? 0 : 1;
     }
 
-    /// <summary>Tries each <paramref name="every"/>-th point.</summary>
-    public void Try(int every, int threads)
+    /// <summary>Tries each <paramref name="every"/>-th point. The kinds take turns, in case time runs out.
+    /// </summary>
+    public void Try(int every, int threads, double minutes = double.MaxValue)
     {
-        var chosen = _points.Where((_, at) => at % every == 0).ToArray();
+        var clock = Stopwatch.StartNew();
+        var chosen = _points.Where((_, at) => at % every == 0).GroupBy(point => point.Kind)
+            .SelectMany(kind => kind.Index()).OrderBy(turn => turn.Index).Select(turn => turn.Item);
         var ended = chosen.AsParallel().AsOrdered().WithDegreeOfParallelism(threads)
+            .Where(_ => clock.Elapsed.TotalMinutes < minutes)
             .Select(point => (point.Kind, point.Cut, Run: Simulator.Run(PlanOf(point.Cut))));
         foreach (var (kind, cut, run) in ended)
         {
