@@ -241,14 +241,14 @@ public sealed class MetaState
     }
 
     /// <summary>The routing view of this state.</summary>
-    public ShardMap ToShardMap()
+    public ShardMap ToShardMap(ShardMap? previous = null)
     {
         var nodes = Nodes.Values.Select(node => new NodeEntry(
             node.Number, node.Name, node.HexId, node.Host, node.Port, node.PeerPort, node.AdminPort, node.Zone,
             node.CapacityCores)
         { Level = node.Level });
         var shards = Shards.Values.Select(EntryOf).OrderBy(shard => shard.FirstSlot);
-        return new ShardMap(Cluster?.Epoch ?? 0, Cluster?.ClusterId ?? "", [.. nodes], [.. shards])
+        return new ShardMap(Cluster?.Epoch ?? 0, Cluster?.ClusterId ?? "", [.. nodes], [.. shards], previous)
         {
             Retired = Reshards.Retired,
         };

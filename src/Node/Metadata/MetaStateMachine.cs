@@ -49,7 +49,7 @@ public sealed class MetaStateMachine : IGroupMachine
             if (ChangesMap(envelope.Command))
             {
                 Set(State.Cluster! with { Epoch = State.Cluster!.Epoch + 1 });
-                Map = State.ToShardMap();
+                Map = State.ToShardMap(Map);
             }
             Changed?.Invoke(envelope.Command);
         }
