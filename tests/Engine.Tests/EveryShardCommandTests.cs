@@ -8,7 +8,7 @@ namespace ShardStore.Engine.Tests;
 public sealed class EveryShardCommandTests
 {
     public static TheoryData<string> Names => new(ShardCommands.Table.WithSubcommands
-        .Where(spec => spec is { RunsOnShard: true, IsListed: true }).Select(spec => spec.Name));
+        .Where(spec => spec is { RunsOnShard: true, IsListed: true, IsScript: false }).Select(spec => spec.Name));
 
     [Theory]
     [MemberData(nameof(Names))]
@@ -42,7 +42,7 @@ public sealed class EveryShardCommandTests
     public void Handlers_agree_with_the_flags_and_keys_of_their_rows() =>
         Assert.All(ShardCommands.Table.WithSubcommands.Where(spec => spec.RunsOnShard), spec =>
         {
-            Assert.NotEqual(spec.IsWrite, spec.Has(CommandFlags.ReadOnly));
+            Assert.NotEqual(spec.IsWrite || spec.IsScript, spec.Has(CommandFlags.ReadOnly));
             Assert.True(spec.OnKeys is null || spec is { IsWrite: false, Keys.Length: > 0, OnShard: null });
             Assert.True(spec.Keys.Length > 0 || spec.InnerAt > 0
                 || spec.Has(CommandFlags.AllShards | CommandFlags.Internal));

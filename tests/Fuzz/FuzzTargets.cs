@@ -16,6 +16,7 @@ internal static class FuzzTargets
         new PolicyTarget(), new ConfigTarget(), new TraceTarget(),
         new BackupTarget(), new BackupListTarget(),
         new RestoreTarget(), new CommandTarget(),
+        new FunctionTarget(), .. LuaTarget.All,
     ];
 
     public static IFuzzTarget? Find(string name) => All().FirstOrDefault(target => target.Name == name);

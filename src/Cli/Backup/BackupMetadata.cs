@@ -5,9 +5,9 @@ using ShardStore.Node.Admin.Contracts;
 
 namespace ShardStore.Cli.Backup;
 
-/// <summary>The users and the balancing policy of a backup. They have a file of their own, which backup.json does not
-/// list, so that earlier releases can still restore the keys after a downgrade. The file's name contains the start time
-/// in backup.json, so that both always belong to the same backup.</summary>
+/// <summary>The users, functions and balancing policy of a backup. They have a file of their own, which backup.json
+/// does not list, so that earlier releases can still restore the keys after a downgrade. The file's name contains the
+/// start time in backup.json, so that both always belong to the same backup.</summary>
 internal sealed record BackupMetadata
 {
     public const string FilePattern = "metadata-*.json";
@@ -17,6 +17,9 @@ internal sealed record BackupMetadata
     public required IReadOnlyDictionary<string, string>? Users { get; init; }
 
     public required JsonElement Policy { get; init; }
+
+    /// <summary>As in <see cref="FunctionsView"/>.</summary>
+    public IReadOnlyList<string> Libraries { get; init; } = [];
 
     /// <summary>Of this document with an empty text here. 8 hex digits.</summary>
     public string Crc32C { get; init; } = "";
@@ -31,7 +34,8 @@ internal sealed record BackupMetadata
         try
         {
             var users = await client.GetAsync("users", AdminJson.Default.UsersView, stop);
-            return new BackupMetadata { Users = users.Users, Policy = policy.Document };
+            var libraries = (await client.GetAsync("functions", AdminJson.Default.FunctionsView, stop)).Libraries;
+            return new BackupMetadata { Users = users.Users, Policy = policy.Document, Libraries = libraries };
         }
         catch (AdminProblemException problem) when (IsUnsupported(problem))
         {

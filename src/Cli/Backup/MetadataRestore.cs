@@ -3,7 +3,7 @@ using ShardStore.Node.Admin.Contracts;
 
 namespace ShardStore.Cli.Backup;
 
-/// <summary>Restores the users and the balancing policy of a backup, if they were requested.</summary>
+/// <summary>Restores the functions of a backup, and its users and balancing policy if they were requested.</summary>
 internal sealed class MetadataRestore
 {
     private readonly RestoreOptions _options;
@@ -18,7 +18,10 @@ internal sealed class MetadataRestore
         _hasFile = File.Exists(Path.Combine(options.Directory, BackupMetadata.FileNameOf(manifest)));
         // Only the owner can read the file, and a problem with it must not prevent restoring the keys alone.
         if (!options.WithUsers && !options.WithPolicy)
+        {
+            _metadata = TryRead(manifest);
             return;
+        }
         _metadata = BackupMetadata.Read(options.Directory, manifest) ?? throw new BackupException(
             $"--from '{options.Directory}': contains no users and no policy ({BackupMetadata.FileNameOf(manifest)}); "
             + "backups include them since release 1.2.0. Omit --with-users and --with-policy to restore the keys");
@@ -35,6 +38,7 @@ internal sealed class MetadataRestore
     {
         if (_options.WithUsers)
             await PostUsersAsync(new Dictionary<string, string>(), stop);
+        await RestoreFunctionsAsync(stop);
         if (!_options.WithPolicy)
             return;
         using var client = new AdminClient(_options.Admin);
@@ -61,6 +65,37 @@ internal sealed class MetadataRestore
             ? "; kept the current default user, because the one in the backup needs no password"
             : ", including the default user and its password"));
         return result.Restored;
+    }
+
+    private BackupMetadata? TryRead(BackupManifest manifest)
+    {
+        try
+        {
+            return BackupMetadata.Read(_options.Directory, manifest);
+        }
+        catch (Exception failure) when (failure is BackupException or IOException or UnauthorizedAccessException)
+        {
+            _progress.Say($"any functions in this backup are not restored: {failure.Message}");
+            return null;
+        }
+    }
+
+    /// <summary>Sends one library at a time, because the size of a metadata change is limited.</summary>
+    private async Task RestoreFunctionsAsync(CancellationToken stop)
+    {
+        if (_metadata?.Libraries is not { Count: > 0 } libraries)
+            return;
+        using var client = new AdminClient(_options.Admin);
+        try
+        {
+            foreach (var library in libraries)
+                await client.PostAsync("functions", new([library]), AdminJson.Default.FunctionsView, stop);
+            _progress.Say($"restored {libraries.Count} function libraries");
+        }
+        catch (AdminProblemException problem) when (BackupMetadata.IsUnsupported(problem))
+        {
+            _progress.Say($"functions were not restored, because {_options.Admin} runs a release before 1.2.0");
+        }
     }
 
     private async Task<UsersRestoredView> PostUsersAsync(

@@ -47,6 +47,7 @@ internal sealed class AdminRoutes
         var imports = new ImportEndpoints(context);
         var backup = new BackupEndpoints(context);
         var users = new UserEndpoints(context.Source.Users);
+        var functions = new FunctionEndpoints(context.Source);
         return
         [
             Open("GET", "/healthz", "Check that the process is working.", health.HealthAsync),
@@ -72,6 +73,9 @@ internal sealed class AdminRoutes
                 "Stream the contents of a shard that this node leads.", backup.StreamAsync),
             Backup("GET", $"{Api}/users", "List all users with their rules and password hashes.", users.GetAsync),
             Operate("POST", $"{Api}/users", "Restore users. This also requires +acl|setuser.", users.RestoreAsync),
+            Backup("GET", $"{Api}/functions", "List the source code of all function libraries.", functions.GetAsync),
+            Operate("POST", $"{Api}/functions", "Restore function libraries. This also requires +function|load.",
+                functions.RestoreAsync),
             View("GET", $"{Api}/events", "List events: ?after=SEQUENCE&limit=COUNT", cluster.EventsAsync),
             View("GET", $"{Api}/alerts", "List the alerts that are firing.", cluster.AlertsAsync),
             View("GET", $"{Api}/series", SeriesQuery.Help, loads.SeriesAsync),

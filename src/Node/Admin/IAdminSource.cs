@@ -5,6 +5,7 @@ using ShardStore.Node.Clocks;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Server;
+using ShardStore.Node.Server.Scripting;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Users;
 
@@ -28,6 +29,8 @@ public interface IAdminSource
 
     /// <summary>Who may ask.</summary>
     UserDirectory Users { get; }
+
+    ScriptDirectory Scripts { get; }
 
     ClusterTelemetry Telemetry { get; }
 

@@ -8,6 +8,7 @@ using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Server;
+using ShardStore.Node.Server.Scripting;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Users;
 using ShardStore.Raft;
@@ -45,6 +46,7 @@ public sealed class NodeAdminSource : IAdminSource
     public IClock Clock => _node.Clock;
     public long StartedMs { get; }
     public UserDirectory Users => _node.Resp.State.Users;
+    public ScriptDirectory Scripts => _node.Resp.State.Scripts;
     public ClusterTelemetry Telemetry => _node.Telemetry;
     public LoadKeeper Loads => _node.Loads;
     public ControllerRound? LatestRound => _node.Balancer.Latest;

@@ -146,6 +146,9 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
     private async Task AccessAsync()
     {
         await api.GetAsync<SessionView>("session");
+        await api.CallAsync<FunctionsView>(Post, "functions", new FunctionsView(
+            [Convert.ToBase64String("#!lua name=a\nredis.register_function('f', function() end)"u8)]));
+        await api.GetAsync<FunctionsView>("functions");
         await api.GetAsync<UsersView>("users");
         await api.CallAsync<UsersRestoredView>(Post, "users", new UsersView
         {

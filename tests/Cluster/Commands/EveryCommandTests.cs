@@ -38,6 +38,14 @@ public sealed class EveryCommandTests : IAsyncLifetime
         new("multi", "multi"), new("multi-write", "multi", "set other 1"),
     ];
 
+    /// <summary>These fail here, because the routes share the stored code and flush it. See <see cref="ScriptTests"/>.
+    /// </summary>
+    private static readonly string[] s_needCode =
+    [
+        "evalsha", "evalsha_ro", "fcall", "fcall_ro", "script|kill", "function|kill", "function|load",
+        "function|delete", "function|restore",
+    ];
+
     private ClusterProcess _cluster = null!;
     private int _leader;
     private int _lastClient;
@@ -108,13 +116,14 @@ public sealed class EveryCommandTests : IAsyncLifetime
         if (!call.IsValid || route == s_large || (route.IsMulti && spec.Has(CommandFlags.NotQueued)))
             return;
         if (route.IsFollower && spec.Scope == CommandScope.Shard && spec.Keys.Length > 0
-            && (spec.IsWrite || route.Before.Length == 0) && !spec.Has(CommandFlags.Internal))
+            && (spec.IsWrite || spec.IsScript || route.Before.Length == 0) && !spec.Has(CommandFlags.Internal))
         {
             Assert.True(reply.StartsWith("-MOVED ", Ordinal), what);
             return;
         }
         var isRefused = !spec.IsListed || spec.Name is "exec" or "discard"
             || (route.IsMulti && (spec.Has(CommandFlags.NoMulti) || spec.Name is "acl|setuser" or "acl|deluser"))
+            || s_needCode.Contains(spec.Name) || (route.IsMulti && spec.Name == "script|flush")
             || (route.IsFollower && spec.InnerAt > 0);
         var result = route.IsMulti && reply.StartsWith('[')
             ? reply[(route.Before.Length == 1 ? "[" : "[+OK, ").Length..^1] : reply;

@@ -8,6 +8,7 @@ using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Server;
 using ShardStore.Node.Server.Commands;
+using ShardStore.Node.Server.Scripting;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Transport;
 using ShardStore.Node.Users;
@@ -26,6 +27,7 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
     public IClock Clock => cluster;
     public long StartedMs { get; set; }
     public UserDirectory Users { get; init; } = UserDirectory.Alone(AllCommands.Table);
+    public ScriptDirectory Scripts { get; } = new();
     public ClusterTelemetry Telemetry => cluster.Telemetry;
     public LoadKeeper Loads => cluster.Loads;
     public ControllerRound? LatestRound => cluster.LeaderNode == node ? cluster.Round : null;

@@ -50,6 +50,7 @@ namespace ShardStore.Node.Admin.Contracts;
 [JsonSerializable(typeof(EntryView))]
 [JsonSerializable(typeof(SessionRequest))]
 [JsonSerializable(typeof(SessionView))]
+[JsonSerializable(typeof(FunctionsView))]
 [JsonSerializable(typeof(UsersView))]
 [JsonSerializable(typeof(UsersRestoredView))]
 [JsonSerializable(typeof(ProblemView))]

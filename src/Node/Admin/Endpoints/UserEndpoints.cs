@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.AspNetCore.Http;
 using ShardStore.Node.Admin.Access;
 using ShardStore.Node.Admin.Contracts;
@@ -16,7 +17,7 @@ internal sealed class UserEndpoints(UserDirectory users)
     /// <summary>Creates or replaces the given users in one change, and keeps all others.</summary>
     public async Task RestoreAsync(HttpContext http)
     {
-        CheckMaySetUsers(Caller.Of(http)!);
+        RequireCommand(http, users, "acl|setuser", "restore users");
         var body = await AdminContext.BodyAsync(http, AdminJson.Default.UsersView);
         var given = body.Users ?? throw AdminProblem.BadBody("users: must be an object with the rules of each user");
         var parsed = await users.Desk.RunAsync(() => given.Select(pair => Parse(pair.Key, pair.Value)).ToArray());
@@ -35,16 +36,16 @@ internal sealed class UserEndpoints(UserDirectory users)
     }
 
     /// <summary>The role alone is not enough: an operator could otherwise grant itself every permission.</summary>
-    private void CheckMaySetUsers(Caller caller)
+    public static void RequireCommand(HttpContext http, UserDirectory users, string name, string action)
     {
-        var command = new RespArguments();
-        command.Add("acl"u8);
-        command.Add("setuser"u8);
+        var (caller, command) = (Caller.Of(http)!, new RespArguments());
+        foreach (var word in name.Split('|'))
+            command.Add(Encoding.ASCII.GetBytes(word));
         var rights = users.Accounts.Find(caller.Name)?.Rights ?? UserRights.None;
         if (rights.Check(AllCommands.Table.Resolve(command.List)!, command.List).IsNone)
             return;
         throw new AdminProblem(StatusCodes.Status403Forbidden, "role", "Permission missing",
-            $"user '{caller.ShownName}' may not restore users, because it lacks the permission +acl|setuser");
+            $"user '{caller.ShownName}' may not {action}, because it lacks the permission +{name}");
     }
 
     private static User Parse(string name, string? rules)
