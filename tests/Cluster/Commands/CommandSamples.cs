@@ -3,7 +3,7 @@ using ShardStore.Engine;
 namespace ShardStore.Cluster.Tests.Commands;
 
 /// <summary>One valid call for every row of the command table, and invalid calls derived from it. K and L stand for
-/// keys that hold a number, H, S, Q and Z for the collections that <see cref="Creating"/> builds, N for a key that
+/// keys that hold a number, H, S, Q, Z, X and P for the values that <see cref="Creating"/> builds, N for a key that
 /// does not exist, PAYLOAD for the result of DUMP, NODE for a node ID, and CLIENT for an unused client ID.</summary>
 internal static class CommandSamples
 {
@@ -49,6 +49,15 @@ internal static class CommandSamples
         "zrange Z 0 1 byscore limit 0 1", "zrangebylex Z - +", "zrevrangebylex Z + -", "zlexcount Z - +",
         "zremrangebylex Z - +", "zunion 2 Z S weights 1 2", "zinter 2 Z S", "zdiff 2 Z N", "zintercard 1 Z limit 1",
         "zunionstore N 1 Z", "zinterstore N 1 Z aggregate min", "zdiffstore N 1 Z",
+        "blpop Q 0.001", "brpop N Q 0.001", "blmove Q N left right 0.001", "brpoplpush Q N 0.001", "bzpopmin Z 0.001",
+        "bzpopmax N 0.001", "blmpop 0.001 1 Q left count 1", "bzmpop 0.001 1 Z min", "client unblock 999999 error",
+        "xadd X maxlen ~ 1 limit 1 1-* f v", "xtrim X minid 1", "xsetid X 2 entriesadded 1 maxdeletedid 1",
+        "xread count 1 streams X 0", "xreadgroup group 1 c count 1 streams X 0", "xgroup create X g $ entriesread 1",
+        "xpending X 1 idle 1 - + 1", "xautoclaim X 1 c 0 0 count 1", "xinfo stream X full count 1", "pfadd P 1",
+        "pfmerge N P", "pfdebug encoding P", "geopos Z 10", "geohash Z 10", "geodist Z 10 10 km",
+        "georadius Z 1 1 20000 km store N", "georadius_ro Z 1 1 20000 km count 1", "georadiusbymember Z 10 1 m",
+        "georadiusbymember_ro Z 10 1 m", "geosearch Z frommember 10 bybox 1 1 m",
+        "geosearchstore N Z frommember 10 byradius 1 m",
     ];
 
     private static readonly string[] s_badArguments =
@@ -79,6 +88,8 @@ internal static class CommandSamples
         "S" => ["sadd", key, value],
         "Q" => ["rpush", key, value],
         "Z" => ["zadd", key, "1", value],
+        "X" => ["xgroup", "create", key, "1", "0", "mkstream"],
+        "P" => ["pfadd", key, value],
         _ => null,
     };
 
@@ -99,6 +110,14 @@ internal static class CommandSamples
         }
     }
 
-    private static string KeyFor(string group) =>
-        group switch { "hash" => "H", "set" => "S", "list" => "Q", "sorted-set" => "Z", _ => "K" };
+    private static string KeyFor(string group) => group switch
+    {
+        "hash" => "H",
+        "set" => "S",
+        "list" => "Q",
+        "sorted-set" or "geo" => "Z",
+        "stream" => "X",
+        "hyperloglog" => "P",
+        _ => "K",
+    };
 }
