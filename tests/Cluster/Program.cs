@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using ShardStore.Cluster.Tests.Compare;
 using ShardStore.Cluster.Tests.Forecasts;
 using ShardStore.Cluster.Tests.Foresight;
-using ShardStore.Cluster.Tests.Learning;
 using ShardStore.Cluster.Tests.Moves;
 using ShardStore.Cluster.Tests.Nemesis;
 using ShardStore.Cluster.Tests.Ramp;
@@ -52,11 +51,6 @@ public static class Program
         {
             await using var scarce = new ScarcitySession(parsed.Shortages, Console.Out);
             return await UntilEndAsync(scarce, scarce.RunAsync);
-        }
-        if (parsed.NeighborCycles > 0)
-        {
-            await using var neighbor = new NeighborSession(parsed.NeighborCycles, Console.Out);
-            return await UntilEndAsync(neighbor, neighbor.RunAsync);
         }
         if (parsed.Compare)
         {

@@ -13,7 +13,6 @@ internal sealed record SessionArguments
     public FailoverKind? Failover { get; init; }
     public int SoakMinutes { get; init; }
     public int MoveMegabytes { get; init; }
-    public int NeighborCycles { get; init; }
     public int Ramps { get; init; }
     public IReadOnlyList<Shortage> Shortages { get; init; } = [];
     public bool Foresight { get; init; }
@@ -38,7 +37,7 @@ internal sealed record SessionArguments
         + "--failover kill|blackhole|stall|none, --soak MINUTES, --move-speed MB, --foresight, --compare, "
         + $"--ramp RUNS, --scarce all|{string.Join('|', Shortage.All.Select(shortage => shortage.Name))}, "
         + "--runs N, --rounds N, --trace FILE, --seconds N, --trials N, --seed S, --nodes 3..5, --shards 6..64, "
-        + "--neighbor CYCLES, --capacity-cores 0.1..4, "
+        + "--capacity-cores 0.1..4, "
         + "--idle-cores 0..4, --request-ms 0..100, "
         + "--election-ms MS, --busy THREADS and --record";
 
@@ -59,15 +58,13 @@ internal sealed record SessionArguments
         }
         if (problem.Length == 0 && parsed.Faults.Count == 0 && parsed.Failover is null && parsed.SoakMinutes == 0
             && parsed.MoveMegabytes == 0 && parsed.Ramps == 0 && parsed.Shortages.Count == 0
-            && !parsed.Foresight && !parsed.Compare && parsed.NeighborCycles == 0)
+            && !parsed.Foresight && !parsed.Compare)
         {
-            problem = "none of --nemesis, --failover, --soak, --move-speed, --ramp, --scarce, --neighbor, --foresight "
-                + $"and --compare is given; {Usage}";
+            problem = "none of --nemesis, --failover, --soak, --move-speed, --ramp, --scarce, --foresight and "
+                + $"--compare is given; {Usage}";
         }
         if (problem.Length == 0 && parsed.Record && (parsed.Ramps > 0 || parsed.Shortages.Count > 0))
             problem = $"--record: --ramp and --scarce only print what they find; {Usage}";
-        if (problem.Length == 0 && parsed.Record && parsed.NeighborCycles > 0)
-            problem = $"--record: --neighbor only prints what it finds; {Usage}";
         return problem.Length == 0;
     }
 
@@ -118,7 +115,6 @@ internal sealed record SessionArguments
             ("--soak", true) when number > 0 => (so with { SoakMinutes = number }, ""),
             ("--move-speed", true) when number > 0 => (so with { MoveMegabytes = number }, ""),
             ("--ramp", true) when number > 0 => (so with { Ramps = number }, ""),
-            ("--neighbor", true) when number > 0 => (so with { NeighborCycles = number }, ""),
             ("--runs", true) when number > 0 => (so with { Runs = number }, ""),
             ("--rounds", true) when number > 0 => (so with { Rounds = number }, ""),
             ("--shards", true) when number is >= 6 and <= 64 => (so with { Shards = number }, ""),

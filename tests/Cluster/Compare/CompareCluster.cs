@@ -96,14 +96,6 @@ internal sealed class CompareCluster : IAsyncDisposable
 
     public Task SetPolicyAsync(BalancingPolicy policy) => Api.SetPolicyAsync(PolicyDocument.Write(policy));
 
-    /// <summary>What a command of `ctl` prints.</summary>
-    public async Task<string> CtlAsync(string command)
-    {
-        var (_, output, errors) = await NodeProcess.RunAsync(
-            "ctl", command, "--admin", $"http://127.0.0.1:{_cluster.AdminPorts[0]}");
-        return output + errors;
-    }
-
     public async Task ImportAsync(string history)
     {
         var file = Path.Combine(_cluster.Folder, "history.csv");
