@@ -11,7 +11,8 @@ public sealed class RunCounters
 
     public long this[string name] => _counts.GetValueOrDefault(name);
 
-    public void Count(string name, long by = 1) => CollectionsMarshal.GetValueRefOrAddDefault(_counts, name, out _) += by;
+    public void Count(string name, long by = 1) =>
+        CollectionsMarshal.GetValueRefOrAddDefault(_counts, name, out _) += by;
 
     public void Add(RunCounters other)
     {
