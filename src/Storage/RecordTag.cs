@@ -1,8 +1,8 @@
 namespace ShardStore.Storage;
 
-/// <summary>The highest byte of a record's sequence is a tag, which says how to interpret the value. The other bytes are
-/// the version. Checksums, content hashes and copies therefore cover the tag, and a record with tag 0 is the same as in
-/// the releases that had no tags.</summary>
+/// <summary>The highest byte of a record's sequence is a tag, which says how to interpret the value. The other bytes
+/// are the version. Checksums, content hashes and copies therefore cover the tag, and a record with tag 0 is the same
+/// as in the releases that had no tags.</summary>
 public static class RecordTag
 {
     private const int Shift = 56;

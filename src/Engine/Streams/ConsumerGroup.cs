@@ -13,7 +13,7 @@ internal struct ConsumerGroup(StreamValue stream, long number)
     public long ReadCount { get; set; }
 
     public readonly StreamValue Stream => stream;
-    public readonly TreeSection Consumers => stream.Directory(number);
+    public readonly TreeSection Consumers => stream.Names(number);
     public readonly TreeSection Pending => stream.PendingOf(number);
 
     /// <summary>The number of entries that have not been delivered yet, if it is known.</summary>
@@ -83,7 +83,7 @@ internal struct ConsumerGroup(StreamValue stream, long number)
     {
         var consumer = new Consumer(stream, stream.NewNumber(), seenMs);
         Consumers.Set(Consumers.Key(name), consumer.Number, seenMs);
-        Consumers.Tree.Set(stream.Directory(consumer.Number).Key([]), name);
+        Consumers.Tree.Set(stream.Names(consumer.Number).Key([]), name);
         return consumer;
     }
 
@@ -108,7 +108,7 @@ internal struct ConsumerGroup(StreamValue stream, long number)
     }
 
     public readonly ReadOnlySpan<byte> OwnerOf(Delivery delivery) =>
-        Consumers.Tree[stream.Directory(delivery.Consumer).Start].Value;
+        Consumers.Tree[stream.Names(delivery.Consumer).Start].Value;
 
     public readonly Delivery? FindDelivery(StreamId id)
     {
@@ -156,7 +156,7 @@ internal readonly record struct Consumer(StreamValue Stream, long Number, long S
     public void Clear()
     {
         Owned.Clear();
-        Stream.Directory(Number).Clear();
+        Stream.Names(Number).Clear();
     }
 }
 

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using ShardStore.Resp;
 
 namespace ShardStore.Engine;
@@ -7,7 +6,7 @@ namespace ShardStore.Engine;
 /// the keys of the last three trees begin with such a number:
 /// <code>
 /// entries    ID                  -> the fields and values, each preceded by its length
-/// directory  0, name             -> a group: its number, last delivered ID and count of entries read
+/// names      0, name             -> a group: its number, last delivered ID and count of entries read
 ///            group, name         -> a consumer: its number and the time at which it was last seen
 ///            consumer            -> its name
 /// pending    group, ID           -> the consumer, the time of the last delivery and the number of deliveries
@@ -26,7 +25,7 @@ internal readonly struct StreamValue(Collection collection)
     public long Count => collection.Count;
     public long BlockCount => (Count + BlockEntries - 1) / BlockEntries;
     public CountedTree Entries => collection.Elements;
-    public TreeSection Groups => Directory(0);
+    public TreeSection Groups => Names(0);
 
     public StreamId LastId { get => IdIn(0); set => PutId(0, value); }
     public StreamId MaxDeletedId { get => IdIn(4); set => PutId(4, value); }
@@ -41,7 +40,7 @@ internal readonly struct StreamValue(Collection collection)
 
     public void Save(ReadOnlySpan<byte> key, ReadOnlySpan<byte> eventName = default) => collection.Save(key, eventName);
 
-    public TreeSection Directory(long number) => new(collection, collection.Tree(1), number);
+    public TreeSection Names(long number) => new(collection, collection.Tree(1), number);
 
     public TreeSection PendingOf(long group) => new(collection, collection.Tree(2), group);
 
@@ -89,50 +88,4 @@ internal readonly struct StreamValue(Collection collection)
 
     private void PutId(int at, StreamId id) =>
         (collection.Counters[at], collection.Counters[at + 1]) = ((long)id.Ms, (long)id.Sequence);
-}
-
-/// <summary>The part of a tree whose keys begin with one number. Ranks are those of the whole tree, and each value is a
-/// few varints unless it is accessed through <see cref="Tree"/>.</summary>
-internal readonly struct TreeSection(Collection collection, CountedTree tree, long number)
-{
-    public CountedTree Tree => tree;
-    public long Start => RankOf(Key([]));
-    public long End => new TreeSection(collection, tree, number + 1).Start;
-    public long Count => End - Start;
-
-    /// <summary>A key is valid until the next one is built for the same collection.</summary>
-    public ReadOnlySpan<byte> Key(scoped ReadOnlySpan<byte> name)
-    {
-        var key = collection.KeyRoom(sizeof(long) + name.Length);
-        BinaryPrimitives.WriteInt64BigEndian(key, number);
-        name.CopyTo(key[sizeof(long)..]);
-        return key;
-    }
-
-    public ReadOnlySpan<byte> Key(StreamId id) => Key(id.Encode(stackalloc byte[StreamId.Bytes]));
-
-    public long RankOf(StreamId id) => RankOf(Key(id));
-
-    public long RankAfter(StreamId id) => id == StreamId.Max ? End : RankOf(id.Next);
-
-    public ReadOnlySpan<byte> NameAt(long rank) => tree[rank].Key[sizeof(long)..];
-
-    public StreamId IdAt(long rank) => StreamId.Decode(tree[rank].Key);
-
-    public void Set(ReadOnlySpan<byte> key, params ReadOnlySpan<long> numbers)
-    {
-        Span<byte> value = stackalloc byte[numbers.Length * Varint.BytesMax];
-        var length = 0;
-        foreach (var each in numbers)
-            Varint.Write(value, ref length, each);
-        tree.Set(key, value[..length]);
-    }
-
-    public void Clear() => tree.RemoveRange(Start, Count);
-
-    private long RankOf(ReadOnlySpan<byte> key)
-    {
-        tree.Find(key, out var rank);
-        return rank;
-    }
 }

@@ -121,11 +121,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         _startedMs = Clock.MonotonicMicros / 1000;
         new NodeWiring(this, _logger, () => _stalls.IsWarm).Connect();
         Core.Hosts.First.Ticked += new MembershipReports(Core, _members, options, _logger).Tick;
-        Core.Meta.Machine.Changed += command =>
-        {
-            if (command is null or ReportNode or AdmitNode or RemoveNode)
-                UpdatePeers();
-        };
+        Core.Meta.Machine.Changed += OnMetadataChanged;
     }
 
     public ClusterMembership Identity { get; }
@@ -409,5 +405,11 @@ public sealed class NodeRuntime : IAsyncDisposable
         if (!NodeFailure.IsOfTheWorld(failure))
             ControllerLog.Fatal(_logger, failure.Message, failure);
         _environment.OnFatal($"node {_options.Id}: {failure.Message}", failure);
+    }
+
+    private void OnMetadataChanged(MetaCommand? command)
+    {
+        if (command is null or ReportNode or AdmitNode or RemoveNode)
+            UpdatePeers();
     }
 }
