@@ -36,7 +36,9 @@ public sealed class ShardStoreClient : IAsyncDisposable, IDisposable
         var retries = new RetryPolicy(options, new Random(BitConverter.ToInt32(random, 8)));
         var runner = new CallRunner(_pool, _topology, retries, options.FollowReadWeights);
         _contact = new FirstContact(options, _topology, runner, retries);
-        _gate = new CallGate(options, _contact, runner, _lanes);
+        // Blocked calls must leave lanes for the writes that they wait for.
+        var blocked = new LanePool(_lanes.ClientId, Math.Max(1, options.LanesMax / 2));
+        _gate = new CallGate(options, _contact, runner, _lanes, blocked);
         _batches = new BatchRunner(_topology);
     }
 
@@ -113,12 +115,7 @@ public sealed class ShardStoreClient : IAsyncDisposable, IDisposable
         KvBytes key, TimeSpan? deadline = null, CancellationToken cancellationToken = default)
     {
         var reply = await ReadAsync(CommandNames.TimeToLive, key, deadline, cancellationToken).ConfigureAwait(false);
-        return reply.Integer switch
-        {
-            -2 => null,
-            -1 => Timeout.InfiniteTimeSpan,
-            var leftMs => TimeSpan.FromMilliseconds(leftMs),
-        };
+        return ReplyReading.TimeToLive(reply);
     }
 
     /// <summary>Sets a key. Done with true; when the condition did not hold, not done and without an error.</summary>
@@ -255,6 +252,8 @@ public sealed class ShardStoreClient : IAsyncDisposable, IDisposable
 
     /// <summary>As <see cref="DisposeAsync"/>, for owners that cannot await.</summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    internal KeyCalls CallsOn(KvBytes key, TimeSpan? deadline) => new(_gate, key, deadline);
 
     /// <summary>For tests: whether a live connection to the node exists.</summary>
     internal bool HasOpenConnection(NodeAddress node) => _pool.Find(node) is { IsBroken: false };

@@ -18,6 +18,12 @@ internal sealed class Call(ClientCommand command)
     /// <summary>Where it must run, whoever owns its slot; null to follow the map.</summary>
     internal NodeAddress? FixedNode { get; init; }
 
+    /// <summary>Which connection to a node it uses. All calls that do not block share number 0.</summary>
+    internal int ConnectionNumber { get; init; }
+
+    /// <summary>How long the server may block it, which extends its deadline.</summary>
+    internal TimeSpan Block { get; init; }
+
     /// <summary>Where the next try goes by an ASK.</summary>
     internal NodeAddress? AskedNode { get; set; }
 

@@ -6,7 +6,8 @@ namespace ShardStore.Client.Requests;
 
 /// <summary>Where calls come in: gives each its deadline, each write its identity, and turns what happened into what
 /// the caller was promised (reads throw, writes tell).</summary>
-internal sealed class CallGate(ClientOptions options, FirstContact contact, CallRunner runner, LanePool lanes)
+internal sealed class CallGate(
+    ClientOptions options, FirstContact contact, CallRunner runner, LanePool lanes, LanePool blocked)
 {
     private bool _disposed;
 
@@ -39,8 +40,27 @@ internal sealed class CallGate(ClientOptions options, FirstContact contact, Call
         }
         catch (ClientException error)
         {
-            var outcome = error.MayHaveRun ? KvOutcome.Unknown : KvOutcome.NotDone;
-            return new KvResult<T>(outcome, default!, error);
+            return OutcomeOf<T>(error);
+        }
+    }
+
+    internal static KvResult<T> OutcomeOf<T>(ClientException error) =>
+        new(error.MayHaveRun ? KvOutcome.Unknown : KvOutcome.NotDone, default!, error);
+
+    /// <summary>Runs a command on a connection that no other call uses meanwhile. It cannot be canceled once it has
+    /// been sent.</summary>
+    internal async ValueTask<RespReply> RunBlockingAsync(
+        ClientCommand command, TimeSpan block, TimeSpan? deadline, CancellationToken cancellationToken)
+    {
+        var place = await blocked.RentAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            var call = new Call(command) { ConnectionNumber = place.Number + 1, Block = block };
+            return await RunAsync(call, deadline, CancellationToken.None).ConfigureAwait(false);
+        }
+        finally
+        {
+            blocked.Return(place);
         }
     }
 
@@ -52,7 +72,7 @@ internal sealed class CallGate(ClientOptions options, FirstContact contact, Call
     private async ValueTask<RespReply> RunAsync(Call call, TimeSpan limit, CancellationToken cancellationToken)
     {
         ClientMetrics.OnStart();
-        using var source = new DeadlineSource(limit, cancellationToken);
+        using var source = new DeadlineSource(limit + call.Block, cancellationToken);
         WriteLane? lane = null;
         try
         {

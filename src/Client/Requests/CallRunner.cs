@@ -104,7 +104,7 @@ internal sealed class CallRunner(
     private async ValueTask<NodeConnection> ConnectAsync(
         Call call, NodeAddress node, bool asReplica, CancellationToken cancellationToken)
     {
-        var connecting = pool.GetAsync(node, asReplica, cancellationToken);
+        var connecting = pool.GetAsync(node, asReplica, call.ConnectionNumber, cancellationToken);
         if (connecting.IsCompleted)
             return await connecting.ConfigureAwait(false);
         var dial = connecting.AsTask();
@@ -129,7 +129,7 @@ internal sealed class CallRunner(
             return fixedNode;
         if (call.Command.Slot < 0 || topology.Map.RouteOf(call.Command.Slot) is not { } route)
             return topology.AnyNode();
-        if (!followReadWeights || call.Command.Kind != CommandKind.Read)
+        if (!followReadWeights || call.Command.Kind != CommandKind.Read || call.ConnectionNumber != 0)
             return route.Master;
         topology.RefreshIfOld();
         return route.NextReader(out asReplica);

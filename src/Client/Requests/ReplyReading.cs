@@ -28,6 +28,13 @@ internal static class ReplyReading
 
     internal static KvBytes? Value(in RespReply reply) => reply.IsNull ? (KvBytes?)null : new KvBytes(reply.Bytes);
 
+    internal static TimeSpan? TimeToLive(in RespReply reply) => reply.Integer switch
+    {
+        -2 => null,
+        -1 => Timeout.InfiniteTimeSpan,
+        var leftMs => TimeSpan.FromMilliseconds(leftMs),
+    };
+
     internal static VersionedValue Versioned(in RespReply reply)
     {
         var items = reply.Items.Span;

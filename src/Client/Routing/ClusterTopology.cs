@@ -153,7 +153,7 @@ internal sealed class ClusterTopology(ClientOptions options, ConnectionPool pool
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(options.ConnectTimeout);
-        var connection = await pool.GetAsync(node, false, limit.Token).ConfigureAwait(false);
+        var connection = await pool.GetAsync(node, false, 0, limit.Token).ConfigureAwait(false);
         var command = ClientCommand.OnNode(CommandNames.Cluster, CommandNames.Slots);
         await connection.EnterAsync(limit.Token).ConfigureAwait(false);
         var reply = await connection.SendAsync(command, RequestIdentity.None, false, limit.Token)
