@@ -9,7 +9,7 @@ public class ArchitectureTests
     /// <summary>Who may import whom. What is not listed imports nothing of ours.</summary>
     private static readonly Dictionary<string, string[]> Imports = new()
     {
-        ["Cli"] = ["Balancer", "Client", "Node", "Resp", "Storage"],
+        ["Cli"] = ["Balancer", "Client", "Engine", "Node", "Resp", "Storage"],
         ["Node"] = ["Balancer", "Engine", "Raft", "Resp", "Storage"],
         ["Engine"] = ["Lua", "Resp", "Storage"],
         ["Client"] = ["Resp"],

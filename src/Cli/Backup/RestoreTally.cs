@@ -13,10 +13,10 @@ internal sealed class RestoreTally
     public long ReadBack => Interlocked.Read(ref _readBack);
     public long UserBytes => Interlocked.Read(ref _userBytes);
 
-    public void OnWritten(StoredRecord record)
+    public void OnWritten(long bytes)
     {
         Interlocked.Increment(ref _written);
-        Interlocked.Add(ref _userBytes, record.Bytes);
+        Interlocked.Add(ref _userBytes, bytes);
     }
 
     public void OnExpired() => Interlocked.Increment(ref _expired);

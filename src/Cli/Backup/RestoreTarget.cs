@@ -31,6 +31,9 @@ internal sealed class RestoreTarget : IAsyncDisposable
     /// <summary>The cluster's time, by which its keys end. This machine's clock may be wrong.</summary>
     public long NowMs => _connectedMs + (long)Stopwatch.GetElapsedTime(_connectedAt).TotalMilliseconds;
 
+    /// <summary>No node's clock is ahead of this, even allowing for the delay with which the time was read.</summary>
+    public long LatestMs => NowMs + 1_000;
+
     public static async Task<RestoreTarget> ConnectAsync(
         IReadOnlyList<string> endpoints, ClientTls? tls, CancellationToken stop)
     {
@@ -42,6 +45,8 @@ internal sealed class RestoreTarget : IAsyncDisposable
                 Deadline = Deadline,
                 ConnectTimeout = ConnectTimeout,
                 AttemptsMax = AttemptsMax,
+                // Many collections are restored at once, and an element cannot be sent in parts.
+                UnsentBytesMax = 512 << 20,
                 ClientName = "shardstore-restore",
                 Tls = tls?.For(host: null),
                 User = login?.User,
@@ -95,6 +100,12 @@ internal sealed class RestoreTarget : IAsyncDisposable
             new RawCommand { Name = "PEXPIRETIME", Arguments = [record.Key], Kind = RawCommandKind.Read },
             cancellationToken: stop);
         return end.Integer == (record.ExpireAtMs == 0 ? -1 : record.ExpireAtMs);
+    }
+
+    public ValueTask<RespReply> ExecuteAsync(KvBytes key, KvBytes[] words, RawCommandKind kind, CancellationToken stop)
+    {
+        var command = new RawCommand { Name = $"{words[0]}", Arguments = words[1..], Kind = kind };
+        return _client.ExecuteAsync(command with { KeyIndex = Array.IndexOf(words, key, 1) - 1 }, null, stop);
     }
 
     public static string Show(StoredRecord record) => RespErrorText.Show(record.Key);

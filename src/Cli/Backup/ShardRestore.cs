@@ -4,12 +4,18 @@ namespace ShardStore.Cli.Backup;
 
 /// <summary>Puts the records of one unpacked shard into a cluster, then reads them back. A few batches are under way at
 /// once, each with all its records.</summary>
-internal sealed class ShardRestore(RestoreTarget target, RestoreTally tally, bool compareValues, Action<int> passed)
+internal sealed class ShardRestore(RestoreTarget target, RestoreTally tally, bool compareValues, Action<long> passed)
 {
     private const int BatchesAtOnce = 4;
     private const int MissingShown = 3;
 
-    public Task WriteAsync(IKeyValueStore store, CancellationToken stop) => ForEachAsync(store, WriteAsync, stop);
+    public async Task WriteAsync(IKeyValueStore store, CancellationToken stop)
+    {
+        var before = tally.Written + tally.Expired;
+        await ForEachAsync(store, WriteAsync, stop);
+        if (tally.Written + tally.Expired - before < store.KeyCount)
+            await new CollectionRestore(store, target, tally, compareValues, passed).RunAsync(stop);
+    }
 
     /// <summary>Throws when something is not there that was written and has not expired.</summary>
     public async Task ReadBackAsync(IKeyValueStore store, int shard, CancellationToken stop)
@@ -42,7 +48,7 @@ internal sealed class ShardRestore(RestoreTarget target, RestoreTally tally, boo
         else
         {
             await target.WriteAsync(record, stop);
-            tally.OnWritten(record);
+            tally.OnWritten(record.Bytes);
         }
         passed(record.Bytes);
     }

@@ -11,8 +11,8 @@ namespace ShardStore.Engine;
 /// </para></summary>
 internal sealed class Collection(KeyReader keys)
 {
-    /// <summary>Limits the arguments of a command, so that no page can exceed the largest record.</summary>
-    public const int ElementBytesMax = 128 << 20;
+    /// <summary>Every element must fit into a request, so that a backup can be restored.</summary>
+    public const int ElementBytesMax = 29 << 20;
 
     private const int TreesMax = 4;
     private const int CountersMax = 8;
@@ -43,6 +43,7 @@ internal sealed class Collection(KeyReader keys)
     public CountedTree Elements => Tree(0);
 
     public long Count => Elements.Count;
+    public long PageBytes => _pages.Bytes;
     public bool IsPaged => _pages.Bytes > 0;
 
     private Keyspace Writable => (Keyspace)keys;

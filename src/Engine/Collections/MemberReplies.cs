@@ -7,6 +7,9 @@ namespace ShardStore.Engine;
 /// <summary>What hashes, sets and sorted sets have in common: listing, scanning and sampling their members.</summary>
 internal readonly struct MemberReplies(ReadContext context, Collection collection)
 {
+    /// <summary>As in Redis, a scan returns a small collection at once, whatever its COUNT.</summary>
+    private const int SmallBytesMax = 32 << 10;
+
     private HashFields Fields => new(collection, context.Keys);
     private long LiveCount => collection.Type == KeyType.Hash ? Fields.Count : collection.Count;
 
@@ -48,7 +51,7 @@ internal readonly struct MemberReplies(ReadContext context, Collection collectio
                 throw new CommandException();
         }
         var start = RankOf(cursor);
-        var isSmall = collection.Count <= NaturalOrder.MembersMax;
+        var isSmall = collection.Count <= NaturalOrder.MembersMax && collection.PageBytes <= SmallBytesMax;
         var end = start + (isSmall ? collection.Count : Math.Min(count, ScanOptions.CountMax));
         // Members with the same hash must be returned together.
         var next = end < collection.Count

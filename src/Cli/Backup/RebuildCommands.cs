@@ -1,0 +1,96 @@
+using ShardStore.Client;
+using ShardStore.Engine;
+using ShardStore.Resp;
+
+namespace ShardStore.Cli.Backup;
+
+/// <summary>Generates the commands that create a collection again. A small one takes one RESTORE. A large one is built
+/// page by page, because it may exceed both the memory and the largest request.</summary>
+internal static class RebuildCommands
+{
+    private const int PendingPerPage = 512;
+
+    // A stream entry or a field's expiry time needs a command of its own, so a script runs many in one round trip. Each
+    // command follows its number of words, of which Lua can unpack only a few thousand.
+    private const int ScriptWordsMax = 1000;
+    private const string RunEach =
+        "local i = 1 while ARGV[i] do local j = i + ARGV[i] redis.call(unpack(ARGV, i + 1, j)) i = j + 1 end";
+
+    public static IEnumerable<KvBytes[]> Of(StoredCollection source)
+    {
+        var key = source.Key;
+        if (source.Bytes <= StoredCollection.PageBytes)
+            return [["RESTORE", key, $"{source.ExpireAtMs}", source.Read("DUMP", key).Bytes, "REPLACE", "ABSTTL"]];
+        var commands = source.Pages().Where(page => page.Items.Length > 0)
+            .SelectMany(page => Adding(source, page.Items)).Prepend(["DEL", key]);
+        if (source.Type == KeyType.Stream)
+            commands = commands.Concat(StreamState(source));
+        return source.ExpireAtMs == 0 ? commands : commands.Append(["PEXPIREAT", key, $"{source.ExpireAtMs}"]);
+    }
+
+    private static IEnumerable<KvBytes[]> Adding(StoredCollection source, RespReply[] page) => source.Type switch
+    {
+        KeyType.List => [["RPUSH", source.Key, .. Words(page)]],
+        KeyType.Set => [["SADD", source.Key, .. Words(page)]],
+        // ZSCAN returns each score after its member, and ZADD expects it before.
+        KeyType.SortedSet => [["ZADD", source.Key, .. Words(page).Reverse()]],
+        KeyType.Stream => Together(source.Key, page.Select(entry => entry.Items.ToArray()).Select(
+            KvBytes[] (entry) => ["XADD", source.Key, entry[0].Bytes, .. Words(entry[1].Items.ToArray())])),
+        _ => Together(source.Key, source.ExpiryTimes(page).Where(each => each.ExpireAtMs > 0).Select(
+            KvBytes[] (each) => ["HPEXPIREAT", source.Key, $"{each.ExpireAtMs}", "FIELDS", "1", each.Field]))
+            .Prepend(["HSET", source.Key, .. Words(page)]),
+    };
+
+    private static IEnumerable<KvBytes[]> StreamState(StoredCollection source)
+    {
+        var key = source.Key;
+        foreach (var group in source.Read("XINFO", "GROUPS", key).Items.ToArray())
+        {
+            var name = Field(group, "name");
+            yield return ["XGROUP", "CREATE", key, name, Field(group, "last-delivered-id"), "MKSTREAM", "ENTRIESREAD",
+                Field(group, "entries-read")];
+            foreach (var consumer in source.Read("XINFO", "CONSUMERS", key, name).Items.ToArray())
+                yield return ["XGROUP", "CREATECONSUMER", key, name, Field(consumer, "name")];
+            foreach (var command in Claims(source, name))
+                yield return command;
+        }
+        var stream = source.Read("XINFO", "STREAM", key);
+        yield return ["XSETID", key, Field(stream, "last-generated-id"), "ENTRIESADDED", Field(stream, "entries-added"),
+            "MAXDELETEDID", Field(stream, "max-deleted-entry-id")];
+    }
+
+    private static IEnumerable<KvBytes[]> Claims(StoredCollection source, KvBytes group)
+    {
+        for (var from = "-"; ;)
+        {
+            var pending = source.Read("XPENDING", source.Key, group, from, "+", $"{PendingPerPage}").Items.ToArray();
+            var claims = pending.Select(entry => entry.Items.ToArray()).Select(KvBytes[] (entry) =>
+            [
+                "XCLAIM", source.Key, group, entry[1].Bytes, "0", entry[0].Bytes, "IDLE", entry[2].Text, "RETRYCOUNT",
+                entry[3].Text, "FORCE", "JUSTID",
+            ]);
+            foreach (var command in Together(source.Key, claims))
+                yield return command;
+            if (pending.Length < PendingPerPage)
+                yield break;
+            from = "(" + pending[^1].Items.Span[0].Text;
+        }
+    }
+
+    private static IEnumerable<KvBytes[]> Together(KvBytes key, IEnumerable<KvBytes[]> commands)
+    {
+        var all = commands.ToArray();
+        return all.Length <= 1 || all.Any(words => words.Length > ScriptWordsMax) ? all
+            : [["EVAL", RunEach, "1", key, .. all.SelectMany(words => words.Prepend($"{words.Length}"))]];
+    }
+
+    private static IEnumerable<KvBytes> Words(RespReply[] items) => items.Select(item => new KvBytes(item.Bytes));
+
+    private static KvBytes Field(RespReply map, string name) =>
+        map.Items.ToArray().Chunk(2).First(pair => pair[0].Text == name)[1] switch
+        {
+            { IsNull: true } => "-1",
+            { Kind: RespReplyKind.Integer } number => number.Text,
+            var text => new KvBytes(text.Bytes),
+        };
+}
