@@ -35,5 +35,6 @@ public static class RequiredCounts
         "redirects", "unknown outcomes", "writes sent again", "repeats answered from the session",
         "repeats met at another node", "repeats met at a replica that moved in",
         "keys expired", "expiries watched on two clocks", "keys prefetched", "groups fell asleep among faults",
+        "pops from h1", "pops from l1", "pops from s1", "pops from x1", "pops from z1",
     ];
 }

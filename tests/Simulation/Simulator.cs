@@ -15,7 +15,8 @@ public sealed class Simulator
 {
     private const long LivenessMicrosMax = 60_000_000;
     private const long LookMicros = 100_000;
-    private const int Clients = 5;
+    private const int Clients = 7;
+    private const int CollectionClients = 2;
     private readonly SimulatedWorld _world;
     private readonly long _safetyMicros;
     private readonly bool _withFaults;
@@ -40,8 +41,8 @@ public sealed class Simulator
         _cluster = new SimulatedCluster(world, shape with { Joining = joins ? 1 : 0 });
         _membership = new MembershipPlan(_cluster);
         _draw = new OperationDraw(world, registers: 6, counters: 3);
-        _clients = [.. Enumerable.Range(1, Clients)
-            .Select(number => new SimulatedClient(_cluster, _history, _draw, number))];
+        _clients = [.. Enumerable.Range(1, Clients).Select(number =>
+            new SimulatedClient(_cluster, _history, _draw, number) { UsesCollections = number <= CollectionClients })];
         _moves = new MovePlan(_cluster);
         _reshards = new ReshardPlan(_cluster);
         _probe = new KeyProbe(_cluster, _draw, NewProbe(Clients + 2), NewProbe(Clients + 3));

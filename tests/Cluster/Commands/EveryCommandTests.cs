@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using System.Text.RegularExpressions;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Engine;
 using ShardStore.Node.Server.Commands;
@@ -93,7 +94,9 @@ public sealed class EveryCommandTests : IAsyncLifetime
             {
                 using var own = row.Key is null ? null : await _cluster.ConnectAsync(node);
                 await Task.Factory.StartNew(
-                    () => row.ToList().ForEach(call => Check(call, Send(own ?? shared, call), expected)),
+                    () => Assert.All(
+                        row.Select(call => (Call: call, Reply: Send(own ?? shared, call))),
+                        sent => Check(sent.Call, sent.Reply, expected)),
                     CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             }
         }));
@@ -132,6 +135,8 @@ public sealed class EveryCommandTests : IAsyncLifetime
         if (!isRefused && spec.Scope == CommandScope.Shard && route.Name != "resp3"
             && !spec.Name.StartsWith("shardstore.", Ordinal) && spec.Name != "memory|usage")
         {
+            // Each route has its own keys, which were created at different times.
+            result = Regex.Replace(result.Replace(call.KeyPrefix, "", Ordinal), @"(?<=(time|idle)"", :)\d+", "");
             expected.TryAdd(spec.Name, result);
             Assert.True(expected[spec.Name] == result, $"{what}; expected {expected[spec.Name]}");
         }

@@ -26,6 +26,8 @@ public static class KeyModel
             case OperationKind.Expire:
                 next = null;
                 return value == operation.Expected;
+            case OperationKind.Add or OperationKind.Pop:
+                return CollectionModel.TryApply(operation, value, out next);
             default:
                 next = (long.Parse(value ?? "0") + 1).ToString();
                 return !operation.IsKnown || operation.Result == next;

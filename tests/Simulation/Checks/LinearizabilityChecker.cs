@@ -40,8 +40,8 @@ public sealed class LinearizabilityChecker
             .Concat(operations.Where(operation => operation.Kind == OperationKind.Get)
                 .Select(operation => operation.Result))
             .ToHashSet();
-        // What a counter holds is a number.
-        return operations.Any(operation => operation.Kind == OperationKind.Increment)
+        // A counter or a collection does not hold the value of one write.
+        return operations.Any(operation => operation.Kind is OperationKind.Increment or OperationKind.Add)
             ? operations
             : operations.Select(operation =>
                 operation.IsKnown || operation.Value is null || seen.Contains(operation.Value)

@@ -1,7 +1,7 @@
 namespace ShardStore.Simulation.Clients;
 
 /// <summary><see cref="Expire"/> is not asked for by a client: the time of the value is over.</summary>
-public enum OperationKind { Get, Set, Delete, CompareAndSet, Increment, Expire }
+public enum OperationKind { Get, Set, Delete, CompareAndSet, Increment, Expire, Add, Pop }
 
 /// <summary>What a client asked of one key and what it heard. Values are unique, so a result tells which write it
 /// saw.</summary>

@@ -12,7 +12,8 @@ public sealed class OperationDraw(SimulatedWorld world, int registers, int count
 
     public IEnumerable<string> Registers => Enumerable.Range(1, registers).Select(n => $"r{n}");
 
-    public IEnumerable<string> Keys => Registers.Concat(Enumerable.Range(1, counters).Select(n => $"c{n}"));
+    public IEnumerable<string> Keys =>
+        [.. Registers, .. Enumerable.Range(1, counters).Select(n => $"c{n}"), .. CollectionCalls.Keys];
 
     public Operation WriteTo(string key) => new() { Key = key, Kind = OperationKind.Set, Value = NewValue() };
 
@@ -36,6 +37,20 @@ public sealed class OperationDraw(SimulatedWorld world, int registers, int count
                 OnceNumber = ++onceNumber,
             },
             _ => new Operation { Key = key, Kind = OperationKind.Delete },
+        };
+    }
+
+    /// <summary>A run uses two of the types, so that its clients meet on the same keys.</summary>
+    public Operation OnCollection(ref ulong onceNumber)
+    {
+        var key = CollectionCalls.Keys[((uint)world.Seed / 7 + world.Random.Next(2)) % CollectionCalls.Keys.Length];
+        var choice = world.Random.Next(100);
+        return choice switch
+        {
+            < 30 => new() { Key = key, Kind = OperationKind.Get, FromReplica = choice < 15 },
+            < 72 => new() { Key = key, Kind = OperationKind.Add, Value = NewValue(), OnceNumber = ++onceNumber },
+            < 95 => new() { Key = key, Kind = OperationKind.Pop, OnceNumber = ++onceNumber },
+            _ => new() { Key = key, Kind = OperationKind.Delete },
         };
     }
 

@@ -31,6 +31,8 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
     /// <summary>No new operations; the one under way is brought to an end.</summary>
     public bool Stopping { get; set; }
 
+    public bool UsesCollections { get; init; }
+
     public bool IsIdle => _current is null;
 
     public void Start() => _world.Events.After(_world.Between(1_000, 300_000), Next);
@@ -70,7 +72,7 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
     {
         if (Stopping)
             return;
-        var operation = draw.Next(ref _onceNumber);
+        var operation = UsesCollections ? draw.OnCollection(ref _onceNumber) : draw.Next(ref _onceNumber);
         if (operation.FromReplica)
             _target = cluster.RandomNode();
         Do(operation);
@@ -116,6 +118,7 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
     {
         string[] words = operation.Kind switch
         {
+            _ when CollectionCalls.Covers(operation) => CollectionCalls.Words(operation),
             OperationKind.Get => ["SHARDSTORE.GETV", operation.Key],
             OperationKind.Set when operation.LifeMs > 0 =>
                 ["SET", operation.Key, operation.Value!, "PX", $"{operation.LifeMs}"],
@@ -156,6 +159,7 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
             OnUnknown();
         }
         else if (error.StartsWith("CLUSTERDOWN", StringComparison.Ordinal)
+            || error.EndsWith("requires all nodes to be upgraded first", StringComparison.Ordinal)
             || error.StartsWith("SHARDSTORE.OVERLOADED", StringComparison.Ordinal))
         {
             // Before a cluster is founded, and its shards have leaders, nothing can be served.
@@ -216,11 +220,15 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
         var operation = _current!;
         _attempt++;
         _current = null;
-        operation.Result = ResultOf(operation.Kind, answer);
+        var isCollection = CollectionCalls.Covers(operation);
+        operation.Result =
+            isCollection ? CollectionCalls.ResultOf(operation, answer) : ResultOf(operation.Kind, answer);
+        if (operation is { Kind: OperationKind.Pop, Result: not null })
+            _world.Counters.Count($"pops from {operation.Key}");
         operation.ReturnedAt = _world.NextStamp();
         _world.Trace.Add(operation.ToString());
         _world.Counters.Count("operations");
-        if (operation is { Kind: OperationKind.Get, Result: { } value })
+        if (!isCollection && operation is { Kind: OperationKind.Get, Result: { } value })
             history.Tokens.Check(operation.Key, _tokenAtCall, new(ulong.Parse(answer.Items.Span[1].Text), value));
         var isRegister = operation.Key[0] == 'r';
         if (operation.Kind == OperationKind.Get && isRegister && !Stopping && _world.Chance(0.15))

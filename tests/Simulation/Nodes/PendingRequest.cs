@@ -20,7 +20,9 @@ public sealed class PendingRequest(SimulatedWorld world, string[] words, bool fr
     public bool IsGone => false;
 
     // Numbered writes have the command behind name, client, lane and number.
-    private string Key => words[0] == "SHARDSTORE.ONCE" ? words[5] : words[1];
+    private ReadOnlySpan<string> Command => words.AsSpan(words[0] == "SHARDSTORE.ONCE" ? 4 : 0);
+
+    private string Key => Command[Command[0] == "EVAL" ? 3 : 1];
 
     public void SubmitTo(SimulatedNode node, NodeCore core, IReadOnlyList<Mailbox> mailboxes)
     {
@@ -41,6 +43,11 @@ public sealed class PendingRequest(SimulatedWorld world, string[] words, bool fr
         request.ShardId = target.ShardId;
         request.Slot = target.Slot;
         request.IsWrite = request.Spec.IsWrite;
+        if (Command is ["EVAL", var source, ..])
+        {
+            request.Script = new SimulatedScriptCall(world) { Range = core.Routing.Map.Shard(target.ShardId)!.Range };
+            request.Script.Programs.Add((new EvalScript(Encoding.ASCII.GetBytes(source)), null));
+        }
         if (Group(request.ShardId) is { Raft.Role: RaftRole.Leader } group && !request.IsWrite
             && !group.Raft.HoldsLease(node.Clock.Reading))
             world.Counters.Count("reads met a leader without a lease");
