@@ -10,7 +10,8 @@ internal sealed record CompareOptions
 
           --stores A,B     of shardstore, valkey, redis, garnet, etcd (all that are installed)
           --data A,B       data sets, of small, 1m, 10m, 4k, zipf, disk (small); each store is started once for each
-          --only A,B       loads, of get-p1, set-p1, get-p16, set-p16, one (all)
+          --only A,B       loads, of get-p1, set-p1, get-p16, set-p16, one (these five), and of hset, hget, lpush,
+                           lindex, sadd, sismember, zadd, zscore, eval
           --rounds N       how often each store is loaded with each load (5)
           --seconds N      length of one load (3)
           --warm-up N      seconds of load on each store before the first round (15)
@@ -29,7 +30,7 @@ internal sealed record CompareOptions
     /// <summary>Empty: all that are installed.</summary>
     public IReadOnlyList<string> Stores { get; init; } = [];
 
-    public IReadOnlyList<Workload> Loads { get; init; } = Workload.All;
+    public IReadOnlyList<Workload> Loads { get; init; } = Workload.Strings;
     public IReadOnlyList<KeySet> KeySets { get; init; } = [KeySet.Small];
     public int Rounds { get; init; } = 5;
     public int Seconds { get; init; } = 3;

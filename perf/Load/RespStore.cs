@@ -26,10 +26,11 @@ internal static class RespStore
         Connections = load.Connections,
         Pipeline = load.Pipeline,
         Reads = load.Reads,
-        Keys = keys.Keys,
+        Command = load.Command,
+        Keys = load.Command is null ? keys.Keys : Workload.Collections,
         ValueBytes = keys.ValueBytes,
         OneNodeEach = true,
-        CheckReplies = true,
+        CheckReplies = load.Command is null,
         ReplyTimeoutMs = 30_000,
     };
 }

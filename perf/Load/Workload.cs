@@ -1,9 +1,17 @@
+using ShardStore.Cli.Bench;
+
 namespace ShardStore.Load;
 
 /// <summary>One way to load a store.</summary>
 internal sealed record Workload(string Name, double Reads, int Pipeline, int Connections, string Words)
 {
-    public static readonly Workload[] All =
+    /// <summary>The number of collections of each type.</summary>
+    public const int Collections = 1_000;
+
+    private const string RateLimiter = "local count = redis.call('incr', KEYS[1]) "
+        + "redis.call('pexpire', KEYS[1], 600000) return count + redis.call('pttl', KEYS[1])";
+
+    public static readonly Workload[] Strings =
     [
         new("get-p1", 1, 1, 64, "GET, pipeline 1, 64 connections"),
         new("set-p1", 0, 1, 64, "SET, pipeline 1, 64 connections"),
@@ -12,7 +20,27 @@ internal sealed record Workload(string Name, double Reads, int Pipeline, int Con
         new("one", 0.5, 1, 1, "half GET, half SET, one connection"),
     ];
 
+    /// <summary>Each read follows the write that fills its collections.</summary>
+    public static readonly Workload[] All =
+    [
+        .. Strings,
+        Of(reads: 0, "HSET", "h{key}", "{n}", "{any}"), Of(reads: 1, "HGET", "h{key}", "{n}"),
+        Of(reads: 0, "LPUSH", "l{key}", "{any}"), Of(reads: 1, "LINDEX", "l{key}", "{n}"),
+        Of(reads: 0, "SADD", "s{key}", "{any}"), Of(reads: 1, "SISMEMBER", "s{key}", "{any}"),
+        Of(reads: 0, "ZADD", "z{key}", "{any}", "{n}"), Of(reads: 1, "ZSCORE", "z{key}", "{n}"),
+        Of(reads: 0, "EVAL", RateLimiter, "1", "r{key}"),
+    ];
+
     /// <summary>What warms a store up.</summary>
     public static readonly Workload Mixed =
         new("mixed", 0.5, 16, 64, "half GET, half SET, pipeline 16, 64 connections");
+
+    /// <summary>Replaces GET and SET, unless it is null.</summary>
+    public CommandTemplate? Command { get; init; }
+
+    private static Workload Of(double reads, params string[] words) =>
+        new(words[0].ToLowerInvariant(), reads, 16, 64, $"{words[0]} on 1,000 more keys, pipeline 16, 64 connections")
+        {
+            Command = new CommandTemplate(words),
+        };
 }

@@ -74,6 +74,9 @@ public sealed record BenchOptions
     /// <see cref="LoadGenerator.FillAsync"/>.</summary>
     public bool CheckReplies { get; init; }
 
+    /// <summary>Replaces GET and SET, unless it is null.</summary>
+    public CommandTemplate? Command { get; init; }
+
     /// <summary>Longest wait for the replies of one batch. Unit: milliseconds. Default 5000, then it is an error.
     /// </summary>
     public int ReplyTimeoutMs { get; init; } = 5000;

@@ -70,6 +70,11 @@ internal sealed class BenchWorker : IBenchCommands
         }
         Span<byte> name = stackalloc byte[BenchRun.KeyBytesMax];
         var length = _run.Keys.Format(operation.Key, name);
+        if (_run.Options.Command is { } command)
+        {
+            command.Write(name[..length], _random, output);
+            return;
+        }
         output.WriteArrayHeader(operation.IsWrite ? 3 : 2);
         output.WriteBulk(operation.IsWrite ? "SET"u8 : "GET"u8);
         output.WriteBulk(name[..length]);
