@@ -60,6 +60,7 @@ internal sealed class DecisionFollower(
         try
         {
             await using var stream = streams.Open(node, PeerService.Decisions);
+            stream.AcknowledgesEveryPart = true;
             using var silence = CancellationTokenSource.CreateLinkedTokenSource(stop, stream.ConnectionClosed);
             var (input, output) = (stream.Transport.Input.AsStream(), stream.Transport.Output.AsStream());
             var question = await host.AskAsync(() => IsDamaged()

@@ -47,6 +47,10 @@ public sealed class PeerStream : ConnectionContext
     public long? UnansweredMs =>
         Volatile.Read(ref _askedAtMs) is not 0 and var atMs ? Environment.TickCount64 - atMs : null;
 
+    /// <summary>For a side that only listens. Its acknowledgments may be the only frames that carry its load samples to
+    /// the other node, which considers it down without them.</summary>
+    public bool AcknowledgesEveryPart { get; set; }
+
     /// <summary>Bytes have arrived. On the thread that reads the connection.</summary>
     public event Action? Heard;
 
@@ -145,7 +149,7 @@ public sealed class PeerStream : ConnectionContext
                 Interlocked.Add(ref _unread, -bytes.Length);
                 // Acknowledging each heartbeat would double an idle cluster's traffic.
                 unacknowledged += bytes.Length;
-                if (unacknowledged < PartBytesMax)
+                if (unacknowledged < PartBytesMax && !AcknowledgesEveryPart)
                     continue;
                 BinaryPrimitives.WriteInt32LittleEndian(taken, unacknowledged);
                 _streams.Send(_key, PeerStreams.Kind.Taken, taken);

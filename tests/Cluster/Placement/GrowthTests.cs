@@ -53,6 +53,18 @@ public sealed class GrowthTests(ITestOutputHelper output)
         await scene.EndLoadAsync();
     }
 
+    [LongFact]
+    public async Task A_node_without_a_vote_or_a_replica_is_not_considered_down()
+    {
+        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Nodes = 6, Shards = 1 });
+        using var api = new AdminApi(cluster.AdminPorts);
+
+        // Longer than a node may be silent.
+        await Waiting.LastAsync(TimeSpan.FromSeconds(15));
+
+        Assert.All(await api.NodesAsync(), node => Assert.Equal("up", node.State));
+    }
+
     [Fact]
     public async Task A_new_cluster_has_every_shard_in_three_zones_before_anything_moves()
     {
