@@ -92,7 +92,7 @@ public sealed class ScriptTests(ScriptTests.OneNode node) : IClassFixture<Script
         Assert.Equal(":2", client.Call($"shardstore.once 7 0 2 {Increment} once"));
         const string large = "shardstore.once 7 0 3 eval \"return ('x'):rep(5000)\" 1 once";
         Assert.Equal(5002, client.Call(large).Length);
-        Assert.StartsWith("-SHARDSTORE.APPLIED", client.Call(large));
+        Assert.Equal(5002, client.Call("shardstore.once 7 0 3 evalsha unknown 1 once").Length);
     }
 
     [Fact]

@@ -51,8 +51,8 @@ public sealed class LiveSettingTests
             .Select(pair => pair.Key);
         Assert.Equal(
             [
-                "acllog-max-len", "latency-monitor-threshold", "maxmemory", "notify-keyspace-events",
-                "slowlog-log-slower-than", "slowlog-max-len", "timeout",
+                "acllog-max-len", "busy-reply-threshold", "latency-monitor-threshold", "lua-time-limit", "maxmemory",
+                "notify-keyspace-events", "slowlog-log-slower-than", "slowlog-max-len", "timeout",
             ], changeable);
     }
 
