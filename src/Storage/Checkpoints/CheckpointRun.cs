@@ -50,10 +50,7 @@ internal sealed class CheckpointRun
     private async Task<CheckpointManifest> Complete(CheckpointManifest draft)
     {
         byte[] metadata = await Log.CompleteCheckpoint(draft.Token).ConfigureAwait(false);
-        // This can block for seconds, and the thread pool of a small node has no thread to spare.
-        return await Task.Factory.StartNew(
-            () => MakeDurable(draft, metadata), CancellationToken.None, TaskCreationOptions.LongRunning,
-            TaskScheduler.Default).ConfigureAwait(false);
+        return await SyncThreads.RunAsync(() => MakeDurable(draft, metadata)).ConfigureAwait(false);
     }
 
     private CheckpointManifest MakeDurable(CheckpointManifest draft, byte[] metadata)
