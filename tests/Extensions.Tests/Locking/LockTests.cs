@@ -101,8 +101,10 @@ public sealed class LockTests(SharedCluster cluster)
         for (var i = 0; i < 50; i++)
         {
             using var cancel = new CancellationTokenSource();
-            var locking = _client.LockAsync("lock:cancelled", cancellationToken: cancel.Token);
-            await cancel.CancelAsync();
+            // A new client connects during its first call, so the cancellation always precedes the reply.
+            await using var client = ShardStoreClient.Create(
+                new ClientOptions { Endpoints = cluster.Nodes.Endpoints, OnConnection = _ => cancel.Cancel() });
+            var locking = client.LockAsync("lock:cancelled", cancellationToken: cancel.Token);
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => locking);
             var next = await _client.TryLockAsync("lock:cancelled", new() { Wait = TimeSpan.FromSeconds(1) });
             Assert.NotNull(next);
