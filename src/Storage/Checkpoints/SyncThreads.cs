@@ -6,7 +6,9 @@ namespace ShardStore.Storage.Checkpoints;
 /// thread to spare. Each store runs one checkpoint at a time, which bounds the queue.</summary>
 internal sealed class SyncThreads : TaskScheduler
 {
-    private const int Threads = 4;
+    /// <summary>A node runs this many checkpoints at a time.</summary>
+    private const int Threads = 2;
+
     private static readonly BlockingCollection<Task> s_queue = [];
     private static readonly TaskFactory s_factory = new(new SyncThreads());
 
