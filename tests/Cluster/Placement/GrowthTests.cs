@@ -62,7 +62,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
         // Longer than a node may be silent.
         await Waiting.LastAsync(TimeSpan.FromSeconds(15));
 
-        Assert.All(await api.NodesAsync(), node => Assert.Equal("up", node.State));
+        Assert.All(await api.NodesAsync(), node => Assert.Equal("active", node.State));
     }
 
     [Fact]
