@@ -77,11 +77,10 @@ internal struct RangeQuery(RangeKind? kind, bool? isReversed)
 
         public bool IsExclusive => _text is [(byte)'(', ..];
 
-        /// <summary>A lexicographic range is defined only if all scores are equal.</summary>
         public long CountBelow(ScoredMembers members, bool orEqual) =>
             _score is { } score ? members.CountBelow(score, orEqual)
             : _text[0] == '-' || members.Count == 0 ? 0
             : _text[0] == '+' ? members.Count
-            : members.CountBelow(members.ScoreAt(0), _text[1..], orEqual);
+            : members.CountBelow(_text[1..], orEqual);
     }
 }

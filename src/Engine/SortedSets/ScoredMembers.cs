@@ -31,8 +31,21 @@ internal readonly struct ScoredMembers(Collection collection)
         return rank;
     }
 
-    public long CountBelow(double score, ReadOnlySpan<byte> member, bool orEqual) =>
-        ByScore.Find(ScoreKey(Score.OrderOf(score), member), out var rank) && orEqual ? rank + 1 : rank;
+    /// <summary>Lexicographic ranges are meant for equal scores. As in Redis, they also work if different scores put
+    /// the members in lexicographic order. The set must not be empty.</summary>
+    public long CountBelow(ReadOnlySpan<byte> member, bool orEqual)
+    {
+        if (ScoreAt(0) is var score && score == ScoreAt(Count - 1))
+            return CountBelow(score, member, orEqual);
+        var (low, high) = (0L, Count);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            var order = MemberAt(middle).SequenceCompareTo(member);
+            (low, high) = order < 0 || (order == 0 && orEqual) ? (middle + 1, high) : (low, middle);
+        }
+        return low;
+    }
 
     /// <summary>Sets a member's score. <paramref name="old"/> is its current one, or null if it is new.</summary>
     public void Set(ReadOnlySpan<byte> member, double score, double? old = null)
@@ -56,6 +69,9 @@ internal readonly struct ScoredMembers(Collection collection)
             collection.Elements.Remove(collection.KeyOf(MemberAt(range[i])));
         ByScore.RemoveRange(range.Start, range.Count);
     }
+
+    private long CountBelow(double score, ReadOnlySpan<byte> member, bool orEqual) =>
+        ByScore.Find(ScoreKey(Score.OrderOf(score), member), out var rank) && orEqual ? rank + 1 : rank;
 
     private ReadOnlySpan<byte> ScoreKey(ulong order, scoped ReadOnlySpan<byte> member)
     {
