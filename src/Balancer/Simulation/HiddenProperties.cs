@@ -16,7 +16,7 @@ public enum HiddenKind
     Improves = 7,
 }
 
-/// <summary>The properties of a simulated cluster that neither the planner nor the agent is told.</summary>
+/// <summary>The properties of a simulated cluster that are hidden from the planner and the agent.</summary>
 /// <param name="Knee">The CPU utilization at which one second in ten misses the latency target.</param>
 /// <param name="Burstiness">The relative deviation of a second's load from the mean of its tick.</param>
 /// <param name="TransferSeconds">How long a leader transfer degrades both of its nodes.</param>

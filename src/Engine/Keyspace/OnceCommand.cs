@@ -8,7 +8,7 @@ namespace ShardStore.Engine;
 /// <summary>Writes that may be sent again. A client numbers its writes per lane, one outstanding write a lane; the
 /// shard keeps, per client and lane, the last number and its reply, replicated and moved with the shard. The same
 /// number again gets the kept reply; a smaller one is refused. A reply above <see cref="KeptReplyBytesMax"/> is not
-/// kept for the commands of releases before 1.2.0: the duplicate is told that the write was applied. A session is
+/// kept for the commands of releases before 1.2.0: a retry then receives SHARDSTORE.APPLIED. A session is
 /// forgotten an hour after its last use.</summary>
 public static class OnceCommand
 {

@@ -47,7 +47,7 @@ public sealed class BalancerService(
     }
 
     /// <summary>Each second on every node, since every one hears the load of all: learns what demand costs, so that the
-    /// next controller need not begin anew. Returns what it measured.</summary>
+    /// next controller need not start again. Returns what it measured.</summary>
     public ClusterSnapshot Observe(MetaView view, long nowMonotonicMs)
     {
         loads.Origins = view.Reshards.Origins;
