@@ -30,7 +30,7 @@ public sealed class SnapshotSender(ReplicaHost host, ReplicaGroup group, Snapsho
     public SnapshotKey Key => key;
 
     /// <summary>An older checkpoint is of no use to the receiver.</summary>
-    public LogIndex AtLeast { get; init; }
+    public LogIndex AtLeast { get; set; }
 
     /// <summary>The receiver asked for it in the place of a damaged store; the core knows nothing of it.</summary>
     public bool IsRepair { get; init; }

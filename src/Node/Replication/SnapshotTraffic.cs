@@ -88,7 +88,10 @@ public sealed class SnapshotTraffic(ReplicaHost host)
             return $"this node's replica of group {group.Id} is also corrupt";
         if (!group.Raft.TryGetProgress(replica, out _))
             return $"replica {replica} is not a member of group {group.Id}";
-        if (SenderTo(group, replica) is null)
+        // The replica may have asked for entries that were never committed, and that no checkpoint will reach soon.
+        if (SenderTo(group, replica) is { } sender)
+            sender.AtLeast = sender.IsRepair ? atLeast : sender.AtLeast;
+        else
             Start(group, replica, atLeast, isRepair: true);
         return null;
     }
