@@ -19,17 +19,22 @@ internal sealed class ShardProposals(
 
     private readonly List<ClientRequest> _waiting = [];
     private ShardScripts? _scripts;
+    private bool _isInOrder = true;
 
     public bool AnyWaits => _waiting.Count > 0 || _scripts is { AnyWaits: true };
 
     public bool CanContinue => _scripts is { CanContinue: true };
 
-    public void Add(ClientRequest request) => _waiting.Add(request);
-
-    /// <summary>Moves them here, ahead of what waits.</summary>
-    public void AddFirst(List<ClientRequest> requests)
+    public void Add(ClientRequest request)
     {
-        _waiting.InsertRange(0, requests);
+        _isInOrder &= _waiting.Count == 0 || _waiting[^1].Sequence < request.Sequence;
+        _waiting.Add(request);
+    }
+
+    public void TakeFrom(List<ClientRequest> requests)
+    {
+        foreach (var request in requests)
+            Add(request);
         requests.Clear();
     }
 
@@ -52,6 +57,10 @@ internal sealed class ShardProposals(
 
     private void ProposeWaiting()
     {
+        // Requests get here after different waits, and those of one connection must not overtake each other.
+        if (!_isInOrder)
+            _waiting.Sort(static (one, other) => one.Sequence.CompareTo(other.Sequence));
+        _isInOrder = true;
         ClientBatch? batch = null;
         var bytes = 0;
         foreach (var request in _waiting)

@@ -88,8 +88,8 @@ public sealed class ShardRequests
         SortAgain(_slow.Writes);
         _reads.ServeUnderLease();
         if (!_reads.AnyWaits)
-            _proposals.AddFirst(_following);
-        _proposals.AddFirst(_reads.Timed);
+            _proposals.TakeFrom(_following);
+        _proposals.TakeFrom(_reads.Timed);
         _proposals.Propose();
         _followerReads.Ask();
         _expiry.Continue();
