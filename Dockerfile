@@ -36,7 +36,7 @@ ENV SHARDSTORE_DIR=/data \
     SHARDSTORE_PEER_LISTEN=0.0.0.0:7101 \
     SHARDSTORE_ADMIN_LISTEN=0.0.0.0:8001 \
     SHARDSTORE_ALLOW_REMOTE=true
-EXPOSE 7001 7101 8001
+EXPOSE 7001 7101 8001 6380
 # The image has neither curl nor wget, so the check uses `ctl health`. It covers only this node. Use `ctl status` or
 # /readyz to find out whether other nodes are down.
 HEALTHCHECK --interval=10s --timeout=10s --start-period=60s --start-interval=1s --retries=3 \

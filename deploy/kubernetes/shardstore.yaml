@@ -8,7 +8,8 @@
 #   kubectl exec shardstore-0 -- dotnet shardstore.dll ctl status
 # With cert-manager, a Certificate for the same names with secretName shardstore-tls replaces the first two commands.
 # Nodes reload a renewed certificate without a restart.
-# Clients connect to shardstore-clients:6379 with TLS and follow redirects to the pods by name.
+# Any Redis client can connect to shardstore-clients:6380 with TLS. Cluster clients use port 6379 instead, and follow
+# redirects to the pods by name.
 # The optional secret shardstore-metrics gives a new cluster the read-only user that podmonitor.yaml logs in as.
 # To add nodes, raise replicas. To remove the last one, run `ctl drain shardstore-3 --watch` and
 # `ctl remove shardstore-3`, lower replicas, and delete the claim data-shardstore-3.
@@ -45,6 +46,9 @@ spec:
     - name: redis
       port: 6379
       targetPort: redis
+    - name: standalone
+      port: 6380
+      targetPort: standalone
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -157,6 +161,8 @@ spec:
             # This equals the client address, so there is no plaintext port.
             - name: SHARDSTORE_TLS_LISTEN
               value: 0.0.0.0:7001
+            - name: SHARDSTORE_STANDALONE_TLS_LISTEN
+              value: 0.0.0.0:6380
             - name: SHARDSTORE_TLS_AUTH_CLIENTS
               value: "no"
             - name: SHARDSTORE_TLS_PEERS
@@ -170,6 +176,8 @@ spec:
               containerPort: 7101
             - name: admin
               containerPort: 8001
+            - name: standalone
+              containerPort: 6380
           startupProbe:
             httpGet:
               path: /startedz

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net.NetworkInformation;
 using ShardStore.Cli.Dev;
 using ShardStore.Cli.Settings;
 using ShardStore.Node;
@@ -13,6 +14,7 @@ internal static class DevVerb
     public const int PeerPortOffset = 100;
 
     private const int ReplicasUsual = 3;
+    private const int RedisPort = 6379;
 
     private static readonly Setting<int> Nodes = Whole("nodes", "nodes", 3, (1, 32), "Number of nodes.");
 
@@ -29,6 +31,11 @@ internal static class DevVerb
 
     private static readonly Setting<int> AdminPort = Whole("admin-port", "port", 8001, (1, 65_500),
         "Admin port of the first node. The other nodes use the following ports.");
+
+    private static readonly Setting<int> StandalonePort = Whole("standalone-port", "port", 0, (0, 65_500),
+        "Standalone port of the first node, or 0 for none. The other nodes use the following ports.")
+        with
+    { Default = null, DefaultWords = "6379 on the first node, if it is free and the other ports are the defaults" };
 
     private static readonly Setting<bool> Processes = Flag("processes",
         "Run each node in its own process.");
@@ -52,7 +59,7 @@ internal static class DevVerb
         var options = new SettingOptions(verb,
         [
             Nodes, NodeSettings.Shards, Replicas, NodeSettings.ControlPlane, Dir, Port, AdminPort, Processes,
-            NodeSettings.Balancer,
+            StandalonePort, NodeSettings.Balancer,
             ForecastStep, NodeSettings.ForecastSeasonSteps, NodeSettings.CapacityCores, NodeSettings.Loops,
             NodeSettings.MemoryMb, NodeSettings.ElectionMs, NodeSettings.HeartbeatMs, NodeSettings.CheckpointMb,
             PasswordFile, Tls, .. ServerSettings.All,
@@ -77,6 +84,7 @@ internal static class DevVerb
             Dir = values.TryGet(Dir, out var dir) ? System.IO.Path.GetFullPath(dir) : null,
             Port = values.Get(Port),
             AdminPort = values.Get(AdminPort),
+            StandalonePorts = StandalonePortsOf(values, nodes),
             Processes = values.Get(Processes),
             Balancer = values.Get(NodeSettings.Balancer),
             ForecastStepSeconds = values.Get(ForecastStep),
@@ -100,6 +108,15 @@ internal static class DevVerb
                 Replicas, $"must be at most --nodes {nodes}, because a node holds only one replica of a shard"));
         CheckPortsApart(values, AdminPort, (nodes, options.Port, options.AdminPort));
         return options;
+    }
+
+    private static int[] StandalonePortsOf(SettingValues values, int nodes)
+    {
+        if (values.TryGet(StandalonePort, out var first))
+            return first == 0 ? [] : [.. Enumerable.Range(first, nodes)];
+        var isDefault = values.Get(Port) == Port.Default?.Value && values.Get(AdminPort) == AdminPort.Default?.Value;
+        return isDefault && IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners()
+            .All(listener => listener.Port != RedisPort) ? [RedisPort] : [];
     }
 
     private static string? PasswordFileOf(SettingValues values)

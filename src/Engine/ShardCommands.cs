@@ -11,6 +11,9 @@ public static class ShardCommands
     /// <summary>The longest key that a store accepts.</summary>
     public const int KeyBytesMax = 65_535;
 
+    /// <summary>The longest element of a collection.</summary>
+    public const int ElementBytesMax = Collection.ElementBytesMax;
+
     public static CommandTable Table { get; } = new(
         extended: null, ("string", StringCommands.All), ("string", RangeCommands.All), ("string", CounterCommands.All),
         ("string", VersionCommands.All), ("bitmap", BitCommands.All), ("generic", DumpCommands.All),
@@ -24,7 +27,7 @@ public static class ShardCommands
         ("list", BlockingPops.OfLists), ("sorted-set", BlockingPops.OfSortedSets), ("stream", StreamCommands.All),
         ("stream", StreamReadCommands.All), ("stream", PendingCommands.All), ("stream", ClaimCommands.All),
         ("stream", [GroupCommands.Row, StreamReports.Row]), ("hyperloglog", HyperLogLogCommands.All),
-        ("geo", GeoCommands.All), ("geo", GeoSearchCommands.All));
+        ("geo", GeoCommands.All), ("geo", GeoSearchCommands.All), ("generic", [EvictCommand.Row]));
 
     public static string KeyTooLong(int bytes) =>
         $"ERR key is too long: {bytes} bytes; at most {KeyBytesMax} are allowed";
@@ -51,6 +54,22 @@ public static class ShardCommands
                 return false;
         }
         return spec.Scope != CommandScope.Node || range is { FirstSlot: 0, LastSlot: HashSlot.Count - 1 };
+    }
+
+    /// <summary>Visits the keys of a validated command, or those of all commands of a transaction.</summary>
+    public static void VisitKeys<TState>(
+        CommandSpec spec, ArgumentList arguments, TState state, Action<TState, CommandSpec, ReadOnlySpan<byte>> visit)
+    {
+        if (spec.Name == ExecCommand.Name)
+        {
+            foreach (var command in new ExecCommand.Queued(arguments))
+                VisitKeys(Table.Resolve(command)!, command, state, visit);
+        }
+        else if (Table.Unwrap(spec, ref arguments) is { } inner)
+        {
+            foreach (var (index, _) in inner.KeysOf(arguments))
+                visit(state, inner, arguments[index]);
+        }
     }
 
     private static bool MayGrow(ArgumentList arguments) => MayGrow(Table.Resolve(arguments), arguments);

@@ -29,6 +29,13 @@ public sealed record NodeOptions
     /// <summary>RESP clients.</summary>
     public required IPEndPoint Listen { get; init; }
 
+    /// <summary>RESP clients that expect a single server; null if there is no such port.</summary>
+    public IPEndPoint? StandaloneListen { get; init; }
+
+    /// <summary>The addresses on which clients connect without TLS.</summary>
+    internal IEnumerable<IPEndPoint> PlaintextListen =>
+        new[] { Listen, StandaloneListen }.Except([Tls.Listen, Tls.StandaloneListen]).OfType<IPEndPoint>();
+
     /// <summary>Other nodes.</summary>
     public required IPEndPoint PeerListen { get; init; }
 

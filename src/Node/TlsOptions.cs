@@ -9,7 +9,10 @@ public sealed record TlsOptions
     /// </summary>
     public IPEndPoint? Listen { get; init; }
 
-    /// <summary>Port that such clients are told to dial.</summary>
+    /// <summary>The same for the standalone port. It requires <see cref="Listen"/>.</summary>
+    public IPEndPoint? StandaloneListen { get; init; }
+
+    /// <summary>The port in redirects for TLS clients.</summary>
     public int AnnouncePort { get; init; }
 
     /// <summary>Certificate of this node, with those between it and its authority: PEM, or PFX with the key.</summary>

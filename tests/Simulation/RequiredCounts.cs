@@ -35,6 +35,7 @@ public static class RequiredCounts
         "redirects", "unknown outcomes", "writes sent again", "repeats answered from the session",
         "repeats met at another node", "repeats met at a replica that moved in",
         "keys expired", "expiries watched on two clocks", "keys prefetched", "groups fell asleep among faults",
+        "forwarded requests", "forwarded writes repeated",
         "pops from h1", "pops from l1", "pops from s1", "pops from x1", "pops from z1",
     ];
 }

@@ -29,6 +29,7 @@ public sealed class Simulator
     private readonly MembershipPlan _membership;
     private readonly KeyProbe _probe;
     private readonly PlayBook _plays;
+    private readonly PipelineClient _pipeline;
     private readonly List<SimulatedClient> _clients;
 
     private Simulator(SimulatedWorld world, RunPlan plan)
@@ -43,6 +44,7 @@ public sealed class Simulator
         _draw = new OperationDraw(world, registers: 6, counters: 3);
         _clients = [.. Enumerable.Range(1, Clients).Select(number =>
             new SimulatedClient(_cluster, _history, _draw, number) { UsesCollections = number <= CollectionClients })];
+        _pipeline = new PipelineClient(_cluster);
         _moves = new MovePlan(_cluster);
         _reshards = new ReshardPlan(_cluster);
         _probe = new KeyProbe(_cluster, _draw, NewProbe(Clients + 2), NewProbe(Clients + 3));
@@ -158,6 +160,7 @@ public sealed class Simulator
         _world.Note($"{_cluster.Shape}");
         foreach (var client in _clients.Where(client => !client.Stopping))
             client.Start();
+        _pipeline.Start();
         _world.Events.RunUntil(_safetyMicros);
         _world.Note("all faults end");
         if (_withFaults)
@@ -165,7 +168,7 @@ public sealed class Simulator
         _moves.Stop();
         _reshards.Stop();
         _membership.Stop();
-        _probe.IsOver = true;
+        _probe.IsOver = _pipeline.Stopping = true;
         foreach (var client in _clients)
             client.Stopping = true;
         ComeToRest();
@@ -187,7 +190,7 @@ public sealed class Simulator
         while (_world.NowMicros < deadline)
         {
             _world.Events.RunUntil(_world.NowMicros + LookMicros);
-            missing = _clients.All(client => client.IsIdle)
+            missing = _pipeline.IsIdle && _clients.All(client => client.IsIdle)
                 ? _membership.Missing ?? convergence.Missing()
                 : "clients wait for answers";
             if (missing is null)

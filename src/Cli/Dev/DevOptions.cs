@@ -21,6 +21,9 @@ public sealed record DevOptions
     public required int Port { get; init; }
     public required int AdminPort { get; init; }
 
+    /// <summary>In the order of the nodes. Later nodes may have none.</summary>
+    public IReadOnlyList<int> StandalonePorts { get; init; } = [];
+
     /// <summary>One process a node instead of all in this one: what is measured and killed is then real.</summary>
     public required bool Processes { get; init; }
 

@@ -62,6 +62,9 @@ public sealed class DevProcesses(IReadOnlyList<NodeOptions> nodes)
         .. node.Access.PasswordFile is { } password ? ["--password-file", password] : Array.Empty<string>(),
         .. node.LogLevel is { } level ? ["--log-level", LogLevelSwitch.NameOf(level)] : Array.Empty<string>(),
         .. node.Parameters.SelectMany(pair => new[] { "--" + pair.Key, pair.Value }),
+        .. node.StandaloneListen is { } standalone
+            ? [node.Tls.IsUsed ? "--standalone-tls-listen" : "--standalone-listen", $"{standalone}"]
+            : Array.Empty<string>(),
         .. node.Tls.IsUsed ? SecurityOf(node.Tls) : [],
     ];
 

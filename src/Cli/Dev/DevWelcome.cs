@@ -18,7 +18,10 @@ internal sealed class DevWelcome(IReadOnlyList<NodeOptions> nodes)
             ? ""
             : $", {cluster.ShardCount} shards, {cluster.ReplicasPerShard} replicas each"));
         foreach (var node in nodes)
-            output.WriteLine($"  {node.Id}  clients {node.Listen}   admin {Address(node)}");
+        {
+            output.WriteLine($"  {node.Id}  clients {node.Listen}   admin {Address(node)}"
+                + (node.StandaloneListen is { } standalone ? $"   standalone {standalone}" : ""));
+        }
         output.WriteLine("Try:");
         output.WriteLine($"  {Redis()} set hello world");
         output.WriteLine($"  {Address(_first)}/ (open the dashboard in a browser)");

@@ -106,7 +106,10 @@ internal sealed class LocalCluster : IAsyncDisposable
         if (!options.Tls)
             return nodes;
         var certificates = DevCertificates.Make(directory, nodes.Select(node => node.Id));
-        return nodes.ConvertAll(node => node with { Tls = certificates.OptionsOf(node.Id, node.Listen) });
+        return nodes.ConvertAll(node => node with
+        {
+            Tls = certificates.OptionsOf(node.Id, node.Listen) with { StandaloneListen = node.StandaloneListen },
+        });
     }
 
     private static async Task<NodeRuntime> PrepareAsync(NodeOptions node, NodeEnvironment environment)
@@ -130,6 +133,8 @@ internal sealed class LocalCluster : IAsyncDisposable
             Id = $"n{number}",
             Dir = Path.Combine(directory, $"n{number}"),
             Listen = new IPEndPoint(IPAddress.Loopback, options.Port + number - 1),
+            StandaloneListen = number > options.StandalonePorts.Count ? null
+                : new IPEndPoint(IPAddress.Loopback, options.StandalonePorts[number - 1]),
             PeerListen = new IPEndPoint(IPAddress.Loopback, options.Port + DevVerb.PeerPortOffset + number - 1),
             AdminListen = new IPEndPoint(IPAddress.Loopback, options.AdminPort + number - 1),
             Announce = new HostPort("127.0.0.1", options.Port + number - 1),

@@ -41,6 +41,7 @@ public static class NodeOptionsReader
             Id = values.Get(NodeSettings.Id),
             Dir = Path.GetFullPath(values.Get(NodeSettings.Dir)),
             Listen = listen,
+            StandaloneListen = StandaloneAddress(values, tls),
             PeerListen = peerListen,
             AdminListen = adminListen,
             AdminNames = values.Get(NodeSettings.AdminNames),
@@ -150,6 +151,11 @@ public static class NodeOptionsReader
             : throw new UsageException(values.Refusal(setting, $"other machines could connect without {guard.Name}; "
                 + $"{guard.Remedy}, use a loopback address such as 127.0.0.1, or --allow-remote in a trusted network"));
     }
+
+    private static IPEndPoint? StandaloneAddress(SettingValues values, TlsOptions tls) =>
+        !values.TryGet(NodeSettings.StandaloneListen, out var address) ? null : ListenAddress(
+            values, NodeSettings.StandaloneListen, isGuarded: address.Equals(tls.StandaloneListen),
+            ("TLS", "give clients --standalone-tls-listen"));
 
     private static void CheckApart(SettingValues values, IPEndPoint listen, IPEndPoint peer, IPEndPoint admin)
     {

@@ -19,6 +19,11 @@ public static class NodeSettings
     public static readonly Setting<IPEndPoint> Listen = Endpoint("listen", "127.0.0.1:7001",
         "Address on which the node accepts Redis clients.");
 
+    public static readonly Setting<IPEndPoint> StandaloneListen = Endpoint("standalone-listen", "127.0.0.1:6379",
+        "Address for Redis clients without cluster support, on which the cluster looks like a single server.")
+        with
+    { Default = null, DefaultWords = "none" };
+
     public static readonly Setting<IPEndPoint> PeerListen = Endpoint("peer-listen", "127.0.0.1:7101",
         "Address on which the node accepts connections from other nodes.");
 
@@ -162,7 +167,8 @@ public static class NodeSettings
 
     public static IReadOnlyList<Setting> All { get; } =
     [
-        Id, Dir, Listen, PeerListen, AdminListen, AdminNames, AnnounceHost, AnnouncePort, AnnounceAdminPort,
+        Id, Dir, Listen, StandaloneListen, PeerListen, AdminListen, AdminNames,
+        AnnounceHost, AnnouncePort, AnnounceAdminPort,
         PeerAnnounceHost, Join, FoundingNodes, Enter, Shards, Replicas, ControlPlane, Zone, CapacityCores,
         CapacityDiskMb, CapacityNetworkMb, Loops,
         MemoryMb, ClientMb, ClientsMb, ForecastStepSeconds, ForecastSeasonSteps, Balancer, Model, ElectionMs,

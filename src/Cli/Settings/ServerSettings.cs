@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Server;
 
 namespace ShardStore.Cli.Settings;
@@ -20,7 +21,11 @@ internal static class ServerSettings
     private static readonly Setting<string>[] s_parameters =
     [
         Parameter("maxmemory", "bytes", "a number of bytes, such as 500mb or 2gb",
-            "Size of the keys and values on a node above which it refuses writes; 0 means no limit."),
+            "Size of the keys and values on a node above which it evicts or refuses writes; 0 means no limit."),
+        Parameter("maxmemory-policy", "policy", "one of " + EvictionPolicy.Names,
+            "Which keys are evicted at maxmemory. Use the same policy on all nodes."),
+        Parameter("split-transactions", "yes or no", "yes or no",
+            "Whether the standalone port runs a transaction that spans shards as separate commands."),
         Parameter("notify-keyspace-events", "letters", "event class letters as in Redis, such as Ex or KEA",
             "Keyspace notifications to publish."),
         Parameter("timeout", "s", "a whole number from 0 to 2147483647",

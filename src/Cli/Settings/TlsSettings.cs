@@ -14,6 +14,11 @@ public static class TlsSettings
         with
     { Default = null, DefaultWords = "none" };
 
+    private static readonly Setting<IPEndPoint> StandaloneListen = Endpoint("standalone-tls-listen", "127.0.0.1:6380",
+        "Address of the standalone port for TLS clients. It requires tls-listen, and uses the same certificates.")
+        with
+    { Default = null, DefaultWords = "none" };
+
     private static readonly Setting<int> AnnouncePort = Whole("tls-announce-port", "port", 0, (1, 65535),
         "Port advertised to TLS clients in redirects.")
         with
@@ -52,7 +57,7 @@ public static class TlsSettings
 
     public static IReadOnlyList<Setting> All { get; } =
     [
-        Listen, AnnouncePort, CertFile, KeyFile, KeyPasswordFile, CaFile, AuthClients, Peers, Admin,
+        Listen, StandaloneListen, AnnouncePort, CertFile, KeyFile, KeyPasswordFile, CaFile, AuthClients, Peers, Admin,
     ];
 
     internal static TlsOptions Read(SettingValues values)
@@ -61,6 +66,7 @@ public static class TlsSettings
         var options = new TlsOptions
         {
             Listen = listen,
+            StandaloneListen = values.TryGet(StandaloneListen, out var standalone) ? standalone : null,
             AnnouncePort = values.TryGet(AnnouncePort, out var port) ? port : listen?.Port ?? 0,
             CertFile = FileOf(values, CertFile),
             KeyFile = FileOf(values, KeyFile),
@@ -92,6 +98,8 @@ public static class TlsSettings
 
     private static void Check(SettingValues values, TlsOptions options)
     {
+        if (options is { StandaloneListen: not null, Listen: null })
+            throw new UsageException(values.Refusal(StandaloneListen, "needs --tls-listen"));
         if (!options.IsUsed)
             return;
         if (options.CertFile is null)
@@ -102,14 +110,20 @@ public static class TlsSettings
             throw new UsageException(values.Refusal(
                 asksClients ? AuthClients : UseOf(options), "needs --tls-ca-file to verify certificates"));
         }
-        if (options.Listen is not { } listen)
+        CheckAddress(values, options, Listen);
+        CheckAddress(values, options, StandaloneListen);
+    }
+
+    private static void CheckAddress(SettingValues values, TlsOptions options, Setting<IPEndPoint> setting)
+    {
+        if (!values.TryGet(setting, out var listen))
             return;
         if (listen.Equals(values.Get(NodeSettings.PeerListen)) || listen.Equals(values.Get(NodeSettings.AdminListen)))
-            throw new UsageException(values.Refusal(Listen, "must differ from --peer-listen and --admin-listen"));
+            throw new UsageException(values.Refusal(setting, "must differ from --peer-listen and --admin-listen"));
         if (!IPAddress.IsLoopback(listen.Address) && options.AuthClients != TlsDemand.Yes
             && !AccessSettings.IsClosed(values) && !values.Get(NodeSettings.AllowRemote))
         {
-            throw new UsageException(values.Refusal(Listen, "other machines could connect with neither a certificate "
+            throw new UsageException(values.Refusal(setting, "other machines could connect with neither a certificate "
                 + "nor a password; use --tls-auth-clients yes, --password-file, a loopback address, or --allow-remote "
                 + "in a trusted network"));
         }

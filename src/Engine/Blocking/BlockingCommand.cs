@@ -43,6 +43,6 @@ public interface IKeyWatcher
 
     void OnDeleted(ReadOnlySpan<byte> key);
 
-    /// <summary>All keys of a shard were deleted.</summary>
+    /// <summary>All keys of a shard were deleted, or replaced by those of a checkpoint.</summary>
     void OnCleared();
 }

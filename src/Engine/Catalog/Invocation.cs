@@ -19,6 +19,9 @@ public class Invocation
     /// <summary>The cluster's <see cref="CommandLevel"/> when the call arrived.</summary>
     public int Level { get; set; }
 
+    /// <summary>Only forwarded writes have one. Their reply stays empty if it is not their turn.</summary>
+    public WriteTicket Ticket { get; set; }
+
     /// <summary>The numbers of keys that a read found and did not find.</summary>
     public int KeysFound { get; set; }
 

@@ -1,10 +1,11 @@
+using System.Buffers;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 
 namespace ShardStore.Engine;
 
 /// <summary>Unsigned LEB128: seven bits per byte, the lowest first.</summary>
-internal static class Varint
+public static class Varint
 {
     public const int BytesMax = 10;
 
@@ -24,6 +25,13 @@ internal static class Varint
             if (next < 0x80)
                 return value;
         }
+    }
+
+    public static void Write(IBufferWriter<byte> into, long value)
+    {
+        var length = 0;
+        Write(into.GetSpan(BytesMax), ref length, value);
+        into.Advance(length);
     }
 
     public static void Write(Span<byte> bytes, scoped ref int at, long value)

@@ -61,15 +61,10 @@ public static class ExecCommand
     /// <summary>Whether any command of the transaction matches.</summary>
     internal static bool Any(ArgumentList arguments, Predicate<ArgumentList> matches)
     {
-        var at = 1;
-        var watched = (int)TakeNumber(arguments, ref at);
-        at += 2 * watched;
-        for (var left = TakeNumber(arguments, ref at); left > 0; left--)
+        foreach (var command in new Queued(arguments))
         {
-            var count = (int)TakeNumber(arguments, ref at);
-            if (count > 0 && matches(arguments.Slice(at, count)))
+            if (matches(command))
                 return true;
-            at += Math.Max(count, 1);
         }
         return false;
     }
@@ -102,5 +97,29 @@ public static class ExecCommand
         if (!Token.TryInteger(arguments[at++], out var number))
             throw new InvalidDataException($"Argument {at - 1} of a transaction is not a number.");
         return number;
+    }
+
+    /// <summary>Enumerates the commands of a transaction that run on the shard.</summary>
+    internal ref struct Queued(ArgumentList arguments)
+    {
+        private readonly ArgumentList _arguments = arguments;
+        private int _at = 3 + (2 * (int)Token.Integer(arguments[1]));
+
+        public ArgumentList Current { get; private set; }
+
+        public readonly Queued GetEnumerator() => this;
+
+        public bool MoveNext()
+        {
+            while (_at < _arguments.Count)
+            {
+                var count = (int)TakeNumber(_arguments, ref _at);
+                Current = _arguments.Slice(_at, count);
+                _at += Math.Max(count, 1);
+                if (count > 0)
+                    return true;
+            }
+            return false;
+        }
     }
 }

@@ -1,7 +1,6 @@
 namespace ShardStore.Engine;
 
-/// <summary>What notify-keyspace-events can ask for, by Redis' letters. Those of types that do not exist here are
-/// taken, and nothing of them ever happens.</summary>
+/// <summary>The event classes of notify-keyspace-events, with Redis's letters.</summary>
 [Flags]
 public enum KeyEventKinds
 {
@@ -19,7 +18,7 @@ public enum KeyEventKinds
     Module = 1 << 7,
     /// <summary>x</summary>
     Expired = 1 << 8,
-    /// <summary>e: nothing is evicted here.</summary>
+    /// <summary>e</summary>
     Evicted = 1 << 9,
     /// <summary>A</summary>
     All = (1 << 10) - 1,

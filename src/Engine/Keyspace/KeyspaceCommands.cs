@@ -197,7 +197,7 @@ internal static class KeyspaceCommands
     private static void Untracked(ReadContext context, ArgumentList arguments)
     {
         if (context.Keys.TryRead(arguments[2]))
-            context.Reply.WriteError("ERR access time and frequency are not tracked, because keys are never evicted");
+            context.Reply.WriteError("ERR the access time and frequency of a key are not available");
         else
             context.Reply.WriteNull();
     }

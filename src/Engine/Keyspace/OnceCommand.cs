@@ -26,7 +26,7 @@ public static class OnceCommand
     /// element.</summary>
     internal const int KeptElementsBytesMax = Collection.ElementBytesMax + (1 << 20);
 
-    private const long SessionMs = 3_600_000;
+    internal const long SessionMs = 3_600_000;
 
     // Value of a session record: format version, whether the reply was kept, request number, reply.
     private const byte FormatVersion = 1;

@@ -20,7 +20,17 @@ public class ReadContext(KeyReader keys, int seed = 0)
     internal Exception? Failure { get; set; }
 
     /// <summary>It differs between replicas, so only reads may use it.</summary>
-    internal Random Random => field ??= new Random(seed);
+    internal Random Random
+    {
+        get
+        {
+            IsReplyLocal = true;
+            return field ??= new Random(seed);
+        }
+    }
+
+    /// <summary>Is set by a read whose reply may differ between replicas, and therefore must not be stored.</summary>
+    internal bool IsReplyLocal { get; set; }
 
     private CollectionPool Collections => _collections ??= new CollectionPool(Keys);
 

@@ -64,6 +64,7 @@ internal static class WholeShardCommands
 
     private static void Keys(ShardContext context, ArgumentList arguments)
     {
+        context.IsReplyLocal = true;
         var collector = new KeyCollector(context.Keys, arguments, new ScanOptions(PatternIndex: 1));
         ulong cursor = 0;
         do

@@ -94,8 +94,9 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
         if (!IsBuffering)
         {
             Mirror?.Put(KeySpace.User, key, value, expireAtMs, sequence);
+            var hadTag = store.Exchange(key, value, expireAtMs, sequence, tagged);
             Watcher?.OnWritten(key, KeyTypes.Of(sequence));
-            return store.Exchange(key, value, expireAtMs, sequence, tagged);
+            return hadTag;
         }
         var wasTagged = TryRead(KeySpace.User, key, tagged) && tagged.Type != KeyType.String;
         Put(KeySpace.User, key, value, expireAtMs, sequence);

@@ -50,7 +50,10 @@ public sealed class CopyImport(IKeyValueStore store, int parents) : IRecordMirro
         if (!_sessions.TryGetValue(name, out var known))
             _sessions[name] = known = new Session?[parents];
         known[_parent] = session;
-        if (known.OfType<Session>().MaxBy(each => OnceCommand.NumberOf(each.Value)) is { } newest)
+        if (known is [{ } one, { } other] && RoundLedger.IsRecord(one.Value)
+            && OnceCommand.NumberOf(one.Value) == OnceCommand.NumberOf(other.Value))
+            store.Put(KeySpace.Session, key, RoundLedger.Join(one.Value, other.Value), one.ExpireAtMs, one.Sequence);
+        else if (known.OfType<Session>().MaxBy(each => OnceCommand.NumberOf(each.Value)) is { } newest)
             store.Put(KeySpace.Session, key, newest.Value, newest.ExpireAtMs, newest.Sequence);
         else
             store.Delete(KeySpace.Session, key, sequence: 0);

@@ -24,8 +24,8 @@ public enum ShardEntryKind : byte
 }
 
 /// <summary>Encodes the entries of a shard's log: the format version, the kind, the leader's time and a count, followed
-/// by the expired keys or by the commands (flags, argument lengths and argument bytes). A marker is its kind alone.
-/// </summary>
+/// by the expired keys or by the commands (flags, an optional ticket, argument lengths and argument bytes). A marker is
+/// its kind alone.</summary>
 public static class EntryCodec
 {
     public const byte FormatVersion = 1;
@@ -34,6 +34,7 @@ public static class EntryCodec
     internal const int FlagResp3 = 1;
     internal const int FlagLevel1 = 2;
     internal const int LevelShift = 2;
+    internal const int FlagTicket = 0x80;
 
     public static ReadOnlyMemory<byte> Marker { get; } = new[] { (byte)ShardEntryKind.Marker };
 
@@ -67,7 +68,7 @@ public static class EntryCodec
         for (var i = 0; i < keys.Count; i++)
         {
             WriteByte((byte)keys[i].Space, into);
-            WriteNumber(keys[i].Key.Length, into);
+            Varint.Write(into, keys[i].Key.Length);
             into.Write(keys[i].Key);
         }
     }
@@ -79,38 +80,36 @@ public static class EntryCodec
         head[1] = (byte)kind;
         BinaryPrimitives.WriteInt64LittleEndian(head[2..], nowMs);
         into.Advance(10);
-        WriteNumber(count, into);
+        Varint.Write(into, count);
     }
 
     private static void WriteCommand(Invocation request, IBufferWriter<byte> into)
     {
         var arguments = request.Logged.List;
         var level = (request.Level << LevelShift) | (request.Level >= 1 ? FlagLevel1 : 0);
-        WriteByte((byte)((request.Reply.Protocol >= 3 ? FlagResp3 : 0) | level), into);
-        WriteNumber(arguments.Count, into);
+        var hasTicket = !request.Ticket.IsNone;
+        WriteByte((byte)((request.Reply.Protocol >= 3 ? FlagResp3 : 0) | level | (hasTicket ? FlagTicket : 0)), into);
+        if (hasTicket)
+            WriteTicket(request.Ticket, into);
+        Varint.Write(into, arguments.Count);
         for (var i = 0; i < arguments.Count; i++)
-            WriteNumber(arguments.LengthOf(i), into);
+            Varint.Write(into, arguments.LengthOf(i));
         into.Write(arguments.Bytes);
+    }
+
+    private static void WriteTicket(WriteTicket ticket, IBufferWriter<byte> into)
+    {
+        var bytes = into.GetSpan(16);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes, ticket.Lane);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[8..], ticket.Round);
+        into.Advance(16);
+        Varint.Write(into, ticket.Ordinal);
+        Varint.Write(into, ticket.After);
     }
 
     private static void WriteByte(byte value, IBufferWriter<byte> into)
     {
         into.GetSpan(1)[0] = value;
         into.Advance(1);
-    }
-
-    /// <summary>Seven bits a byte, lowest first; the top bit says that more follow.</summary>
-    private static void WriteNumber(int value, IBufferWriter<byte> into)
-    {
-        var span = into.GetSpan(5);
-        var rest = (uint)value;
-        var count = 0;
-        while (rest >= 0x80)
-        {
-            span[count++] = (byte)(rest | 0x80);
-            rest >>= 7;
-        }
-        span[count++] = (byte)rest;
-        into.Advance(count);
     }
 }

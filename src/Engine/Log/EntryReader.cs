@@ -34,10 +34,17 @@ public ref struct EntryReader
     /// <summary>The <see cref="CommandLevel"/> by which the last command is to be understood.</summary>
     public int Level { get; private set; }
 
+    /// <summary>The ticket of the last command.</summary>
+    public WriteTicket Ticket { get; private set; }
+
     /// <summary>The next command. <paramref name="ends"/> is scratch of the caller that grows as needed.</summary>
     public ArgumentList ReadCommand(ref int[] ends, out int protocol)
     {
-        var flags = ReadByte();
+        int flags = ReadByte();
+        Ticket = (flags & EntryCodec.FlagTicket) == 0 ? default : new WriteTicket(
+            BinaryPrimitives.ReadUInt64LittleEndian(Take(8)), BinaryPrimitives.ReadInt64LittleEndian(Take(8)),
+            ReadNumber(), ReadNumber());
+        flags &= ~EntryCodec.FlagTicket;
         protocol = (flags & EntryCodec.FlagResp3) != 0 ? 3 : 2;
         Level = Math.Max(flags >> EntryCodec.LevelShift, (flags & EntryCodec.FlagLevel1) != 0 ? 1 : 0);
         var count = ReadNumber();

@@ -22,6 +22,7 @@ public sealed class ShardStateMachine
     private readonly BoundedSteps _steps;
     private readonly RespWriter _unseen = new();
     private readonly EntryTime _time = new();
+    private RoundLedger? _ledger;
     private int[] _ends = new int[16];
     // Of an entry that is applied in several calls: its commands that are done, and up to where the reads among the
     // requests are served.
@@ -115,6 +116,7 @@ public sealed class ShardStateMachine
             ? ApplyExpiry(ref reader, isOutOfTime)
             : ApplyCommands(ref reader, index, waiting, isOutOfTime);
         _context.Keys.Buffer.Commit();
+        _ledger?.Close();
         if (!isWhole)
             return false;
         reader.ExpectEnd();
@@ -122,7 +124,7 @@ public sealed class ShardStateMachine
         return true;
     }
 
-    internal ulong VersionAt(ulong index) => Lifecycle.VersionBase + (index << OrdinalBits);
+    public ulong VersionAt(ulong index) => Lifecycle.VersionBase + (index << OrdinalBits);
 
     private bool ApplyCommands(
         ref EntryReader reader, ulong index, IReadOnlyList<Invocation>? waiting, Func<bool>? isOutOfTime)
@@ -151,7 +153,7 @@ public sealed class ShardStateMachine
             _context.Level = reader.Level;
             _context.Reply = ReplyFor(waiting, next++, protocol);
             _context.Failure = null;
-            if (!_steps.TryRun(new CommandStep(spec, arguments), isOnLoop: isOutOfTime is not null))
+            if (!TryExecute(new CommandStep(spec, arguments), reader.Ticket, isOnLoop: isOutOfTime is not null))
             {
                 _doneOfEntry = i;
                 return false;
@@ -168,6 +170,18 @@ public sealed class ShardStateMachine
             return false;
         }
         _doneOfEntry = _servedOfEntry = 0;
+        return true;
+    }
+
+    private bool TryExecute(scoped in CommandStep step, WriteTicket ticket, bool isOnLoop)
+    {
+        if (ticket.IsNone)
+            return _steps.TryRun(step, isOnLoop);
+        if (!(_ledger ??= new RoundLedger(_context)).Admit(ticket, _context.Reply))
+            return true;
+        if (!_steps.TryRun(step, isOnLoop))
+            return false;
+        _ledger.Record(ticket, _context.Reply.Written);
         return true;
     }
 

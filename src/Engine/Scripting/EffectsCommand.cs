@@ -48,7 +48,15 @@ internal static class EffectsCommand
         effects.Add(reply[..Math.Min(reply.Length, OnceCommand.KeptElementsBytesMax + 1)]);
     }
 
-    /// <summary>Adds nothing to the reply, which on the leader already holds the script's result.</summary>
+    /// <summary>Ends the effects with a count of 0 and the reply, which all replicas need for their
+    /// <see cref="RoundLedger"/>.</summary>
+    public static void EndWithReply(RespArguments effects, ReadOnlySpan<byte> reply)
+    {
+        effects.Add(0);
+        effects.Add(reply[..Math.Min(reply.Length, RoundLedger.KeptBytesMax + 1)]);
+    }
+
+    /// <summary>On the leader, the reply already holds the script's result.</summary>
     private static void Apply(ShardContext context, ArgumentList arguments)
     {
         var replyBytes = context.Reply.Length;
@@ -56,6 +64,11 @@ internal static class EffectsCommand
         for (var at = FirstCommand; at < arguments.Count;)
         {
             var command = arguments.Slice(at + 1, (int)Token.Integer(arguments[at]));
+            if (command.Count == 0)
+            {
+                context.Reply.WriteRaw(replyBytes == 0 ? arguments[at + 1] : []);
+                return;
+            }
             CommandExecutor.Execute(ShardCommands.Table.Resolve(command)!, context, command);
             context.Reply.Truncate(replyBytes);
             at += 1 + command.Count;

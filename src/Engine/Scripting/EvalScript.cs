@@ -19,7 +19,7 @@ public sealed class EvalScript : LuaProgram
     public EvalScript(ReadOnlySpan<byte> source)
     {
         _code = DecodeSource(source);
-        Name = DigestOf(source);
+        (Name, Source) = (DigestOf(source), source.ToArray());
         if (!source.StartsWith("#!"u8))
             return;
         (var engine, var options, _code) = SplitShebang(_code, "ERR Invalid script shebang");
@@ -28,6 +28,8 @@ public sealed class EvalScript : LuaProgram
     }
 
     public override string Name { get; }
+
+    public byte[] Source { get; }
 
     public int Length => _code.Length;
 

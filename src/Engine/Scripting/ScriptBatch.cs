@@ -16,6 +16,7 @@ public sealed class ScriptBatch
 {
     private readonly ShardContext _context;
     private readonly ScriptRun _run;
+    private readonly RoundLedger _ledger;
     private readonly RespWriter _unseen = new();
     private bool _needsEntry;
 
@@ -24,6 +25,7 @@ public sealed class ScriptBatch
         Machine = machine;
         _context = new ShardContext(new Keyspace(machine.Store), seed, ShardStateMachine.ValueBytesMax);
         _run = new ScriptRun(_context);
+        _ledger = new RoundLedger(_context);
     }
 
     public ShardStateMachine Machine { get; }
@@ -41,12 +43,13 @@ public sealed class ScriptBatch
             Keys.Buffer.RollBack(0);
             _context.ReleaseBuffers();
             _run.Release();
+            _ledger.Discard();
             _unseen.Clear();
         }
     }
 
     /// <summary>An upper bound for the size of a command in an entry, including the entry's header.</summary>
-    internal static long EncodedBytes(RespArguments command) => 32L + command.ByteCount + (4L * command.Count);
+    internal static long EncodedBytes(RespArguments command) => 64L + command.ByteCount + (4L * command.Count);
 
     private ScriptOutcome RunAll(IReadOnlyList<Invocation> requests, ScriptAttempt attempt)
     {
@@ -58,16 +61,14 @@ public sealed class ScriptBatch
             var request = requests[count];
             if (count > 0 && attempt.NowMicros() - startMicros > attempt.Budget.MicrosMax / 2)
                 break;
-            _needsEntry |= request.Script is null;
+            _needsEntry |= request.Script is null || !request.Ticket.IsNone;
             if (!request.IsWrite)
                 continue;
             (Keys.Version, Keys.NowMs) = (version++, attempt.TimeMs);
             (_context.Level, _context.Failure) = (request.Level, null);
-            // Another write could fill the buffer without bound. If it is large, it gets an entry of its own.
-            Keys.Budget.Reset(isLimited: attempt.Budget == ScriptBudget.Short || request.Script is null);
             if (request.Script is { } call)
                 _run.Begin(call, attempt, startMicros);
-            if (!(request.Script is null ? TryWrite(request) : TryRunScripts(request)))
+            if (IsAdmitted(request.Ticket) && !TryRun(request, attempt.Budget))
                 return new ScriptOutcome(count, IsOverBudget: request.Script is not null, _needsEntry);
             bytes += EncodedBytes(request.Logged);
             if (count > 0 && bytes >= attempt.EntryBytesMax)
@@ -76,12 +77,33 @@ public sealed class ScriptBatch
         return new ScriptOutcome(count, IsOverBudget: false, _needsEntry);
     }
 
+    /// <summary>The entry reaches the same decision when it is applied, and supplies the recorded reply.</summary>
+    private bool IsAdmitted(WriteTicket ticket)
+    {
+        Keys.Budget.Reset(isLimited: false);
+        Keys.Buffer.Begin();
+        return ticket.IsNone || _ledger.Admit(ticket, _unseen);
+    }
+
+    private bool TryRun(Invocation request, ScriptBudget budget)
+    {
+        // Another write could fill the buffer without bound. If it is large, it gets an entry of its own.
+        Keys.Budget.Reset(isLimited: budget == ScriptBudget.Short || request.Script is null);
+        if (!(request.Script is null ? TryWrite(request) : TryRunScripts(request)))
+            return false;
+        if (request.Ticket.IsNone)
+            return true;
+        _ledger.Record(request.Ticket, []);
+        if (request.Script is { } call)
+            EffectsCommand.EndWithReply(call.Effects, request.Reply.Written);
+        return true;
+    }
+
     private bool TryWrite(Invocation request)
     {
         _unseen.Clear();
         _unseen.Protocol = request.Reply.Protocol;
         (_context.Reply, _context.ScriptRun) = (_unseen, null);
-        Keys.Buffer.Begin();
         return TryExecute(request);
     }
 

@@ -31,6 +31,9 @@ public abstract class ScriptCall
 
     protected internal long DeferredBytes { get; private set; }
 
+    protected internal virtual string OtherShardError =>
+        "ERR Script attempted to access a non local key in a cluster node";
+
     protected internal abstract CommandTable Commands { get; }
 
     /// <summary>Is called before and after a run that is expected to take long.</summary>

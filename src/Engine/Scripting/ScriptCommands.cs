@@ -136,7 +136,7 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
         {
             var slot = HashSlot.Of(arguments[index]);
             if (!run.Call.Range.Holds(slot))
-                return "ERR Script attempted to access a non local key in a cluster node";
+                return run.Call.OtherShardError;
             if (arguments.LengthOf(index) > ShardCommands.KeyBytesMax)
                 return ShardCommands.KeyTooLong(arguments.LengthOf(index));
             run.Call.Use(slot);

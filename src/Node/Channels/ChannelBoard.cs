@@ -96,7 +96,8 @@ public sealed class ChannelBoard
         var count = 0;
         if (ListenersOf(kind).GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(text, out var listeners))
         {
-            Send(listeners, new Words(kind == ChannelKind.Plain ? "message"u8 : "smessage"u8, [], channel, message));
+            var word = kind == ChannelKind.Sharded ? "smessage"u8 : "message"u8;
+            Send(kind, listeners, new Words(word, [], channel, message));
             count += listeners.Length;
         }
         if (kind == ChannelKind.Sharded)
@@ -105,7 +106,7 @@ public sealed class ChannelBoard
         {
             if (!Glob.IsMatch(pattern.Text, channel))
                 continue;
-            Send(pattern.Listeners, new Words("pmessage"u8, pattern.Text, channel, message));
+            Send(kind, pattern.Listeners, new Words("pmessage"u8, pattern.Text, channel, message));
             count += pattern.Listeners.Length;
         }
         return count;
@@ -118,10 +119,10 @@ public sealed class ChannelBoard
         var listeners = ListenersOf(kind).GetValueOrDefault(Encoding.Latin1.GetString(channel), []);
         foreach (var (_, pattern) in Volatile.Read(ref _patterns))
         {
-            if (kind == ChannelKind.Plain && Glob.IsMatch(pattern.Text, channel))
+            if (kind != ChannelKind.Sharded && Glob.IsMatch(pattern.Text, channel))
                 listeners = listeners.AddRange(pattern.Listeners);
         }
-        return listeners.Count(listener => listener.TryDisconnect());
+        return listeners.Count(listener => Receives(listener, kind) && listener.TryDisconnect());
     }
 
     public int DisconnectAll() => _plain.Values.Concat(_sharded.Values)
@@ -129,16 +130,22 @@ public sealed class ChannelBoard
         .SelectMany(listeners => listeners).Count(listener => listener.TryDisconnect());
 
     /// <summary>Written once for each version of the protocol, however many listen.</summary>
-    private static void Send(ImmutableArray<ISubscriber> listeners, in Words words)
+    private static void Send(ChannelKind kind, ImmutableArray<ISubscriber> listeners, in Words words)
     {
         byte[]? resp2 = null;
         byte[]? resp3 = null;
         foreach (var listener in listeners)
-            listener.Push(listener.Protocol >= 3 ? resp3 ??= words.Write(3) : resp2 ??= words.Write(2));
+        {
+            if (Receives(listener, kind))
+                listener.Push(listener.Protocol >= 3 ? resp3 ??= words.Write(3) : resp2 ??= words.Write(2));
+        }
     }
 
+    private static bool Receives(ISubscriber listener, ChannelKind kind) =>
+        kind != ChannelKind.RemoteEvent || listener.IsStandalone;
+
     private ConcurrentDictionary<string, ImmutableArray<ISubscriber>> ListenersOf(ChannelKind kind) =>
-        kind == ChannelKind.Plain ? _plain : _sharded;
+        kind == ChannelKind.Sharded ? _sharded : _plain;
 
     private sealed record PatternListeners(byte[] Text, ImmutableArray<ISubscriber> Listeners);
 
@@ -174,6 +181,8 @@ public interface ISubscriber
     /// <summary>RESP version that it is written to in.</summary>
     int Protocol { get; }
 
+    bool IsStandalone => false;
+
     /// <summary>Any thread; never blocks. The bytes are shared and never change. Who does not keep up is closed.
     /// </summary>
     void Push(byte[] message);
@@ -190,4 +199,7 @@ public enum ChannelKind : byte
 
     /// <summary>Of SSUBSCRIBE: belongs to the slot of its name.</summary>
     Sharded = 2,
+
+    /// <summary>Another node's keyspace notification, for plain channels on the standalone port.</summary>
+    RemoteEvent = 3,
 }

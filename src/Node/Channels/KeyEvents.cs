@@ -3,7 +3,7 @@ using ShardStore.Engine;
 namespace ShardStore.Node.Channels;
 
 /// <summary>Publishes the keyspace notifications of the shards that this node leads to its own subscribers, as Redis
-/// does, and counts expired keys. Thread-safe.</summary>
+/// does, and to those on the standalone ports of other nodes. It also counts expired keys. Thread-safe.</summary>
 public sealed class KeyEvents : IKeyEvents
 {
     private long _expiredCount;
@@ -12,7 +12,11 @@ public sealed class KeyEvents : IKeyEvents
     /// <summary>Of the node: who listens to them, and to all else.</summary>
     public ChannelBoard Channels { get; } = new();
 
-    /// <summary>Wakes the node's blocked clients.</summary>
+    /// <summary>The other nodes that have subscribers on their standalone port.</summary>
+    public int[] SubscribedNodes { get; set; } = [];
+
+    public PublishRelay? Relay { get; set; }
+
     public IKeyWatcher? Watcher { get; set; }
 
     /// <summary>notify-keyspace-events.</summary>
@@ -26,16 +30,17 @@ public sealed class KeyEvents : IKeyEvents
     public long ExpiredCount => Interlocked.Read(ref _expiredCount);
 
     public bool Wants(KeyEventKinds kinds) =>
-        (Kinds & kinds) != 0 && (Kinds & (KeyEventKinds.ByKey | KeyEventKinds.ByEvent)) != 0 && !Channels.IsEmpty;
+        (Kinds & kinds) != 0 && (Kinds & (KeyEventKinds.ByKey | KeyEventKinds.ByEvent)) != 0
+        && (!Channels.IsEmpty || SubscribedNodes.Length > 0);
 
     public void Notify(KeyEventKinds kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
     {
         if (!Wants(kind))
             return;
         if (Kinds.HasFlag(KeyEventKinds.ByKey))
-            Channels.Publish(ChannelKind.Plain, [.. "__keyspace@0__:"u8, .. key], name);
+            Publish([.. "__keyspace@0__:"u8, .. key], name);
         if (Kinds.HasFlag(KeyEventKinds.ByEvent))
-            Channels.Publish(ChannelKind.Plain, [.. "__keyevent@0__:"u8, .. name], key);
+            Publish([.. "__keyevent@0__:"u8, .. name], key);
     }
 
     public void NotifyExpired(ReadOnlySpan<byte> key)
@@ -45,4 +50,11 @@ public sealed class KeyEvents : IKeyEvents
     }
 
     internal void Reset() => Interlocked.Exchange(ref _expiredCount, 0);
+
+    private void Publish(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
+    {
+        Channels.Publish(ChannelKind.Plain, channel, message);
+        if (SubscribedNodes is { Length: > 0 } nodes)
+            Relay?.Publish(nodes, ChannelKind.RemoteEvent, channel, message);
+    }
 }

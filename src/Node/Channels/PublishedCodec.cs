@@ -56,7 +56,7 @@ internal static class PublishedCodec
         var messageBytes = BinaryPrimitives.ReadInt32LittleEndian(bytes[6..]);
         var body = bytes[HeadBytes..];
         if (channelBytes < 0 || messageBytes < 0 || (long)channelBytes + messageBytes > body.Length
-            || (kind is not (ChannelKind.Plain or ChannelKind.Sharded) && bytes[1] != LossBit))
+            || (!Enum.IsDefined(kind) && bytes[1] != LossBit))
             return false;
         record = new PublishedRecord
         {

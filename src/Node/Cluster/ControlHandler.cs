@@ -31,9 +31,11 @@ public sealed class ControlHandler(ReplicaHosts hosts, MetaGroup meta, string zo
             done(new ControlReply { Id = request.Id, Ok = true, Index = (ulong)(meta.State.Users?.Version ?? 0) });
             return;
         }
-        if (request.Kind == ControlKind.ScriptsVersion)
+        if (request.Kind is ControlKind.ScriptsVersion or ControlKind.ParametersVersion)
         {
-            done(new ControlReply { Id = request.Id, Ok = true, Index = (ulong)meta.State.Scripts.Version });
+            var applied = request.Kind == ControlKind.ScriptsVersion
+                ? meta.State.Scripts.Version : meta.State.Cluster?.ParametersVersion ?? 0;
+            done(new ControlReply { Id = request.Id, Ok = true, Index = (ulong)applied });
             return;
         }
         if (request.Kind is ControlKind.LoadBySlot or ControlKind.LoadByHour)

@@ -43,4 +43,7 @@ public enum ControlKind : byte
 
     /// <summary>Like <see cref="UsersVersion"/>, for the scripts and functions.</summary>
     ScriptsVersion = 17,
+
+    /// <summary>The same for the parameters of CONFIG SET.</summary>
+    ParametersVersion = 18,
 }

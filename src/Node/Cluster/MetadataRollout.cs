@@ -1,16 +1,37 @@
+using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using ShardStore.Engine;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Routing;
 
 namespace ShardStore.Node.Cluster;
 
-/// <summary>Waits until all nodes have applied a change of the users or the scripts. A follower learns of a commit
-/// slightly after the leader, and would honor a revoked permission or miss a new function in between.</summary>
+/// <summary>Waits until all nodes have applied a change of the users, scripts or parameters. A follower learns of a
+/// commit slightly after the leader, and would honor a revoked permission or miss a new function in between.</summary>
 internal sealed partial class MetadataRollout(MetadataAccess access, ControlKind question, ILogger log)
 {
     /// <summary>A node that hangs must not prevent the change.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_pollPeriod = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>Is long enough for an election of the metadata group.</summary>
+    private static readonly TimeSpan s_commitTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_retryPeriod = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Commits a change whose result is the new version, and waits for that version.</summary>
+    public async Task<MetaResult> CommitAsync(MetaCommand change, bool isIdempotent)
+    {
+        for (var started = Stopwatch.GetTimestamp(); ; await Task.Delay(s_retryPeriod).ConfigureAwait(false))
+        {
+            var result = await access.Host.CallAsync<MetaResult>(done => access.Meta.Propose(change, done))
+                .ConfigureAwait(false);
+            if (result.Ok)
+                await WaitAsync(result.Id).ConfigureAwait(false);
+            var mayRetry = result.WasNotProposed || (!result.IsFinal && isIdempotent);
+            if (result.Ok || !mayRetry || Stopwatch.GetElapsedTime(started) > s_commitTimeout)
+                return result;
+        }
+    }
 
     public Task WaitAsync(long version)
     {
@@ -33,7 +54,12 @@ internal sealed partial class MetadataRollout(MetadataAccess access, ControlKind
         }
         catch (OperationCanceledException)
         {
-            NotConfirmed(log, node.Name, version, question == ControlKind.UsersVersion ? "users" : "scripts");
+            NotConfirmed(log, node.Name, version, question switch
+            {
+                ControlKind.UsersVersion => "users",
+                ControlKind.ScriptsVersion => "scripts",
+                _ => "parameters",
+            });
         }
     }
 

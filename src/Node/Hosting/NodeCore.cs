@@ -1,11 +1,14 @@
 using System.Collections.Immutable;
 using ShardStore.Node.Cluster;
+using ShardStore.Node.Eviction;
+using ShardStore.Node.Forwarding;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Migration;
 using ShardStore.Node.Ordering;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Scrubbing;
 using ShardStore.Node.Telemetry;
+using ShardStore.Node.Transport;
 
 namespace ShardStore.Node.Hosting;
 
@@ -36,6 +39,9 @@ public sealed class NodeCore
         Control.Handler = new ControlHandler(Hosts, Meta, founding.Self.Zone, SlotHistory).Handle;
         Routing = new RoutingPublisher(Hosts, Meta, founding.Peers);
         Elsewhere = new ShardsElsewhere(first.Clock, Routing, Control);
+        Messenger = new PeerMessenger(options.Node, first.Transport, first.Post);
+        Gateway = new Gateway(Hosts, Routing, Messenger);
+        Eviction = new EvictionCoordinator(Hosts, Routing, Messenger);
         var passedOn = new RequestsPassedOn(Routing, Control);
         foreach (var host in Hosts.All)
         {
@@ -84,6 +90,9 @@ public sealed class NodeCore
     public Teller Teller { get; }
     public RoutingPublisher Routing { get; }
     public ShardsElsewhere Elsewhere { get; }
+    public PeerMessenger Messenger { get; }
+    public Gateway Gateway { get; }
+    public EvictionCoordinator Eviction { get; }
     public MigrationRunner Migrations { get; }
 
     public SlotHistory SlotHistory { get; }
@@ -103,6 +112,8 @@ public sealed class NodeCore
     {
         Control.Tick(nowMicros);
         Elsewhere.Tick();
+        Eviction.Tick(nowMicros);
+        Messenger.Flush();
         _records.PublishIfStale();
         Bootstrap.Tick(nowMicros);
         _reporter.Tick(nowMicros);

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Net;
 using Microsoft.Extensions.Logging;
 using ShardStore.Balancer;
-using ShardStore.Engine;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Channels;
@@ -14,14 +13,11 @@ using ShardStore.Node.Ordering;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Server;
-using ShardStore.Node.Server.Commands;
-using ShardStore.Node.Server.Scripting;
 using ShardStore.Node.Sockets;
 using ShardStore.Node.Surroundings;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Tls;
 using ShardStore.Node.Transport;
-using ShardStore.Node.Users;
 using ShardStore.Storage;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Identity;
@@ -102,21 +98,14 @@ public sealed class NodeRuntime : IAsyncDisposable
         Loads = new LoadKeeper(options.ForecastStepSeconds) { SeasonMs = options.ForecastSeasonMs };
         _models = _parts.NewModels(_logger);
         Balancer = NewBalancer();
-        var router = new RequestRouter(mailboxes, reads, () => EventLoop.CurrentIndex, Core.Elsewhere);
-        inbox.Relay = NewRelay(live.Events.Channels);
         var clients = _parts.Clients with
         {
             Live = live,
-            Relay = inbox.Relay,
-            Crossings = Core.Crossings,
-            Inventory = new KeyInventoryScanner(Core.Hosts).GetAsync,
-            Parameters = options.Parameters,
             Time = () => Clock.WallMicros,
-            Users = new UserDirectory(Core.Metadata, options.Access, AllCommands.Table, _logger),
-            Scripts = new ScriptDirectory(Core.Metadata, _logger),
             Tls = options.Tls.Listen is { } listen ? new TlsClients(tls!, listen) : null,
         };
-        Resp = new RespServer(clients, router, Core.Routing, events, environment.Loggers.CreateLogger<RespServer>());
+        Resp = new ClientFront(Core, options, _logger).Create(clients, events, environment.Loggers);
+        inbox.Relay = Resp.State.Options.Relay;
         Learn();
         _startedMs = Clock.MonotonicMicros / 1000;
         new NodeWiring(this, _logger, () => _stalls.IsWarm).Connect();
@@ -175,9 +164,7 @@ public sealed class NodeRuntime : IAsyncDisposable
             SettingsInForce.Check(options, node.Identity.ControlPlane);
             await SettingsInForce.CheckAsync(options, node.Core.Meta.State, stop);
             PortBinding.Bind("peer-listen", options.PeerListen, node.Transport.Start);
-            PortBinding.Bind("listen", options.Listen, node.Resp.Listen);
-            if (options.Tls.Listen is { } secure)
-                PortBinding.Bind("tls-listen", secure, node.Resp.ListenSecurely);
+            node.Resp.Listen();
             node.Admin = await PortBinding.BindAsync(
                 "admin-listen", options.AdminListen,
                 () => AdminServer.StartAsync(
@@ -319,18 +306,6 @@ public sealed class NodeRuntime : IAsyncDisposable
         OnFatal = OnFatal,
     };
 
-    private PublishRelay NewRelay(ChannelBoard channels)
-    {
-        var relay = new PublishRelay(Transport.ForLoop(), channels, Core.Hosts.First.Mailbox.Post)
-        {
-            IsAcknowledged = () => Core.Routing.Map.Level >= CommandLevel.Release12,
-            NameOf = node => Core.Routing.Map.Node(node)?.Name ?? $"node-{node}",
-            Logger = _logger,
-        };
-        Core.Hosts.First.Ticked += relay.Tick;
-        return relay;
-    }
-
     private NodeCounters NewCounters() => new()
     {
         Network = () => (Resp.State.Traffic.BytesIn + Transport.Counters.BytesReceived,
@@ -389,8 +364,8 @@ public sealed class NodeRuntime : IAsyncDisposable
             return;
         Resp.Accept();
         ControllerLog.Serving(_logger, _options.Listen.ToString());
-        if (!IPAddress.IsLoopback(_options.Listen.Address) && !_options.Listen.Equals(_options.Tls.Listen))
-            ControllerLog.OpenToOthers(_logger, _options.Listen.ToString());
+        foreach (var exposed in _options.PlaintextListen.Where(each => !IPAddress.IsLoopback(each.Address)))
+            ControllerLog.OpenToOthers(_logger, exposed.ToString());
         var watching = BackgroundLoop.RestartOnFailureAsync(
             "stall detection", () => _stalls.RunAsync(_stopping.Token), _logger, _stopping.Token);
         // The listeners end before the node stops only by failing.

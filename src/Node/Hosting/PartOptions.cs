@@ -44,6 +44,8 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
     public RespServerOptions Clients => new()
     {
         Listen = options.Listen,
+        StandaloneListen = options.StandaloneListen,
+        StandaloneTlsListen = options.Tls.StandaloneListen,
         Limits = new ServerLimits
         {
             HeldBytesMax = (long)options.ClientMb << 20,
@@ -70,7 +72,8 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
     public ReplicaHostOptions Host => new()
     {
         Node = identity.Number,
-        Seed = ((ulong)Environment.TickCount64 << 20) ^ (ulong)identity.Number,
+        // The lanes of forwarded writes are derived from it, so it must never repeat.
+        Seed = (ulong)Random.Shared.NextInt64(),
         RecoveryThreads = Environment.ProcessorCount,
         CheckpointBytes = (long)options.CheckpointMb << 20,
         ScrubBytesPerSecond = (long)options.ScrubMbPerSecond << 20,

@@ -42,6 +42,11 @@ public sealed class PeerInbox(IReadOnlyList<Mailbox> mailboxes, ClusterTelemetry
 
     public void OnBulk(int fromNode, ulong channel, ReadOnlySpan<byte> bytes)
     {
+        if (channel == PeerMessenger.Channel)
+        {
+            _core!.Messenger.OnBulk(fromNode, bytes);
+            return;
+        }
         if (channel == SnapshotMessages.Channel)
         {
             var message = new PooledBytes(bytes);
@@ -69,6 +74,7 @@ public sealed class PeerInbox(IReadOnlyList<Mailbox> mailboxes, ClusterTelemetry
     {
         Streams?.OnPeerDown(node);
         Relay?.OnPeerDown(node);
+        _core?.Messenger.OnPeerDown(node);
     }
 
     private Mailbox MailboxOf(ulong group) => mailboxes[LoopSpread.LoopOf(group, mailboxes.Count)];

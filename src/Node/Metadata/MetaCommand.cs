@@ -41,7 +41,11 @@ namespace ShardStore.Node.Metadata;
 [JsonDerivedType(typeof(FlushScripts), "flush-scripts")]
 [JsonDerivedType(typeof(AddLibraries), "add-libraries")]
 [JsonDerivedType(typeof(DeleteLibrary), "delete-library")]
+[JsonDerivedType(typeof(SetParameters), "parameters")]
 public abstract record MetaCommand;
+
+/// <summary>Stores values of CONFIG SET that apply to all nodes.</summary>
+public sealed record SetParameters(ImmutableSortedDictionary<string, string> Values) : MetaCommand;
 
 /// <summary>The first command of a cluster: shards spread evenly over the slots and the nodes 1 to
 /// <paramref name="NodeCount"/>, which report their addresses themselves.</summary>

@@ -19,6 +19,13 @@ public sealed record ClusterRecord(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int ReplicaCount { get; init; }
 
+    /// <summary>The values of CONFIG SET that apply to all nodes, sorted by name.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<KeyValuePair<string, string>>? Parameters { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long ParametersVersion { get; init; }
+
     /// <summary>These three are 0 until the first split or merge; see <see cref="MetaState.LastShard"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int LastShard { get; init; }

@@ -74,7 +74,7 @@ public sealed class MetaStateMachine : IGroupMachine
     private static bool ChangesMap(MetaCommand command) =>
         command is not (AppendHistory or RecordEvent or SetPolicy or LoadModel or MoveModel or NoteProposals
             or ApproveRecommendation or KeepApproval or EndApproval or VetoRecommendation or JudgeRecommendation
-            or SetLearning or SetUsers or ScriptChange or NoteCrossings or EnableSplits);
+            or SetLearning or SetUsers or ScriptChange or NoteCrossings or EnableSplits or SetParameters);
 
     private MetaResult ApplyCommand(MetaCommand command)
     {
@@ -105,6 +105,7 @@ public sealed class MetaStateMachine : IGroupMachine
             LoadModel load => Load(load),
             MoveModel move => Move(move),
             SetLearning learning => Set(learning),
+            SetParameters parameters => Set(parameters),
             SetUsers users => Set(users),
             ScriptChange scripts => ScriptState.Apply(Change, scripts),
             NoteProposals proposals => RecommendationLedger.Note(Change, proposals),
@@ -174,6 +175,18 @@ public sealed class MetaStateMachine : IGroupMachine
     {
         State.SetLearning(Store, _index, command.Learning);
         return MetaResult.Success;
+    }
+
+    private MetaResult Set(SetParameters parameters)
+    {
+        var cluster = State.Cluster!;
+        var all = parameters.Values.UnionBy(cluster.Parameters ?? [], pair => pair.Key);
+        Set(cluster with
+        {
+            Parameters = [.. all.OrderBy(pair => pair.Key, StringComparer.Ordinal)],
+            ParametersVersion = cluster.ParametersVersion + 1,
+        });
+        return new MetaResult(true, "", cluster.ParametersVersion + 1);
     }
 
     private MetaResult Set(SetUsers users)

@@ -28,21 +28,28 @@ public static class ReplacedShards
 
     internal static void Forward(ReplicaHost host, ClientRequest request, ImmutableArray<ShardRange> successors)
     {
-        if (request.Slot < 0 && request.Spec.Name != ExecCommand.Name)
+        if (Reassign(request, successors) is { } error)
         {
-            request.Fail(ErrorFor(successors));
+            request.Fail(error);
             return;
         }
+        var other = host.HostOf(request.ShardId);
+        host.Tell(other, () => other.Requests.Accept(request));
+    }
+
+    /// <summary>Addresses the request to the successor that has all of its keys, or returns the error.</summary>
+    internal static string? Reassign(ClientRequest request, IEnumerable<ShardRange> successors)
+    {
+        if (request.Slot < 0 && request.Spec.Name != ExecCommand.Name)
+            return ErrorFor(successors);
         foreach (var range in successors)
         {
             if (!range.Holds(Math.Max(0, request.Slot)) || !ShardCommands.StaysIn(range, request.Arguments.List))
                 continue;
             request.ShardId = range.Id;
             request.Script?.Range = range;
-            var other = host.HostOf(range.Id);
-            host.Tell(other, () => other.Requests.Accept(request));
-            return;
+            return null;
         }
-        request.Fail(RespErrorText.CrossSlot);
+        return RespErrorText.CrossSlot;
     }
 }

@@ -69,7 +69,7 @@ public sealed class ReplicaHost
         Pump = new LogPump(seams.Committer, seams.Mailbox.Post);
         Snapshots = new SnapshotTraffic(this);
         Requests = new RequestDispatcher(this);
-        Admission = new WriteAdmission(seams.Space, seams.Memory);
+        Admission = new WriteAdmission(seams.Space, seams.Memory, seams.Clock);
         Watch = new TurnWatch(seams.Clock);
         // Nobody is to read on: see ReplicaGroup.PublishLease.
         Damage.Found += (group, _) => MarkDirty(group);
@@ -92,6 +92,7 @@ public sealed class ReplicaHost
     public IClock Clock => _seams.Clock;
     public ReadBoard Reads => _seams.Reads;
     public KeyEvents Events => _seams.Events;
+    public MemoryLimit Memory => _seams.Memory;
     public CommandFailures Failures => _seams.Failures;
     public long NowMicros => _seams.Clock.MonotonicMicros;
     public CheckpointSlots CheckpointSlots { get; }

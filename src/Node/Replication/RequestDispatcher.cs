@@ -119,7 +119,7 @@ public sealed class RequestDispatcher(ReplicaHost host)
             Dispatch(request);
     }
 
-    private static void RefuseSize(ClientRequest request) => request.Fail(
+    internal static void RefuseSize(ClientRequest request) => request.Fail(
         $"ERR command of {request.PayloadBytes} bytes exceeds the limit of {ReplicaHostOptions.CommandBytesMax}");
 
     /// <summary>Some requests wait for the next turn's time.</summary>

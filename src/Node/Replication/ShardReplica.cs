@@ -98,6 +98,7 @@ public sealed class ShardReplica : IGroupMachine
     {
         Store = store;
         Commands = NewMachine(store, clockMs);
+        _events?.Watcher?.OnCleared();
     }
 
     /// <summary>The content hash as it was right after the marker at <paramref name="index"/> was applied.</summary>

@@ -74,6 +74,8 @@ public sealed class ShardRequests
             return;
         if (_group.Raft.Role != RaftRole.Leader)
             _followerReads.Add(request);
+        else if (_host.Admission.WaitsForEviction(request))
+            _host.Requests.Hold(request);
         else if (_host.Admission.RefusalOf(request, _group) is { } refusal)
             request.Fail(refusal);
         else

@@ -1,4 +1,5 @@
 using ShardStore.Engine;
+using ShardStore.Node.Clocks;
 using ShardStore.Node.Requests;
 using ShardStore.Raft;
 
@@ -6,19 +7,28 @@ namespace ShardStore.Node.Replication;
 
 /// <summary>Refuses writes above maxmemory, and before a disk is full: those that this node's disk has no room for, and
 /// those that most of the shard's copies have no room for, which would only wait. Owned by the loop.</summary>
-public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory)
+public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock clock)
 {
     private const string ByOthers = "MISCONF the disks of most replicas of this shard are nearly full; writes are "
         + "rejected until space is freed, but reads and deletes still work";
 
+    /// <summary>Is shorter than the time for which a request may be held.</summary>
+    private const long EvictionWaitMicros = 2_000_000;
+
     /// <summary>Other nodes that said that their disk is nearly full.</summary>
     public IReadOnlySet<int> LowNodes { get; set; } = new HashSet<int>();
 
-    public string? MemoryRefusal => memory.IsReached ? MemoryLimit.Refusal : null;
+    /// <summary>The error for a script that wants to store more. It has already waited for eviction.</summary>
+    public string? MemoryRefusal => memory.IsReached && !memory.CanEvict ? MemoryLimit.Refusal : null;
+
+    /// <summary>Writers that are faster than eviction are slowed down instead of being refused.</summary>
+    public bool WaitsForEviction(ClientRequest request) => memory.CanEvict && memory.IsReached
+        && (request.Script is not null || NeedsRoom(request)) && !HasWaited(request);
 
     /// <summary>Null when the write may be proposed by <paramref name="group"/>, which leads here.</summary>
     public string? RefusalOf(ClientRequest request, ReplicaGroup group) =>
-        (MemoryRefusal ?? DiskRefusalOf(group)) is { } refusal && NeedsRoom(request) ? refusal : null;
+        (IsOutOfMemory(request) ? MemoryLimit.Refusal : DiskRefusalOf(group)) is { } refusal
+        && NeedsRoom(request) ? refusal : null;
 
     public string? DiskRefusalOf(ReplicaGroup group)
     {
@@ -28,7 +38,12 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory)
     }
 
     private static bool NeedsRoom(ClientRequest request) =>
-        request.IsWrite && ShardCommands.MayGrow(request.Spec, request.Arguments.List);
+        request.IsWrite && !request.MayHaveRun && ShardCommands.MayGrow(request.Spec, request.Arguments.List);
+
+    private bool IsOutOfMemory(ClientRequest request) => memory.IsReached && (!memory.CanEvict || HasWaited(request));
+
+    private bool HasWaited(ClientRequest request) =>
+        clock.MonotonicMicros - request.SubmittedMicros > EvictionWaitMicros;
 
     private bool HasMajority(IEnumerable<ReplicaId> voters)
     {

@@ -34,6 +34,21 @@ public sealed class ClientRequest : Invocation
     /// <summary>The client hears where shards go, and expects no redirect for what was on its way.</summary>
     public bool IsToldOfMoves { get; internal set; }
 
+    /// <summary>The node that serves a forwarded request is to report the next change of its keys.</summary>
+    public bool WatchesKeys { get; internal set; }
+
+    /// <summary>CLIENT NO-TOUCH: the request does not protect its keys from eviction.</summary>
+    public bool IsNoTouch { get; internal set; }
+
+    /// <summary>The request was served as a copy, which the serving node has counted in its key statistics.</summary>
+    public bool WasForwarded { get; internal set; }
+
+    /// <summary>An earlier attempt of this forwarded write has an unknown outcome, so it must not be refused.</summary>
+    public bool MayHaveRun { get; internal set; }
+
+    /// <summary>The reply is an error of the node, not the result of executing the command.</summary>
+    public bool WasRejected { get; private set; }
+
     /// <summary>The client has sent ASKING just before.</summary>
     public bool Asking { get; internal set; }
 
@@ -94,7 +109,7 @@ public sealed class ClientRequest : Invocation
     /// request back.</summary>
     public void Fail(string respErrorLine)
     {
-        Script = null;
+        (Script, WasRejected) = (null, true);
         Reply.Clear();
         Reply.WriteError(respErrorLine.StartsWith('-') ? respErrorLine[1..] : respErrorLine);
         Complete();
@@ -120,7 +135,8 @@ public sealed class ClientRequest : Invocation
         IsWrite = false;
         ShardId = 0;
         Slot = -1;
-        Asking = IsToldOfMoves = false;
+        Asking = IsToldOfMoves = WatchesKeys = IsNoTouch = WasForwarded = MayHaveRun = WasRejected = false;
+        Ticket = default;
         FollowsWrite = false;
         FollowsAny = false;
         IsSlow = false;

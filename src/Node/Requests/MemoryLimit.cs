@@ -1,8 +1,7 @@
 namespace ShardStore.Node.Requests;
 
-/// <summary>maxmemory: how much the shard copies of this node may hold, keys and values, before writes that may store
-/// more are refused. Nothing is evicted: that would delete replicated data. Any thread; each loop tells what its stores
-/// hold.</summary>
+/// <summary>maxmemory and its related settings. It limits the keys and values of all replicas on this node. Each loop
+/// reports what its stores hold. Thread-safe.</summary>
 public sealed class MemoryLimit
 {
     public const string Refusal = "OOM command not allowed when used memory > 'maxmemory'.";
@@ -11,6 +10,7 @@ public sealed class MemoryLimit
     private readonly long[] _storedOfLoop = new long[LoopsMax];
     private long _bytesMax;
     private long _peakBytes;
+    private long _evictedCount;
 
     /// <summary>0 = none.</summary>
     public long BytesMax
@@ -18,6 +18,22 @@ public sealed class MemoryLimit
         get => Volatile.Read(ref _bytesMax);
         set => Volatile.Write(ref _bytesMax, value);
     }
+
+    public EvictionPolicy Policy { get; set; } = EvictionPolicy.All[^1];
+
+    /// <summary>maxmemory-samples: the number of keys that are examined for each one that is evicted.</summary>
+    public int Samples { get; set; } = 5;
+
+    public int LfuLogFactor { get; set; } = 10;
+
+    /// <summary>lfu-decay-time; 0 means that counters never decay.</summary>
+    public int LfuDecayMinutes { get; set; } = 1;
+
+    /// <summary>The node has keys that the policy allows to be evicted.</summary>
+    public bool CanEvict { get; set; }
+
+    /// <summary>The keys that this node has evicted as a leader.</summary>
+    public long EvictedCount => Interlocked.Read(ref _evictedCount);
 
     public long StoredBytes
     {
@@ -34,6 +50,8 @@ public sealed class MemoryLimit
 
     /// <summary>The highest <see cref="StoredBytes"/> since startup.</summary>
     public long PeakBytes => Math.Max(StoredBytes, Volatile.Read(ref _peakBytes));
+
+    public void CountEvicted(long keys) => Interlocked.Add(ref _evictedCount, keys);
 
     public void Report(int loop, long storedBytes)
     {

@@ -1,4 +1,5 @@
 using ShardStore.Engine;
+using ShardStore.Node.Eviction;
 using ShardStore.Node.Requests;
 
 namespace ShardStore.Node.Server;
@@ -11,6 +12,24 @@ internal struct AnswerCounts(ConnectionSession session)
     private int _hits;
     private int _misses;
 
+    /// <summary>The part that belongs to the node which has executed the request. Called on a loop.</summary>
+    public static void AddServed(ServerState server, ClientRequest request, long nowMicros)
+    {
+        if (request.Failure is { } failure)
+            server.Live.Failures.Report(request.Called.Name, failure);
+        if (request.MissedKeys is { } missed)
+        {
+            foreach (var key in missed)
+                server.Live.Events.Notify(KeyEventKinds.Missed, "keymiss"u8, key);
+        }
+        if (request.Reply.Written is [(byte)'-', ..])
+            return;
+        server.KeyTraffic.Add(request, nowMicros);
+        if (server.Options.Accesses is { CountsReads: true } accesses && request.Slot >= 0
+            && (request.KeysFound > 0 || request.IsWrite) && (!request.IsNoTouch || request.Spec.Name == "touch"))
+            ShardCommands.VisitKeys(request.Spec, request.Arguments.List, accesses, Touch);
+    }
+
     public void Add(ClientRequest request)
     {
         if (_nowMicros == 0)
@@ -18,17 +37,10 @@ internal struct AnswerCounts(ConnectionSession session)
         var isError = request.Reply.Length > 0 && request.Reply.Written[0] == (byte)'-';
         if (isError)
             _server.CountError(request.Reply.Written);
-        else
-            _server.KeyTraffic.Add(request, _nowMicros);
-        if (request.Failure is { } failure)
-            _server.Live.Failures.Report(request.Called.Name, failure);
+        if (!request.WasForwarded)
+            AddServed(_server, request, _nowMicros);
         _hits += request.KeysFound;
         _misses += request.KeysMissed;
-        if (request.MissedKeys is { } missed)
-        {
-            foreach (var key in missed)
-                _server.Live.Events.Notify(KeyEventKinds.Missed, "keymiss"u8, key);
-        }
         // Those that were refused have none.
         if (request.Called.Ordinal == 0)
             return;
@@ -42,4 +54,12 @@ internal struct AnswerCounts(ConnectionSession session)
     }
 
     public readonly void End() => _server.Traffic.AddLookups(_hits, _misses);
+
+    /// <summary>Writes are noted when they are applied. As in Redis, asking about a key does not count as using it.
+    /// </summary>
+    private static void Touch(AccessTable accesses, CommandSpec spec, ReadOnlySpan<byte> key)
+    {
+        if (!spec.IsWrite && (spec.Group != "generic" || spec.Name is "touch" or "dump" or "sort_ro"))
+            accesses.Touch(key);
+    }
 }

@@ -20,7 +20,9 @@ public sealed class ConfigValues
 
     public ConfigValues(RespServerOptions options, LiveSettings live, AccessLog access)
     {
-        foreach (var row in Fixed(options).Concat(Live(live, access)).Concat(Refusing()).Concat(RedisOnly()))
+        ConfigRow[] rows =
+            [.. Fixed(options), .. Live(live, access), .. Memory(live.Memory), .. Refusing(), .. RedisOnly()];
+        foreach (var row in rows)
             _rows.Add(row.Name, row);
         if (Set([.. options.Parameters]) is { } error)
             throw new ArgumentException(error, nameof(options));
@@ -39,6 +41,18 @@ public sealed class ConfigValues
     /// <summary>Sets all or, when one of them is wrong, none, as Redis 7 does. Null, or the error to answer.</summary>
     public string? Set(IReadOnlyList<KeyValuePair<string, string>> pairs)
     {
+        if (Check(pairs) is { } error)
+            return error;
+        lock (_gate)
+        {
+            foreach (var (name, value) in pairs)
+                _rows[name].Apply(value);
+        }
+        return null;
+    }
+
+    public string? Check(IReadOnlyList<KeyValuePair<string, string>> pairs)
+    {
         var names = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         foreach (var (name, value) in pairs)
         {
@@ -48,11 +62,6 @@ public sealed class ConfigValues
                 : row.Check is null ? "can't set immutable config" : row.Check(value);
             if (problem is not null)
                 return $"ERR CONFIG SET failed (possibly related to argument '{name}') - {problem}";
-        }
-        lock (_gate)
-        {
-            foreach (var (name, value) in pairs)
-                _rows[name].Apply(value);
         }
         return null;
     }
@@ -84,9 +93,9 @@ public sealed class ConfigValues
     [
         ConfigRow.Number("timeout", (0, int.MaxValue), () => live.IdleSecondsMax,
             value => live.IdleSecondsMax = (int)value),
-        ConfigRow.Of("maxmemory", () => live.Memory.BytesMax.ToString(CultureInfo.InvariantCulture),
-            static text => ConfigRow.TryBytes(text, out _) ? null : "argument must be a memory value",
-            text => live.Memory.BytesMax = ConfigRow.TryBytes(text, out var bytes) ? bytes : 0),
+        ConfigRow.Of("split-transactions", () => live.SplitsTransactions ? "yes" : "no",
+            static text => text.ToLowerInvariant() is "yes" or "no" ? null : "argument must be 'yes' or 'no'",
+            text => live.SplitsTransactions = text.Equals("yes", StringComparison.OrdinalIgnoreCase)),
         live.Log is { } log
             ? ConfigRow.Of("loglevel", () => LogLevelSwitch.NameOf(log.Level),
                 static text => LogLevelSwitch.Parse(text) is null
@@ -116,10 +125,24 @@ public sealed class ConfigValues
             }),
     ];
 
+    private static IEnumerable<ConfigRow> Memory(MemoryLimit memory) =>
+    [
+        ConfigRow.Of("maxmemory", () => memory.BytesMax.ToString(CultureInfo.InvariantCulture),
+            static text => ConfigRow.TryBytes(text, out _) ? null : "argument must be a memory value",
+            text => memory.BytesMax = ConfigRow.TryBytes(text, out var bytes) ? bytes : 0),
+        ConfigRow.Of("maxmemory-policy", () => memory.Policy.Name,
+            static text => EvictionPolicy.Find(text) is null
+                ? $"argument(s) must be one of the following: {EvictionPolicy.Names}" : null,
+            text => memory.Policy = EvictionPolicy.Find(text)!),
+        ConfigRow.Number("maxmemory-samples", (1, 64), () => memory.Samples, value => memory.Samples = (int)value),
+        ConfigRow.Number("lfu-log-factor", (0, int.MaxValue), () => memory.LfuLogFactor,
+            value => memory.LfuLogFactor = (int)value),
+        ConfigRow.Number("lfu-decay-time", (0, int.MaxValue), () => memory.LfuDecayMinutes,
+            value => memory.LfuDecayMinutes = (int)value),
+    ];
+
     private static IEnumerable<ConfigRow> Refusing() =>
     [
-        ConfigRow.Only("maxmemory-policy", "noeviction",
-            "only noeviction is supported: keys are never evicted, and writes are refused above maxmemory"),
         ConfigRow.Only("save", "", "there are no RDB snapshots; every write is logged, and 'shardstore ctl backup' "
             + "makes a backup"),
         ConfigRow.Only("replica-read-only", "yes", "replicas accept writes only from their leader"),
@@ -132,7 +155,6 @@ public sealed class ConfigValues
     private static IEnumerable<ConfigRow> RedisOnly() =>
         new Dictionary<string, string>
         {
-            ["maxmemory-samples"] = "5",
             ["hz"] = "10",
             ["activedefrag"] = "no",
             ["lazyfree-lazy-expire"] = "no",
@@ -150,8 +172,6 @@ public sealed class ConfigValues
             ["zset-max-listpack-value"] = "64",
             ["zset-max-ziplist-value"] = "64",
             ["active-expire-effort"] = "1",
-            ["lfu-log-factor"] = "10",
-            ["lfu-decay-time"] = "1",
         }.Select(pair => ConfigRow.Only(
             pair.Key, pair.Value, "this parameter tunes Redis internals and would have no effect in ShardStore"));
 }

@@ -1,8 +1,10 @@
 using System.Net;
 using ShardStore.Engine;
+using ShardStore.Node.Forwarding;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Server.Blocking;
+using ShardStore.Node.Server.Tracking;
 using ShardStore.Node.Users;
 
 namespace ShardStore.Node.Server;
@@ -20,7 +22,7 @@ public sealed class ConnectionSession
     internal const string UsersUnknown =
         "CLUSTERDOWN This node has just started and has not yet received the current users from the cluster";
 
-    private readonly RespConnection _connection;
+    private readonly RespConnection? _connection;
     private readonly RequestsInFlight _inFlight = new();
     private volatile Account? _account;
     private int _standing = Known;
@@ -29,7 +31,7 @@ public sealed class ConnectionSession
     private int _retiredShards;
 
     internal ConnectionSession(
-        ServerState server, RespConnection connection, long id, EndPoint? remote, EndPoint? local)
+        ServerState server, RespConnection? connection, long id, EndPoint? remote, EndPoint? local)
     {
         Server = server;
         _connection = connection;
@@ -51,7 +53,28 @@ public sealed class ConnectionSession
     public string Local { get; }
 
     /// <summary>The client came over TLS.</summary>
-    public bool IsSecure => _connection.IsSecure;
+    public bool IsSecure => _connection?.IsSecure == true;
+
+    /// <summary>The client uses the standalone port, where the cluster looks like a single server.</summary>
+    public bool IsStandalone { get; init; }
+
+    /// <summary>Takes the place of the router on the standalone port.</summary>
+    internal ForwardedClient? Forwarding { get; init; }
+
+    internal ClientTracking? Tracking { get; private set; }
+
+    public bool IsMonitor
+    {
+        get;
+        set
+        {
+            if (field != value)
+                Server.Monitors.Set(_connection!, field = value);
+        }
+    }
+
+    /// <summary>The client mainly waits for messages.</summary>
+    public bool IsObserver => IsListening || IsMonitor;
 
     public long CreatedMicros { get; }
     public long LastUsedMicros { get; set; }
@@ -101,7 +124,7 @@ public sealed class ConnectionSession
     /// </summary>
     public bool IsNoEvict { get; set; }
 
-    /// <summary>CLIENT NO-TOUCH holds for every connection, because access times are not tracked.</summary>
+    /// <summary>CLIENT NO-TOUCH: the client's reads do not protect keys from eviction.</summary>
     public bool IsNoTouch { get; set; }
 
     /// <summary>The client understands SMIGRATING and SMIGRATED pushes.</summary>
@@ -119,6 +142,10 @@ public sealed class ConnectionSession
 
     /// <summary>The map that the current command is routed by.</summary>
     internal ShardMap Map => _map ?? Server.Cluster.Map;
+
+    /// <summary>A session without a connection, for the scripts that another node forwards for a user.</summary>
+    internal static ConnectionSession OnBehalfOf(Account account, ServerState server) =>
+        new(server, connection: null, id: 0, remote: null, local: null) { Account = account, IsStandalone = true };
 
     /// <summary>Fixes the map for the next command. True if a split or merge has changed it since the last one: the
     /// command could then overtake earlier ones, which the old shard is still forwarding.</summary>
@@ -139,6 +166,8 @@ public sealed class ConnectionSession
         if (target.Span.Lowest < target.Span.Highest)
             Server.Options.Crossings.Add(target.Span.Lowest, target.Span.Highest);
         (request.ShardId, request.Slot) = (target.ShardId, target.Slot);
+        if (Blocked is null)
+            Tracking?.Track(request);
         Submit(request);
     }
 
@@ -161,6 +190,13 @@ public sealed class ConnectionSession
         request.Level = Server.Cluster.Map.Level;
         if (!request.IsWrite && Server.Live.Events.Wants(KeyEventKinds.Missed))
             request.MissedKeys = [];
+        request.IsNoTouch = IsNoTouch;
+        if (Forwarding is not null)
+        {
+            SubmittedCount++;
+            Forwarding.Submit(request);
+            return;
+        }
         if (!request.IsWrite && !_inFlight.Any && Server.Router.TryAnswer(request))
             return;
         SubmittedCount++;
@@ -174,10 +210,34 @@ public sealed class ConnectionSession
     /// <summary>Listens to something now. In RESP2 it takes nothing else then.</summary>
     public bool IsListening => Subscriptions is { Count: > 0 };
 
-    public Subscriptions Listen() => Subscriptions ??= new Subscriptions(Server.Channels, _connection);
+    public Subscriptions Listen()
+    {
+        if (Subscriptions is null && IsStandalone)
+            Server.Interests!.CountSubscriber(1);
+        return Subscriptions ??= new Subscriptions(Server.Channels, _connection!);
+    }
+
+    internal ClientTracking StartTracking(TrackingMode mode, byte[][] prefixes)
+    {
+        Server.KeyChanges.Tracking.Set(Tracking ??= new(_connection!, mode), Tracking.Prefixes = prefixes);
+        if (prefixes.Length > 0)
+            Server.Interests?.Update();
+        return Tracking;
+    }
+
+    internal void StopTracking()
+    {
+        if (Tracking is not { } tracking)
+            return;
+        Tracking = null;
+        tracking.Stop();
+        Server.KeyChanges.Tracking.Remove(tracking);
+        if (tracking.Prefixes.Length > 0)
+            Server.Interests?.Update();
+    }
 
     /// <summary>Ends the connection without waiting for replies (CLIENT KILL).</summary>
-    public void Kill() => _connection.Abort();
+    public void Kill() => _connection?.Abort();
 
     /// <summary>Whatever it has sent and was not carried out yet is refused. Any thread.</summary>
     internal void LogOut()
@@ -186,7 +246,7 @@ public sealed class ConnectionSession
         Kill();
     }
 
-    internal void PauseFor(Channels.PublishRelay relay) => _connection.PauseFor(relay);
+    internal void PauseFor(Channels.PublishRelay relay) => _connection?.PauseFor(relay);
 
     internal void Hold() => _isHeld = true;
 
@@ -201,6 +261,10 @@ public sealed class ConnectionSession
     internal void Leave()
     {
         Blocked?.Interrupt(Interruption.Disconnected);
+        StopTracking();
+        IsMonitor = false;
+        if (Subscriptions is not null && IsStandalone)
+            Server.Interests!.CountSubscriber(-1);
         if (Interlocked.Exchange(ref _standing, Gone) == Stranger)
             Server.Strangers.Leave(Address);
     }
@@ -211,7 +275,8 @@ public sealed class ConnectionSession
     {
         if (_account is not { } account)
             return;
-        if ((!account.IsOn && !_isHeld) || Subscriptions?.AreAllowedBy(account.Rights) == false)
+        if ((!account.IsOn && !_isHeld) || Subscriptions?.AreAllowedBy(account.Rights) == false
+            || (IsMonitor && !Monitors.IsAllowedBy(account.Rights)))
             Kill();
     }
 
@@ -221,7 +286,8 @@ public sealed class ConnectionSession
         Protocol = 2;
         Name = "";
         Account = Server.Users.Accounts.Open;
-        IsReadOnly = IsAsking = IsNoEvict = IsNoTouch = WantsMaintenance = false;
+        IsReadOnly = IsAsking = IsNoEvict = IsNoTouch = WantsMaintenance = IsMonitor = false;
+        StopTracking();
         ReplyMode = ReplyMode.On;
         Transaction.Discard();
         Subscriptions?.Clear();

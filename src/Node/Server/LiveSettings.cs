@@ -20,6 +20,9 @@ public sealed class LiveSettings(KeyEvents events, MemoryLimit memory)
     /// <summary>slowlog-log-slower-than. Unit: microseconds; below 0 = nothing is slow.</summary>
     public long SlowMicrosMin { get; set; } = 10_000;
 
+    /// <summary>split-transactions.</summary>
+    public bool SplitsTransactions { get; set; }
+
     /// <summary>slowlog-max-len.</summary>
     public int SlowLogLengthMax { get; set; } = 128;
 

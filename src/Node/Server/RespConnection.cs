@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net.Sockets;
 using ShardStore.Node.Channels;
 using ShardStore.Node.Requests;
@@ -35,12 +34,7 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
     private readonly RequestRing _ring;
     private readonly RespRequestReader _parser;
     private readonly SendQueue _replies = new();
-    private readonly ConcurrentQueue<byte[]> _pushes = new();
-    // Of what is in there, and of what the client was owed at the end of the last visit.
-    private long _pushedBytes;
-    private long _owedBytes;
-    // Since when a subscriber is behind by more than the soft limit; 0 = it is not.
-    private long _behindSinceMs;
+    private readonly PushQueue _pushes;
     private byte[] _rest = [];
     private int _restBytes;
     private long _argumentBytes;
@@ -65,7 +59,8 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
     private volatile bool _isAborted;
     private volatile bool _isGone;
 
-    public RespConnection(Wire wire, ServerState server, EventLoop loop, Action<RespConnection, Exception?> onEnd)
+    public RespConnection(
+        Wire wire, ServerState server, EventLoop loop, bool isStandalone, Action<RespConnection, Exception?> onEnd)
     {
         var socket = wire.Socket;
         _wire = wire;
@@ -79,7 +74,12 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
         _ring = new RequestRing(_limits.RequestsInFlightMax, this);
         _parser = new RespRequestReader(_limits.Request);
         Session = new ConnectionSession(
-            server, this, server.TakeClientId(), socket.RemoteEndPoint, socket.LocalEndPoint);
+            server, this, server.TakeClientId(isStandalone), socket.RemoteEndPoint, socket.LocalEndPoint)
+        {
+            IsStandalone = isStandalone,
+            Forwarding = isStandalone ? server.Options.Gateway!.Connect(loop.Index, () => IsBackedUp) : null,
+        };
+        _pushes = new PushQueue(Session);
         socket.Blocking = false;
     }
 
@@ -89,6 +89,13 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
 
     /// <summary>The connection is closed or about to be.</summary>
     public bool IsAborted => _isAborted || _isGone;
+
+    public bool IsStandalone => Session.IsStandalone;
+
+    /// <summary>The number of requests that have been read.</summary>
+    public long RequestCount { get; private set; }
+
+    private bool IsBackedUp => !_isGone && _replies.Length > Session.HeldBytesMax;
 
     /// <summary>From now on the loop serves it.</summary>
     public void Start() => Post();
@@ -137,15 +144,11 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
     {
         if (_isAborted || _isGone)
             return;
-        var waiting = Interlocked.Add(ref _pushedBytes, message.Length) + Volatile.Read(ref _owedBytes);
-        var limit = _server.Live.Subscribers.HardBytes;
-        if (Session.IsListening && limit > 0 && waiting > limit)
+        if (!_pushes.TryAdd(message))
         {
             _memory.CountEvicted();
-            Abort();
-            return;
+            _isAborted = true;
         }
-        _pushes.Enqueue(message);
         Post();
     }
 
@@ -182,7 +185,7 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
         var now = Environment.TickCount64;
         var secondsMax = _memory.IsFull && !Session.IsNoEvict ? _limits.CrowdedSendSecondsMax : _limits.SendSecondsMax;
         var isStuck = _stuckSinceMs != 0 && now - _stuckSinceMs > secondsMax * 1000L;
-        if (isStuck || IsBehind(now))
+        if (isStuck || _pushes.IsBehind(now))
         {
             _memory.CountEvicted();
             Abort();
@@ -198,22 +201,13 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
         }
     }
 
-    private bool IsIdle => _server.Live.IdleSecondsMax is var seconds and > 0 && !Session.IsListening && _ring.IsEmpty
+    private bool IsIdle => _server.Live.IdleSecondsMax is var seconds and > 0 && !Session.IsObserver && _ring.IsEmpty
         && !_isThrottled && ServerState.NowMicros() - Session.LastUsedMicros > seconds * 1_000_000L;
-
-    private bool IsBehind(long nowMs)
-    {
-        var limit = _server.Live.Subscribers;
-        if (!Session.IsListening || limit.SoftBytes == 0 || _owedBytes <= limit.SoftBytes)
-            _behindSinceMs = 0;
-        else if (_behindSinceMs == 0)
-            _behindSinceMs = nowMs;
-        return _behindSinceMs != 0 && nowMs - _behindSinceMs > limit.SoftSeconds * 1000L;
-    }
 
     public bool IsOn(EventLoop loop) => _loop == loop;
 
-    private void Post()
+    /// <summary>Has the loop visit the connection soon. Any thread.</summary>
+    public void Post()
     {
         if (Interlocked.Exchange(ref _isPosted, 1) != 0)
             return;
@@ -250,7 +244,7 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
         if (!_waitsForIdle)
             Session.ReleaseMap();
         Claim(HeldBytes);
-        Volatile.Write(ref _owedBytes, _replies.Length);
+        _pushes.UnsentBytes = _replies.Length;
         var isAnswered = _ring.IsEmpty && _replies.Length == 0;
         if (_isAborted || _isBroken || (isAnswered && (_isInputOver || _isStopping || Session.IsClosing)))
             End(failure);
@@ -353,6 +347,7 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
         request.Prepare(Session.Protocol);
         _argumentBytes += request.Arguments.ByteCount;
         _ring.Publish();
+        RequestCount++;
         if (outcome == RespReadResult.ProtocolError)
         {
             request.ClosesConnection = true;
@@ -394,22 +389,16 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
             _visitBytes += request.Reply.Length;
             _replyBytes = Math.Max(request.Reply.Length, _replyBytes - (_replyBytes / 8));
             _argumentBytes -= request.Arguments.ByteCount;
-            request.Script?.Finish();
-            if (request.Afterwards is not null)
-                TransactionExec.Finish(request);
+            CommandDispatcher.Finish(Session, request);
             if (!request.IsSilent)
                 _replies.Add(_wire.IsSecure ? SecurePorts.In(request.Reply, _server.Cluster.Map) : request.Reply);
             _isInputOver |= request.ClosesConnection;
             _ring.ReleaseHead();
         }
         counts.End();
-        while (_pushes.TryDequeue(out var push))
-        {
-            Interlocked.Add(ref _pushedBytes, -push.Length);
-            // A client of RESP2 that listens to nothing any more would take it for a reply.
-            if (Session.Protocol >= 3 || Session.IsListening)
-                _replies.Add(push);
-        }
+        if (Session.Tracking is { HasPending: true } tracking && !IsBackedUp)
+            tracking.Deliver(answeredCount: RequestCount - _ring.Count);
+        _pushes.MoveTo(_replies);
     }
 
     private void Send()
@@ -424,7 +413,7 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
             _stuckSinceMs = Environment.TickCount64;
         _isBroken |= error is not (SocketError.Success or SocketError.WouldBlock);
         // Room that this made is told to nobody else.
-        if (_isPaused && progress > 0)
+        if (progress > 0 && (_isPaused || Session.Tracking is { HasPending: true }))
             Post();
     }
 

@@ -22,6 +22,8 @@ internal sealed class RespListener(
 
     public IPEndPoint EndPoint => (IPEndPoint)_socket.LocalEndPoint!;
 
+    public bool IsStandalone { get; init; }
+
     /// <summary>Ends when the listener is stopped; fails when it died, which must stop the node.</summary>
     public Task Completion => _accepting;
 
@@ -83,7 +85,7 @@ internal sealed class RespListener(
 
     private void Serve(Wire wire, EventLoop loop)
     {
-        var connection = new RespConnection(wire, server, loop, OnEnd);
+        var connection = new RespConnection(wire, server, loop, IsStandalone, OnEnd);
         server.Connections.Add(connection);
         connection.Start();
     }

@@ -15,6 +15,7 @@ public sealed class RespServer : IAsyncDisposable
 {
     private readonly RespListener? _plain;
     private readonly RespListener? _secure;
+    private readonly List<(string Setting, IPEndPoint Address, RespListener Listener)> _listeners = [];
     private readonly IReadOnlyList<EventLoop> _loops;
     private readonly EventLoop? _ownLoop;
     private readonly MoveNotices _moves;
@@ -37,11 +38,23 @@ public sealed class RespServer : IAsyncDisposable
         _moves = new MoveNotices(State, PushMaintenance);
         var log = logger ?? NullLogger<RespServer>.Instance;
         State.Live.Failures.Logger = log;
-        if (options.Tls is { } tls)
-            _secure = new RespListener(State, tls.Listen, new ClientHandshakes(tls, log), _loops, log);
         // Port 0 is another one each time.
         if (options.Listen.Port == 0 || options.Tls?.Listen.Equals(options.Listen) != true)
-            _plain = new RespListener(State, options.Listen, tls: null, _loops, log);
+            _plain = Add("listen", options.Listen, tls: null);
+        _secure = Add("tls-listen", options.Tls?.Listen, options.Tls);
+        if (options.StandaloneListen?.Equals(options.StandaloneTlsListen) == false)
+            Add("standalone-listen", options.StandaloneListen, tls: null, isStandalone: true);
+        Add("standalone-tls-listen", options.StandaloneTlsListen, options.Tls, isStandalone: true);
+
+        RespListener? Add(string setting, IPEndPoint? address, TlsClients? tls, bool isStandalone = false)
+        {
+            if (address is null)
+                return null;
+            var handshakes = tls is null ? null : new ClientHandshakes(tls, log);
+            var listener = new RespListener(State, address, handshakes, _loops, log) { IsStandalone = isStandalone };
+            _listeners.Add((setting, address, listener));
+            return listener;
+        }
     }
 
     /// <summary>Counters and configuration, for telemetry.</summary>
@@ -50,7 +63,7 @@ public sealed class RespServer : IAsyncDisposable
     /// <summary>The address in use, once started; that for TLS when there is no other.</summary>
     public IPEndPoint EndPoint => (_plain ?? _secure)!.EndPoint;
 
-    private IEnumerable<RespListener> Listeners => new[] { _plain, _secure }.OfType<RespListener>();
+    private IEnumerable<RespListener> Listeners => _listeners.Select(each => each.Listener);
 
     /// <summary>Open client connections.</summary>
     public int ConnectionCount => State.Connections.Count;
@@ -61,7 +74,6 @@ public sealed class RespServer : IAsyncDisposable
     public void Start()
     {
         Listen();
-        ListenSecurely();
         Accept();
     }
 
@@ -69,20 +81,10 @@ public sealed class RespServer : IAsyncDisposable
     /// </summary>
     public void Listen()
     {
-        _plain?.Listen();
-        if (_plain is not null)
-            State.Port = _plain.EndPoint.Port;
-    }
-
-    /// <summary>The same with the address for TLS, if there is one.</summary>
-    public void ListenSecurely()
-    {
-        if (_secure is null)
-            return;
-        _secure.Listen();
-        State.Options.Tls!.Port = _secure.EndPoint.Port;
-        if (_plain is null)
-            State.Port = _secure.EndPoint.Port;
+        foreach (var (setting, address, listener) in _listeners)
+            PortBinding.Bind(setting, address, listener.Listen);
+        State.Port = EndPoint.Port;
+        State.Options.Tls?.Port = _secure!.EndPoint.Port;
     }
 
     /// <summary>The second half: serves who has connected since.</summary>
@@ -108,7 +110,8 @@ public sealed class RespServer : IAsyncDisposable
     public void TellMoves()
     {
         _moves.Look();
-        State.Blocked.FollowLeaders();
+        State.KeyChanges.FollowLeaders();
+        State.Interests?.Tick();
     }
 
     /// <summary>Sends a RESP3 push to every client that asked for maintenance notifications. Returns how many.
@@ -121,7 +124,7 @@ public sealed class RespServer : IAsyncDisposable
         var count = 0;
         foreach (var connection in State.Connections.Open)
         {
-            if (!connection.Session.WantsMaintenance || connection.Session.Protocol < 3)
+            if (connection.IsStandalone || !connection.Session.WantsMaintenance || connection.Session.Protocol < 3)
                 continue;
             connection.Push(connection.IsSecure ? SecurePorts.In(message, State.Cluster.Map) : message);
             count++;

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Net;
 using ShardStore.Node.Channels;
+using ShardStore.Node.Eviction;
+using ShardStore.Node.Forwarding;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Server.Scripting;
 using ShardStore.Node.Telemetry;
@@ -18,6 +20,18 @@ public sealed record RespServerOptions
     /// <summary>Where clients connect with TLS; null: nowhere. The address of <see cref="Listen"/> leaves no plain one.
     /// </summary>
     public TlsClients? Tls { get; init; }
+
+    /// <summary>Where the cluster looks like a single server, without and with TLS.</summary>
+    public IPEndPoint? StandaloneListen { get; init; }
+
+    public IPEndPoint? StandaloneTlsListen { get; init; }
+
+    /// <summary>This and the next two are null for a server that belongs to no cluster.</summary>
+    public Gateway? Gateway { get; init; }
+
+    public AccessTable? Accesses { get; init; }
+
+    public ClusterParameters? ClusterParameters { get; init; }
 
     /// <summary>Password of the default user; null = none needed.</summary>
     public string? Password { get; init; }

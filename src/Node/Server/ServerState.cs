@@ -10,6 +10,7 @@ using ShardStore.Node.Routing;
 using ShardStore.Node.Server.Blocking;
 using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Server.Scripting;
+using ShardStore.Node.Server.Standalone;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Users;
 
@@ -31,7 +32,13 @@ public sealed class ServerState
         Live = options.Live;
         Config = new ConfigValues(options, Live, Users.Log);
         Channels = Live.Events.Channels;
-        Live.Events.Watcher = Blocked = new BlockedClients(cluster);
+        Blocked = new BlockedClients(cluster);
+        Live.Events.Watcher = KeyChanges = new KeyChanges(cluster, Blocked, options.Accesses);
+        Live.Events.Relay = options.Relay;
+        Monitors = new Monitors(this);
+        options.ClusterParameters?.ApplyTo(Config);
+        if (options.Gateway is { } gateway)
+            (gateway.Hooks, Interests) = (new ForwardingHooks(this), new PeerInterests(this, gateway.Messenger));
         Memory = new ClientMemory(options.Limits.AllHeldBytesMax);
         Users.Accounts.Changed += () =>
         {
@@ -61,6 +68,9 @@ public sealed class ServerState
     public ChannelBoard Channels { get; }
     public ClientMemory Memory { get; }
     internal BlockedClients Blocked { get; }
+    internal KeyChanges KeyChanges { get; }
+    internal Monitors Monitors { get; }
+    internal PeerInterests? Interests { get; }
     internal Strangers Strangers { get; } = new();
     internal ConnectionRegistry Connections { get; } = new();
 
@@ -90,10 +100,11 @@ public sealed class ServerState
 
     internal void CountRejected() => Interlocked.Increment(ref _rejectedCount);
 
-    internal long TakeClientId()
+    /// <summary>Behind a load balancer, an id must not be mistaken for that of another node's client.</summary>
+    internal long TakeClientId(bool isStandalone)
     {
         Interlocked.Increment(ref _connectionCount);
-        return Interlocked.Increment(ref _nextClientId);
+        return Interlocked.Increment(ref _nextClientId) + (isStandalone ? Cluster.SelfNode * 100_000_000_000L : 0);
     }
 
     internal void ResetCounters()
@@ -106,6 +117,7 @@ public sealed class ServerState
         Traffic.Reset();
         KeyTraffic.Reset();
         Live.Events.Reset();
+        Live.Memory.CountEvicted(-Live.Memory.EvictedCount);
     }
 
     /// <summary>So many connections of that address have not logged in that no more are taken.</summary>

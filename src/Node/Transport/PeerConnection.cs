@@ -230,10 +230,10 @@ internal sealed class PeerConnection(
 
     private void BuildBulk(in BulkChunk chunk, in PeerFrameHead head, bool isFirst)
     {
-        if (isFirst)
+        if (isFirst && chunk.NeedsCredit)
             meter.OnBulkStarted(head.SentAt, _bulkBytesSent);
         writer.BuildBulk(chunk, head);
-        _bulkBytesSent += chunk.Length;
+        _bulkBytesSent += chunk.NeedsCredit ? chunk.Length : 0;
         ArrayPool<byte>.Shared.Return(chunk.Bytes);
     }
 }

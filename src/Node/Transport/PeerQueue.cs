@@ -10,11 +10,10 @@ internal sealed class PeerQueue(TransportCounters counters)
 {
     private readonly Lock _gate = new();
     private readonly Queue<MessageBlock> _messages = new();
-    private readonly Queue<BulkChunk> _bulk = new();
-    private readonly Queue<BulkChunk> _streams = new();
+    private readonly ChunkQueue _bulk = new();
+    private readonly ChunkQueue _streams = new();
+    private readonly ChunkQueue _messenger = new();
     private long _messageBytes;
-    private long _streamBytes;
-    private long _bulkBytes;
     private bool _isOpen;
     private long _lastFrameMicros;
 
@@ -36,8 +35,8 @@ internal sealed class PeerQueue(TransportCounters counters)
             _isOpen = false;
             counters.CountDropped(_messages.Sum(block => block.Count));
             _messages.Clear();
-            (_messageBytes, _bulkBytes, _streamBytes) = (0, 0, 0);
-            while (_bulk.TryDequeue(out var chunk) || _streams.TryDequeue(out chunk))
+            _messageBytes = 0;
+            while (_bulk.TryTake(out var chunk) || _streams.TryTake(out chunk) || _messenger.TryTake(out chunk))
                 ArrayPool<byte>.Shared.Return(chunk.Bytes);
         }
     }
@@ -89,41 +88,17 @@ internal sealed class PeerQueue(TransportCounters counters)
         if (bytes.Length > TransportLimits.BulkChunkBytesMax)
             throw new ArgumentException($"a bulk chunk has {bytes.Length} bytes; the limit is "
                 + $"{TransportLimits.BulkChunkBytesMax}", nameof(bytes));
-        lock (_gate)
-        {
-            if (!_isOpen || _bulkBytes + bytes.Length > TransportLimits.BulkQueueBytesMax)
-                return false;
-            _bulk.Enqueue(BulkChunk.Copy(channel, bytes));
-            _bulkBytes += bytes.Length;
-        }
-        Flushed();
-        return true;
+        return TryAdd(channel == PeerMessenger.Channel ? _messenger : _bulk, channel, bytes);
     }
 
     /// <summary>For <see cref="PeerStreams"/>: goes ahead of everything else and without credit, since the streams have
     /// windows of their own. False when the peer is away or takes nothing.</summary>
-    public bool TryAddStream(ulong channel, ReadOnlySpan<byte> bytes)
-    {
-        lock (_gate)
-        {
-            if (!_isOpen || _streamBytes + bytes.Length > TransportLimits.BulkQueueBytesMax)
-                return false;
-            _streams.Enqueue(BulkChunk.Copy(channel, bytes));
-            _streamBytes += bytes.Length;
-        }
-        Flushed();
-        return true;
-    }
+    public bool TryAddStream(ulong channel, ReadOnlySpan<byte> bytes) => TryAdd(_streams, channel, bytes);
 
     public bool TryTakeStream(out BulkChunk chunk)
     {
         lock (_gate)
-        {
-            if (!_streams.TryDequeue(out chunk))
-                return false;
-            _streamBytes -= chunk.Length;
-            return true;
-        }
+            return _streams.TryTake(out chunk);
     }
 
     /// <summary>Moves blocks to <paramref name="into"/> until they exceed
@@ -147,11 +122,39 @@ internal sealed class PeerQueue(TransportCounters counters)
     public bool TryTakeBulk(long bytesMax, out BulkChunk chunk)
     {
         lock (_gate)
+            return _messenger.TryTake(out chunk) || _bulk.TryTake(out chunk, bytesMax);
+    }
+
+    private bool TryAdd(ChunkQueue queue, ulong channel, ReadOnlySpan<byte> bytes)
+    {
+        lock (_gate)
         {
-            if (!_bulk.TryPeek(out chunk) || chunk.Length > bytesMax)
+            if (!_isOpen || !queue.TryAdd(channel, bytes))
                 return false;
-            _bulk.Dequeue();
-            _bulkBytes -= chunk.Length;
+        }
+        Flushed();
+        return true;
+    }
+
+    private sealed class ChunkQueue
+    {
+        private readonly Queue<BulkChunk> _chunks = new();
+        private long _bytes;
+
+        public bool TryAdd(ulong channel, ReadOnlySpan<byte> bytes)
+        {
+            if (_bytes + bytes.Length > TransportLimits.BulkQueueBytesMax)
+                return false;
+            _chunks.Enqueue(BulkChunk.Copy(channel, bytes));
+            _bytes += bytes.Length;
+            return true;
+        }
+
+        public bool TryTake(out BulkChunk chunk, long bytesMax = long.MaxValue)
+        {
+            if (!_chunks.TryPeek(out chunk) || chunk.Length > bytesMax)
+                return false;
+            _bytes -= _chunks.Dequeue().Length;
             return true;
         }
     }
@@ -160,6 +163,10 @@ internal sealed class PeerQueue(TransportCounters counters)
 /// <summary>A bulk chunk in a pooled array.</summary>
 internal readonly record struct BulkChunk(ulong Channel, byte[] Bytes, int Length)
 {
+    /// <summary>Forwarded requests are bounded by their senders. Acknowledging them would cost a frame each, and would
+    /// distort the measured bandwidth.</summary>
+    public bool NeedsCredit => Channel != PeerMessenger.Channel;
+
     public static BulkChunk Copy(ulong channel, ReadOnlySpan<byte> bytes)
     {
         var copy = ArrayPool<byte>.Shared.Rent(bytes.Length);

@@ -37,7 +37,7 @@ internal static class CommandSamples
         "command count", "command info get", "command docs get", "command list filterby pattern g*",
         "command getkeys mset a 1", "acl cat string", "acl deluser nobody", "acl dryrun default get a",
         "acl genpass 8", "acl getuser default", "acl list", "acl load", "acl log 1", "acl save", "acl setuser a off",
-        "acl users", "acl whoami",
+        "acl users", "acl whoami", "client tracking on bcast prefix a", "client caching yes",
         "eval return(redis.call('incr',KEYS[1])) 1 K", "eval_ro return(redis.call('get',KEYS[1])) 1 K",
         "evalsha a 1 K", "evalsha_ro a 1 K", "fcall f 1 K", "fcall_ro f 1 K", "script load return",
         "hexpire H 1000 nx fields 1 1", "hpexpire H 1000000 fields 1 1", "hexpireat H 9999999999 fields 1 1",

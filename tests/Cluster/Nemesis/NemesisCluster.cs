@@ -14,6 +14,7 @@ internal sealed class NemesisCluster : IAsyncDisposable
     private const int Replicas = 3;
     private const int DiskMb = 900;
     private const int ClientPort = 7001;
+    private const int StandalonePort = 6379;
     private const int PeerPort = 7101;
     private const int AdminPort = 8001;
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(90);
@@ -39,6 +40,8 @@ internal sealed class NemesisCluster : IAsyncDisposable
     public string[] Endpoints => [.. Hosts.Select(host => At(host, ClientPort))];
     public AdminApi Api { get; private set; } = null!;
     public IPEndPoint EndpointOf(int host) => IPEndPoint.Parse(At(host, ClientPort));
+
+    public IPEndPoint StandaloneOf(int host) => IPEndPoint.Parse(At(host, StandalonePort));
 
     public string AdminOf(int host) => At(host, AdminPort);
     public IEnumerable<int> Hosts => Enumerable.Range(0, Count);
@@ -147,6 +150,7 @@ internal sealed class NemesisCluster : IAsyncDisposable
     [
         "node", "--id", $"n{host + 1}", "--dir", DirOf(host), "--allow-remote",
         "--listen", At(host, ClientPort), "--peer-listen", At(host, PeerPort), "--admin-listen", At(host, AdminPort),
+        "--standalone-listen", At(host, StandalonePort),
         "--join", string.Join(',', Hosts.Select(other => At(other, PeerPort))),
         "--shards", Text(Shards), "--replicas", Text(Replicas), "--balancer", "off", "--memory-mb", "64", .. _more,
     ];

@@ -5,7 +5,8 @@ using ShardStore.Simulation.Clients;
 
 namespace ShardStore.Cluster.Tests.Nemesis;
 
-/// <summary>All clients of one run: callers of the SDK on every shard and redis-py, and what they saw.</summary>
+/// <summary>All clients of one run: the SDK on every shard, redis-py and the standalone ports, and what they saw.
+/// </summary>
 internal sealed class NemesisLoad : IAsyncDisposable
 {
     private const int CallersAShard = 2;
@@ -14,6 +15,7 @@ internal sealed class NemesisLoad : IAsyncDisposable
     private readonly IndependentLoad _independent;
     private readonly ShardHistory[] _served;
     private readonly SdkCaller[] _callers;
+    private readonly StandaloneCaller[] _standalone;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _calling;
 
@@ -34,7 +36,10 @@ internal sealed class NemesisLoad : IAsyncDisposable
                 client, History, plan, SeatOf(number, seed))),
         ];
         _independent = IndependentLoad.Start(cluster, plan, seed);
-        _calling = Task.WhenAll(_callers.Select(caller => Task.Run(() => caller.RunAsync(_stop.Token))));
+        _standalone = [.. cluster.Hosts.Select(
+            host => new StandaloneCaller(cluster.StandaloneOf(host), History, plan, seed + host))];
+        _calling = Task.WhenAll(_callers.Select(caller => Task.Run(() => caller.RunAsync(_stop.Token)))
+            .Concat(_standalone.Select(caller => Task.Run(() => caller.RunAsync(_stop.Token)))));
     }
 
     public SharedHistory History { get; } = new();
@@ -74,6 +79,7 @@ internal sealed class NemesisLoad : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await _calling.WaitAsync(EndTimeout);
+        Assert.Contains(_standalone, caller => caller.Answered > 0);
         Independent = await _independent.StopAsync(History);
         foreach (var key in History.ByKey().Keys)
         {

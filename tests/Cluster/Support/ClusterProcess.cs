@@ -19,6 +19,7 @@ internal sealed class ClusterProcess : IAsyncDisposable
     {
         _shape = shape;
         TakePorts();
+        StandalonePorts = Support.Ports.Free(shape.HasStandalonePorts ? Count : 0);
         _nodes = new NodeProcess?[shape.Nodes];
         Folder = NewFolder(shape.OnDisk);
     }
@@ -29,6 +30,7 @@ internal sealed class ClusterProcess : IAsyncDisposable
     public IReadOnlyList<int> Ports { get; private set; } = [];
 
     public IReadOnlyList<int> AdminPorts { get; private set; } = [];
+    public IReadOnlyList<int> StandalonePorts { get; }
     public IReadOnlyList<int> PeerPorts => _peerPorts;
     public string Folder { get; }
     public string[] Endpoints => [.. Ports.Select(port => $"127.0.0.1:{port}")];
@@ -110,6 +112,7 @@ internal sealed class ClusterProcess : IAsyncDisposable
         "--capacity-cores", Text((node == 0 ? _shape.CapacityCoresOfFirst : null) ?? _shape.CapacityCores),
         "--loops", Text(_shape.Loops), "--balancer", _shape.Balancer,
         "--checkpoint-mb", Text(_shape.CheckpointMb), .. _shape.More, .. _shape.MoreOf(node),
+        .. _shape.HasStandalonePorts ? ["--standalone-listen", At(StandalonePorts[node])] : Array.Empty<string>(),
         .. node == 0 ? _shape.OfFirst.Behind : [],
     ];
 
@@ -169,6 +172,8 @@ internal sealed class ClusterProcess : IAsyncDisposable
         _nodes[node] is { } process ? $"n{node + 1}: {process.Errors}{process.Output}" : $"n{node + 1}: down"));
 
     public Task<RespClient> ConnectAsync(int node = 0) => RespClient.ConnectAsync(Ports[node]);
+
+    public Task<RespClient> ConnectStandaloneAsync(int node = 0) => RespClient.ConnectAsync(StandalonePorts[node]);
 
     /// <summary>As soon as the node listens, however little it knows yet.</summary>
     public async Task<RespClient> ConnectAtOnceAsync(int node = 0)

@@ -20,6 +20,8 @@ internal sealed record ClusterShape
     /// <summary>On the real disk instead of memory: for tests of crashes and damage.</summary>
     public bool OnDisk { get; init; }
 
+    public bool HasStandalonePorts { get; init; }
+
     /// <summary>More options of `node`.</summary>
     public IReadOnlyList<string> More { get; init; } = [];
 

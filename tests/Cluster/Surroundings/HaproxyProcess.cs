@@ -35,6 +35,7 @@ internal sealed class HaproxyProcess : IAsyncDisposable
                 stats socket {Path.Combine(folder, "stats.sock")}
             defaults
                 mode tcp
+                option redispatch
                 timeout connect 5s
                 timeout client 30s
                 timeout server 30s

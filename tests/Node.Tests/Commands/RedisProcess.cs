@@ -21,12 +21,12 @@ internal sealed class RedisProcess : IDisposable
     public int Port { get; }
     public static bool IsInstalled => File.Exists(Path);
 
-    public static async Task<RedisProcess> StartAsync()
+    public static async Task<RedisProcess> StartAsync(params string[] options)
     {
         var port = FreePort();
         var start = new ProcessStartInfo(Path) { RedirectStandardOutput = true };
         foreach (var argument in new[] { "--port", port.ToString(CultureInfo.InvariantCulture), "--bind", "127.0.0.1",
-            "--save", "", "--dir", System.IO.Path.GetTempPath() })
+            "--save", "", "--dir", System.IO.Path.GetTempPath() }.Concat(options))
             start.ArgumentList.Add(argument);
         var process = Process.Start(start)!;
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(20));
@@ -45,7 +45,7 @@ internal sealed class RedisProcess : IDisposable
         _process.Dispose();
     }
 
-    private static int FreePort()
+    public static int FreePort()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

@@ -50,6 +50,16 @@ internal sealed class RespClient : IDisposable
         return Read();
     }
 
+    /// <summary>Sends commands without waiting for each reply.</summary>
+    public string[] Pipeline(params IEnumerable<string> lines) =>
+    [
+        .. lines.Chunk(500).SelectMany(chunk =>
+        {
+            SendRaw([.. chunk.SelectMany(Encode)]);
+            return chunk.Select(_ => Read());
+        }),
+    ];
+
     public void Send(RespArguments arguments) => SendRaw(Encode(arguments));
 
     public void SendRaw(ReadOnlySpan<byte> bytes)

@@ -30,6 +30,7 @@ public sealed class SimulatedNode
         _network = network;
         _shape = shape;
         Number = number;
+        network.Broken += (node, other) => (node == number ? Inbox : null)?.OnPeerDown(other);
         IsAbsent = number > shape.InitialNodes;
         Disk = new SimulatedDisk(world.Random);
         // Two clocks differ by up to 9 %: what the lease allows for is 10.
@@ -276,6 +277,7 @@ public sealed class SimulatedNode
         Core = new NodeCore(_shape.OptionsOf(Number, seed), [.. seams], Founding());
         foreach (var host in Core.Hosts.All)
             _loops[host.Options.Loop].Host = host;
+        Core.Gateway.Hooks = new SimulatedHooks(_world, _loops);
         inbox.Attach(Core);
         Inbox = inbox;
     }

@@ -23,6 +23,9 @@ public sealed class SimulatedNetwork(SimulatedWorld world, int nodes)
     /// <summary>Whether a node's process runs.</summary>
     public Func<int, bool> IsAlive { get; set; } = _ => true;
 
+    /// <summary>Notifies the first node that its connection to the second one has ended.</summary>
+    public Action<int, int> Broken { get; set; } = (_, _) => { };
+
     public bool IsConnected(int from, int to) =>
         from != to && IsAlive(from) && IsAlive(to) && world.NowMicros >= _upAtMicros[from, to];
 
@@ -55,6 +58,8 @@ public sealed class SimulatedNetwork(SimulatedWorld world, int nodes)
         _connection[one, other] = ++_connection[other, one];
         _upAtMicros[one, other] = _upAtMicros[other, one] = world.NowMicros + world.Between(5_000, 300_000);
         _routes[one, other].LastArrivalMicros = _routes[other, one].LastArrivalMicros = 0;
+        Broken(one, other);
+        Broken(other, one);
     }
 
     /// <summary>Whatever broke between two nodes is up again.</summary>

@@ -45,6 +45,8 @@ internal sealed class BlockedCall : IRequestOwner
     /// <summary>The outcome of an attempt matters even after the client has left.</summary>
     public bool IsGone => false;
 
+    public bool IsForwarded => _session.IsStandalone;
+
     private BlockedClients Clients => _session.Server.Blocked;
     private bool IsOnce => _request.Spec.InnerAt > 0;
 
@@ -201,6 +203,7 @@ internal sealed class BlockedCall : IRequestOwner
         request.Spec = ShardCommands.Table.Resolve(request.Arguments.List)!;
         request.IsWrite = request.Spec.IsWrite;
         request.SubmittedMicros = ServerState.NowMicros();
+        request.WatchesKeys = IsForwarded;
     }
 
     private void Submit(ClientRequest request)
@@ -212,7 +215,10 @@ internal sealed class BlockedCall : IRequestOwner
             return;
         }
         (request.ShardId, request.Slot, request.Level) = (target.ShardId, target.Slot, map.Level);
-        _session.Server.Router.Submit(request);
+        if (_session.Forwarding is { } forwarding)
+            forwarding.Post(request);
+        else
+            _session.Server.Router.Submit(request);
     }
 
     private void FinishEmpty()
@@ -233,7 +239,7 @@ internal sealed class BlockedCall : IRequestOwner
         _timer?.Dispose();
         Clients.Remove(this);
         _request.Reply.WriteRaw(reply);
-        _request.Failure = _attempt.Failure;
+        (_request.Failure, _request.WasForwarded) = (_attempt.Failure, _attempt.WasForwarded);
         (_request.KeysFound, _request.KeysMissed) = (_attempt.KeysFound, _attempt.KeysMissed);
         // The wait makes neither the command slow nor the connection idle.
         _request.ReceivedMicros = _session.LastUsedMicros = _attempt.SubmittedMicros;

@@ -114,6 +114,30 @@ internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
         RunWoken();
     }
 
+    /// <summary>Another node reports a change only once, so every queue must make an attempt, which asks again.
+    /// </summary>
+    public void OnRemoteChange(ReadOnlySpan<byte> key)
+    {
+        if (!_queues.Contains(key))
+            return;
+        lock (_gate)
+        {
+            foreach (var queue in _queues.Of(key))
+                OnChanged(queue, queue.Type);
+        }
+        RunWoken();
+    }
+
+    public void WakeForwarded()
+    {
+        lock (_gate)
+        {
+            foreach (var call in _calls.Where(call => call.IsForwarded))
+                Wake(call);
+        }
+        RunWoken();
+    }
+
     private void OnChanged(ReadOnlySpan<byte> key, KeyType? type)
     {
         if (!_queues.Contains(key))

@@ -3,6 +3,7 @@ using System.Text;
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Server.Blocking;
+using ShardStore.Node.Server.Tracking;
 using ShardStore.Resp;
 using static ShardStore.Node.Server.Commands.ServerCommand;
 
@@ -35,8 +36,13 @@ internal static class ClientCommands
                     SetSwitch(request, value => session.IsNoTouch = value)),
                 Row("client|reply", 3, Flags, Reply),
                 Row("client|maint_notifications", -3, Flags, Maintenance),
+                Row("client|tracking", -3, Flags, TrackingCommands.Tracking),
+                Row("client|trackinginfo", 2, Flags, TrackingCommands.Report),
+                Row("client|caching", 3, Flags, TrackingCommands.Caching),
+                Row("client|getredir", 2, Flags, TrackingCommands.GetRedirect),
                 CommandSpec.Help("client", "GETNAME", "ID", "INFO", "KILL <option> ...", "LIST [options ...]",
                     "NO-EVICT (ON|OFF)", "NO-TOUCH (ON|OFF)", "REPLY (ON|OFF|SKIP)", "SETINFO <option> <value>",
+                    "TRACKING (ON|OFF) [options ...]", "TRACKINGINFO", "CACHING (YES|NO)", "GETREDIR",
                     "SETNAME <name>", "UNBLOCK <id> [TIMEOUT|ERROR]", "MAINT_NOTIFICATIONS (ON|OFF)") with
                     { Categories = CommandCategories.Connection },
             ],
@@ -57,7 +63,8 @@ internal static class ClientCommands
     {
         var now = ServerState.NowMicros();
         var flags = (session.IsListening ? "P" : "") + (session.Transaction.IsOpen ? "x" : "")
-            + (session.Blocked is { IsWaiting: true } ? "b" : "")
+            + (session.Blocked is { IsWaiting: true } ? "b" : "") + (session.IsMonitor ? "O" : "")
+            + (session.Tracking?.Mode switch { null => "", TrackingMode.Broadcast => "tB", _ => "t" })
             + (session.IsReadOnly ? "r" : "") + (session.IsNoEvict ? "e" : "") + (session.IsNoTouch ? "T" : "");
         var listens = session.Subscriptions;
         var queued = session.Transaction.IsOpen ? session.Transaction.Queue.Count : -1;
@@ -68,7 +75,8 @@ internal static class ClientCommands
             + $"psub={listens?.CountOf(SubscriptionKind.Pattern) ?? 0} "
             + $"ssub={listens?.CountOf(SubscriptionKind.Sharded) ?? 0} multi={queued} qbuf=0 qbuf-free=0 "
             + $"argv-mem=0 multi-mem=0 rbs=1024 rbp=0 obl=0 oll=0 omem=0 tot-mem=0 events=r "
-            + $"cmd={session.LastCommand} user={session.Account?.Name ?? "default"} redir=-1 resp={session.Protocol} "
+            + $"cmd={session.LastCommand} user={session.Account?.Name ?? "default"} "
+            + $"redir={session.Tracking?.RedirectId ?? -1} resp={session.Protocol} "
             + $"lib-name={session.LibraryName} lib-ver={session.LibraryVersion}\n");
     }
 

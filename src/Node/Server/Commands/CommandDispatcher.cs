@@ -4,6 +4,7 @@ using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Server.Blocking;
 using ShardStore.Node.Server.Scripting;
+using ShardStore.Node.Server.Standalone;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Server.Commands;
@@ -18,12 +19,14 @@ internal static class CommandDispatcher
         CommandCategories.Admin | CommandCategories.Dangerous | CommandCategories.PubSub;
 
     /// <summary>EXEC compares versions that WATCH may still be fetching: it must wait for all before it. So must
-    /// SUBSCRIBE, or its first messages would come before replies that are still owed. The others could
-    /// be reordered by a split or merge.</summary>
+    /// SUBSCRIBE and MONITOR, or their first messages would come before replies that are still owed. On the standalone
+    /// port, a message must not announce a write before it happens. The others could be reordered by a split or merge.
+    /// </summary>
     public static bool NeedsIdle(ConnectionSession session, ClientRequest next) =>
         session.PinMap() || NodeWideCommands.IsNamed(next.Arguments[0])
         || (session.Transaction.HasWatches && Ascii.EqualsIgnoreCase(next.Arguments[0], "exec"u8))
-        || PubSubCommands.IsSubscribe(next.Arguments[0]);
+        || PubSubCommands.IsSubscribe(next.Arguments[0]) || Ascii.EqualsIgnoreCase(next.Arguments[0], "monitor"u8)
+        || (session.IsStandalone && Ascii.EqualsIgnoreCase(next.Arguments[0], "publish"u8));
 
     public static void Dispatch(ConnectionSession session, ClientRequest request)
     {
@@ -46,10 +49,27 @@ internal static class CommandDispatcher
         session.Server.Calls.CountCall(spec);
         request.Spec = request.Called = spec;
         session.LastCommand = spec.Name;
+        if (session.Server.Monitors.IsWatched)
+            session.Server.Monitors.Report(session, spec, arguments);
         if (session.Transaction.IsOpen && !spec.Has(CommandFlags.NotQueued))
             TransactionCommands.Queue(session, request);
         else
             ExecuteGuarded(session, request);
+        if (session.Tracking is { } tracking && !session.Transaction.IsOpen && spec.Group != "connection")
+            tracking.IsOpted = false;
+    }
+
+    /// <summary>On the connection's loop, before the reply of a complete request is sent.</summary>
+    public static void Finish(ConnectionSession session, ClientRequest request)
+    {
+        if (!request.WasForwarded)
+            request.Script?.Finish();
+        if (request.Afterwards is not null)
+            TransactionExec.Finish(request);
+        if (!session.IsStandalone || !request.WasRejected || !request.Reply.Written.StartsWith("-CROSSSLOT "u8))
+            return;
+        request.Reply.Clear();
+        request.Reply.WriteError(ScatteredCommand.CrossShard);
     }
 
     /// <summary>A request that was already handed to another thread cannot be failed here, because it would be
@@ -89,6 +109,8 @@ internal static class CommandDispatcher
             return ConnectionSession.UsersUnknown;
         if (!account.Rights.HasAll && AccessCheck.Refuse(session, spec, arguments) is { } refusal)
             return refusal;
+        if (session.IsStandalone && found.Name == "cluster")
+            return "ERR This instance has cluster support disabled";
         if (session.IsListening && session.Protocol == 2 && !PubSubCommands.MayCallWhileListening(spec))
             return $"ERR Can't execute '{spec.Name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are "
                 + "allowed in this context";
@@ -99,6 +121,8 @@ internal static class CommandDispatcher
     {
         if (request.Spec is ServerCommand command)
             command.Handler(session, request);
+        else if (session.IsStandalone && ScatteredCommand.Covers(session.Map, request.Spec, request.Arguments.List))
+            new ScatteredCommand(session, request).Start();
         else if (request.Spec.Scope == CommandScope.Shard)
             Route(session, request);
         else if (request.Spec.Scope == CommandScope.Node)
@@ -132,7 +156,7 @@ internal static class CommandDispatcher
     public static string? MovedElsewhere(ConnectionSession session, ShardTarget target)
     {
         var cluster = session.Server.Cluster;
-        var leader = session.Map.Shard(target.ShardId)?.LeaderNode ?? 0;
+        var leader = session.IsStandalone ? 0 : session.Map.Shard(target.ShardId)?.LeaderNode ?? 0;
         if (leader == 0 || leader == cluster.SelfNode || cluster.Map.Node(leader) is not { } node)
             return null;
         return RespErrorText.Moved(target.Slot, node.Host, node.Port);

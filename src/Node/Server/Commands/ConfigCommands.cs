@@ -39,7 +39,7 @@ internal static class ConfigCommands
         foreach (var pair in session.Server.Config.All)
         {
             if (MatchesAny(patterns, pair.Key))
-                found.Add(pair);
+                found.Add(session.IsStandalone && pair.Key == "cluster-enabled" ? new(pair.Key, "no") : pair);
         }
         request.Reply.WriteMapHeader(found.Count);
         foreach (var (name, value) in found)
@@ -74,13 +74,31 @@ internal static class ConfigCommands
             SetPassword(session, request, pairs);
             return;
         }
-        var error = words.Count % 2 == 0 ? session.Server.Config.Set(pairs)
+        var error = words.Count % 2 == 0 ? session.Server.Config.Check(pairs)
             : "ERR Unknown option or number of arguments for CONFIG SET - "
                 + $"'{RespErrorText.Show(words[words.Count - 1])}'";
         if (error is not null)
             request.Fail(error);
         else
+            Apply(session, request, pairs);
+    }
+
+    /// <summary>A transaction cannot wait for the cluster, so it changes only this node.</summary>
+    private static void Apply(
+        ConnectionSession session, ClientRequest request, List<KeyValuePair<string, string>> pairs)
+    {
+        var cluster = request.IsDetached ? null : session.Server.Options.ClusterParameters;
+        var shared = pairs.FindAll(pair => cluster?.Covers(pair.Key, session.IsStandalone) == true);
+        if (shared.Count > 0)
+            BackgroundCommand.Run(session, request, () => cluster!.StoreAsync(shared), ApplyRest);
+        else
+            ApplyRest();
+
+        void ApplyRest()
+        {
+            session.Server.Config.Set([.. pairs.Except(shared)]);
             ConnectionCommands.Ok(request);
+        }
     }
 
     /// <summary>The password of the default user, everywhere; an empty one means that none is needed.</summary>

@@ -11,6 +11,9 @@ internal static class ConnectionCommands
     /// <summary>What we claim to speak: clients choose features by it.</summary>
     public const string RedisVersion = ShardCommands.RedisVersion;
 
+    private const string OnlyOneDatabase =
+        RespErrorText.DbIndexOutOfRange + "; there is only database 0, so separate applications by key prefixes";
+
     private const CommandFlags Open = CommandFlags.Loading | CommandFlags.Stale | CommandFlags.Fast
         | CommandFlags.NoScript;
     private const CommandFlags BeforeLogin = Open | CommandFlags.NoAuthentication;
@@ -71,7 +74,7 @@ internal static class ConnectionCommands
         if (!Token.TryInteger(request.Arguments[1], out var number))
             request.Fail(RespErrorText.NotAnInteger);
         else if (number != 0)
-            request.Fail(RespErrorText.SelectRefused);
+            request.Fail(session.IsStandalone ? OnlyOneDatabase : RespErrorText.SelectRefused);
         else
             Ok(request);
     }

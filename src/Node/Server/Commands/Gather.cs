@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Collections.Immutable;
 using ShardStore.Engine;
+using ShardStore.Node.Forwarding;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
@@ -14,6 +15,7 @@ namespace ShardStore.Node.Server.Commands;
 internal sealed class Gather : IRequestOwner
 {
     private readonly ServerState _server;
+    private readonly ForwardedClient? _forwarding;
     private readonly ClientRequest _parent;
     private readonly UserRights? _rights;
     private readonly Action<Gather, RespWriter> _merge;
@@ -24,7 +26,7 @@ internal sealed class Gather : IRequestOwner
 
     private Gather(ConnectionSession session, ClientRequest parent, Action<Gather, RespWriter> merge)
     {
-        _server = session.Server;
+        (_server, _forwarding) = (session.Server, session.Forwarding);
         _rights = session.Account?.Rights;
         _parent = parent;
         _merge = merge;
@@ -45,6 +47,8 @@ internal sealed class Gather : IRequestOwner
     public static ImmutableArray<ShardRange> OwnShards(ConnectionSession session, TimeSpan ledWithin = default)
     {
         var (cluster, map) = (session.Server.Cluster, session.Map);
+        if (session.IsStandalone)
+            return [.. map.Shards.Select(shard => shard.Range)];
         var led = ledWithin == default ? cluster.LedShards : cluster.LedShards.Union(cluster.LedWithin(ledWithin));
         var own = map.Shards.Where(shard => ShardAvailability.OwnerOf(cluster, shard) == cluster.SelfNode);
         return [.. led.SelectMany(map.Successors).Concat(own).Select(shard => shard.Range).Distinct()
@@ -136,7 +140,10 @@ internal sealed class Gather : IRequestOwner
         foreach (var request in added)
         {
             (request.ReadOnlyConnection, request.Level) = (true, child.Level);
-            _server.Router.Submit(request);
+            if (_forwarding is not null)
+                _forwarding.Submit(request);
+            else
+                _server.Router.Submit(request);
         }
     }
 

@@ -160,7 +160,7 @@ internal static class LoginCommands
         reply.WriteBulk("id"u8);
         reply.WriteInteger(session.Id);
         reply.WriteBulk("mode"u8);
-        reply.WriteBulk("cluster"u8);
+        reply.WriteBulk(session.IsStandalone ? "standalone"u8 : "cluster"u8);
         reply.WriteBulk("role"u8);
         reply.WriteBulk("master"u8);
         reply.WriteBulk("modules"u8);

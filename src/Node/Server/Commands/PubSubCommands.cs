@@ -51,6 +51,8 @@ internal static class PubSubCommands
         {
             var nodes = kind == ChannelKind.Plain ? cluster.Map.Nodes.Select(node => node.Number)
                 : cluster.Map.ShardOfSlot(HashSlot.Of(channel))?.Replicas.Select(replica => replica.Node) ?? [];
+            if (kind == ChannelKind.Sharded)
+                nodes = nodes.Union(session.Server.Live.Events.SubscribedNodes);
             if (!relay.Publish(nodes.Where(node => node != cluster.SelfNode), kind, channel, message))
                 session.PauseFor(relay);
         }
@@ -72,7 +74,8 @@ internal static class PubSubCommands
     {
         var subscriptions = session.Listen();
         var map = session.Server.Cluster.Map;
-        if (subscriptions.CountOf(SubscriptionKind.Sharded) == 0 || subscriptions.CheckedBy == map)
+        if (session.IsStandalone || subscriptions.CountOf(SubscriptionKind.Sharded) == 0
+            || subscriptions.CheckedBy == map)
             return [];
         subscriptions.CheckedBy = map;
         var notice = new RespWriter { Protocol = session.Protocol };
@@ -173,6 +176,8 @@ internal static class PubSubCommands
     /// <summary>Sharded channels belong to slots as keys do; a node with any copy of the shard will do.</summary>
     private static string? WhyNotHere(ConnectionSession session, CommandSpec spec, ArgumentList arguments)
     {
+        if (session.IsStandalone)
+            return null;
         var error = ShardTarget.Find(session.Server.Cluster.Map, spec, arguments, out var target);
         if (error is not null || HasCopy(session.Server.Cluster, target.Slot))
             return error;

@@ -20,6 +20,8 @@ internal static class ServerCommands
             { Categories = Administration },
         Row("wait", 3, CommandFlags.NoScript, Wait, "Count the replicas known to have the preceding writes") with
             { Categories = CommandCategories.Connection },
+        Row("monitor", 1, (Open & ~CommandFlags.Fast) | CommandFlags.Admin | CommandFlags.NoScript
+            | CommandFlags.NoMulti | CommandFlags.ArbitraryKeys, Monitor, "Stream the commands that clients send"),
         Row("lolwut", -1, CommandFlags.ReadOnly | CommandFlags.Fast, LolWut, "Return the version"),
         Row("pfselftest", 1, CommandFlags.Admin, TestHyperLogLog, "Check the HyperLogLog implementation") with
             { Group = "hyperloglog" },
@@ -27,6 +29,12 @@ internal static class ServerCommands
         Unsupported("shutdown", -1, CommandFlags.Admin | CommandFlags.NoMulti,
             "ERR SHUTDOWN is not supported; send SIGTERM to the node's process to stop it gracefully"),
     ];
+
+    private static void Monitor(ConnectionSession session, ClientRequest request)
+    {
+        session.IsMonitor = true;
+        ConnectionCommands.Ok(request);
+    }
 
     private static void Time(ConnectionSession session, ClientRequest request)
     {
@@ -42,7 +50,7 @@ internal static class ServerCommands
     private static void Role(ConnectionSession session, ClientRequest request)
     {
         var cluster = session.Server.Cluster;
-        var followers = FollowerNodes.Of(cluster);
+        var followers = session.IsStandalone ? [] : FollowerNodes.Of(cluster);
         request.Reply.WriteArrayHeader(3);
         request.Reply.WriteBulk("master"u8);
         request.Reply.WriteInteger(cluster.Map.Epoch);

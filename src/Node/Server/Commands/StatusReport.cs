@@ -17,16 +17,16 @@ internal static class StatusReport
             if (isWanted(name, inDefault))
                 Append(text, name, lines());
         }
-        Section("server", () => ServerLines(server));
+        Section("server", () => ServerLines(server, session));
         Section("clients", () => ClientLines(server));
         Section("memory", () => MemoryLines(server));
         Section("persistence", PersistenceLines);
         Section("stats", () => StatLines(server));
-        Section("replication", () => ReplicationLines(server));
+        Section("replication", () => ReplicationLines(server, session.IsStandalone));
         Section("cpu", CpuLines);
         Section("commandstats", () => server.Calls.Lines(), inDefault: false);
         Section("errorstats", () => server.Errors.Lines());
-        Section("cluster", () => ["cluster_enabled:1"]);
+        Section("cluster", () => [session.IsStandalone ? "cluster_enabled:0" : "cluster_enabled:1"]);
         if (keyspace is { } counts)
             Section("keyspace", () => KeyspaceLines(counts));
         return text.ToString();
@@ -41,18 +41,18 @@ internal static class StatusReport
             text.Append(line).Append("\r\n");
     }
 
-    private static IEnumerable<string> ServerLines(ServerState server) =>
+    private static IEnumerable<string> ServerLines(ServerState server, ConnectionSession session) =>
     [
         "redis_version:" + ConnectionCommands.RedisVersion,
         "redis_git_sha1:00000000",
         "redis_git_dirty:0",
-        "redis_mode:cluster",
+        session.IsStandalone ? "redis_mode:standalone" : "redis_mode:cluster",
         "server_name:shardstore",
         "os:" + Environment.OSVersion.VersionString,
         "arch_bits:64",
         "process_id:" + Number(Environment.ProcessId),
         "run_id:" + server.RunId,
-        "tcp_port:" + Number(server.Port),
+        "tcp_port:" + (session.IsStandalone ? session.Local.Split(':')[^1] : Number(server.Port)),
         "uptime_in_seconds:" + Number((long)server.Uptime.TotalSeconds),
         "uptime_in_days:" + Number((long)server.Uptime.TotalDays),
         "hz:10",
@@ -66,6 +66,7 @@ internal static class StatusReport
         "cluster_connections:0",
         "maxclients:" + Number(server.Options.Limits.ConnectionsMax),
         "blocked_clients:" + Number(server.Blocked.Count),
+        "tracking_clients:" + Number(server.KeyChanges.Tracking.Clients.Count()),
         "client_bytes_max:" + Number(server.Options.Limits.HeldBytesMax),
         "clients_bytes:" + Number(server.Memory.Bytes),
         "clients_bytes_max:" + Number(server.Memory.BytesMax),
@@ -92,7 +93,7 @@ internal static class StatusReport
             "number_of_libraries:" + Number(server.Scripts.State.Libraries.Count),
             "maxmemory:" + Number(server.Live.Memory.BytesMax),
             "maxmemory_human:" + Megabytes(server.Live.Memory.BytesMax),
-            "maxmemory_policy:noeviction",
+            "maxmemory_policy:" + server.Live.Memory.Policy.Name,
             "allocator_allocated:" + Number(heap),
             "mem_fragmentation_ratio:" + Decimal((double)resident / heap),
             "mem_clients_normal:" + Number(server.Memory.Bytes),
@@ -127,7 +128,10 @@ internal static class StatusReport
         "keyspace_misses:" + Number(server.Traffic.Misses),
         "total_error_replies:" + Number(server.Traffic.ErrorReplies),
         "total_internal_errors:" + Number(server.Live.Failures.Count),
-        "evicted_keys:0",
+        "evicted_keys:" + Number(server.Live.Memory.EvictedCount),
+        "tracking_total_keys:" + Number(server.KeyChanges.Tracking.KeyCount),
+        "forwarded_requests:" + Number(server.Options.Gateway?.ForwardedCount ?? 0),
+        "forwarded_retries:" + Number(server.Options.Gateway?.RetryCount ?? 0),
         "evicted_clients:" + Number(server.Memory.EvictedCount),
         "pubsub_messages_dropped:" + Number(server.Options.Relay?.DroppedCount ?? 0),
         "pubsub_subscribers_disconnected:" + Number(server.Options.Relay?.ClosedCount ?? 0),
@@ -136,10 +140,11 @@ internal static class StatusReport
         "pubsubshard_channels:" + Number(server.Channels.Names(ChannelKind.Sharded).Count),
     ];
 
-    private static IEnumerable<string> ReplicationLines(ServerState server)
+    private static IEnumerable<string> ReplicationLines(ServerState server, bool isStandalone)
     {
         var map = server.Cluster.Map;
-        var followers = FollowerNodes.Of(server.Cluster);
+        // Some clients would connect to the listed replicas, which are cluster ports.
+        var followers = isStandalone ? [] : FollowerNodes.Of(server.Cluster);
         return
         [
             "role:master",

@@ -1,6 +1,7 @@
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
+using ShardStore.Node.Server.Standalone;
 using ShardStore.Resp;
 using static ShardStore.Node.Server.Commands.ServerCommand;
 
@@ -53,7 +54,8 @@ internal static class TransactionCommands
         if (spec.Scope == CommandScope.Node)
             return map.Shards.Length == 1
                 ? null : "ERR Command covers several shards: not allowed inside a transaction";
-        if (spec.Scope == CommandScope.Connection)
+        if (spec.Scope == CommandScope.Connection
+            || (SplitTransaction.IsAllowed(session) && ScatteredCommand.Covers(map, spec, request.Arguments.List)))
             return null;
         return ShardTarget.Find(map, spec, request.Arguments.List, out var target)
             ?? CommandDispatcher.MovedElsewhere(session, target);

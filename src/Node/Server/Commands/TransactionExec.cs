@@ -2,6 +2,7 @@ using ShardStore.Engine;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Server.Scripting;
+using ShardStore.Node.Server.Standalone;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Server.Commands;
@@ -18,6 +19,12 @@ internal static class TransactionExec
             return;
         }
         var error = transaction.IsBroken ? RespErrorText.ExecAborted : FindTarget(session, out _);
+        if (error == RespErrorText.CrossSlot && SplitTransaction.IsAllowed(session)
+            && transaction.Queue.All(SplitTransaction.Covers))
+        {
+            new SplitTransaction(session, request).Start();
+            return;
+        }
         if (error != null)
         {
             transaction.Discard();

@@ -4,6 +4,7 @@ using ShardStore.Engine;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Server.Commands;
+using ShardStore.Node.Server.Standalone;
 using ShardStore.Node.Users;
 using ShardStore.Resp;
 
@@ -20,7 +21,12 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
 
     private readonly Account? _account = session.Account;
 
+    public string UserName => _account?.Name ?? "";
+
     protected override CommandTable Commands => AllCommands.Table;
+
+    protected override string OtherShardError =>
+        session.IsStandalone ? ScatteredCommand.CrossShard : base.OtherShardError;
 
     /// <summary>If the command is a script, looks it up and adds it to the request. A failed lookup is reported by the
     /// shard, which may have a recorded reply for SHARDSTORE.ONCE instead.</summary>
@@ -130,5 +136,5 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
     private static partial void LogMessage(ILogger log, LogLevel level, string script, string text);
 
     private void NoteRefusal(RefusalKind kind, string subject) =>
-        Defer(() => AccessCheck.Note(session, kind, subject, _account?.Name ?? "", "lua"), subject.Length);
+        Defer(() => AccessCheck.Note(session, kind, subject, UserName, "lua"), subject.Length);
 }

@@ -14,9 +14,8 @@ public sealed class ScriptDirectory
 {
     private const int DigestLength = 40;
 
-    /// <summary>Is long enough for an election of the metadata group.</summary>
+    /// <summary>The limit for loading the libraries of one command.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan s_retryPeriod = TimeSpan.FromMilliseconds(100);
 
     private readonly MetadataAccess? _access;
     private readonly Lock _gate = new();
@@ -116,21 +115,10 @@ public sealed class ScriptDirectory
 
     private async Task<MetaResult> CommitAsync(MetadataAccess access, ScriptChange change)
     {
-        for (var started = Stopwatch.GetTimestamp(); ; await Task.Delay(s_retryPeriod).ConfigureAwait(false))
-        {
-            var result = await access.Host.CallAsync<MetaResult>(done => access.Meta.Propose(change, done))
-                .ConfigureAwait(false);
-            if (result.Ok)
-            {
-                await new MetadataRollout(access, ControlKind.ScriptsVersion, Log).WaitAsync(result.Id)
-                    .ConfigureAwait(false);
-                return _state.Version >= result.Id ? result
-                    : MetaResult.Refused("ERR the change was committed, but this node has not applied it yet");
-            }
-            var mayRetry = result.WasNotProposed || (!result.IsFinal && change is StoreScript);
-            if (!mayRetry || Stopwatch.GetElapsedTime(started) > s_timeout)
-                return result;
-        }
+        var result = await new MetadataRollout(access, ControlKind.ScriptsVersion, Log)
+            .CommitAsync(change, isIdempotent: change is StoreScript).ConfigureAwait(false);
+        return !result.Ok || _state.Version >= result.Id ? result
+            : MetaResult.Refused("ERR the change was committed, but this node has not applied it yet");
     }
 
     private MetaResult ApplyLocally(ScriptChange change)

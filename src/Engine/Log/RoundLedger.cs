@@ -1,0 +1,135 @@
+using System.Buffers.Binary;
+using ShardStore.Resp;
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>Identifies a write that a node forwards for a client and may have to send again. The node groups writes
+/// into rounds, and starts the next round of a lane only when it has finished with the previous one.</summary>
+/// <param name="Lane">Unique in the cluster.</param>
+/// <param name="Round">Increases within the lane.</param>
+/// <param name="Ordinal">Unique within the round, from 1. It is 0 for a write that has no ticket.</param>
+/// <param name="After">The ordinal of the write that must have been applied first, or 0.</param>
+public readonly record struct WriteTicket(ulong Lane, long Round, int Ordinal, int After)
+{
+    public bool IsNone => Ordinal == 0;
+}
+
+/// <summary>Applies writes with a <see cref="WriteTicket"/> exactly once and in order. A session record for each lane
+/// holds the replies of its latest round. It is stored once for all consecutive writes of that lane in an entry.
+/// <code>format:1 unused:1 round:8 (ordinal:varint length:varint reply)*</code>
+/// The header is that of <see cref="OnceCommand"/>'s records. An empty reply was not kept.</summary>
+internal sealed class RoundLedger(ShardContext context)
+{
+    /// <summary>The limit for all replies of a round. Short ones are kept beyond it.</summary>
+    public const int KeptBytesMax = OnceCommand.KeptElementsBytesMax;
+
+    private const int ShortReplyBytesMax = 128;
+    private const byte Format = 2;
+    private const int HeadBytes = 10;
+
+    /// <summary>Expiry times are rounded, so that most updates leave the expiry index alone.</summary>
+    private const long ExpiryStepMs = 600_000;
+
+    private readonly RespWriter _record = new();
+    private readonly byte[] _key = new byte[sizeof(ulong)];
+    private (ulong Lane, long Round)? _open;
+    private int _highest;
+    private ulong _changedVersion;
+
+    public static bool IsRecord(ReadOnlySpan<byte> session) => session[0] == Format;
+
+    /// <summary>Joins the records that the two parents of a merge have of the same round.</summary>
+    public static byte[] Join(byte[] one, byte[] other) => [.. one, .. other.AsSpan(HeadBytes)];
+
+    /// <summary>Returns true if the write is to be executed. Otherwise, the reply is the recorded one, or it is empty
+    /// because it is not the write's turn.</summary>
+    public bool Admit(WriteTicket ticket, RespWriter reply)
+    {
+        var isOpen = _open == (ticket.Lane, ticket.Round) || TryOpen(ticket);
+        if (isOpen && ticket.Ordinal <= _highest && TryFind(ticket.Ordinal, out var recorded))
+        {
+            reply.Clear();
+            if (recorded.IsEmpty)
+                reply.WriteError("SHARDSTORE.APPLIED this write was applied, but its reply was lost in a failover");
+            reply.WriteRaw(recorded);
+            return false;
+        }
+        if (isOpen && (ticket.After == 0 || ticket.After == _highest || TryFind(ticket.After, out _)))
+        {
+            context.IsReplyLocal = false;
+            return true;
+        }
+        reply.Clear();
+        return false;
+    }
+
+    /// <summary>Records the reply of the write that was admitted last.</summary>
+    public void Record(WriteTicket ticket, ReadOnlySpan<byte> reply)
+    {
+        if (context.IsReplyLocal || reply.Length > Math.Max(ShortReplyBytesMax, KeptBytesMax - _record.Length))
+            reply = [];
+        Varint.Write(_record, ticket.Ordinal);
+        Varint.Write(_record, reply.Length);
+        _record.WriteRaw(reply);
+        (_highest, _changedVersion) = (Math.Max(_highest, ticket.Ordinal), context.Keys.Version);
+    }
+
+    /// <summary>Stores what was recorded. The result does not depend on how often this is called within an entry.
+    /// </summary>
+    public void Close()
+    {
+        if (_changedVersion != 0)
+        {
+            var expireAtMs = (((context.NowMs + OnceCommand.SessionMs) / ExpiryStepMs) + 1) * ExpiryStepMs;
+            context.Keys.Buffer.Put(KeySpace.Session, _key, _record.Written, expireAtMs, _changedVersion);
+        }
+        Discard();
+    }
+
+    public void Discard()
+    {
+        (_open, _highest, _changedVersion) = (null, 0, 0);
+        _record.Clear();
+    }
+
+    /// <summary>Returns false if the lane has a later round.</summary>
+    private bool TryOpen(WriteTicket ticket)
+    {
+        Close();
+        BinaryPrimitives.WriteUInt64BigEndian(_key, ticket.Lane);
+        var stored = context.Keys.TryRead(KeySpace.Session, _key) ? context.Keys.Record.Value : [];
+        var round = stored.IsEmpty ? 0 : (long)OnceCommand.NumberOf(stored);
+        if (round > ticket.Round)
+            return false;
+        _open = (ticket.Lane, ticket.Round);
+        Span<byte> head = stackalloc byte[HeadBytes];
+        (head[0], head[1]) = (Format, 0);
+        BinaryPrimitives.WriteInt64LittleEndian(head[2..], ticket.Round);
+        _record.WriteRaw(head);
+        if (round == ticket.Round && !stored.IsEmpty)
+            _record.WriteRaw(stored[HeadBytes..]);
+        for (var at = HeadBytes; at < _record.Length;)
+            _highest = Math.Max(_highest, ReadNext(ref at, out _));
+        return true;
+    }
+
+    private bool TryFind(int ordinal, out ReadOnlySpan<byte> reply)
+    {
+        reply = [];
+        for (var at = HeadBytes; at < _record.Length;)
+        {
+            if (ReadNext(ref at, out reply) == ordinal)
+                return true;
+        }
+        return false;
+    }
+
+    private int ReadNext(scoped ref int at, out ReadOnlySpan<byte> reply)
+    {
+        var (ordinal, length) = ((int)Varint.Read(_record.Written, ref at), (int)Varint.Read(_record.Written, ref at));
+        reply = _record.Written.Slice(at, length);
+        at += length;
+        return ordinal;
+    }
+}

@@ -1,0 +1,149 @@
+using System.Collections.Concurrent;
+using ShardStore.Engine;
+using ShardStore.Node.Replication;
+using ShardStore.Node.Requests;
+using ShardStore.Node.Transport;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Forwarding;
+
+/// <summary>Executes forwarded calls as if each came from a connection of its own, and answers a call when all of its
+/// requests are complete. Owned by a loop.</summary>
+internal sealed class CallServer(ReplicaHost host, Gateway gateway)
+{
+    /// <summary>Once the replies of a call have this size, the sender has to ask for the rest again.</summary>
+    private const int ReplyBytesMax = 8 << 20;
+
+    /// <summary>The assumed size of a value that is too large, or too far away, to be read at once.</summary>
+    private const int SlowReplyBytes = 1 << 20;
+
+    private const int SpareRequestsMax = 2048;
+
+    private readonly CallOutbox _outbox = new(gateway.Messenger, MessageTopic.ForwardedReplies);
+    private readonly ConcurrentQueue<ServedCall> _finished = new();
+    private readonly Stack<ServedCall> _spare = new();
+    private readonly RespArguments _scripts = new();
+    private Action? _answerFinished;
+    private int _spareRequests;
+    private int _isPosted;
+
+    public void OnCalls(int fromNode, MessageReader message)
+    {
+        for (var loop = message.ReadInt(); message.HasMore;)
+        {
+            var call = _spare.TryPop(out var spare) ? spare : new ServedCall(this);
+            _spareRequests -= call.Requests.Count;
+            (call.Node, call.Loop, call.Id) = (fromNode, loop, message.ReadNumber());
+            // The additional count keeps completions from finishing the call while it is being read.
+            call.Open = 1 + (call.Count = message.ReadInt(ForwardedClient.BatchRequestsMax));
+            Execute(call, ref message);
+            if (Interlocked.Decrement(ref call.Open) == 0)
+                Answer(call);
+        }
+        _outbox.Flush();
+    }
+
+    private void Execute(ServedCall call, ref MessageReader message)
+    {
+        var (nowMicros, level) = (host.NowMicros, Math.Max(CommandLevel.Release12, gateway.Cluster.Map.Level));
+        long room = gateway.Messenger.IsBackedUp(call.Node) ? 0 : ReplyBytesMax;
+        for (var i = 0; i < call.Count; i++)
+        {
+            if (i == call.Requests.Count)
+                call.Requests.Add(new ClientRequest(call));
+            var request = call.Requests[i];
+            CallCodec.ReadRequest(ref message, request, _scripts);
+            (request.SubmittedMicros, request.Level) = (nowMicros, level);
+            if (room > 0 && TryAccept(call, request))
+            {
+                room -= Submit(call, request);
+                continue;
+            }
+            room = 0;
+            request.Complete();
+        }
+    }
+
+    private bool TryAccept(ServedCall call, ClientRequest request)
+    {
+        if (!gateway.Hooks.TryAccept(call.Node, request, _scripts.List))
+            return false;
+        request.Script?.Range = gateway.Cluster.Map.Shard(request.ShardId)?.Range ?? default;
+        return request.Script is not { Range.Id: 0 };
+    }
+
+    /// <summary>Returns the expected size of the reply.</summary>
+    private int Submit(ServedCall call, ClientRequest request)
+    {
+        if (!request.IsWrite && !call.InFlight.AnyWrite && !call.BusyShards.Contains(request.ShardId)
+            && host.Reads.TryAnswer(host.Options.Loop, request))
+        {
+            request.Complete();
+            return request.Reply.Length;
+        }
+        var expectedBytes = request.IsSlow ? SlowReplyBytes : 0;
+        if (!request.IsWrite)
+            call.BusyShards.Add(request.ShardId);
+        request.Follow(call.InFlight);
+        if (!host.HostOf(request.ShardId).Mailbox.TryPost(request))
+            request.Complete();
+        return expectedBytes;
+    }
+
+    /// <summary>Any thread.</summary>
+    private void OnFinished(ServedCall call)
+    {
+        _finished.Enqueue(call);
+        if (Interlocked.Exchange(ref _isPosted, 1) == 0)
+            host.Post(_answerFinished ??= AnswerFinished);
+    }
+
+    private void AnswerFinished()
+    {
+        Interlocked.Exchange(ref _isPosted, 0);
+        while (_finished.TryDequeue(out var call))
+            Answer(call);
+        _outbox.Flush();
+    }
+
+    private void Answer(ServedCall call)
+    {
+        var (message, nowMicros) = (_outbox.Begin(call.Node, call.Loop, call.Id, call.Count), host.NowMicros);
+        for (var i = 0; i < call.Count; i++)
+        {
+            var request = call.Requests[i];
+            if (request.Reply.Length > 0)
+                gateway.Hooks.OnServed(request, nowMicros);
+            CallCodec.WriteReply(message, request);
+            request.Release();
+        }
+        call.BusyShards.Clear();
+        if (_spareRequests >= SpareRequestsMax)
+            return;
+        _spareRequests += call.Requests.Count;
+        _spare.Push(call);
+    }
+
+    private sealed class ServedCall(CallServer server) : IRequestOwner
+    {
+        public int Open;
+
+        public int Node { get; set; }
+        public int Loop { get; set; }
+        public long Id { get; set; }
+        public int Count { get; set; }
+        public List<ClientRequest> Requests { get; } = [];
+        public RequestsInFlight InFlight { get; } = new();
+
+        /// <summary>The shards with a read that later reads must not overtake.</summary>
+        public HashSet<int> BusyShards { get; } = [];
+
+        public bool IsGone => false;
+
+        public void OnCompleted(ClientRequest request, int replyBytes)
+        {
+            if (Interlocked.Decrement(ref Open) == 0)
+                server.OnFinished(this);
+        }
+    }
+}

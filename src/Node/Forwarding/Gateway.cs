@@ -1,0 +1,79 @@
+using System.Buffers;
+using ShardStore.Node.Replication;
+using ShardStore.Node.Requests;
+using ShardStore.Node.Routing;
+using ShardStore.Node.Transport;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Forwarding;
+
+/// <summary>The parts of forwarding that depend on users, scripts and statistics. Called on any loop.</summary>
+public interface IForwardingHooks
+{
+    /// <summary>Describes the scripts of a request for another node. Their source code is sent only after an attempt
+    /// without it has failed.</summary>
+    void DescribeScripts(ClientRequest request, bool withSources, RespArguments into);
+
+    /// <summary>Prepares a request from another node. Returns false if this node cannot execute it yet.</summary>
+    bool TryAccept(int fromNode, ClientRequest request, ArgumentList scripts);
+
+    /// <summary>A request from another node is complete.</summary>
+    void OnServed(ClientRequest request, long nowMicros);
+}
+
+/// <summary>Lets a node's clients use all shards without redirects. Each loop has a <see cref="Forwarder"/> for its
+/// connections, and a <see cref="CallServer"/> for the calls of forwarders, including this node's own.</summary>
+public sealed class Gateway
+{
+    private readonly ReplicaHosts _hosts;
+    private readonly Forwarder[] _forwarders;
+    private readonly CallServer[] _servers;
+
+    public Gateway(ReplicaHosts hosts, IClusterView cluster, PeerMessenger messenger)
+    {
+        (_hosts, Cluster, Messenger) = (hosts, cluster, messenger);
+        _forwarders = [.. hosts.All.Select(host => new Forwarder(host, this))];
+        _servers = [.. hosts.All.Select(host => new CallServer(host, this))];
+        messenger.Handle(MessageTopic.ForwardedCalls, (node, message) => Deliver(node, message, isReply: false));
+        messenger.Handle(MessageTopic.ForwardedReplies, (node, message) => Deliver(node, message, isReply: true));
+    }
+
+    /// <summary>Must be set before the loops start.</summary>
+    public IForwardingHooks Hooks { get; set; } = null!;
+
+    public PeerMessenger Messenger { get; }
+
+    /// <summary>The attempts that were sent to other nodes.</summary>
+    public long ForwardedCount => _forwarders.Sum(forwarder => forwarder.ForwardedCount);
+
+    /// <summary>The attempts that had to be repeated.</summary>
+    public long RetryCount => _forwarders.Sum(forwarder => forwarder.RetryCount);
+
+    internal IClusterView Cluster { get; }
+
+    /// <param name="loop">The loop of the connection.</param>
+    /// <param name="isBackedUp">Whether the client has so many unread replies that its requests must wait.</param>
+    public ForwardedClient Connect(int loop, Func<bool> isBackedUp) => new(_forwarders[loop], isBackedUp);
+
+    private void Deliver(int fromNode, ReadOnlySpan<byte> message, bool isReply)
+    {
+        var loop = new MessageReader(message).ReadInt() % _servers.Length;
+        var (copy, length, host) = (ArrayPool<byte>.Shared.Rent(message.Length), message.Length, _hosts.All[loop]);
+        message.CopyTo(copy);
+        host.Post(() =>
+        {
+            try
+            {
+                if (isReply)
+                    _forwarders[loop].OnReplies(new MessageReader(copy.AsSpan(0, length)));
+                else
+                    _servers[loop].OnCalls(fromNode, new MessageReader(copy.AsSpan(0, length)));
+            }
+            catch (PeerProtocolException malformed)
+            {
+                host.Failures.Report($"from node {fromNode}", malformed);
+            }
+            ArrayPool<byte>.Shared.Return(copy);
+        });
+    }
+}

@@ -1,0 +1,51 @@
+using System.Text;
+using ShardStore.Node.Routing;
+
+namespace ShardStore.Node.Forwarding;
+
+/// <summary>Chooses the node to which a shard's requests are forwarded. A node without a replica hears of a new leader
+/// only through the cluster metadata, so it follows redirects until then. Owned by a loop.</summary>
+internal sealed class LeaderFinder(Gateway gateway)
+{
+    private readonly Dictionary<int, (int Node, ulong Term)> _redirects = [];
+    private readonly Dictionary<int, bool> _isReachable = [];
+
+    /// <summary>Between two calls, each shard gets the same answer, which keeps its requests in order.</summary>
+    public void Refresh() => _isReachable.Clear();
+
+    /// <summary>Returns 0 if no replica can be reached. A follower holds a request until it knows the leader.</summary>
+    public int NodeFor(ShardEntry shard)
+    {
+        var leader = _redirects.Count > 0 && _redirects.TryGetValue(shard.Id, out var redirect)
+            && redirect.Term == shard.LeaderTerm ? redirect.Node : shard.LeaderNode;
+        if (leader != 0 && IsReachable(leader))
+            return leader;
+        foreach (var replica in shard.Replicas)
+        {
+            if (IsReachable(replica.Node))
+                return replica.Node;
+        }
+        return 0;
+    }
+
+    /// <summary>Takes the reply of a request that was not executed.</summary>
+    public void Learn(int shardId, ReadOnlySpan<byte> reply)
+    {
+        if (reply.IsEmpty)
+            return;
+        var (map, text) = (gateway.Cluster.Map, Encoding.UTF8.GetString(reply));
+        var node = map.Nodes.FirstOrDefault(
+            node => text.EndsWith($" {node.Host}:{node.Port}\r\n", StringComparison.Ordinal));
+        if (node is not null && map.Shard(shardId) is { } shard)
+            _redirects[shardId] = (node.Number, shard.LeaderTerm);
+        else
+            _redirects.Remove(shardId);
+    }
+
+    private bool IsReachable(int node)
+    {
+        if (!_isReachable.TryGetValue(node, out var isReachable))
+            _isReachable[node] = isReachable = gateway.Messenger.IsConnected(node) && !gateway.Cluster.IsDown(node);
+        return isReachable;
+    }
+}

@@ -1,0 +1,47 @@
+using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
+using ShardStore.Engine;
+using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
+
+namespace ShardStore.Node.Server;
+
+/// <summary>The parameters of CONFIG SET that are stored in the cluster metadata, so that they apply to all nodes and
+/// survive restarts. They override the node options of the same names.</summary>
+public sealed class ClusterParameters(MetadataAccess access, ILogger log)
+{
+    /// <summary>A client of the standalone port may configure notifications on one node and subscribe on another.
+    /// </summary>
+    internal bool Covers(string name, bool isStandalone) =>
+        access.Routing.Map.Level >= CommandLevel.Release12 && name.ToLowerInvariant() switch
+        {
+            "maxmemory" or "maxmemory-policy" or "maxmemory-samples" or "lfu-log-factor" or "lfu-decay-time"
+                or "split-transactions" => true,
+            "notify-keyspace-events" => isStandalone,
+            _ => false,
+        };
+
+    internal void ApplyTo(ConfigValues config)
+    {
+        Apply(command: null);
+        access.Meta.Machine.Changed += Apply;
+
+        // They are set one by one, because a later release may store values that this one does not know.
+        void Apply(MetaCommand? command)
+        {
+            IEnumerable<KeyValuePair<string, string>>? changed =
+                command is null ? access.Meta.State.Cluster?.Parameters : (command as SetParameters)?.Values;
+            foreach (var pair in changed ?? [])
+                config.Set([pair]);
+        }
+    }
+
+    /// <summary>Returns null once all reachable nodes use the values, and otherwise the error.</summary>
+    internal async Task<string?> StoreAsync(IEnumerable<KeyValuePair<string, string>> pairs)
+    {
+        var values = pairs.ToImmutableSortedDictionary(pair => pair.Key.ToLowerInvariant(), pair => pair.Value);
+        var result = await new MetadataRollout(access, ControlKind.ParametersVersion, log)
+            .CommitAsync(new SetParameters(values), isIdempotent: true).ConfigureAwait(false);
+        return result.Ok ? null : $"ERR failed to store the parameters in the cluster: {result.Error}";
+    }
+}

@@ -1,0 +1,140 @@
+using ShardStore.Engine;
+using ShardStore.Node.Requests;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Server.Tracking;
+
+internal enum TrackingMode
+{
+    Default,
+    OptIn,
+    OptOut,
+    Broadcast,
+}
+
+/// <summary>CLIENT TRACKING on one connection. Replies are completed on several threads, so an invalidation could
+/// overtake the reply that it is about, and the client would cache that value forever. Each invalidation therefore
+/// waits until the tracked reads that had begun before it are answered.</summary>
+internal sealed class ClientTracking(RespConnection connection, TrackingMode mode) : IKeyListener
+{
+    /// <summary>If more is waiting, the client is asked to drop its whole cache instead.</summary>
+    private const int PendingBytesMax = 1 << 20;
+    private const int OverheadBytes = 48;
+
+    // A null key stands for all keys.
+    private readonly Queue<(byte[]? Key, long AfterRequest)> _pending = new();
+    private volatile RespConnection? _connection = connection;
+    private int _pendingBytes;
+    private long _lastRead;
+
+    public TrackingMode Mode => mode;
+    public bool IsStandalone { get; } = connection.Session.IsStandalone;
+    public byte[][] Prefixes { get; set; } = [];
+
+    /// <summary>The client that receives the invalidations instead of this one, or 0.</summary>
+    public long RedirectId { get; set; }
+
+    /// <summary>CLIENT CACHING was sent for the next command or transaction.</summary>
+    public bool IsOpted { get; set; }
+
+    public bool IsActive => _connection is not null;
+    public bool HasPending => Volatile.Read(ref _pendingBytes) > 0;
+
+    /// <summary>The table may refer to this object for a long time, and must not keep the connection alive.</summary>
+    public void Stop() => _connection = null;
+
+    /// <summary>On the connection's loop, before the request is executed.</summary>
+    public void Track(ClientRequest request)
+    {
+        if (mode is TrackingMode.OptIn or TrackingMode.OptOut && IsOpted != (mode == TrackingMode.OptIn))
+            return;
+        ShardCommands.VisitKeys(request.Spec, request.Arguments.List, (Client: this, Request: request),
+            static (state, spec, key) =>
+            {
+                if (!spec.IsWrite && spec.IsListed)
+                    state.Client.Track(state.Request, key);
+            });
+    }
+
+    public bool Wants(ChangeSource source, ReadOnlySpan<byte> key) =>
+        source != (IsStandalone ? ChangeSource.Follower : ChangeSource.OtherNode)
+        && _connection?.Session.Account?.Rights is { } rights && (rights.HasAllKeys || rights.MaySee(key));
+
+    public void Invalidate(ReadOnlySpan<byte> key) => Enqueue(key.ToArray());
+
+    public void InvalidateAll() => Enqueue(key: null);
+
+    /// <summary>On the connection's loop, after it has queued that many replies.</summary>
+    public void Deliver(long answeredCount)
+    {
+        while (TryTake(answeredCount, out var key))
+        {
+            var own = _connection!;
+            var target = RedirectId == 0 ? own : own.Session.Server.Connections.Find(RedirectId);
+            var message = new RespWriter { Protocol = (target ?? own).Protocol };
+            if (target is not null)
+                WriteInvalidation(message, key);
+            else if (own.Protocol >= 3)
+                WriteBrokenRedirect(message);
+            (target ?? own).Push(message.Written.ToArray());
+        }
+    }
+
+    private static void WriteInvalidation(RespWriter message, byte[]? key)
+    {
+        message.WriteRaw(message.Protocol >= 3
+            ? ">2\r\n$10\r\ninvalidate\r\n"u8
+            : "*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n"u8);
+        if (key is null)
+        {
+            message.WriteNull();
+            return;
+        }
+        message.WriteArrayHeader(1);
+        message.WriteBulk(key);
+    }
+
+    private void WriteBrokenRedirect(RespWriter message)
+    {
+        message.WritePushHeader(2);
+        message.WriteBulk("tracking-redir-broken"u8);
+        message.WriteInteger(RedirectId);
+    }
+
+    private void Track(ClientRequest request, ReadOnlySpan<byte> key)
+    {
+        Interlocked.Exchange(ref _lastRead, _connection!.RequestCount);
+        if (request.WatchesKeys = mode != TrackingMode.Broadcast)
+            _connection.Session.Server.KeyChanges.Tracking.Track(key, this);
+    }
+
+    private void Enqueue(byte[]? key)
+    {
+        if (_connection is not { } own)
+            return;
+        lock (_pending)
+        {
+            if (key is null || _pendingBytes > PendingBytesMax)
+            {
+                _pending.Clear();
+                (key, _pendingBytes) = (null, 0);
+            }
+            _pending.Enqueue((key, Interlocked.Read(ref _lastRead)));
+            _pendingBytes += OverheadBytes + (key?.Length ?? 0);
+        }
+        own.Post();
+    }
+
+    private bool TryTake(long answeredCount, out byte[]? key)
+    {
+        lock (_pending)
+        {
+            key = null;
+            if (!_pending.TryPeek(out var next) || next.AfterRequest > answeredCount)
+                return false;
+            key = _pending.Dequeue().Key;
+            _pendingBytes -= OverheadBytes + (key?.Length ?? 0);
+            return true;
+        }
+    }
+}

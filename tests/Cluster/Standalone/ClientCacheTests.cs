@@ -1,0 +1,82 @@
+using ShardStore.Cluster.Tests.Clients;
+using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Commands;
+using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
+
+namespace ShardStore.Cluster.Tests.Standalone;
+
+[Collection(nameof(StandaloneNodes))]
+public sealed class ClientCacheTests(StandaloneNodes nodes)
+{
+    private const string Flush = """>["invalidate", nil]""";
+
+    [Theory]
+    [InlineData(true, "", "{t}read")]
+    [InlineData(false, "", "{t}read")]
+    [InlineData(true, "optin", "{t}chosen")]
+    [InlineData(true, "bcast prefix {t}u", "{t}unread")]
+    [InlineData(false, "bcast prefix {t}u", "{t}unread")]
+    public async Task A_write_invalidates_the_tracked_keys(bool isStandalone, string options, string first)
+    {
+        var leader = await nodes.LeaderOfAsync("t");
+        using var writer = await nodes.Cluster.ConnectAsync(leader);
+        var message = Flush;
+        // A node that an earlier test has restarted may still cause a flush.
+        for (var attempt = 0; attempt < 5 && message == Flush; attempt++)
+        {
+            using var client =
+                await (isStandalone ? nodes.ConnectAwayFromAsync("t") : nodes.Cluster.ConnectAsync(leader));
+            if (client.Pipeline("hello 3", $"client tracking on {options}", "get {t}read", "client caching yes",
+                "get {t}chosen").Contains(Flush))
+                continue;
+            writer.Pipeline("set {t}other 1", "set {t}unread 1", "set {t}read 1", "set {t}chosen 1");
+            message = client.Read();
+        }
+        Assert.Equal($">[\"invalidate\", [\"{first}\"]]", message);
+    }
+
+    [Fact]
+    public async Task An_expiry_and_a_flush_reach_a_redirected_client()
+    {
+        using var listener = await nodes.ConnectAwayFromAsync("t");
+        using var client = await nodes.ConnectAwayFromAsync("t");
+        var id = listener.Pipeline("client id", "subscribe __redis__:invalidate")[0];
+        Expect(client, "set t 1 px 1000 -> +OK");
+        Expect(client, $"client tracking on redirect {id[1..]} -> +OK\nclient getredir -> {id}\nget t -> \"1\"");
+
+        Assert.Equal("""["message", "__redis__:invalidate", ["t"]]""", listener.Read());
+        client.Call("flushall");
+        Assert.Equal("""["message", "__redis__:invalidate", nil]""", listener.Read());
+    }
+
+    [Fact]
+    public async Task An_invalidation_follows_the_reply_that_it_is_about()
+    {
+        using RespClient client = await nodes.Cluster.ConnectAsync(await nodes.LeaderOfAsync("t"));
+        client.SendRaw("hello 3\r\nset t 1\r\nclient tracking on\r\nget t\r\nset t 2\r\n");
+        string[] messages = [.. Enumerable.Range(0, 6).Select(_ => client.Read())];
+        Assert.Equal("\"1\"", messages[3]);
+        Assert.Contains(messages[4..], message => message.StartsWith(">[\"invalidate", StringComparison.Ordinal));
+    }
+
+    [ToolFact(NodePackages.Node, NodePackages.Npm)]
+    public async Task Node_redis_keeps_no_stale_value_after_a_failover()
+    {
+        await NodePackages.InstallAsync();
+        using var writer = await nodes.ConnectAwayFromAsync("cached");
+        Expect(writer, "set cached old -> +OK");
+        var script = Path.Combine(Path.GetDirectoryName(NodePackages.Script)!, "cache.mjs");
+        var port = ((System.Net.IPEndPoint)writer.Socket.RemoteEndPoint!).Port;
+        await using var app = ToolProcess.Start(NodePackages.Node, script, $"{port}");
+        await app.WaitForLineAsync("cached old", Waiting.EndTimeout);
+
+        await nodes.WithoutAsync(await nodes.LeaderOfAsync("cached"), async () =>
+        {
+            foreach (var value in new[] { "first", "second" })
+            {
+                Expect(writer, $"set cached {value} -> +OK");
+                await app.WaitForLineAsync("cached " + value, TimeSpan.FromSeconds(10));
+            }
+        });
+    }
+}

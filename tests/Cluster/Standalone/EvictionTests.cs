@@ -1,0 +1,67 @@
+using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Commands;
+using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
+
+namespace ShardStore.Cluster.Tests.Standalone;
+
+[Collection(nameof(StandaloneNodes))]
+public sealed class EvictionTests(StandaloneNodes nodes) : IAsyncLifetime
+{
+    private const int LimitBytes = 1 << 20;
+    private static readonly string s_value = new('v', 1000);
+    private RespClient _client = null!;
+
+    public async Task InitializeAsync() => _client = await nodes.ConnectToEmptyAsync();
+
+    public Task DisposeAsync()
+    {
+        using (_client)
+            Expect(_client, "config set maxmemory 0 maxmemory-policy noeviction -> +OK");
+        return Task.CompletedTask;
+    }
+
+    /// <summary>The protected keys share a shard, which must not lose them just because it is large.</summary>
+    [Theory]
+    [InlineData("allkeys-lru", "", "get {0}")]
+    [InlineData("allkeys-lfu", "", "get {0}")]
+    [InlineData("allkeys-lrm", "", "setrange {0} 0 v")]
+    [InlineData("volatile-random", "", "ping")]
+    [InlineData("volatile-ttl", "ex 900000", "ping")]
+    public async Task The_policy_keeps_the_limit_and_the_keys_that_it_protects(string policy, string ttl, string use)
+    {
+        Expect(_client, $"config set maxmemory {LimitBytes} maxmemory-policy {policy} -> +OK");
+        string[] kept = [.. Enumerable.Range(0, 100).Select(i => $"{{hot}}{i}")];
+        _client.Pipeline(kept.Select(key => $"set {key} {s_value} {ttl}"));
+        foreach (var batch in Enumerable.Range(0, 3000).Chunk(50))
+        {
+            _client.Pipeline(kept.Select(key => string.Format(null, use, key)));
+            var replies = _client.Pipeline(batch.Select(i => $"set cold{i} {s_value} ex 1000"));
+            Assert.All(replies, reply => Assert.Equal("+OK", reply));
+        }
+
+        Expect(_client, $"exists {string.Join(' ', kept)} -> :100");
+        Assert.InRange(int.Parse(_client.Call("dbsize")[1..]), 700, 1600);
+        for (var node = 0; node < nodes.Cluster.Count; node++)
+        {
+            using var other = await nodes.Cluster.ConnectAsync(node);
+            await Waiting.UntilAsync(
+                () => Statistic(other, "used_memory") <= LimitBytes, Waiting.EndTimeout, () => other.Call("info"));
+        }
+    }
+
+    [Fact]
+    public async Task The_settings_survive_a_restart_and_writes_fail_if_nothing_may_be_evicted()
+    {
+        _client.Pipeline(Enumerable.Range(0, 100).Select(i => $"set k{i} {s_value}"));
+        Expect(_client, "config set maxmemory 10kb maxmemory-policy volatile-lru -> +OK");
+        await nodes.WithoutAsync(3, () => Task.CompletedTask);
+
+        using var restarted = await nodes.Cluster.ConnectStandaloneAsync(3);
+        Expect(restarted, """
+            config get maxmemory maxmemory-policy -> ["maxmemory", "10240", "maxmemory-policy", "volatile-lru"]
+            set k0 1 -> -OOM
+            del k0 -> :1
+            dbsize -> :99
+            """);
+    }
+}

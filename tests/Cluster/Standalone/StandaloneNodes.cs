@@ -1,0 +1,75 @@
+using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Tests.Commands;
+using ShardStore.Resp;
+
+namespace ShardStore.Cluster.Tests.Standalone;
+
+/// <summary>Four nodes with standalone ports, so that each shard has a node without a replica.</summary>
+public sealed class StandaloneNodes : IAsyncLifetime
+{
+    internal ClusterProcess Cluster { get; private set; } = null!;
+    internal AdminApi Api { get; private set; } = null!;
+
+    public async Task InitializeAsync()
+    {
+        Cluster = await ClusterProcess.StartAsync(new() { Nodes = 4, Shards = 8, HasStandalonePorts = true });
+        Api = new AdminApi(Cluster.AdminPorts);
+    }
+
+    public async Task DisposeAsync()
+    {
+        Api.Dispose();
+        await Cluster.DisposeAsync();
+    }
+
+    /// <summary>Each line is a command, an arrow, and the beginning of the expected reply.</summary>
+    internal static void Expect(RespClient client, string script)
+    {
+        var lines = script.Split('\n').Select(line => line.Split(" -> ")).ToArray();
+        foreach (var (line, reply) in lines.Zip(client.Pipeline(lines.Select(line => line[0]))))
+            Assert.True(reply.StartsWith(line[1], StringComparison.Ordinal), $"{line[0]} returned {reply}");
+    }
+
+    internal static long Statistic(RespClient client, string name) =>
+        long.Parse(client.Call("info stats memory clients").Split($"\n{name}:")[1].Split('\r')[0]);
+
+    internal async Task<RespClient> ConnectToEmptyAsync()
+    {
+        var client = await Cluster.ConnectStandaloneAsync();
+        Assert.Equal("+OK", client.Call("flushall"));
+        return client;
+    }
+
+    internal async Task<ShardView> ShardOfAsync(string key) => (await Api.ShardsAsync()).First(
+        shard => HashSlot.Of(System.Text.Encoding.ASCII.GetBytes(key)) is var slot
+            && slot >= shard.FirstSlot && slot <= shard.LastSlot);
+
+    /// <summary>Connects to the node that has no replica of the key.</summary>
+    internal async Task<RespClient> ConnectAwayFromAsync(string key)
+    {
+        var shard = await ShardOfAsync(key);
+        return await Cluster.ConnectStandaloneAsync(
+            Enumerable.Range(0, 4).First(node => shard.Replicas.All(replica => replica.Node != $"n{node + 1}")));
+    }
+
+    internal async Task<int> LeaderOfAsync(string key) => (await ShardOfAsync(key)).Leader![1] - '1';
+
+    /// <summary>Kills a node, and starts it again after the check.</summary>
+    internal async Task WithoutAsync(int node, Func<Task> check)
+    {
+        await Cluster.KillAsync(node);
+        try
+        {
+            await check();
+        }
+        finally
+        {
+            Cluster.Start(node);
+            await Cluster.WaitReadyAsync();
+        }
+    }
+}
+
+[CollectionDefinition(nameof(StandaloneNodes))]
+public sealed class StandaloneCollection : ICollectionFixture<StandaloneNodes>;

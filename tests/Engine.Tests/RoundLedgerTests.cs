@@ -1,0 +1,54 @@
+namespace ShardStore.Engine.Tests;
+
+public sealed class RoundLedgerTests
+{
+    private readonly Replicas _shard = new();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_repeated_write_gets_its_first_reply(bool pausesAfterEachCommand)
+    {
+        _shard.IsOutOfTime = () => pausesAfterEachCommand;
+        Assert.Equal([":1", ":1"], Write(("incr a", new(7, 1, 1, 0)), ("rpush l x", new(7, 1, 2, 1))));
+
+        var replies = Write(("incr a", new(7, 1, 1, 0)), ("incr a", new(8, 1, 1, 0)), ("rpush l x", new(7, 1, 2, 1)));
+
+        Assert.Equal([":1", ":2", ":1"], replies);
+    }
+
+    [Fact]
+    public void A_write_waits_for_its_predecessor()
+    {
+        Assert.Equal([""], Write(("append a 2", new(7, 1, 2, 1))));
+        Assert.Equal([":1", ":2"], Write(("append a 1", new(7, 1, 1, 0)), ("append a 2", new(7, 1, 2, 1))));
+    }
+
+    [Fact]
+    public void A_delayed_write_of_an_earlier_round_has_no_effect()
+    {
+        Assert.Equal([":1", ""], Write(("incr a", new(7, 2, 1, 0)), ("incr a", new(7, 1, 2, 0))));
+        Assert.Equal("$1\r\n1", _shard.Read("get a"));
+    }
+
+    [Theory]
+    [InlineData("2 srandmember s")]
+    [InlineData("2 keys *")]
+    [InlineData("1 randomkey")]
+    public void A_reply_that_differs_between_replicas_is_not_stored(string read)
+    {
+        var transaction = ($"shardstore.exec 0 2 4 sadd s a b {read}", new WriteTicket(7, 1, 1, 0));
+        Assert.StartsWith("*2\r\n:2", Write(transaction)[0]);
+        Assert.StartsWith("-SHARDSTORE.APPLIED", Write(transaction)[0]);
+    }
+
+    private string[] Write(params (string Line, WriteTicket Ticket)[] writes)
+    {
+        var requests = writes.Select(write => Replicas.Request(write.Line)).ToList();
+        foreach (var (request, write) in requests.Zip(writes))
+            request.Ticket = write.Ticket;
+        var replies = _shard.Write(requests);
+        Assert.True(_shard.AreEqual);
+        return replies;
+    }
+}
