@@ -14,7 +14,7 @@ public static partial class CommandLine
 {
     private const string Description =
         "A replicated, sharded key-value store that moves shards before a node is overloaded. It works with any Redis "
-        + "Cluster client.";
+        + "client.";
 
     public static Task<int> RunAsync(string[] args, IHosts hosts, Func<string, string?> environment) =>
         RunAsync(args, Build(hosts, environment), Console.Out, Console.Error);
@@ -67,6 +67,8 @@ public static partial class CommandLine
             DemoVerb.Build(hosts, environment),
             LoginOptions.AddTo(AuthorityOption.AddTo(CtlVerb.Build(environment))),
             LoginOptions.AddTo(BenchVerb.Build(environment)),
+            LoginOptions.AddTo(AuthorityOption.AddTo(ImportVerb.Build(environment))),
+            LoginOptions.AddTo(AuthorityOption.AddTo(ExportVerb.Build(environment))),
             ForecastVerb.Build(environment),
             SimulateVerb.Build(environment),
             CertsVerb.Build(environment),

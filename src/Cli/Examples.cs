@@ -38,6 +38,13 @@ internal static class Examples
             "                                          add a node to a running cluster",
             "SHARDSTORE_ID=n1 shardstore node --config node.json",
         ],
+        ["shardstore import"] =
+        [
+            "shardstore import --from dump.rdb --verify",
+            "shardstore import --from redis://10.0.0.9:6379 --follow    copy, then apply changes until Ctrl-C",
+            "shardstore import --from redis://10.0.0.9:6379 --verify    catch up and compare, at the cut-over",
+        ],
+        ["shardstore export"] = ["shardstore export --to dump.rdb"],
         ["bench"] =
         [
             "shardstore bench --seconds 30 --reads 0.9 --distribution zipf",
@@ -155,7 +162,9 @@ internal static class Examples
             var exitCode = help.Invoke(parsed);
             var command = parsed.CommandResult.Command;
             var name = command is RootCommand ? "shardstore" : command.Name;
-            if (!ByCommand.TryGetValue(name, out var lines))
+            var isVerb = parsed.CommandResult.Parent == parsed.RootCommandResult;
+            if (!(isVerb && ByCommand.TryGetValue("shardstore " + name, out var lines))
+                && !ByCommand.TryGetValue(name, out lines))
                 return exitCode;
             var into = parsed.InvocationConfiguration.Output;
             into.WriteLine("Examples:");

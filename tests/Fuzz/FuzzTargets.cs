@@ -15,7 +15,7 @@ internal static class FuzzTargets
         new MembershipTarget(), new HistoryTarget(),
         new PolicyTarget(), new ConfigTarget(), new TraceTarget(),
         new BackupTarget(), new BackupListTarget(),
-        new RestoreTarget(), new CommandTarget(),
+        new RestoreTarget(), new CommandTarget(), new RdbFileTarget(), new ForwardedCallTarget(),
         new FunctionTarget(), .. LuaTarget.All,
     ];
 

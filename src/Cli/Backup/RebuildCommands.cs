@@ -1,6 +1,7 @@
 using ShardStore.Client;
 using ShardStore.Engine;
 using ShardStore.Resp;
+using static ShardStore.Cli.Backup.CommandScripts;
 
 namespace ShardStore.Cli.Backup;
 
@@ -9,12 +10,6 @@ namespace ShardStore.Cli.Backup;
 internal static class RebuildCommands
 {
     private const int PendingPerPage = 512;
-
-    // A stream entry or a field's expiry time needs a command of its own, so a script runs many in one round trip. Each
-    // command follows its number of words, of which Lua can unpack only a few thousand.
-    private const int ScriptWordsMax = 1000;
-    private const string RunEach =
-        "local i = 1 while ARGV[i] do local j = i + ARGV[i] redis.call(unpack(ARGV, i + 1, j)) i = j + 1 end";
 
     public static IEnumerable<KvBytes[]> Of(StoredCollection source)
     {
@@ -75,13 +70,6 @@ internal static class RebuildCommands
                 yield break;
             from = "(" + pending[^1].Items.Span[0].Text;
         }
-    }
-
-    private static IEnumerable<KvBytes[]> Together(KvBytes key, IEnumerable<KvBytes[]> commands)
-    {
-        var all = commands.ToArray();
-        return all.Length <= 1 || all.Any(words => words.Length > ScriptWordsMax) ? all
-            : [["EVAL", RunEach, "1", key, .. all.SelectMany(words => words.Prepend($"{words.Length}"))]];
     }
 
     private static IEnumerable<KvBytes> Words(RespReply[] items) => items.Select(item => new KvBytes(item.Bytes));

@@ -1,7 +1,3 @@
-using ShardStore.Cli.Access;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
-
 namespace ShardStore.Cli.Backup;
 
 /// <summary>Writes the keys of a backup into a cluster, which may have any other number of nodes and shards: the keys
@@ -17,11 +13,7 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
         var metadata = new MetadataRestore(options, manifest, progress);
         await CheckFilesAsync(manifest, stop);
         var intoCluster = await BackupRun.ClusterIdAsync(options.Admin, stop);
-        var endpoints = await EndpointsAsync(stop);
-        var tls = await ClientPorts.TakeTlsOnlyAsync(endpoints, stop) ? options.Tls : null;
-        if (tls is null && options.Tls.HasCertificate)
-            progress.Say("--tls-cert-file is not used, because the nodes' client ports accept plaintext connections");
-        await using var target = await RestoreTarget.ConnectAsync(endpoints, tls, stop);
+        await using var target = await RestoreTarget.ConnectAsync(options.Admin, options.Tls, progress, stop);
         await CheckEmptyAsync(target, stop);
         await metadata.BeginAsync(stop);
         progress.Begin("restoring", manifest.Shards.Sum(shard => shard.TotalBytes));
@@ -49,15 +41,6 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
         }
         progress.Say($"{manifest.Shards.Count} files verified: backup of cluster {manifest.ClusterId}, "
             + $"{manifest.Started:yyyy-MM-dd HH:mm:ss} UTC");
-    }
-
-    private async Task<IReadOnlyList<string>> EndpointsAsync(CancellationToken stop)
-    {
-        using var admin = new AdminClient(options.Admin);
-        var nodes = await admin.GetAsync("nodes", AdminJson.Default.IReadOnlyListNodeView, stop);
-        return [.. nodes.OrderBy(node => node.State == "down").Select(node => node.Host.Contains(':')
-            ? $"[{node.Host}]:{node.Port}"
-            : $"{node.Host}:{node.Port}")];
     }
 
     private async Task CheckEmptyAsync(RestoreTarget target, CancellationToken stop)

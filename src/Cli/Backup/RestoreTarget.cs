@@ -2,6 +2,8 @@ using System.Diagnostics;
 using System.Globalization;
 using ShardStore.Cli.Access;
 using ShardStore.Client;
+using ShardStore.Node.Admin;
+using ShardStore.Node.Admin.Contracts;
 using ShardStore.Resp;
 
 namespace ShardStore.Cli.Backup;
@@ -33,6 +35,20 @@ internal sealed class RestoreTarget : IAsyncDisposable
 
     /// <summary>No node's clock is ahead of this, even allowing for the delay with which the time was read.</summary>
     public long LatestMs => NowMs + 1_000;
+
+    /// <summary>Finds the client ports through the admin API.</summary>
+    public static async Task<RestoreTarget> ConnectAsync(
+        Uri admin, ClientTls tls, WorkProgress progress, CancellationToken stop)
+    {
+        using var client = new AdminClient(admin);
+        var nodes = await client.GetAsync("nodes", AdminJson.Default.IReadOnlyListNodeView, stop);
+        string[] endpoints =
+            [.. nodes.OrderBy(node => node.State == "down").Select(node => $"{new NodeAddress(node.Host, node.Port)}")];
+        var needsTls = await ClientPorts.TakeTlsOnlyAsync(endpoints, stop);
+        if (!needsTls && tls.HasCertificate)
+            progress.Say("--tls-cert-file is not used, because the nodes' client ports accept plaintext connections");
+        return await ConnectAsync(endpoints, needsTls ? tls : null, stop);
+    }
 
     public static async Task<RestoreTarget> ConnectAsync(
         IReadOnlyList<string> endpoints, ClientTls? tls, CancellationToken stop)
@@ -66,6 +82,12 @@ internal sealed class RestoreTarget : IAsyncDisposable
             return true;
         return false;
     }
+
+    public IAsyncEnumerable<KvBytes> ScanAsync(CancellationToken stop) => _client.ScanAsync(cancellationToken: stop);
+
+    /// <summary>For a command without keys that may be repeated.</summary>
+    public ValueTask<RespReply> ExecuteAnywhereAsync(KvBytes[] words, CancellationToken stop) => _client.ExecuteAsync(
+        new() { Name = $"{words[0]}", Arguments = words[1..], Kind = RawCommandKind.Read, KeyIndex = -1 }, null, stop);
 
     public async Task WriteAsync(StoredRecord record, CancellationToken stop)
     {

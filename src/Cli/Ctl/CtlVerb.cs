@@ -8,7 +8,7 @@ namespace ShardStore.Cli.Ctl;
 /// <summary>`ctl`: looks at a cluster and changes it, as a plain client of the admin API.</summary>
 internal static class CtlVerb
 {
-    private static readonly Setting<Uri> Admin = new(
+    public static readonly Setting<Uri> Admin = new(
         "admin", "URL", "a URL such as http://127.0.0.1:8001", "URL of the admin API of any node.", ParseUrl)
     {
         Default = ParseUrl("http://127.0.0.1:8001"),

@@ -78,14 +78,11 @@ internal static class DumpCommands
         // Earlier releases may store this reply in a session, so its text must not change.
         if (context.Level < CommandLevel.Release12)
             throw new CommandException("ERR Bad data format: only strings can be restored here");
-        var collection = context.Create(key, CollectionLoader.TypeOf(encoding));
+        var collection = context.Create(key, RdbValueParser.TypeOf(encoding));
         try
         {
-            if (collection.Type == KeyType.Stream)
-                reader = new StreamLoader(context, new StreamValue(collection), encoding, reader).Load();
-            else
-                new CollectionLoader(collection, context.Keys, encoding).Load(ref reader);
-            RdbReader.Require(reader.Rest.IsEmpty);
+            new RdbValueParser(encoding, new CollectionLoader(context, collection)).Read(ref reader);
+            RdbReader.Require(reader.Rest.IsEmpty && (collection.Count > 0 || collection.Type == KeyType.Stream));
         }
         catch (CommandException)
         {

@@ -4,12 +4,12 @@ namespace ShardStore.Engine;
 
 /// <summary>The payload of DUMP: a type and a value as in an RDB file, the RDB version (u16) and a CRC-64. The type
 /// determines the encoding, so any version is accepted.</summary>
-internal static class DumpFormat
+public static class DumpFormat
 {
     public const ushort Redis70 = 10;
     public const ushort Redis74 = 12;
 
-    private const int TailBytes = 10;
+    public const int TailBytes = 10;
     private const ulong Polynomial = 0x95AC9329AC4BC9B5;
 
     private static readonly ulong[] Remainders = [.. Enumerable.Range(0, 256).Select(RemainderOf)];
@@ -38,10 +38,9 @@ internal static class DumpFormat
         return new RdbReader(payload[..^TailBytes], stringBytesMax, budget);
     }
 
-    /// <summary>CRC-64 of the Jones polynomial, reflected.</summary>
-    private static ulong Checksum(ReadOnlySpan<byte> bytes)
+    /// <summary>CRC-64 of the Jones polynomial, reflected. It continues from the given sum.</summary>
+    public static ulong Checksum(ReadOnlySpan<byte> bytes, ulong sum = 0)
     {
-        ulong sum = 0;
         foreach (var part in bytes)
             sum = Remainders[(byte)sum ^ part] ^ (sum >> 8);
         return sum;

@@ -4,12 +4,12 @@ using System.Diagnostics.CodeAnalysis;
 namespace ShardStore.Engine;
 
 /// <summary>Reads the lengths, integers and strings of the RDB format. Malformed input fails the command.</summary>
-internal ref struct RdbReader(ReadOnlySpan<byte> bytes, int stringBytesMax = 0, WorkBudget? budget = null)
+public ref struct RdbReader(ReadOnlySpan<byte> bytes, int stringBytesMax = 0, WorkBudget? budget = null)
 {
     public const string BadFormat = "ERR Bad data format";
 
     /// <summary>Three bytes of LZF expand to at most 264.</summary>
-    private const int ExpansionMax = 88;
+    public const int ExpansionMax = 88;
 
     public ReadOnlySpan<byte> Rest { get; private set; } = bytes;
 

@@ -1,7 +1,7 @@
 namespace ShardStore.Engine;
 
 /// <summary>The encodings of values in the RDB format, with Redis's numbers.</summary>
-internal enum RdbType : byte
+public enum RdbType : byte
 {
     String = 0,
     List = 1,
@@ -9,6 +9,8 @@ internal enum RdbType : byte
     SortedSetAsText = 3,
     Hash = 4,
     SortedSet = 5,
+    Module = 7,
+    HashZipmap = 9,
     ListZiplist = 10,
     SetIntset = 11,
     SortedSetZiplist = 12,
@@ -21,6 +23,11 @@ internal enum RdbType : byte
     CountedStream = 19,
     SetListpack = 20,
     StreamWithActivity = 21,
+
+    /// <summary>Valkey's hash with expiring fields. Redis used this number only in release candidates.</summary>
+    ValkeyExpiringHash = 22,
     ExpiringHash = 24,
     ExpiringHashListpack = 25,
+    StreamWithProducers = 26,
+    StreamWithReleased = 27,
 }

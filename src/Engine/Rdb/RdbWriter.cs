@@ -4,7 +4,7 @@ using System.Buffers.Binary;
 namespace ShardStore.Engine;
 
 /// <summary>Writes the lengths and strings of the RDB format.</summary>
-internal sealed class RdbWriter(int capacity = 256)
+public sealed class RdbWriter(int capacity = 256)
 {
     // The first byte of a length or a string: how long the length is, or how the string is encoded.
     public const byte Length14 = 0x40;

@@ -1,6 +1,6 @@
 namespace ShardStore.Engine;
 
-/// <summary>Serializes a stream as Redis 7.0 does. <see cref="StreamLoader"/> describes the format.</summary>
+/// <summary>Serializes a stream as Redis 7.0 does. <see cref="RdbStreamParser"/> describes the format.</summary>
 internal readonly struct StreamDump(ReadContext context, StreamValue stream, RdbWriter payload)
 {
     public void Write()

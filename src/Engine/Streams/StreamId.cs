@@ -7,7 +7,7 @@ namespace ShardStore.Engine;
 
 /// <summary>The ID of a stream entry: a time in milliseconds and a sequence number. It is stored in big-endian order,
 /// so that the order of the bytes is that of the IDs.</summary>
-internal readonly record struct StreamId(UInt128 Value)
+public readonly record struct StreamId(UInt128 Value)
 {
     public const int Bytes = 16;
     public const string Invalid = "ERR Invalid stream ID specified as stream command argument";

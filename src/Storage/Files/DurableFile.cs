@@ -4,7 +4,7 @@ namespace ShardStore.Storage.Files;
 
 /// <summary>Whole small files that are there completely or not at all: temporary file, sync, rename, sync of the
 /// directory.</summary>
-internal static class DurableFile
+public static class DurableFile
 {
     public const string TemporarySuffix = ".tmp";
 

@@ -1,0 +1,53 @@
+using System.CommandLine;
+using ShardStore.Cli.Backup;
+using ShardStore.Cli.Ctl;
+using ShardStore.Cli.Import;
+using ShardStore.Cli.Settings;
+using ShardStore.Node;
+
+namespace ShardStore.Cli;
+
+/// <summary>`export`: writes the cluster's data as an RDB file.</summary>
+internal static class ExportVerb
+{
+    private static readonly Setting<string> To = SettingKinds.Path("to",
+        "RDB file to create. Its directory also needs room for a temporary backup.");
+
+    private static readonly Setting<bool> DropFieldTtls = SettingKinds.Flag("drop-field-ttls",
+        "Leave out the TTLs of hash fields, so that Valkey and Redis before 7.4 can load the file.");
+
+    public static Command Build(Func<string, string?> environment)
+    {
+        var verb = new Command("export", "Write the keys and functions of a running cluster to an RDB file for Redis. "
+            + "Each shard is captured at its own point in time.");
+        var options = new SettingOptions(verb, [To, CtlVerb.Admin, DropFieldTtls]);
+        verb.SetAction((parsed, stop) => LongCommand.RunAsync(parsed, asJson: false, (progress, token) =>
+            RunAsync(new SettingValues(options.Given(parsed), environment, file: null), progress, token), stop));
+        return verb;
+    }
+
+    private static async Task<int> RunAsync(SettingValues values, WorkProgress progress, CancellationToken stop)
+    {
+        var path = Path.GetFullPath(values.Get(To));
+        if (Path.Exists(path))
+            throw new UsageException(values.Refusal(To, "already exists; give the name of a new file"));
+        var temporary = Directory.CreateDirectory($"{path}.{Guid.NewGuid():N}.tmp").FullName;
+        try
+        {
+            var backup = new BackupOptions { Admin = values.Get(CtlVerb.Admin), Directory = temporary };
+            await new BackupRun(backup, progress).RunAsync(stop);
+            await using var file = File.Create(Path.Combine(temporary, "export.rdb"), 1 << 20);
+            var export = new RdbExport(file, values.Get(DropFieldTtls), progress);
+            await export.WriteAsync(temporary, stop);
+            file.Flush(flushToDisk: true);
+            File.Move(file.Name, path);
+            progress.Say($"exported {export.KeyCount} keys to {path} ({Quantity.Bytes(file.Length)}); it requires "
+                + (export.HasFieldTtls ? "Redis 7.4 or later, because of field TTLs" : "Valkey or Redis 7.0 or later"));
+            return ExitCode.Done;
+        }
+        finally
+        {
+            Directory.Delete(temporary, recursive: true);
+        }
+    }
+}

@@ -1,0 +1,135 @@
+using ShardStore.Cli.Backup;
+
+namespace ShardStore.Cli.Import;
+
+internal sealed record ImportOptions
+{
+    public ulong Database { get; init; }
+    public bool Merge { get; init; }
+    public bool SkipUnsupported { get; init; }
+    public bool DryRun { get; init; }
+    public bool Follow { get; init; }
+    public bool Restart { get; init; }
+    public bool Verify { get; init; }
+}
+
+/// <summary>The steps that importing a file and importing a server have in common.</summary>
+internal sealed record ImportRun(ImportOptions Options, ImportTarget Target, ImportState State, WorkProgress Progress)
+{
+    private const int BatchKeysMax = 20_000;
+    private const long BatchBytesMax = 32 << 20;
+    private const int ExamplesMax = 10;
+
+    private readonly List<string> _differentNames = [];
+    private long _compared;
+    private long _different;
+
+    public async Task ImportFileAsync(string path, CancellationToken stop)
+    {
+        using var file = RdbFile.Open(path);
+        var source = $"file {file.Verify():x16}";
+        if (!Check([file], stop))
+            return;
+        if (State.Find(source) is null && !Options.Merge)
+            await RequireEmptyAsync("use --merge to overwrite the keys that are in the file and keep the others", stop);
+        await CopyAsync(file, source, State.Find(source) ?? new SourcePosition(), stop);
+        await State.SaveAsync(source, position: null);
+        if (!Options.Verify)
+            return;
+        foreach (var batch in Batches(file, "verifying", from: 0))
+            await CompareAsync(batch, expiryToleranceMs: 0, stop);
+        ReportComparison();
+    }
+
+    public async Task RequireEmptyAsync(string alternative, CancellationToken stop)
+    {
+        if (await Target.Cluster.HoldsKeysAsync(stop))
+            throw new BackupException($"the cluster contains keys; import into an empty one, or {alternative}");
+    }
+
+    /// <summary>Reads whole files and reports what cannot be imported. Returns false after a dry run.</summary>
+    public bool Check(IReadOnlyList<RdbFile> files, CancellationToken stop)
+    {
+        var (keys, obstacles) = (0L, new SortedDictionary<string, (long Count, string Example)>());
+        foreach (var record in files.SelectMany(file => file.Records()))
+        {
+            stop.ThrowIfCancellationRequested();
+            if (ObstacleOf(record) is { } obstacle)
+                obstacles[obstacle] = (obstacles.GetValueOrDefault(obstacle).Count + 1, record.Name);
+            else
+                keys++;
+        }
+        string[] problems =
+        [
+            .. obstacles.Select(each => $"{each.Value.Count} keys {each.Key}, such as {each.Value.Example}"),
+            .. files.SelectMany(file => file.Modules).Distinct().Select(name => $"the state of the module {name}"),
+        ];
+        Progress.Say($"found {keys} keys and {files.Max(file => file.Libraries.Count)} function libraries to import");
+        foreach (var problem in problems)
+            Progress.Say("cannot import " + problem);
+        if (problems.Length > 0 && !Options.SkipUnsupported)
+        {
+            throw new BackupException(
+                $"nothing was written, because of {problems[0]}; use --skip-unsupported to import the rest");
+        }
+        return !Options.DryRun;
+    }
+
+    /// <summary>Writes a file that has been checked.</summary>
+    public async Task CopyAsync(RdbFile file, string source, SourcePosition position, CancellationToken stop)
+    {
+        await State.SaveAsync(source, position);
+        foreach (var library in file.Libraries)
+            await Target.LoadAsync(library, stop);
+        if (position.CopiedBytes > 0)
+            Progress.Say($"resuming {file.Name} after {Quantity.Bytes(position.CopiedBytes)}");
+        var (written, expired) = (0L, 0L);
+        foreach (var batch in Batches(file, "copying", position.CopiedBytes))
+        {
+            expired += batch.RemoveAll(record => !record.ExistsAt(Target.Cluster.NowMs));
+            await Target.WriteAsync(batch, stop);
+            written += batch.Count;
+            await State.SaveAsync(source, position with { CopiedBytes = file.Position });
+        }
+        Progress.Say($"copied {written} keys from {file.Name}; {expired} had expired");
+    }
+
+    public async Task CompareAsync(List<RdbRecord> records, long expiryToleranceMs, CancellationToken stop)
+    {
+        var different = await Target.FindDifferentAsync(records, expiryToleranceMs, stop);
+        (_compared, _different) = (_compared + records.Count, _different + different.Length);
+        _differentNames.AddRange(different.Take(ExamplesMax - _differentNames.Count).Select(record => record.Name));
+    }
+
+    public void ReportComparison()
+    {
+        if (_different > 0)
+        {
+            throw new BackupException($"{_different} of {_compared} keys differ, such as "
+                + $"{string.Join(", ", _differentNames)}; is a client still writing to the source or to the cluster?");
+        }
+        Progress.Say($"verified {_compared} keys: values and TTLs are equal");
+    }
+
+    private string? ObstacleOf(RdbRecord record) =>
+        record.Database != Options.Database ? $"in database {record.Database}" : record.Obstacle();
+
+    private IEnumerable<List<RdbRecord>> Batches(RdbFile file, string doing, long from)
+    {
+        Progress.Begin(doing, file.Length - from);
+        List<RdbRecord> batch = [];
+        foreach (var record in file.Records())
+        {
+            if (file.Position > from && ObstacleOf(record) is null)
+                batch.Add(record);
+            if (batch.Count < BatchKeysMax && file.Position - from < BatchBytesMax)
+                continue;
+            yield return batch;
+            Progress.Add(file.Position - from);
+            if (10 * file.Position / file.Length > 10 * from / file.Length)
+                Progress.Part(_ => $"{doing}: {Quantity.Share((double)file.Position / file.Length)}");
+            (batch, from) = ([], file.Position);
+        }
+        yield return batch;
+    }
+}

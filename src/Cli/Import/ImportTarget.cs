@@ -1,0 +1,87 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using ShardStore.Cli.Backup;
+using ShardStore.Client;
+using ShardStore.Resp;
+
+namespace ShardStore.Cli.Import;
+
+/// <summary>Writes keys into the cluster and compares them. All of its operations may be repeated.</summary>
+internal sealed class ImportTarget(RestoreTarget cluster)
+{
+    private const int KeysAtOnce = 1000;
+    private const int RestoreBytesMax = 8 << 20;
+
+    public RestoreTarget Cluster => cluster;
+
+    public static Task ForEachAsync<T>(
+        IEnumerable<T> items, Func<T, CancellationToken, ValueTask> action, CancellationToken stop) =>
+        Parallel.ForEachAsync(
+            items, new ParallelOptions { MaxDegreeOfParallelism = KeysAtOnce, CancellationToken = stop }, action);
+
+    /// <summary>Replaces or deletes the keys.</summary>
+    public Task WriteAsync(IEnumerable<RdbRecord> records, CancellationToken stop) =>
+        ForEachAsync(records, WriteAsync, stop);
+
+    public async Task LoadAsync(byte[] library, CancellationToken stop) =>
+        await cluster.ExecuteAnywhereAsync(["FUNCTION", "LOAD", "REPLACE", library], stop);
+
+    public async Task DeleteAsync(Predicate<int> slots, CancellationToken stop)
+    {
+        await foreach (var keys in ScanAsync(slots, stop))
+            await WriteAsync(keys.Select(key => new RdbRecord(key, default, default, 0)), stop);
+    }
+
+    public async IAsyncEnumerable<KvBytes[]> ScanAsync(
+        Predicate<int> slots, [EnumeratorCancellation] CancellationToken stop)
+    {
+        List<KvBytes> page = [];
+        await foreach (var key in cluster.ScanAsync(stop))
+        {
+            if (slots(HashSlot.Of(key.Span)))
+                page.Add(key);
+            if (page.Count < KeysAtOnce)
+                continue;
+            yield return [.. page];
+            page.Clear();
+        }
+        yield return [.. page];
+    }
+
+    /// <summary>Returns the records that differ from the cluster's. Keys that expire meanwhile count as absent.
+    /// </summary>
+    public async Task<RdbRecord[]> FindDifferentAsync(
+        IEnumerable<RdbRecord> records, long expiryToleranceMs, CancellationToken stop)
+    {
+        var different = new ConcurrentQueue<RdbRecord>();
+        await ForEachAsync(records, async (expected, token) =>
+        {
+            var key = expected.Key;
+            var expiry = await cluster.ExecuteAsync(key, ["PEXPIRETIME", key], RawCommandKind.Read, token);
+            var dump = await cluster.ExecuteAsync(key, ["DUMP", key], RawCommandKind.Read, token);
+            var (actual, nowMs) = (RdbRecord.OfDump(key, dump, expiry.Integer), cluster.LatestMs);
+            var digest = ValueDigest.Of(expected, nowMs);
+            if (digest != ValueDigest.Of(actual, nowMs)
+                || (digest != 0 && Math.Abs(expected.ExpireAtMs - actual.ExpireAtMs) > expiryToleranceMs))
+                different.Enqueue(expected);
+        }, stop);
+        return [.. different];
+    }
+
+    private async ValueTask WriteAsync(RdbRecord record, CancellationToken stop)
+    {
+        var commands = !record.ExistsAt(cluster.NowMs) ? [["DEL", record.Key]]
+            : record.Value.Length > RestoreBytesMax ? ValueCommands.Of(record)
+            : [["RESTORE", record.Key, $"{record.ExpireAtMs}", record.ToDump(), "REPLACE", "ABSTTL"]];
+        try
+        {
+            foreach (var command in commands)
+                await cluster.ExecuteAsync(record.Key, command, RawCommandKind.Write, stop);
+        }
+        catch (ClientException failure)
+        {
+            throw new BackupException(
+                $"could not write the key {record.Name}: {failure.Message}; run the import again to resume", failure);
+        }
+    }
+}

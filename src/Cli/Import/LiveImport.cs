@@ -1,0 +1,92 @@
+using ShardStore.Client;
+
+namespace ShardStore.Cli.Import;
+
+/// <summary>Imports a running Redis server, or all masters of a Redis Cluster.</summary>
+internal sealed class LiveImport(ImportRun run, IEnumerable<SourceServer> servers) : IAsyncDisposable
+{
+    private static readonly TimeSpan s_reportPeriod = TimeSpan.FromSeconds(2);
+
+    private readonly SourceFollower[] _sources = [.. servers.Select(server => new SourceFollower(run, server))];
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        var isResumed = _sources.All(source => run.State.Find(source.Server.Name) is not null);
+        // Keys are deleted only if this import is known to have written them.
+        var startsOver = run.Options.Restart && run.State.HasSources;
+        if (!isResumed && !startsOver && !run.Options.DryRun)
+            await run.RequireEmptyAsync("resume an import of the same source with its --state directory", stop);
+        run.Progress.Begin("receiving", totalBytes: 0);
+        await TogetherAsync((source, token) => source.ConnectAsync(token), stop);
+        RdbFile[] snapshots = [.. _sources.Select(source => source.Snapshot).OfType<RdbFile>()];
+        if ((snapshots.Length > 0 && !run.Check(snapshots, stop)) || run.Options.DryRun)
+            return;
+        if (startsOver)
+            await DeleteAllAsync(stop);
+        await Task.WhenAll(_sources.Select(source => source.SaveAsync()));
+        foreach (var source in _sources)
+            await source.CopyAsync(stop);
+        await FollowAsync(stop);
+        if (!run.Options.Verify)
+            return;
+        foreach (var source in _sources)
+            await CompareAsync(source.Server, stop);
+        run.ReportComparison();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var source in _sources)
+            await source.DisposeAsync();
+    }
+
+    /// <summary>If this is interrupted, the old positions must not be resumed.</summary>
+    private async Task DeleteAllAsync(CancellationToken stop)
+    {
+        await Task.WhenAll(_sources.Select(source => run.State.SaveAsync(source.Server.Name, new SourcePosition())));
+        await run.Target.DeleteAsync(slots: _ => true, stop);
+    }
+
+    private async Task FollowAsync(CancellationToken stop)
+    {
+        var following = TogetherAsync((source, token) => source.FollowAsync(token), stop);
+        using var timer = new PeriodicTimer(s_reportPeriod);
+        var shown = "";
+        do
+        {
+            if (Status() is var status && status != shown)
+                run.Progress.Say("following: " + (shown = status));
+        }
+        while (await Task.WhenAny(following, timer.WaitForNextTickAsync(CancellationToken.None).AsTask()) != following);
+        if (!(following.IsCanceled && run.Options.Follow))
+            await following;
+        run.Progress.Say((run.Options.Follow ? "stopped: " : "caught up: ") + Status());
+    }
+
+    private string Status() => $"{_sources.Sum(source => source.CommandCount)} commands read, "
+        + $"lag {Quantity.Bytes(_sources.Sum(source => source.LagBytes))}";
+
+    /// <summary>Compares the source's keys, and then the cluster's keys that were not among them.</summary>
+    private async Task CompareAsync(SourceServer server, CancellationToken stop)
+    {
+        run.Progress.Begin($"verifying {server.Address}", totalBytes: 0);
+        HashSet<ulong> seen = [];
+        await foreach (var page in server.ScanAsync(stop))
+            await ComparePageAsync(page);
+        await foreach (var page in run.Target.ScanAsync(server.Holds, stop))
+            await ComparePageAsync(page);
+
+        async Task ComparePageAsync(KvBytes[] page)
+        {
+            var keys = Array.FindAll(page, key => seen.Add(ValueDigest.Hash(key.Span)));
+            var records = (await server.FetchAsync(keys, stop)).Select(fetched => fetched.Record)
+                .Where(record => record.Obstacle() is null).ToList();
+            await run.CompareAsync(records, server.ExpiryToleranceMs, stop);
+            run.Progress.Add(records.Sum(record => (long)record.Value.Length));
+        }
+    }
+
+    /// <summary>The first failure stops the others.</summary>
+    private Task TogetherAsync(Func<SourceFollower, CancellationToken, Task> work, CancellationToken stop) =>
+        ImportTarget.ForEachAsync(_sources, async (source, token) => await work(source, token), stop);
+}

@@ -1,0 +1,119 @@
+using System.Text;
+using ShardStore.Cli.Backup;
+using ShardStore.Engine;
+using ShardStore.Storage;
+
+namespace ShardStore.Cli.Import;
+
+/// <summary>Converts a backup into an RDB file. It has the format of Redis 7.0, which Valkey also loads, unless a hash
+/// has fields with a TTL. Those need the format of Redis 7.4.</summary>
+internal sealed class RdbExport(Stream output, bool dropsFieldTtls, WorkProgress progress) : IRecordVisitor
+{
+    private const int RecordsPerStep = 2048;
+
+    private readonly List<StoredCollection> _collections = [];
+    private readonly long _nowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+    private ShardStateMachine? _shard;
+
+    public long KeyCount { get; private set; }
+    public bool HasFieldTtls { get; private set; }
+
+    /// <summary>The shards are unpacked in the backup's directory, one at a time.</summary>
+    public async Task WriteAsync(string backup, CancellationToken stop)
+    {
+        var manifest = BackupFolder.OpenToRead(backup);
+        WriteHeader();
+        foreach (var library in BackupMetadata.Read(backup, manifest)?.Libraries ?? [])
+            output.Write(FunctionDump.Write([Convert.FromBase64String(library)])[..^DumpFormat.TailBytes]);
+        output.Write([(byte)RdbOpcode.Database, 0]);
+        progress.Begin("converting", manifest.Shards.Sum(shard => shard.TotalBytes));
+        foreach (var shard in manifest.Shards)
+        {
+            using var unpacked = await UnpackedShard.OpenAsync(
+                Path.Combine(backup, shard.File), shard, Path.Combine(backup, "unpacked"), stop);
+            Write(unpacked.Store, stop);
+            progress.Add(shard.TotalBytes);
+        }
+        output.WriteByte((byte)RdbOpcode.End);
+        WriteHeader();
+        var checksum = new RdbWriter();
+        checksum.WriteInt64((long)RdbFile.ChecksumOf(output, output.Length));
+        output.Write(checksum.Written);
+    }
+
+    public void Visit(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
+    {
+        if (space != KeySpace.User)
+            return;
+        if (KeyTypes.Of(sequence) is var type and not KeyType.String)
+        {
+            _collections.Add(new(_shard!, key.ToArray(), type, Bytes: 0, expireAtMs) { NowMs = _nowMs });
+            return;
+        }
+        var text = new RdbWriter(value.Length + DumpFormat.TailBytes);
+        text.WriteString(value);
+        Write(new RdbRecord(key.ToArray(), RdbType.String, text.Written.ToArray(), expireAtMs));
+    }
+
+    private void WriteHeader()
+    {
+        output.Position = 0;
+        output.Write(Encoding.ASCII.GetBytes($"REDIS{(HasFieldTtls ? DumpFormat.Redis74 : DumpFormat.Redis70):D4}"));
+    }
+
+    private void Write(IKeyValueStore store, CancellationToken stop)
+    {
+        (_shard, var cursor) = (new ShardStateMachine(store), 0UL);
+        do
+        {
+            stop.ThrowIfCancellationRequested();
+            cursor = store.Scan(cursor, RecordsPerStep, this);
+            foreach (var each in _collections)
+                Write(RdbRecord.OfDump(each.Key, each.Read("DUMP", each.Key), each.ExpireAtMs));
+            _collections.Clear();
+        }
+        while (cursor != 0);
+    }
+
+    private void Write(RdbRecord record)
+    {
+        if (record.Type == RdbType.ExpiringHash && dropsFieldTtls)
+            record = record with { Type = RdbType.Hash, Value = record.Visit(new PlainHash(_nowMs)).Encode() };
+        if (!record.ExistsAt(_nowMs))
+            return;
+        var head = new RdbWriter();
+        if (record.ExpireAtMs != 0)
+        {
+            head.WriteByte((byte)RdbOpcode.ExpiryMs);
+            head.WriteInt64(record.ExpireAtMs);
+        }
+        head.WriteByte((byte)record.Type);
+        head.WriteString(record.Key.Span);
+        output.Write(head.Written);
+        output.Write(record.Value.Span);
+        HasFieldTtls |= record.Type == RdbType.ExpiringHash;
+        KeyCount++;
+    }
+
+    private sealed class PlainHash(long nowMs) : RdbVisitor
+    {
+        private readonly RdbWriter _fields = new();
+        private ulong _count;
+
+        public override void OnField(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expireAtMs)
+        {
+            if (expireAtMs != 0 && expireAtMs <= nowMs)
+                return;
+            _fields.WriteString(name);
+            _fields.WriteString(value);
+            _count++;
+        }
+
+        public byte[] Encode()
+        {
+            var count = new RdbWriter();
+            count.WriteLength(_count);
+            return _count == 0 ? [] : [.. count.Written, .. _fields.Written];
+        }
+    }
+}

@@ -1,0 +1,215 @@
+using System.Buffers.Binary;
+using System.Text;
+using ShardStore.Cli.Backup;
+using ShardStore.Engine;
+using ShardStore.Resp;
+
+namespace ShardStore.Cli.Import;
+
+/// <summary>The items of an RDB file other than keys, with Redis's numbers.</summary>
+internal enum RdbOpcode : byte
+{
+    SlotSizes = 244,
+    Function = 245,
+    ModuleState = 247,
+    IdleTime = 248,
+    Frequency = 249,
+    Property = 250,
+    DatabaseSizes = 251,
+    ExpiryMs = 252,
+    ExpirySeconds = 253,
+    Database = 254,
+    End = 255,
+}
+
+/// <summary>Reads an RDB file of Redis or Valkey. Only a window of the file is in memory, which grows to the size of
+/// the largest value. Malformed input throws a <see cref="BackupException"/>.</summary>
+internal sealed class RdbFile(Stream file, string name) : IDisposable
+{
+    private const int HeaderBytes = 9;
+    private const int FirstVersionWithChecksum = 5;
+    private const int WindowBytes = 4 << 20;
+
+    private static readonly RdbVisitor s_skip = new();
+
+    private ReadOnlyMemory<byte> _window;
+    private ulong _database;
+    private long _expireAtMs;
+
+    public string Name => name;
+    public long Length => file.Length;
+
+    /// <summary>The offset after the last record that was returned.</summary>
+    public long Position => file.Position - _window.Length;
+
+    /// <summary>This and the next two are complete after <see cref="Records"/>.</summary>
+    public List<byte[]> Libraries { get; } = [];
+
+    /// <summary>The modules that have stored something outside of keys.</summary>
+    public HashSet<string> Modules { get; } = [];
+
+    /// <summary>The database that is selected at the start of the replication stream.</summary>
+    public ulong StreamDatabase { get; private set; }
+
+    public static RdbFile Open(string path) => !File.Exists(path)
+        ? throw new BackupException($"{path}: no such file; give an RDB file, or a URL such as redis://127.0.0.1:6379")
+        : File.OpenRead(path) is { CanSeek: true } file ? new RdbFile(file, path)
+        : throw new BackupException($"{path}: is a pipe, but it must be read twice; save it to a file first");
+
+    /// <summary>The CRC-64 of the first bytes of a file.</summary>
+    public static ulong ChecksumOf(Stream file, long length)
+    {
+        var (buffer, sum) = (new byte[64 << 10], 0UL);
+        for (file.Position = 0; file.Position < length;)
+        {
+            var part = buffer.AsSpan(0, (int)Math.Min(buffer.Length, length - file.Position));
+            file.ReadExactly(part);
+            sum = DumpFormat.Checksum(part, sum);
+        }
+        return sum;
+    }
+
+    /// <summary>Verifies the header and the checksum, and returns the latter.</summary>
+    public ulong Verify()
+    {
+        if (ReadVersion() < FirstVersionWithChecksum)
+            return ChecksumOf(file, file.Length);
+        Span<byte> tail = stackalloc byte[1 + sizeof(ulong)];
+        file.Position = file.Length - tail.Length;
+        file.ReadExactly(tail);
+        if (tail[0] != (byte)RdbOpcode.End)
+            throw Invalid($"the file is truncated; it ends after {file.Length} bytes without an end marker");
+        var stored = BinaryPrimitives.ReadUInt64LittleEndian(tail[1..]);
+        var actual = ChecksumOf(file, file.Length - sizeof(ulong));
+        // Redis writes 0 if rdbchecksum is off.
+        return stored == 0 || stored == actual ? actual
+            : throw Invalid($"the file is corrupt; its checksum is {actual:x16} instead of {stored:x16}");
+    }
+
+    public IEnumerable<RdbRecord> Records()
+    {
+        var tailBytes = ReadVersion() < FirstVersionWithChecksum ? 1 : 1 + sizeof(ulong);
+        (file.Position, _window, _database, _expireAtMs) = (HeaderBytes, default, 0, 0);
+        Libraries.Clear();
+        while (_window.Span is not [(byte)RdbOpcode.End, ..])
+        {
+            if (TryReadItem() is { } record)
+                yield return record;
+        }
+        if (file.Length - Position != tailBytes)
+            throw Invalid($"the file is corrupt; it has an end marker at offset {Position} of {file.Length}");
+    }
+
+    public void Dispose() => file.Dispose();
+
+    /// <summary>A module writes a sequence of tagged numbers and strings.</summary>
+    private static ulong SkipModule(ref RdbReader reader)
+    {
+        var id = reader.ReadLength();
+        while (reader.ReadLength() is > 0 and var tag)
+        {
+            RdbReader.Require(tag <= 5);
+            if (tag is 1 or 2)
+                reader.ReadLength();
+            else
+                _ = tag == 5 ? reader.ReadString() : reader.ReadRaw(tag == 3 ? 4UL : 8);
+        }
+        return id;
+    }
+
+    private int ReadVersion()
+    {
+        Span<byte> header = stackalloc byte[HeaderBytes];
+        file.Position = 0;
+        header = header[..file.ReadAtLeast(header, HeaderBytes, throwOnEndOfStream: false)];
+        var digits = header.StartsWith("REDIS"u8) ? header[5..] : header.StartsWith("VALKEY"u8) ? header[6..] : [];
+        return header.Length == HeaderBytes && int.TryParse(digits, out var version) ? version
+            : throw Invalid(header is [0x1F, 0x8B, ..] ? "the file is compressed; unpack it with gunzip first"
+                : "this is not an RDB file, which begins with REDIS or VALKEY and a version");
+    }
+
+    /// <summary>The length of an item is not known in advance, so one that fails is read again with a larger window.
+    /// </summary>
+    private RdbRecord? TryReadItem()
+    {
+        var reader = new RdbReader(_window.Span, RdbRecord.StringBytesMax);
+        try
+        {
+            var code = reader.ReadByte();
+            var record = TryReadOpcode((RdbOpcode)code, ref reader) ? null : ReadRecord((RdbType)code, ref reader);
+            _window = _window[^reader.Rest.Length..];
+            return record;
+        }
+        catch (CommandException failure)
+        {
+            var more = Math.Min(file.Length - file.Position, Math.Max(WindowBytes, _window.Length));
+            if (more == 0)
+                throw Invalid($"the file is corrupt or truncated at offset {Position} ({failure.Message})");
+            if (_window.Length == Array.MaxLength)
+                throw Invalid($"the value at offset {Position} is corrupt or larger than 2 GiB");
+            var larger = new byte[Math.Min(Array.MaxLength, _window.Length + more)];
+            _window.CopyTo(larger);
+            file.ReadExactly(larger.AsSpan(_window.Length));
+            _window = larger;
+            return null;
+        }
+    }
+
+    private RdbRecord ReadRecord(RdbType type, ref RdbReader reader)
+    {
+        var (key, left) = (reader.ReadString().ToArray(), reader.Rest.Length);
+        if (!Enum.IsDefined(type))
+        {
+            throw Invalid($"the key '{RespErrorText.Show(key)}' at offset {Position} has the RDB type {(byte)type}, "
+                + "which cannot be read or skipped; delete the keys of that type in the source");
+        }
+        if (type == RdbType.Module)
+            SkipModule(ref reader);
+        else
+            new RdbValueParser(type, s_skip).Read(ref reader);
+        var value = _window[^left..^reader.Rest.Length];
+        var record = new RdbRecord(key, type, value, _expireAtMs) { Database = _database };
+        _expireAtMs = 0;
+        return record;
+    }
+
+    private bool TryReadOpcode(RdbOpcode opcode, ref RdbReader reader)
+    {
+        switch (opcode)
+        {
+            case RdbOpcode.Database:
+                _database = reader.ReadLength();
+                break;
+            case RdbOpcode.ExpiryMs or RdbOpcode.ExpirySeconds:
+                _expireAtMs = Math.Max(
+                    1, opcode == RdbOpcode.ExpiryMs ? reader.ReadInteger(8) : 1000 * reader.ReadInteger(4));
+                break;
+            case RdbOpcode.Function:
+                Libraries.Add(reader.ReadString().ToArray());
+                break;
+            case RdbOpcode.ModuleState:
+                Modules.Add(RdbRecord.ModuleName(SkipModule(ref reader)));
+                break;
+            case RdbOpcode.Property:
+                var property = Encoding.Latin1.GetString(reader.ReadString());
+                if (ulong.TryParse(reader.ReadString(), out var number) && property == "repl-stream-db")
+                    StreamDatabase = number;
+                break;
+            case RdbOpcode.Frequency:
+                reader.ReadByte();
+                break;
+            case RdbOpcode.IdleTime:
+                reader.ReadLength();
+                break;
+            case RdbOpcode.DatabaseSizes or RdbOpcode.SlotSizes:
+                for (var left = opcode == RdbOpcode.SlotSizes ? 3 : 2; left > 0; left--)
+                    reader.ReadLength();
+                break;
+            default:
+                return false;
+        }
+        return true;
+    }
+
+    private BackupException Invalid(string problem) => new($"{name}: {problem}");
+}

@@ -1,0 +1,121 @@
+using System.Runtime.CompilerServices;
+using ShardStore.Cli.Backup;
+using ShardStore.Client;
+using ShardStore.Resp;
+
+namespace ShardStore.Cli.Import;
+
+/// <summary>A Redis server, or one master of a Redis Cluster, as an ordinary client sees it. One call at a time.
+/// </summary>
+internal sealed class SourceServer(NodeAddress address, SourceAccess access, ulong database) : IDisposable
+{
+    /// <summary>Their values are in memory at the same time.</summary>
+    public const int KeysPerFetch = 500;
+
+    private SourceConnection? _connection;
+
+    public NodeAddress Address => address;
+    public SourceAccess Access => access;
+
+    /// <summary>Stays the same after a failover of the source.</summary>
+    public string Name => Slots is null ? "server" : $"slots-{Slots[0].First}-{Slots.Sum(r => r.Last - r.First + 1)}";
+
+    /// <summary>Before Redis 7.0, only the remaining time to live can be read.</summary>
+    public long ExpiryToleranceMs => HasExpireTime ? 0 : 5_000;
+
+    private (long First, long Last)[]? Slots { get; init; }
+    private bool HasExpireTime { get; init; }
+
+    public static async Task<SourceServer[]> DiscoverAsync(
+        NodeAddress address, SourceAccess access, ulong database, CancellationToken stop)
+    {
+        using var first = await SourceConnection.OpenAsync(address, access, stop);
+        var report = (await first.CallAsync(["INFO"], stop)).Text;
+        var hasExpireTime = (await first.CallAsync(["COMMAND", "INFO", "PEXPIRETIME"], stop)).Items.Span
+            is [{ IsNull: false }];
+        if (!report.Contains("cluster_enabled:1", StringComparison.Ordinal))
+            return [new(address, access, database) { HasExpireTime = hasExpireTime }];
+        var ranges = (await first.CallAsync(["CLUSTER", "SLOTS"], stop)).Items.ToArray();
+        return ranges is [] ? throw new BackupException($"the cluster of the source {address} has no slots") :
+        [
+            .. ranges.Select(range => range.Items.ToArray()).GroupBy(
+                range => new NodeAddress(
+                    range[2].Items.Span[0].Text is { Length: > 0 } host ? host : address.Host,
+                    (int)range[2].Items.Span[1].Integer),
+                range => (range[0].Integer, range[1].Integer),
+                (master, slots) => new SourceServer(master, access, database)
+                    { Slots = [.. slots.Order()], HasExpireTime = hasExpireTime }),
+        ];
+    }
+
+    public bool Holds(int slot) => Slots?.Any(range => slot >= range.First && slot <= range.Last) ?? true;
+
+    /// <summary>The current end of the replication stream.</summary>
+    public async Task<long> OffsetAsync(CancellationToken stop) =>
+        OffsetIn(Checked(await PipelineAsync([["ROLE"]], stop))[0]);
+
+    /// <summary>Reads keys, each together with the offset of the replication stream at that moment.</summary>
+    public async Task<(RdbRecord Record, long Offset)[]> FetchAsync(KvBytes[] keys, CancellationToken stop)
+    {
+        var expiry = HasExpireTime ? "PEXPIRETIME" : "PTTL";
+        KvBytes[][] Read(KvBytes key) => [["MULTI"], ["ROLE"], [expiry, key], ["DUMP", key], ["EXEC"]];
+        var replies = Checked(await PipelineAsync([.. keys.SelectMany(Read)], stop));
+        var sinceMs = HasExpireTime ? 0 : DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        return [.. keys.Zip(replies.Chunk(5), (key, transaction) =>
+        {
+            var results = Checked([.. transaction[^1].Items.Span]);
+            var expireAtMs = results[1].Integer < 0 ? 0 : sinceMs + results[1].Integer;
+            return (RdbRecord.OfDump(key, results[2], expireAtMs), OffsetIn(results[0]));
+        })];
+    }
+
+    /// <summary>For commands that ShardStore does not know. Returns none for a command without keys.</summary>
+    public async Task<KvBytes[][]> KeysOfAsync(IEnumerable<KvBytes[]> commands, CancellationToken stop)
+    {
+        var replies = await PipelineAsync(
+            [.. commands.Select(KvBytes[] (words) => ["COMMAND", "GETKEYS", .. words])], stop);
+        Checked(replies.FindAll(reply => !reply.Text.StartsWith("ERR", StringComparison.Ordinal)));
+        return [.. replies.Select(WordsIn)];
+    }
+
+    public async IAsyncEnumerable<KvBytes[]> ScanAsync([EnumeratorCancellation] CancellationToken stop)
+    {
+        var cursor = "0";
+        do
+        {
+            var page = Checked(await PipelineAsync([["SCAN", cursor, "COUNT", $"{KeysPerFetch}"]], stop))[0].Items;
+            cursor = page.Span[0].Text;
+            yield return WordsIn(page.Span[1]);
+        }
+        while (cursor != "0");
+    }
+
+    public void Dispose() => _connection?.Dispose();
+
+    private static KvBytes[] WordsIn(RespReply array) => [.. array.Items.ToArray().Select(item => item.Bytes)];
+
+    private static long OffsetIn(RespReply role) =>
+        role.Items.Span[role.Items.Span[0].Text == "master" ? 1 : ^1].Integer;
+
+    private List<RespReply> Checked(List<RespReply> replies) =>
+        replies.FindIndex(reply => reply.IsError) is >= 0 and var at
+            ? throw new BackupException($"the source {address} refused a read: {replies[at].Text}") : replies;
+
+    /// <summary>Tries a new connection once, because the source may have closed an idle one.</summary>
+    private async Task<List<RespReply>> PipelineAsync(KvBytes[][] commands, CancellationToken stop)
+    {
+        try
+        {
+            if (_connection is not null)
+                return await _connection.PipelineAsync(commands, stop);
+        }
+        catch (IOException)
+        {
+            _connection!.Dispose();
+        }
+        _connection = await SourceConnection.OpenAsync(address, access, stop);
+        if (database != 0)
+            await _connection.CallAsync(["SELECT", $"{database}"], stop);
+        return await _connection.PipelineAsync(commands, stop);
+    }
+}

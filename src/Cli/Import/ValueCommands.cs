@@ -1,0 +1,93 @@
+using System.Globalization;
+using ShardStore.Cli.Backup;
+using ShardStore.Client;
+using ShardStore.Engine;
+using ShardStore.Resp;
+
+namespace ShardStore.Cli.Import;
+
+/// <summary>Generates the commands that build a value which is too large for one RESTORE.</summary>
+internal sealed class ValueCommands(KvBytes key, KeyType type) : RdbVisitor
+{
+    private const int StringPartBytes = 8 << 20;
+    private const int ElementWordsMax = 4096;
+
+    private readonly List<KvBytes[]> _commands = [["DEL", key]];
+    private readonly List<KvBytes[]> _fieldExpiries = [];
+    private readonly List<KvBytes> _elements = [];
+    private (KvBytes Group, KvBytes Consumer) _owner;
+    private int _elementBytes;
+
+    public static IEnumerable<KvBytes[]> Of(RdbRecord record)
+    {
+        var builder = record.Visit(new ValueCommands(record.Key, RdbValueParser.TypeOf(record.Type)));
+        builder.EndCommand();
+        var commands = builder._commands.Concat(builder._fieldExpiries);
+        return CommandScripts.Together(record.Key,
+            record.ExpireAtMs == 0 ? commands : commands.Append(["PEXPIREAT", record.Key, $"{record.ExpireAtMs}"]));
+    }
+
+    public override void OnString(ReadOnlySpan<byte> value)
+    {
+        for (var at = 0; at < value.Length; at += StringPartBytes)
+            _commands.Add(["APPEND", key, value[at..Math.Min(value.Length, at + StringPartBytes)].ToArray()]);
+    }
+
+    public override void OnElement(ReadOnlySpan<byte> element) => Add(element.ToArray());
+
+    public override void OnField(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expireAtMs)
+    {
+        Add(name.ToArray(), value.ToArray());
+        if (expireAtMs != 0)
+            _fieldExpiries.Add(["HPEXPIREAT", key, $"{expireAtMs}", "FIELDS", "1", name.ToArray()]);
+    }
+
+    public override void OnScored(ReadOnlySpan<byte> member, double score) => Add(
+        double.IsFinite(score) ? score.ToString("R", CultureInfo.InvariantCulture) : score > 0 ? "inf" : "-inf",
+        member.ToArray());
+
+    public override void OnEntry(StreamId id, ArgumentList fields, bool isDeleted)
+    {
+        if (!isDeleted)
+            _commands.Add(["XADD", key, Text(id), .. ReplicatedCommand.WordsOf(fields)]);
+    }
+
+    public override void OnCounters(StreamId lastId, StreamId maxDeletedId, long addedCount) => _commands.Add(
+        ["XSETID", key, Text(lastId), "ENTRIESADDED", $"{addedCount}", "MAXDELETEDID", Text(maxDeletedId)]);
+
+    public override void OnGroup(ReadOnlySpan<byte> name, StreamId lastDeliveredId, long? readCount)
+    {
+        _owner.Group = name.ToArray();
+        _commands.Add(
+            ["XGROUP", "CREATE", key, _owner.Group, Text(lastDeliveredId), "ENTRIESREAD", $"{readCount ?? -1}"]);
+    }
+
+    public override void OnConsumer(ReadOnlySpan<byte> name, long seenMs) =>
+        _commands.Add(["XGROUP", "CREATECONSUMER", key, _owner.Group, _owner.Consumer = name.ToArray()]);
+
+    public override void OnPending(StreamId id, long deliveredMs, long deliveryCount) => _commands.Add(
+    [
+        "XCLAIM", key, _owner.Group, _owner.Consumer, "0", Text(id), "TIME", $"{deliveredMs}", "RETRYCOUNT",
+        $"{deliveryCount}", "FORCE", "JUSTID",
+    ]);
+
+    private static string Text(StreamId id) => $"{id.Ms}-{id.Sequence}";
+
+    private void Add(params ReadOnlySpan<KvBytes> words)
+    {
+        _elements.AddRange(words);
+        foreach (var word in words)
+            _elementBytes += word.Length;
+        if (_elementBytes >= StoredCollection.PageBytes || _elements.Count >= ElementWordsMax)
+            EndCommand();
+    }
+
+    private void EndCommand()
+    {
+        var name = type switch { KeyType.List => "RPUSH", KeyType.Set => "SADD", KeyType.Hash => "HSET", _ => "ZADD" };
+        if (_elements.Count > 0)
+            _commands.Add([name, key, .. _elements]);
+        _elements.Clear();
+        _elementBytes = 0;
+    }
+}

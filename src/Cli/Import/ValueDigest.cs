@@ -1,0 +1,58 @@
+using System.Runtime.InteropServices;
+using ShardStore.Engine;
+using ShardStore.Resp;
+
+namespace ShardStore.Cli.Import;
+
+/// <summary>A hash of a value's content that does not depend on its encoding. It leaves out the times and read counts
+/// of consumer groups, which Redis does not replicate exactly. It is 0 for a key that does not exist.</summary>
+internal sealed class ValueDigest(KeyType type, long nowMs) : RdbVisitor
+{
+    private ulong _sum;
+    private long _listIndex;
+    private ulong _group;
+    private ulong _consumer;
+
+    public static ulong Of(RdbRecord record, long nowMs) =>
+        record.ExistsAt(nowMs) ? record.Visit(new ValueDigest(RdbValueParser.TypeOf(record.Type), nowMs))._sum : 0;
+
+    public override void OnString(ReadOnlySpan<byte> value) => Add(Hash(value));
+
+    public override void OnElement(ReadOnlySpan<byte> element) =>
+        Add(Hash(element), type == KeyType.List ? (ulong)_listIndex++ : 0);
+
+    public override void OnField(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expireAtMs)
+    {
+        if (expireAtMs == 0 || expireAtMs > nowMs)
+            Add(Hash(name), Hash(value), (ulong)expireAtMs);
+    }
+
+    public override void OnScored(ReadOnlySpan<byte> member, double score) =>
+        Add(Hash(member), score == 0 ? 0 : BitConverter.DoubleToUInt64Bits(score));
+
+    public override void OnEntry(StreamId id, ArgumentList fields, bool isDeleted)
+    {
+        for (var i = 0; i < fields.Count && !isDeleted; i++)
+            Add(id.Ms, id.Sequence, (ulong)i, Hash(fields[i]));
+    }
+
+    public override void OnCounters(StreamId lastId, StreamId maxDeletedId, long addedCount) =>
+        Add(lastId.Ms, lastId.Sequence);
+
+    public override void OnGroup(ReadOnlySpan<byte> name, StreamId lastDeliveredId, long? readCount) =>
+        Add(_group = Hash(name), lastDeliveredId.Ms, lastDeliveredId.Sequence);
+
+    public override void OnConsumer(ReadOnlySpan<byte> name, long seenMs) => _consumer = Hash(name);
+
+    public override void OnPending(StreamId id, long deliveredMs, long deliveryCount) =>
+        Add(_group, _consumer, id.Ms, id.Sequence);
+
+    public static ulong Hash(ReadOnlySpan<byte> bytes) => DumpFormat.Checksum(bytes, ulong.MaxValue);
+
+    /// <summary>A CRC is linear, so it is mixed before the sum. Otherwise, swapped values could cancel out.</summary>
+    private void Add(params ReadOnlySpan<ulong> parts)
+    {
+        var hash = (Hash(MemoryMarshal.AsBytes(parts)) + (ulong)type + 1) * 0x9E3779B97F4A7C15;
+        _sum += hash ^ (hash >> 29);
+    }
+}

@@ -1,0 +1,107 @@
+using ShardStore.Cluster.Tests.Standalone;
+using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Commands;
+using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
+
+namespace ShardStore.Cluster.Tests.Import;
+
+/// <summary>Each RDB file beside this class was saved by the server that it is named after.</summary>
+[Collection(nameof(StandaloneNodes))]
+public sealed class ImportTests(StandaloneNodes nodes) : IDisposable
+{
+    private const string Library = "\"#!lua name=imported\\nredis.register_function('one', function() return 1 end)\"";
+
+    /// <summary>The last ones span shards, or extend a TTL that has almost expired.</summary>
+    private static readonly string[] s_writes =
+    [
+        "incr n{0}", "rpush l{0} {1}", "hset h{0} f{1} {1}", "sadd s{0} {1} x{1}", "spop s{0}", "zincrby z{0} 1.5 m{1}",
+        "xadd x{0} maxlen ~ 5 * f {1}", "xgroup create x{0} g 0", "xreadgroup group g c count 1 streams x{0} >",
+        "pfadd p{0} {1}", "pfcount p{0}", "set e{0} {1} ex 9000", "expire h{0} 9000", "mset a{0} 1 b{1} 2",
+        "del a{0} n{1}", "rpoplpush l{0} l{1}", "rename n{0} n{1}", "sunionstore s{0} s{1}", "set t{0} 1 px 20",
+        "persist t{0}",
+    ];
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("shardstore-test-").FullName;
+    private readonly Random _random = new(1);
+
+    private string Admin => $"http://127.0.0.1:{nodes.Cluster.AdminPorts[0]}";
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [InlineData("redis-8.8.rdb")]
+    [InlineData("valkey-9.1.rdb")]
+    public async Task Files_of_newer_servers_are_imported(string name)
+    {
+        using var client = await nodes.ConnectToEmptyAsync();
+
+        var output = (await ImportAsync(Path.Combine(AppContext.BaseDirectory, "Import", name), "--verify")).Checked();
+
+        Assert.Contains("verified 10 keys", output);
+        Expect(client, """
+            expiretime string -> :9999999999
+            lrange list 0 -1 -> ["a", "1", "-70000"]
+            smismember set a b c -> [:1, :1, :0]
+            smembers integers -> ["1", "70000"]
+            zrange sorted 0 -1 withscores -> ["b", "-inf", "a", "1.5"]
+            zcard large-sorted -> :1
+            hgetall hash -> ["a", "1"]
+            hexpiretime expiring fields 2 a b -> [:9999999999, :-1]
+            hexpiretime large-expiring fields 2 a b -> [:9999999999, :-1]
+            xrange stream - + -> [["1-1", ["a", "b"]], ["3-3", ["e", "f"]]]
+            xpending stream group -> [:2, "1-1", "3-3",
+            """);
+    }
+
+    [ToolFact(RedisProcess.Path)]
+    public async Task A_server_is_followed_across_a_crash_of_the_import_and_the_export_has_the_same_content()
+    {
+        using var client = await nodes.ConnectToEmptyAsync();
+        using var redis = await StartRedisAsync();
+        using var source = await RespClient.ConnectAsync(redis.Port);
+        var url = $"redis://127.0.0.1:{redis.Port}";
+        source.Pipeline([.. Writes(2000), "function load " + Library, "select 3", "set other 1", "select 0"]);
+        (await ImportAsync(url)).AssertRefused(1, "1 keys in database 3", "--skip-unsupported");
+        Expect(client, "dbsize -> :0");
+
+        await using (var following = NodeProcess.Start(Arguments(url, "--follow", "--skip-unsupported")))
+        {
+            await WriteUntilAppliedAsync("first");
+            await WriteUntilAppliedAsync("second");
+            await following.KillAsync();
+        }
+        source.Pipeline([.. Writes(50), "select 3", "flushdb", "select 0"]);
+        Assert.Contains("values and TTLs are equal", (await ImportAsync(url, "--verify")).Checked());
+
+        var export = await NodeProcess.RunAsync("export", "--admin", Admin, "--to", Path.Combine(_folder, "out.rdb"));
+        Assert.True(export.ExitCode == 0, export.Errors);
+        using var loaded = await StartRedisAsync("--dbfilename", "out.rdb");
+        using var copy = await RespClient.ConnectAsync(loaded.Port);
+        Expect(copy, $"debug digest -> {source.Call("debug digest")}\nfcall one 0 -> :1");
+        client.Pipeline("set extra 1", "append second x");
+        (await ImportAsync(url, "--verify")).AssertRefused(1, "2 of", "'extra'", "'second'");
+
+        Task WriteUntilAppliedAsync(string marker) => Waiting.UntilAsync(
+            () =>
+            {
+                source.Pipeline([.. Writes(100), $"incr {marker}"]);
+                return int.TryParse(client.Call($"get {marker}").Trim('"'), out var rounds) && rounds >= 20;
+            },
+            Waiting.EndTimeout, () => "the import does not follow");
+    }
+
+    private IEnumerable<string> Writes(int count) => Enumerable.Range(0, count).Select(
+        _ => string.Format(null, s_writes[_random.Next(s_writes.Length)], _random.Next(50), _random.Next(50)));
+
+    private Task<RedisProcess> StartRedisAsync(params string[] options) => RedisProcess.StartAsync(
+    [
+        "--dir", _folder, "--repl-diskless-sync-delay", "0", "--repl-backlog-size", "64mb", "--enable-debug-command",
+        "yes", .. options,
+    ]);
+
+    private string[] Arguments(string from, params string[] options) =>
+        ["import", "--admin", Admin, "--state", Path.Combine(_folder, "state"), "--from", from, .. options];
+
+    private Task<ToolResult> ImportAsync(string from, params string[] options) =>
+        ToolProcess.RunAsync("dotnet", [NodeProcess.Program, .. Arguments(from, options)]);
+}

@@ -1,0 +1,29 @@
+using ShardStore.Cli.Backup;
+using ShardStore.Cli.Import;
+
+namespace ShardStore.Fuzz.Targets;
+
+/// <summary>An RDB file, and what an import derives from its values.</summary>
+internal sealed class RdbFileTarget : IFuzzTarget
+{
+    public string Name => "rdb-file";
+
+    public IReadOnlyList<byte[]> Corpus { get; } =
+    [
+        .. Directory.GetFiles(AppContext.BaseDirectory, "*.rdb").Order().Select(File.ReadAllBytes),
+        [.. "REDIS0003"u8, 9, 1, (byte)'h', 8, 1, 1, (byte)'f', 1, 1, (byte)'v', 0, 0xFF, 7, 0, 1, 2, 3, 0, 0xFF],
+    ];
+
+    /// <summary>A checksum of 0 is not verified.</summary>
+    public void Seal(byte[] input) => input.AsSpan(Math.Max(0, input.Length - sizeof(ulong))).Clear();
+
+    public bool Read(byte[] input)
+    {
+        using var file = new RdbFile(new MemoryStream(input), Name);
+        file.Verify();
+        return file.Records().Count(record => record.Obstacle() is null && ValueCommands.Of(record).Any()
+            && ValueDigest.Of(record, nowMs: 0) != 0) > 0;
+    }
+
+    public bool IsRefusal(Exception error) => error is BackupException;
+}
