@@ -83,6 +83,8 @@ public readonly record struct ClientFigures(
     int Open, long Accepted, long Rejected, long Commands, long Bytes, long Evicted)
 {
     public long InternalErrors { get; init; }
+    public long KeysEvicted { get; init; }
+    public long RequestsForwarded { get; init; }
     public long MessagesDropped { get; init; }
     public long SubscribersDisconnected { get; init; }
 }

@@ -13,7 +13,7 @@ namespace ShardStore.Node.Eviction;
 public sealed class EvictionCoordinator
 {
     /// <summary>Eviction starts below the limit, so that writes rarely have to wait for it.</summary>
-    private const double GoalShare = 0.97;
+    private const double GoalShare = 0.95;
 
     /// <summary>An eviction shows in the node's size about this many ticks after it was asked for.</summary>
     private const double LagTicks = 3;
@@ -120,14 +120,14 @@ public sealed class EvictionCoordinator
         }
     }
 
-    /// <summary>The boost makes up for keys that may not be evicted, and for shards that have no leader.</summary>
+    /// <summary>The boost makes up for fast writers, and for keys that cannot be evicted.</summary>
     private double OwnPressure()
     {
         var stored = _limit.StoredBytes;
         _pendingBytes = Math.Floor(_pendingBytes * PendingKeptPerTick);
         var excess = _limit is { BytesMax: > 0, CanEvict: true }
             ? stored - _pendingBytes - (GoalShare * _limit.BytesMax) : 0;
-        var isStuck = excess > 0 && _limit.IsReached && stored >= _storedBefore;
+        var isStuck = excess > (1 - GoalShare) / 3 * _limit.BytesMax && stored >= _storedBefore;
         (_boost, _storedBefore) = (Math.Clamp(_boost * (isStuck ? 1.15 : 0.8), 1, BoostMax), stored);
         return excess <= 0 ? 0 : Math.Min(PressureMax, _boost * excess / stored * _limit.Samples / LagTicks);
     }

@@ -182,6 +182,8 @@ public sealed class NodeAdminSource : IAdminSource
             state.Memory.Bytes, state.Memory.EvictedCount)
         {
             InternalErrors = state.Live.Failures.Count,
+            KeysEvicted = state.Live.Memory.EvictedCount,
+            RequestsForwarded = state.Options.Gateway?.ForwardedCount ?? 0,
             MessagesDropped = state.Options.Relay?.DroppedCount ?? 0,
             SubscribersDisconnected = state.Options.Relay?.ClosedCount ?? 0,
         };

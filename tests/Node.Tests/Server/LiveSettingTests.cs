@@ -9,8 +9,9 @@ public sealed class LiveSettingTests
     private const string Letters = "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.";
     private const string BadClass = "Invalid client class specified in buffer limit configuration.";
     private const string Limits = "normal 0 0 0 slave 268435456 67108864 60 pubsub 1048576 2097152 3";
-    private const string NoEviction =
-        "only noeviction is supported: keys are never evicted, and writes are refused above maxmemory";
+    private const string Policies = "argument(s) must be one of the following: volatile-lru, volatile-lfu, "
+        + "volatile-lrm, volatile-random, volatile-ttl, allkeys-lru, allkeys-lfu, allkeys-lrm, allkeys-random, "
+        + "noeviction";
     private const string Failed = "-ERR CONFIG SET failed (possibly related to argument";
 
     [Fact]
@@ -31,9 +32,9 @@ public sealed class LiveSettingTests
             config set maxmemory 1 maxmemory 2 -> {Failed} 'maxmemory') - duplicate parameter
             config set databases 3 -> {Failed} 'databases') - can't set immutable config
             config set maxmemory-policy noeviction -> +OK
-            config set maxmemory-policy allkeys-lru -> {Failed} 'maxmemory-policy') - {NoEviction}
+            config set maxmemory-policy lru -> {Failed} 'maxmemory-policy') - {Policies}
             config set maxmemory 1gb -> +OK
-            config set maxmemory-policy allkeys-lru -> {Failed} 'maxmemory-policy') - {NoEviction}
+            config set maxmemory-policy ALLKEYS-LRU -> +OK
             config set client-output-buffer-limit "pubsub 1mb 2mb 3" -> +OK
             config get client-output-buffer-limit -> ["client-output-buffer-limit", "{Limits}"]
             config set client-output-buffer-limit "foo 1 2 3" -> {Failed} 'client-output-buffer-limit') - {BadClass}
@@ -51,8 +52,9 @@ public sealed class LiveSettingTests
             .Select(pair => pair.Key);
         Assert.Equal(
             [
-                "acllog-max-len", "busy-reply-threshold", "latency-monitor-threshold", "lua-time-limit", "maxmemory",
-                "notify-keyspace-events", "slowlog-log-slower-than", "slowlog-max-len", "timeout",
+                "acllog-max-len", "busy-reply-threshold", "latency-monitor-threshold", "lfu-decay-time",
+                "lfu-log-factor", "lua-time-limit", "maxmemory", "maxmemory-policy", "maxmemory-samples",
+                "notify-keyspace-events", "slowlog-log-slower-than", "slowlog-max-len", "split-transactions", "timeout",
             ], changeable);
     }
 

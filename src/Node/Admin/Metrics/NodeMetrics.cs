@@ -65,6 +65,10 @@ internal static class NodeMetrics
         set.Counter("commands_total", "Commands received from clients.").Sample(figures.Clients.Commands);
         set.Counter("command_internal_errors_total", "Commands that failed with an unexpected exception.")
             .Sample(figures.Clients.InternalErrors);
+        set.Counter("keys_evicted_total", "Keys evicted from the shards that this node leads.")
+            .Sample(figures.Clients.KeysEvicted);
+        set.Counter("requests_forwarded_total", "Requests of the standalone port that were sent to other nodes.")
+            .Sample(figures.Clients.RequestsForwarded);
         set.Counter("pubsub_messages_dropped_total", "Published messages dropped for an unreachable or slow node.")
             .Sample(figures.Clients.MessagesDropped);
         set.Counter("pubsub_subscribers_disconnected_total", "Subscribers disconnected because they missed messages.")
