@@ -1,6 +1,7 @@
 using ShardStore.Balancer;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
+using ShardStore.Raft;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Storage;
 using Xunit;
@@ -41,6 +42,25 @@ public sealed class StoreRepairTests
 
         Assert.InRange(_calm.World.NowMicros - ledElsewhereMicros, 0, RepairMicrosMax);
         _calm.WaitUntil(() => _calm.IsAtRest);
+    }
+
+    [Fact]
+    public void A_repair_does_not_wait_for_entries_that_the_replica_no_longer_asks_for()
+    {
+        var leader = _calm.Leader!;
+        var node = _calm.Cluster.Nodes.First(node => node != _calm.NodeOf(leader));
+        var corrupt = node.Group(CalmCluster.Shard)!;
+        var neverCommitted = new LogIndex(1_000_000);
+        _calm.NodeOf(leader).OnLoopOf(
+            leader.Id, host => Assert.Null(host.Snapshots.TryStartRepair(leader, corrupt.Raft.Self, neverCommitted)));
+        _calm.Run(RepairMicrosMax);
+
+        node.OnLoopOf(
+            corrupt.Id, host => host.Damage.Report(corrupt, new StorageCorruptException("store", 0, "another byte")));
+        _calm.WaitUntil(() => !IsSound(node));
+        _calm.Run(RepairMicrosMax);
+
+        Assert.True(IsSound(node));
     }
 
     [Fact]
