@@ -1,5 +1,6 @@
 using ShardStore.Cli.Tests.Docs;
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Ordering;
 
 namespace ShardStore.Cluster.Tests.Docs;
 
@@ -68,7 +69,8 @@ public sealed class DocumentedCommandRunTests : IAsyncLifetime
         for (var version = 0; version < 3; version++)
             await RunAsync("shardstore ctl policy get > p.json && shardstore ctl policy set p.json");
         var problems = new List<string>();
-        foreach (var line in lines)
+        // Simulations compute for minutes, and need no cluster.
+        foreach (var line in lines.Where(line => LongTests.Unasked is null || !line.Contains(" simulate ")))
         {
             var result = await RunAsync(line);
             var refusal = Refusals.FirstOrDefault(refusal => line.EndsWith(refusal.Key, StringComparison.Ordinal));
