@@ -21,8 +21,13 @@ internal sealed class RdbFileTarget : IFuzzTarget
     {
         using var file = new RdbFile(new MemoryStream(input), Name);
         file.Verify();
-        return file.Records().Count(record => record.Obstacle() is null && ValueCommands.Of(record).Any()
-            && ValueDigest.Of(record, nowMs: 0) != 0) > 0;
+        var commands = 0;
+        foreach (var record in file.Records().Where(record => record.Obstacle() is null))
+        {
+            commands += ValueCommands.Of(record).Count();
+            _ = ValueDigest.Of(record, nowMs: 0);
+        }
+        return commands > 0;
     }
 
     public bool IsRefusal(Exception error) => error is BackupException;
