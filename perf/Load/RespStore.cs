@@ -20,6 +20,14 @@ internal static class RespStore
         LoadGenerator.RunAsync(
             OptionsFor(load, keys, endpoints) with { Seconds = seconds, Distribution = keys.Distribution }, null, stop);
 
+    /// <summary>The same for endpoints that each serve all keys.</summary>
+    public static Task<BenchReport> LoadRoundRobinAsync(
+        IReadOnlyList<string> endpoints, Workload load, KeySet keys, int seconds, CancellationToken stop)
+    {
+        var options = OptionsFor(load, keys, endpoints) with { OneNodeEach = false, RoundRobin = true };
+        return LoadGenerator.RunAsync(options with { Seconds = seconds, Distribution = keys.Distribution }, null, stop);
+    }
+
     private static BenchOptions OptionsFor(Workload load, KeySet keys, IReadOnlyList<string> endpoints) => new()
     {
         Endpoints = endpoints,

@@ -11,7 +11,12 @@ namespace ShardStore.Load;
 internal sealed class ShardStoreProcesses : IStoreCluster
 {
     public const string Store = "shardstore";
+
+    /// <summary>The same cluster, loaded through its standalone ports.</summary>
+    public const string Standalone = "standalone";
+
     private const int AdminOffset = 50;
+    private const int StandaloneOffset = 5;
 
     /// <summary>Where `dev` puts the ports that nodes talk on.</summary>
     private const int PeerOffset = 100;
@@ -30,13 +35,13 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     public ShardStoreProcesses(string name, int nodes, IReadOnlyList<int> cores, KeySet keys)
     {
         (Name, _nodes, _cores, KeySet) = (name, nodes, cores, keys);
-        _port = Child.FreePorts(nodes, AdminOffset, PeerOffset);
+        _port = Child.FreePorts(nodes, AdminOffset, PeerOffset, StandaloneOffset);
         var share = Math.Max(0.05, (double)cores.Count / nodes).ToString("F2", CultureInfo.InvariantCulture);
         _dev = new StoreProcess("taskset", "--cpu-list", string.Join(',', cores),
             "dotnet", Path.Combine(AppContext.BaseDirectory, "shardstore.dll"),
             "dev", "--processes", "--nodes", $"{nodes}", "--replicas", $"{nodes}", "--balancer", "off",
             "--port", $"{_port}", "--admin-port", $"{_port + AdminOffset}", "--capacity-cores", share,
-            "--memory-mb", $"{keys.MemoryMb}");
+            "--memory-mb", $"{keys.MemoryMb}", "--standalone-port", $"{_port + StandaloneOffset}");
     }
 
     public string Name { get; }
@@ -49,7 +54,7 @@ internal sealed class ShardStoreProcesses : IStoreCluster
 
     public IReadOnlyList<StoreProcess> Processes => [_dev];
 
-    private string[] Endpoints => [.. Enumerable.Range(_port, _nodes).Select(port => $"127.0.0.1:{port}")];
+    private string[] Endpoints => EndpointsFrom(_port);
 
     public async Task ReadyAsync(CancellationToken stop)
     {
@@ -60,8 +65,9 @@ internal sealed class ShardStoreProcesses : IStoreCluster
 
     public Task FillAsync(CancellationToken stop) => RespStore.FillAsync(Endpoints, KeySet, stop);
 
-    public Task<BenchReport> LoadAsync(Workload load, int seconds, CancellationToken stop) =>
-        RespStore.LoadAsync(Endpoints, load, KeySet, seconds, stop);
+    public Task<BenchReport> LoadAsync(Workload load, int seconds, CancellationToken stop) => Name == Standalone
+        ? RespStore.LoadRoundRobinAsync(EndpointsFrom(_port + StandaloneOffset), load, KeySet, seconds, stop)
+        : RespStore.LoadAsync(Endpoints, load, KeySet, seconds, stop);
 
     public async Task<long[]> AllocatedBytesAsync()
     {
@@ -80,6 +86,9 @@ internal sealed class ShardStoreProcesses : IStoreCluster
         await StoreProcess.EndAsync(_dev);
         _http.Dispose();
     }
+
+    private string[] EndpointsFrom(int first) =>
+        [.. Enumerable.Range(first, _nodes).Select(port => $"127.0.0.1:{port}")];
 
     private Uri Admin(int node, string path) => new($"http://127.0.0.1:{_port + AdminOffset + node}/{path}");
 

@@ -17,6 +17,11 @@ internal static class StoreList
         {
             Holds = keys => keys == KeySet.Small,
         },
+        new(ShardStoreProcesses.Standalone, () => Task.FromResult<string?>(null),
+            keys => new ShardStoreProcesses(ShardStoreProcesses.Standalone, ShardStoreNodes, s_cores, keys))
+        {
+            IsDefault = false,
+        },
     ];
 
     public static IEnumerable<string> Names => All.Select(kind => kind.Name);
@@ -26,7 +31,7 @@ internal static class StoreList
     public static async Task<IReadOnlyList<StoreKind>> ChooseAsync(IReadOnlyList<string> names, Action<string> tell)
     {
         var chosen = new List<StoreKind>();
-        foreach (var kind in All.Where(kind => names.Count == 0 || names.Contains(kind.Name)))
+        foreach (var kind in All.Where(kind => names.Count == 0 ? kind.IsDefault : names.Contains(kind.Name)))
         {
             if (await kind.MissingAsync() is not { } reason)
                 chosen.Add(kind);
@@ -59,4 +64,7 @@ internal sealed record StoreKind(string Name, Func<Task<string?>> MissingAsync, 
 {
     /// <summary>Whether it is measured with a data set.</summary>
     public Func<KeySet, bool> Holds { get; init; } = _ => true;
+
+    /// <summary>Whether it is measured without being named.</summary>
+    public bool IsDefault { get; init; } = true;
 }

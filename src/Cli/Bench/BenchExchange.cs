@@ -124,7 +124,7 @@ internal sealed class BenchExchange(IBenchCommands commands, BenchTarget target,
 
     private void Queue(in BenchOperation operation)
     {
-        var node = operation.AskedNode ?? target.Topology.OwnerOf(commands.SlotOf(operation.Key));
+        var node = operation.AskedNode ?? commands.Endpoint ?? target.Topology.OwnerOf(commands.SlotOf(operation.Key));
         // Neighbours in a batch mostly go to the same node.
         var connection = _last is { } last && last.Address == node ? last : ConnectionTo(node);
         if (connection is null)

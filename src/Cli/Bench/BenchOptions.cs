@@ -70,6 +70,9 @@ public sealed record BenchOptions
     /// the node as here. False: a worker asks for any key.</summary>
     public bool OneNodeEach { get; init; }
 
+    /// <summary>Assigns the workers to <see cref="Endpoints"/> in turn, as a load balancer does.</summary>
+    public bool RoundRobin { get; init; }
+
     /// <summary>True: a read that does not bring the value of its key is an error. All keys must have been written by
     /// <see cref="LoadGenerator.FillAsync"/>.</summary>
     public bool CheckReplies { get; init; }

@@ -26,6 +26,8 @@ internal sealed class BenchWorker : IBenchCommands
         Ledger = run.Options.Verify ? new WriteLedger() : null;
         _value = new byte[run.Options.ValueBytes];
         _expected = new byte[run.Options.ValueBytes];
+        if (run.Options.RoundRobin)
+            Endpoint = NodeAddress.Parse(run.Options.Endpoints[number % run.Options.Endpoints.Count]);
         if (run.Options.OneNodeEach)
         {
             var nodes = run.Topology.Masters();
@@ -34,6 +36,8 @@ internal sealed class BenchWorker : IBenchCommands
         // Spread over the first interval, so that an even rate is even from the start.
         _nextDueS = number / Math.Max(run.RateAt(0), 1);
     }
+
+    public NodeAddress? Endpoint { get; }
 
     /// <summary>What was written; null when nobody asked to verify.</summary>
     internal WriteLedger? Ledger { get; }

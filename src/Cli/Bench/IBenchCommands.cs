@@ -1,3 +1,4 @@
+using ShardStore.Client;
 using ShardStore.Resp;
 
 namespace ShardStore.Cli.Bench;
@@ -8,6 +9,9 @@ internal interface IBenchCommands
 {
     /// <summary>What <see cref="Gather"/> says when nothing will be due any more.</summary>
     const long Never = long.MaxValue;
+
+    /// <summary>The node that receives every command, or null if each goes to the owner of its key.</summary>
+    NodeAddress? Endpoint => null;
 
     /// <summary>Adds what is due by now, which is sent at once; the next call comes when all of it has an outcome.
     /// When nothing is due, returns when to ask again. Times are ticks of Stopwatch.</summary>
