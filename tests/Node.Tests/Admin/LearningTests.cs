@@ -49,6 +49,7 @@ public sealed class LearningTests : IAsyncLifetime
         var view = await ViewAsync();
         Assert.Contains("would act at", view.Learned!.Sentences[0]);
         Assert.Equal(("learned", "ownInShadow"), (view.Choices[^1].Arm, view.Choices[^1].InForce));
+        Assert.Matches("^[0-9a-f]{64}$", view.AgentSha256);
         Assert.Equal(0.8, PlannedThreshold);
     }
 

@@ -6,7 +6,7 @@ public sealed record LearningView
     /// <summary>Of the policy in force: "off", "shadow" or "live".</summary>
     public required string Mode { get; init; }
 
-    /// <summary>Empty. Before 1.2.0, the SHA-256 of the node's offline agent.</summary>
+    /// <summary>The SHA-256 of the agent's current state.</summary>
     public required string AgentSha256 { get; init; }
 
     /// <summary>What the agent was trained on.</summary>

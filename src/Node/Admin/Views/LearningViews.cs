@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text.Json;
 using ShardStore.Balancer;
 using ShardStore.Balancer.Learning;
 using ShardStore.Engine;
@@ -22,7 +24,7 @@ internal static class LearningViews
         return new LearningView
         {
             Mode = Words.Camel(policy.Learning.ToString()),
-            AgentSha256 = "",
+            AgentSha256 = DigestOf(state),
             Training = Invariant($"online, {state.Intervals} intervals on this cluster"),
             Problem = isWaiting ? "it starts once every node runs release 1.2.0 or later" : null,
             Falls = guard.Falls,
@@ -33,6 +35,9 @@ internal static class LearningViews
             Choices = [.. (view.Learning?.Choices ?? []).Select(Choice)],
         };
     }
+
+    private static string DigestOf(LearningState state) => Convert.ToHexStringLower(
+        SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(state, MetaJson.Default.LearningState)));
 
     private static LearnedView Learned(LearningState state, BalancingPolicy policy, KnobHand hand)
     {
