@@ -61,10 +61,11 @@ internal sealed record ImportRun(ImportOptions Options, ImportTarget Target, Imp
         }
         string[] problems =
         [
-            .. obstacles.Select(each => $"{each.Value.Count} keys {each.Key}, such as {each.Value.Example}"),
+            .. obstacles.Select(each => $"{Keys(each.Value.Count)} {each.Key}, such as {each.Value.Example}"),
             .. files.SelectMany(file => file.Modules).Distinct().Select(name => $"the state of the module {name}"),
         ];
-        Progress.Say($"found {keys} keys and {files.Max(file => file.Libraries.Count)} function libraries to import");
+        var libraries = files.Max(file => file.Libraries.Count);
+        Progress.Say($"found {Keys(keys)} and {libraries} function librar{(libraries == 1 ? "y" : "ies")} to import");
         foreach (var problem in problems)
             Progress.Say("cannot import " + problem);
         if (problems.Length > 0 && !Options.SkipUnsupported)
@@ -91,7 +92,7 @@ internal sealed record ImportRun(ImportOptions Options, ImportTarget Target, Imp
             written += batch.Count;
             await State.SaveAsync(source, position with { CopiedBytes = file.Position });
         }
-        Progress.Say($"copied {written} keys from {file.Name}; {expired} had expired");
+        Progress.Say($"copied {Keys(written)} from {file.Name}; {expired} had expired");
     }
 
     public async Task CompareAsync(List<RdbRecord> records, long expiryToleranceMs, CancellationToken stop)
@@ -108,8 +109,10 @@ internal sealed record ImportRun(ImportOptions Options, ImportTarget Target, Imp
             throw new BackupException($"{_different} of {_compared} keys differ, such as "
                 + $"{string.Join(", ", _differentNames)}; is a client still writing to the source or to the cluster?");
         }
-        Progress.Say($"verified {_compared} keys: values and TTLs are equal");
+        Progress.Say($"verified {Keys(_compared)}: values and TTLs are equal");
     }
+
+    private static string Keys(long count) => count == 1 ? "1 key" : $"{count} keys";
 
     private string? ObstacleOf(RdbRecord record) =>
         record.Database != Options.Database ? $"in database {record.Database}" : record.Obstacle();

@@ -61,7 +61,7 @@ public sealed class ImportTests(StandaloneNodes nodes) : IDisposable
         using var source = await RespClient.ConnectAsync(redis.Port);
         var url = $"redis://127.0.0.1:{redis.Port}";
         source.Pipeline([.. Writes(2000), "function load " + Library, "select 3", "set other 1", "select 0"]);
-        (await ImportAsync(url)).AssertRefused(1, "1 keys in database 3", "--skip-unsupported");
+        (await ImportAsync(url)).AssertRefused(1, "1 key in database 3", "--skip-unsupported");
         Expect(client, "dbsize -> :0");
 
         await using (var following = NodeProcess.Start(Arguments(url, "--follow", "--skip-unsupported")))
