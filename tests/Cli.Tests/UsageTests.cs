@@ -14,8 +14,8 @@ public class UsageTests
 
     public static TheoryData<string, string> BadUsages => new()
     {
-        { "", "expected one of node, dev, demo, ctl, bench, forecast" },
-        { "nodee", "'nodee' is not recognized; expected one of node, dev, demo, ctl, bench, forecast" },
+        { "", "expected one of node, dev, demo, ctl, bench, import, export, forecast" },
+        { "nodee", "'nodee' is not recognized; expected one of node, dev, demo, ctl, bench, import, export, forecast" },
         { "dev --nodes 0", "--nodes '0' (from the command line): must be a whole number from 1 to 32" },
         { "dev --nodes -3", "--nodes" },
         { "dev --nodes 2 --replicas 3", "--replicas '3' (from the command line): must be at most --nodes 2" },

@@ -37,7 +37,7 @@ public sealed class DevNodeTests(DevNode node) : IClassFixture<DevNode>
         { "SET answer 42", "+OK" },
         { "OBJECT ENCODING answer", "\"int\"" },
         { "OBJECT REFCOUNT answer", ":1" },
-        { "OBJECT IDLETIME answer", "-ERR access time and frequency are not tracked, because keys are never evicted" },
+        { "OBJECT IDLETIME answer", "-ERR the access time and frequency of a key are not available" },
         { "OBJECT ENCODING none", "nil" },
         { "MEMORY USAGE none", "nil" },
         { "TYPE answer", "+string" },

@@ -9,6 +9,7 @@ namespace ShardStore.Cluster.Tests.Standalone;
 public sealed class ClientCacheTests(StandaloneNodes nodes)
 {
     private const string Flush = """>["invalidate", nil]""";
+    private const string RedirectedFlush = """["message", "__redis__:invalidate", nil]""";
 
     [Theory]
     [InlineData(true, "", "{t}read")]
@@ -20,23 +21,24 @@ public sealed class ClientCacheTests(StandaloneNodes nodes)
     {
         var leader = await nodes.LeaderOfAsync("t");
         using var writer = await nodes.Cluster.ConnectAsync(leader);
-        var message = Flush;
-        // A node that an earlier test has restarted may still cause a flush.
-        for (var attempt = 0; attempt < 5 && message == Flush; attempt++)
+        await UntilNotFlushedAsync(async () =>
         {
             using var client =
                 await (isStandalone ? nodes.ConnectAwayFromAsync("t") : nodes.Cluster.ConnectAsync(leader));
             if (client.Pipeline("hello 3", $"client tracking on {options}", "get {t}read", "client caching yes",
                 "get {t}chosen").Contains(Flush))
-                continue;
+                return false;
             writer.Pipeline("set {t}other 1", "set {t}unread 1", "set {t}read 1", "set {t}chosen 1");
-            message = client.Read();
-        }
-        Assert.Equal($">[\"invalidate\", [\"{first}\"]]", message);
+            var message = client.Read();
+            if (message == Flush)
+                return false;
+            Assert.Equal($">[\"invalidate\", [\"{first}\"]]", message);
+            return true;
+        });
     }
 
     [Fact]
-    public async Task An_expiry_and_a_flush_reach_a_redirected_client()
+    public Task An_expiry_and_a_flush_reach_a_redirected_client() => UntilNotFlushedAsync(async () =>
     {
         using var listener = await nodes.ConnectAwayFromAsync("t");
         using var client = await nodes.ConnectAwayFromAsync("t");
@@ -44,20 +46,27 @@ public sealed class ClientCacheTests(StandaloneNodes nodes)
         Expect(client, "set t 1 px 1000 -> +OK");
         Expect(client, $"client tracking on redirect {id[1..]} -> +OK\nclient getredir -> {id}\nget t -> \"1\"");
 
-        Assert.Equal("""["message", "__redis__:invalidate", ["t"]]""", listener.Read());
+        var message = listener.Read();
+        if (message == RedirectedFlush)
+            return false;
+        Assert.Equal("""["message", "__redis__:invalidate", ["t"]]""", message);
         client.Call("flushall");
-        Assert.Equal("""["message", "__redis__:invalidate", nil]""", listener.Read());
-    }
+        Assert.Equal(RedirectedFlush, listener.Read());
+        return true;
+    });
 
     [Fact]
-    public async Task An_invalidation_follows_the_reply_that_it_is_about()
+    public Task An_invalidation_follows_the_reply_that_it_is_about() => UntilNotFlushedAsync(async () =>
     {
         using RespClient client = await nodes.Cluster.ConnectAsync(await nodes.LeaderOfAsync("t"));
         client.SendRaw("hello 3\r\nset t 1\r\nclient tracking on\r\nget t\r\nset t 2\r\n");
         string[] messages = [.. Enumerable.Range(0, 6).Select(_ => client.Read())];
+        if (messages.Contains(Flush))
+            return false;
         Assert.Equal("\"1\"", messages[3]);
-        Assert.Contains(messages[4..], message => message.StartsWith(">[\"invalidate", StringComparison.Ordinal));
-    }
+        Assert.Contains(""">["invalidate", ["t"]]""", messages[4..]);
+        return true;
+    });
 
     [ToolFact(NodePackages.Node, NodePackages.Npm)]
     public async Task Node_redis_keeps_no_stale_value_after_a_failover()
@@ -79,4 +88,8 @@ public sealed class ClientCacheTests(StandaloneNodes nodes)
             }
         });
     }
+
+    /// <summary>A node that an earlier test has restarted may still cause a flush of all caches.</summary>
+    private static Task UntilNotFlushedAsync(Func<Task<bool>> attempt) =>
+        Waiting.UntilAsync(attempt, Waiting.EndTimeout, () => "every attempt ended with a flush of the whole cache");
 }
