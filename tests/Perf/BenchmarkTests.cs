@@ -1,6 +1,7 @@
 using System.Reflection;
 using BenchmarkDotNet.Attributes;
 using ShardStore.Micro;
+using ShardStore.Node.Tests.Ordering;
 using Xunit;
 
 namespace ShardStore.Perf.Tests;
@@ -20,7 +21,7 @@ public sealed class BenchmarkTests
         return found;
     }
 
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(Benchmarks))]
     public void Every_benchmark_runs(string typeName, string benchmark)
     {

@@ -1,3 +1,5 @@
+using ShardStore.Node.Tests.Ordering;
+
 namespace ShardStore.Runner.Tests;
 
 /// <summary>Every sample test here would pass if it were run often enough.</summary>
@@ -34,7 +36,7 @@ public sealed class RetryTests
 [Trait("Category", "Timing")]
 public sealed class HangTests
 {
-    [Theory]
+    [LongTheory]
     [InlineData("Timing_hangs_once", 0, "1 passed, 0 failed, 0 skipped", "Timing_hangs_once: it hung")]
     [InlineData("Unmarked_hangs_once", 1, "0 passed, 1 failed, 0 skipped", "not marked as depending on timing")]
     public async Task Only_a_test_that_depends_on_timing_runs_again_after_a_hang(

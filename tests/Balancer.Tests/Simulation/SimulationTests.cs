@@ -1,5 +1,6 @@
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Balancer.Simulation;
+using ShardStore.Node.Tests.Ordering;
 using Xunit;
 using Xunit.Abstractions;
 using static ShardStore.Balancer.Simulation.SimulatedStrategy;
@@ -45,7 +46,7 @@ public class SimulationTests(ITestOutputHelper output)
     }
 
     /// <summary>They see changes in noise that are none.</summary>
-    [Fact]
+    [LongFact]
     public void With_all_forecasters_noise_tempts_predictive_more_often_but_not_without_bound()
     {
         var sums = Sums(SimulationRuns.FullScores, "noise", seeds: 2, Reactive, Predictive);

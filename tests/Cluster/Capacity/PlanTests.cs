@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ShardStore.Cluster.Tests.Forecasts;
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Ordering;
 
 namespace ShardStore.Cluster.Tests.Capacity;
 
@@ -13,7 +14,7 @@ public sealed class PlanTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact]
+    [LongFact]
     public async Task A_cluster_with_a_history_tells_how_long_its_nodes_will_do_and_one_without_that_it_cannot()
     {
         await using var cluster = await ClusterProcess.StartAsync(Shape);

@@ -48,7 +48,7 @@ public sealed class PlanSearchTests(ITestOutputHelper output)
         Assert.NotEqual(PlanOf(1, 1), PlanOf(2, 1));
     }
 
-    [Fact]
+    [LongFact]
     public void Any_part_of_the_newer_trace_may_be_replayed()
     {
         var search = new PlanSearch(Asked(3), Cost);

@@ -18,7 +18,7 @@ public sealed class DevWelcomeTests : IDisposable
     [ToolTheory("/usr/bin/redis-cli")]
     [InlineData]
     [LongRow("--tls", "--password-file", "password")]
-    [InlineData("--tls", "--password-file", "password", "--processes")]
+    [LongRow("--tls", "--password-file", "password", "--processes")]
     public async Task Its_lines_run_as_they_are_printed(params string[] options)
     {
         await File.WriteAllTextAsync(Path.Combine(_folder, "password"), "a secret\n");

@@ -57,7 +57,7 @@ public sealed class DocumentedCommandRunTests : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Each_command_for_a_cluster_runs_as_it_is_shown()
     {
         var lines = DocPages.Paths.SelectMany(page => DocPages.Lines(File.ReadAllText(page))).Distinct().ToArray();
@@ -69,8 +69,7 @@ public sealed class DocumentedCommandRunTests : IAsyncLifetime
         for (var version = 0; version < 3; version++)
             await RunAsync("shardstore ctl policy get > p.json && shardstore ctl policy set p.json");
         var problems = new List<string>();
-        // Simulations compute for minutes, and need no cluster.
-        foreach (var line in lines.Where(line => LongTests.Unasked is null || !line.Contains(" simulate ")))
+        foreach (var line in lines)
         {
             var result = await RunAsync(line);
             var refusal = Refusals.FirstOrDefault(refusal => line.EndsWith(refusal.Key, StringComparison.Ordinal));

@@ -5,14 +5,14 @@ namespace ShardStore.Node.Tests.Ordering;
 
 /// <summary>Takes seconds or minutes, and so runs only when it is asked for.</summary>
 [AttributeUsage(AttributeTargets.Method)]
-internal sealed class LongFactAttribute : FactAttribute
+internal sealed class LongFactAttribute : Xunit.FactAttribute
 {
     public LongFactAttribute() => Skip = LongTests.Unasked;
 }
 
 /// <summary>As <see cref="LongFactAttribute"/>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
-internal sealed class LongTheoryAttribute : TheoryAttribute
+internal sealed class LongTheoryAttribute : Xunit.TheoryAttribute
 {
     public LongTheoryAttribute() => Skip = LongTests.Unasked;
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using ShardStore.Engine.Tests;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
+using ShardStore.Node.Tests.Ordering;
 using Xunit.Abstractions;
 
 namespace ShardStore.Node.Tests.Telemetry;
@@ -55,7 +56,7 @@ public class LoadHistorySizeTests(ITestOutputHelper output)
     }
 
     /// <summary>All that a restarted node of a hundred shards reads; a thousand take ten times as long.</summary>
-    [Fact]
+    [LongFact]
     public void Fifteen_days_are_read_back_from_the_meta_groups_store()
     {
         const int shards = 100;
