@@ -57,6 +57,8 @@ internal sealed class KeyChanges(IClusterView cluster, BlockedClients blocked, A
         if (led != _seenLed || (map != _seenMap && !map.Shards.SequenceEqual(_seenMap.Shards, IsSamePlacement)))
             InvalidateClients();
         (_seenMap, _seenLed) = (map, led);
+        foreach (var client in Tracking.Clients)
+            client.RepeatFlush();
     }
 
     private static bool IsSamePlacement(ShardEntry one, ShardEntry other) =>

@@ -68,6 +68,19 @@ public sealed class ClientCacheTests(StandaloneNodes nodes)
         return true;
     });
 
+    [Fact]
+    public async Task A_flush_is_repeated_and_does_not_replace_the_invalidation_of_a_key()
+    {
+        await using var node = await ClusterProcess.StartAsync(new() { Nodes = 1, Replicas = 1, Shards = 1 });
+        using var client = await node.ConnectAsync(0);
+        client.SendRaw("hello 3\r\nclient tracking on\r\nget t\r\nset t 1\r\nflushall\r\nget u\r\n");
+
+        while (client.Read() != """>["invalidate", ["t"]]""")
+            continue;
+        var pushes = Enumerable.Range(0, 6).Select(_ => client.Read()).Where(message => message[0] == '>');
+        Assert.Equal([Flush, Flush], pushes.Take(2).ToArray());
+    }
+
     [ToolFact(NodePackages.Node, NodePackages.Npm)]
     public async Task Node_redis_keeps_no_stale_value_after_a_failover()
     {

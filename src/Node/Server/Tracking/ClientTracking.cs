@@ -20,12 +20,14 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
     /// <summary>If more is waiting, the client is asked to drop its whole cache instead.</summary>
     private const int PendingBytesMax = 1 << 20;
     private const int OverheadBytes = 48;
+    private const long RepeatFlushMs = 1_000;
 
     // A null key stands for all keys.
-    private readonly Queue<(byte[]? Key, long AfterRequest)> _pending = new();
+    private readonly Queue<(byte[]? Key, long AfterRequest, bool IsRepetition)> _pending = new();
     private volatile RespConnection? _connection = connection;
     private int _pendingBytes;
     private long _lastRead;
+    private long _repeatFlushAtMs = long.MaxValue;
 
     public TrackingMode Mode => mode;
     public bool IsStandalone { get; } = connection.Session.IsStandalone;
@@ -63,6 +65,16 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
     public void Invalidate(ReadOnlySpan<byte> key) => Enqueue(key.ToArray());
 
     public void InvalidateAll() => Enqueue(key: null);
+
+    /// <summary>node-redis still caches a reply that it receives together with a flush, and no node may be tracking
+    /// that key any more. A second flush removes it. Called regularly.</summary>
+    public void RepeatFlush()
+    {
+        var dueMs = Interlocked.Read(ref _repeatFlushAtMs);
+        if (Environment.TickCount64 >= dueMs
+            && Interlocked.CompareExchange(ref _repeatFlushAtMs, long.MaxValue, dueMs) == dueMs)
+            Enqueue(key: null, isRepetition: true);
+    }
 
     /// <summary>On the connection's loop, after it has queued that many replies.</summary>
     public void Deliver(long answeredCount)
@@ -108,18 +120,19 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
             _connection.Session.Server.KeyChanges.Tracking.Track(key, this);
     }
 
-    private void Enqueue(byte[]? key)
+    private void Enqueue(byte[]? key, bool isRepetition = false)
     {
         if (_connection is not { } own)
             return;
         lock (_pending)
         {
-            if (key is null || _pendingBytes > PendingBytesMax)
+            // A flush does not replace the keys that are waiting, for the reason given at RepeatFlush.
+            if (_pendingBytes > PendingBytesMax)
             {
                 _pending.Clear();
-                (key, _pendingBytes) = (null, 0);
+                (key, _pendingBytes, isRepetition) = (null, 0, false);
             }
-            _pending.Enqueue((key, Interlocked.Read(ref _lastRead)));
+            _pending.Enqueue((key, Interlocked.Read(ref _lastRead), isRepetition));
             _pendingBytes += OverheadBytes + (key?.Length ?? 0);
         }
         own.Post();
@@ -133,6 +146,8 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
             if (!_pending.TryPeek(out var next) || next.AfterRequest > answeredCount)
                 return false;
             key = _pending.Dequeue().Key;
+            if (key is null && !next.IsRepetition)
+                Interlocked.Exchange(ref _repeatFlushAtMs, Environment.TickCount64 + RepeatFlushMs);
             _pendingBytes -= OverheadBytes + (key?.Length ?? 0);
             return true;
         }
