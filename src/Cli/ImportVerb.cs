@@ -17,7 +17,7 @@ internal static class ImportVerb
     private const string UrlForm = "redis://[user[:password]@]host[:port][/database]";
 
     private static readonly Setting<string> From = SettingKinds.Path("from",
-        $"RDB file, or a running server as {UrlForm}. Use rediss:// for TLS. Any node stands for a Redis Cluster.");
+        $"RDB file, or a running server as {UrlForm}. Use rediss:// for TLS. For a Redis Cluster, give any node.");
 
     private static readonly Setting<string> SourcePasswordFile = SettingKinds.Path("source-password-file",
         "File that contains the password for the source.") with
