@@ -80,7 +80,8 @@ internal sealed class ReplicaLink(SourceServer server, StreamSpool spool) : IDis
                 var ended = await Task.WhenAny(tasks);
                 await connected.CancelAsync();
                 await Task.WhenAll(tasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (ended.Exception?.InnerException is not IOException or BackupException)
+                // Only a lost connection is retried. A BackupException is an IOException too, but it is final.
+                if (ended.Exception?.InnerException is BackupException or not IOException)
                     await ended;
                 await ReconnectAsync(stop);
             }
