@@ -28,7 +28,13 @@ internal sealed class MembershipDriver(
             return ProposeResult.Invalid;
         }
 
-        return Append(leading, change, out index);
+        ProposeResult result = Append(leading, change, out index);
+        if (result == ProposeResult.Ok && !next.IsJoint && next.Voters.Length < replica.Configuration.Voters.Length)
+        {
+            leading.AfterRemoval = next;
+        }
+
+        return result;
     }
 
     public void OnHandedOut(List<LogEntry> committed)
@@ -104,6 +110,7 @@ internal sealed class MembershipDriver(
     private void Lead(LeaderState leading)
     {
         TellLeaving(leading);
+        leading.AfterRemoval = null;
         leading.Members.Adopt(replica.Configuration, replica.Options, replica.Log.LastIndex, replica.Now);
         leading.TellCommit();
         if (!replica.IsVoter)

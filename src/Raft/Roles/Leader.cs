@@ -112,6 +112,14 @@ internal sealed class Leader(
         LeaderState leading = replica.Leading!;
         var agreed = new LogIndex(leading.Members.Agreed(replica.Configuration, Matched));
 
+        // The voter that leaves must not be the only follower with committed entries. Waiting for the others costs no
+        // availability, because nothing could be committed without them after the removal either.
+        if (leading.AfterRemoval is { } remaining)
+        {
+            ulong safe = Math.Max(leading.PendingMembership.Value - 1, leading.Members.Agreed(remaining, Matched));
+            agreed = new LogIndex(Math.Min(agreed.Value, safe));
+        }
+
         // Counting copies commits only entries of our own term; older ones follow with them (figure 8).
         if (agreed > _log.Commit && _log.Matches(agreed, replica.Term))
         {

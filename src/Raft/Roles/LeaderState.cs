@@ -14,6 +14,9 @@ internal sealed class LeaderState(RaftOptions options)
     /// <summary>A membership entry may stand up to here; the next one is refused until this is applied.</summary>
     public LogIndex PendingMembership { get; set; }
 
+    /// <summary>What remains after the entry at <see cref="PendingMembership"/>, if that removes one voter.</summary>
+    public Configuration? AfterRemoval { get; set; }
+
     public long UncommittedBytes { get; set; }
 
     public long HeartbeatDueAt { get; set; }
