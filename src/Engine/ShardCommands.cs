@@ -27,7 +27,7 @@ public static class ShardCommands
         ("list", BlockingPops.OfLists), ("sorted-set", BlockingPops.OfSortedSets), ("stream", StreamCommands.All),
         ("stream", StreamReadCommands.All), ("stream", PendingCommands.All), ("stream", ClaimCommands.All),
         ("stream", [GroupCommands.Row, StreamReports.Row]), ("hyperloglog", HyperLogLogCommands.All),
-        ("geo", GeoCommands.All), ("geo", GeoSearchCommands.All), ("generic", [EvictCommand.Row]));
+        ("geo", GeoCommands.All), ("geo", GeoSearchCommands.All), ("generic", [EvictCommand.Row, .. Deliveries.All]));
 
     public static string KeyTooLong(int bytes) =>
         $"ERR key is too long: {bytes} bytes; at most {KeyBytesMax} are allowed";
@@ -39,6 +39,7 @@ public static class ShardCommands
         null => false,
         { InnerAt: > 0 } => MayGrow(arguments.Slice(spec.InnerAt)),
         { Name: ExecCommand.Name } => ExecCommand.Any(arguments, MayGrow),
+        _ when arguments[0].SequenceEqual(Deliveries.ConfirmName) => false,
         _ => spec.Has(CommandFlags.DenyOutOfMemory | CommandFlags.Internal),
     };
 

@@ -12,6 +12,8 @@ public enum KeySpace : byte
     Page = 3,
     /// <summary>For each hash with expiring fields, an empty record that expires with the first of them.</summary>
     Deadline = 4,
+    /// <summary>The elements of blocking pops that may not have reached their clients yet.</summary>
+    Delivery = 5,
 }
 
 /// <summary>Finds records by their keys.</summary>

@@ -19,7 +19,7 @@ public static class StoreLimits
 
     internal static void Check(KeySpace space, int keyBytes)
     {
-        if (space is < KeySpace.User or > KeySpace.Deadline)
+        if (space is < KeySpace.User or > KeySpace.Delivery)
             ThrowSpace(space);
         if (keyBytes > KeyBytesMax)
             ThrowTooLong("key", keyBytes, KeyBytesMax);

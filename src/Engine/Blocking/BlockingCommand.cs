@@ -29,8 +29,8 @@ public readonly record struct WaitPlan(KeyType Type, int FirstKey, int KeyCount,
     /// <summary>The index of the consumer group's name, or 0.</summary>
     public int GroupAt { get; init; }
 
-    /// <summary>The command that puts popped elements back, or null if they remain stored anyway.</summary>
-    public string? Undo { get; init; }
+    /// <summary>The end from which elements are removed, or null if they remain stored somewhere.</summary>
+    public bool? PopsFromBack { get; init; }
 
     /// <summary>Every waiting client receives each element, as with XREAD.</summary>
     public bool IsBroadcast => Type == KeyType.Stream && GroupAt == 0;

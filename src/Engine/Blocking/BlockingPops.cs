@@ -30,7 +30,7 @@ internal static class BlockingPops
     private static BlockingCommand PopOne(string name, KeyType type, bool isFromBack, string summary) => Waiting(
         Write(name, -3, type == KeyType.List ? Slow : Fast, (c, a) => PopFirst(c, a, type, isFromBack), summary)
             .On(Key(1, KeyPermissions.All) with { Last = -2 }),
-        a => new WaitPlan(type, 1, a.Count - 2, TimeoutMs(a[^1])) { Undo = UndoOf(type, isFromBack) });
+        a => new WaitPlan(type, 1, a.Count - 2, TimeoutMs(a[^1])) { PopsFromBack = isFromBack });
 
     /// <summary>timeout numkeys key ... end [COUNT count]</summary>
     private static BlockingCommand PopMany(
@@ -40,7 +40,7 @@ internal static class BlockingPops
         {
             var pop = type == KeyType.List
                 ? new MultiPop(a.Slice(2), "LEFT"u8, "RIGHT"u8) : new MultiPop(a.Slice(2), "MIN"u8, "MAX"u8);
-            return new WaitPlan(type, 3, pop.Keys.Count, TimeoutMs(a[1])) { Undo = UndoOf(type, pop.IsFromBack) };
+            return new WaitPlan(type, 3, pop.Keys.Count, TimeoutMs(a[1])) { PopsFromBack = pop.IsFromBack };
         });
 
     /// <summary>source destination [from to] timeout</summary>
@@ -81,9 +81,6 @@ internal static class BlockingPops
         }
         context.Reply.WriteNullArray();
     }
-
-    private static string UndoOf(KeyType type, bool isFromBack) =>
-        type == KeyType.SortedSet ? "zadd" : isFromBack ? "rpush" : "lpush";
 
     private static long TimeoutMs(ReadOnlySpan<byte> seconds)
     {

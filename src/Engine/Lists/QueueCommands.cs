@@ -29,6 +29,8 @@ internal static class QueueCommands
     public static bool IsRight(ReadOnlySpan<byte> word) =>
         Token.Is(word, "RIGHT"u8) || (Token.Is(word, "LEFT"u8) ? false : throw new CommandException());
 
+    public static ReadOnlySpan<byte> PushEvent(bool isRight) => isRight ? "rpush"u8 : "lpush"u8;
+
     /// <summary>Removes elements and writes them to the reply, without a header.</summary>
     public static void Pop(ShardContext context, Collection list, ReadOnlySpan<byte> key, bool isRight, long count)
     {
@@ -96,8 +98,6 @@ internal static class QueueCommands
             context.Reply.WriteNull();
         Pop(context, list, arguments[1], isRight, count);
     }
-
-    private static ReadOnlySpan<byte> PushEvent(bool isRight) => isRight ? "rpush"u8 : "lpush"u8;
 
     private static ReadOnlySpan<byte> PopEvent(bool isRight) => isRight ? "rpop"u8 : "lpop"u8;
 }

@@ -2,9 +2,9 @@ using ShardStore.Storage;
 
 namespace ShardStore.Engine;
 
-/// <summary>Handles one record of an expiry entry, if it has really expired. A key or a session is deleted. The other
-/// records stand for the pages of a deleted collection or the expired fields of a hash, some of which are deleted.
-/// </summary>
+/// <summary>Handles one record of an expiry entry, if it has really expired. A key or a session is deleted, and an
+/// unconfirmed delivery is put back. The other records stand for the pages of a deleted collection or the expired
+/// fields of a hash, some of which are deleted.</summary>
 internal readonly ref struct ExpiryStep(KeySpace space, ReadOnlySpan<byte> key, int recordsOfEntry) : IEntryStep
 {
     private const int DeletionsPerEntry = 256;
@@ -12,7 +12,7 @@ internal readonly ref struct ExpiryStep(KeySpace space, ReadOnlySpan<byte> key, 
 
     private readonly ReadOnlySpan<byte> _key = key;
 
-    public bool MayTakeLong => IsIncremental(space);
+    public bool MayTakeLong => IsIncremental(space) || space == KeySpace.Delivery;
 
     public static bool IsIncremental(KeySpace space) => space is KeySpace.Page or KeySpace.Deadline;
 
@@ -33,6 +33,10 @@ internal readonly ref struct ExpiryStep(KeySpace space, ReadOnlySpan<byte> key, 
                 break;
             case KeySpace.Deadline when keys.TryRead(_key):
                 new HashFields(context.OpenLastRead(_key), keys).DeleteExpired(_key, deletionsMax);
+                context.EndCommand();
+                break;
+            case KeySpace.Delivery:
+                Deliveries.Requeue(context, _key);
                 context.EndCommand();
                 break;
             default:

@@ -113,7 +113,7 @@ public sealed class ShardStateMachine
         _context.Keys.Events = waiting is null ? null : Events;
         _context.Keys.Buffer.Watcher = Events?.Watcher;
         var isWhole = reader.Kind == ShardEntryKind.Expiry
-            ? ApplyExpiry(ref reader, isOutOfTime)
+            ? ApplyExpiry(ref reader, index, isOutOfTime)
             : ApplyCommands(ref reader, index, waiting, isOutOfTime);
         _context.Keys.Buffer.Commit();
         _ledger?.Close();
@@ -210,13 +210,15 @@ public sealed class ShardStateMachine
         return _unseen;
     }
 
-    private bool ApplyExpiry(ref EntryReader reader, Func<bool>? isOutOfTime)
+    private bool ApplyExpiry(ref EntryReader reader, ulong index, Func<bool>? isOutOfTime)
     {
         for (var i = 0; i < reader.Count; i++)
         {
             var key = reader.ReadKey(out var space);
             if (i < _doneOfEntry)
                 continue;
+            // A step may create a collection, whose ID must not depend on where this replica has paused.
+            _context.Keys.Version = VersionAt(index) + (uint)i;
             if (!_steps.TryRun(new ExpiryStep(space, key, reader.Count), isOnLoop: isOutOfTime is not null))
             {
                 _doneOfEntry = i;

@@ -6,8 +6,12 @@ namespace ShardStore.Node.Server;
 /// <summary>The open connections. One leaves only after it is torn down, so "none left" means "all over".</summary>
 internal sealed class ConnectionRegistry
 {
+    /// <summary>Follow-up requests cannot complete if the whole cluster is stopping.</summary>
+    private static readonly TimeSpan s_followUpPatience = TimeSpan.FromSeconds(2);
+
     private readonly ConcurrentDictionary<long, RespConnection> _open = new();
     private readonly AsyncSignal _left = new();
+    private int _followUps;
 
     public int Count => _open.Count;
     public IEnumerable<RespConnection> Open => _open.Values.OrderBy(connection => connection.Session.Id);
@@ -32,6 +36,15 @@ internal sealed class ConnectionRegistry
         _left.Set();
     }
 
+    /// <summary>Counts a request that the node makes for a connection, and that may outlive it.</summary>
+    public void BeginFollowUp() => Interlocked.Increment(ref _followUps);
+
+    public void EndFollowUp()
+    {
+        if (Interlocked.Decrement(ref _followUps) == 0)
+            _left.Set();
+    }
+
     /// <summary>Asks all to finish, waits, aborts the rest, and waits for those.</summary>
     public async Task CloseAsync(TimeSpan drainTime)
     {
@@ -40,6 +53,10 @@ internal sealed class ConnectionRegistry
         using var deadline = new CancellationTokenSource(drainTime);
         using var abort = deadline.Token.Register(AbortAll);
         while (!_open.IsEmpty)
+            await _left.WaitAsync().ConfigureAwait(false);
+        using var patience = new CancellationTokenSource(s_followUpPatience);
+        using var wake = patience.Token.Register(_left.Set);
+        while (Volatile.Read(ref _followUps) > 0 && !patience.IsCancellationRequested)
             await _left.WaitAsync().ConfigureAwait(false);
     }
 

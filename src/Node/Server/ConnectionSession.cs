@@ -114,6 +114,9 @@ public sealed class ConnectionSession
     /// <summary>The last command if it is a blocking one, whether or not it still waits.</summary>
     internal BlockedCall? Blocked { get; set; }
 
+    /// <summary>Null until the first blocking pop.</summary>
+    internal PendingDeliveries? Deliveries { get; private set; }
+
     /// <summary>READONLY was given.</summary>
     public bool IsReadOnly { get; set; }
 
@@ -159,6 +162,9 @@ public sealed class ConnectionSession
 
     /// <summary>An idle connection must not keep an old map in memory.</summary>
     internal void ReleaseMap() => _map = null;
+
+    internal void TrackDeliveries() => Deliveries ??= new PendingDeliveries(
+        Server, Server.Options.Gateway?.Connect(_connection!.LoopIndex, isBackedUp: static () => false));
 
     /// <summary>Sends a request to the shard of its keys.</summary>
     internal void Submit(ClientRequest request, ShardTarget target)
@@ -261,6 +267,7 @@ public sealed class ConnectionSession
     internal void Leave()
     {
         Blocked?.Interrupt(Interruption.Disconnected);
+        Deliveries?.OnClosed();
         StopTracking();
         IsMonitor = false;
         if (Subscriptions is not null && IsStandalone)

@@ -92,6 +92,8 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
 
     public bool IsStandalone => Session.IsStandalone;
 
+    public int LoopIndex => _loop.Index;
+
     /// <summary>The number of requests that have been read.</summary>
     public long RequestCount { get; private set; }
 
@@ -182,6 +184,7 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
     /// </summary>
     public void CheckProgress()
     {
+        Session.Deliveries?.OnSecond();
         var now = Environment.TickCount64;
         var secondsMax = _memory.IsFull && !Session.IsNoEvict ? _limits.CrowdedSendSecondsMax : _limits.SendSecondsMax;
         var isStuck = _stuckSinceMs != 0 && now - _stuckSinceMs > secondsMax * 1000L;
@@ -278,6 +281,7 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
             _isReadable = !_wire.IsEmptied(count, room.Length) || _isHungUp;
             _visitBytes += count;
             _server.Traffic.AddReceived(count);
+            Session.Deliveries?.OnReceived();
             if (!_hasSpoken && IsMistaken(_loop.Buffer[0]))
                 return;
             Parse(_loop.Buffer.AsSpan(0, _restBytes + count));
@@ -390,6 +394,8 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
             _replyBytes = Math.Max(request.Reply.Length, _replyBytes - (_replyBytes / 8));
             _argumentBytes -= request.Arguments.ByteCount;
             CommandDispatcher.Finish(Session, request);
+            if (Session.Blocked?.TakeDelivery(request) is { } delivery)
+                Deliver(request, delivery);
             if (!request.IsSilent)
                 _replies.Add(_wire.IsSecure ? SecurePorts.In(request.Reply, _server.Cluster.Map) : request.Reply);
             _isInputOver |= request.ClosesConnection;
@@ -401,12 +407,25 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
         _pushes.MoveTo(_replies);
     }
 
+    /// <summary>Sending to a client that has already left would succeed, and lose the elements.</summary>
+    private void Deliver(ClientRequest request, Delivery delivery)
+    {
+        if (_isHungUp)
+        {
+            request.IsSilent = request.ClosesConnection = true;
+            Session.Deliveries!.Requeue(delivery);
+            return;
+        }
+        Session.Deliveries!.Add(delivery, _replies.Length + (request.IsSilent ? 0 : request.Reply.Length));
+    }
+
     private void Send()
     {
         if (_replies.Length == 0)
             return;
         var error = _replies.Send(_wire, out var progress);
         _server.Traffic.AddSent(progress);
+        Session.Deliveries?.OnSent(progress);
         if (error == SocketError.Success)
             _stuckSinceMs = 0;
         else if (progress > 0 || _stuckSinceMs == 0)

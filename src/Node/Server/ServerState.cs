@@ -5,6 +5,7 @@ using System.Net;
 using System.Text;
 using ShardStore.Node.Channels;
 using ShardStore.Node.Clocks;
+using ShardStore.Node.Forwarding;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Server.Blocking;
@@ -126,6 +127,22 @@ public sealed class ServerState
 
     /// <summary>Monotonic. Unit: microseconds.</summary>
     public static long NowMicros() => SystemClock.NowMicros;
+
+    /// <summary>Sends a request to the shard of its keys, outside the order of any connection. Any thread.</summary>
+    internal void Route(ClientRequest request, ForwardedClient? forwarding)
+    {
+        var map = Cluster.Map;
+        if (ShardTarget.Find(map, request.Spec, request.Arguments.List, out var target) is { } error)
+        {
+            request.Fail(error);
+            return;
+        }
+        (request.ShardId, request.Slot, request.Level) = (target.ShardId, target.Slot, map.Level);
+        if (forwarding is null)
+            Router.Submit(request);
+        else
+            forwarding.Post(request);
+    }
 }
 
 /// <summary>Error replies by their first word, as ERR or MOVED. Any thread.</summary>

@@ -57,6 +57,59 @@ public sealed class BlockedConsumerTests
         Assert.Equal(_pushed.Order(), _popped.Order());
     }
 
+    /// <summary>Only the last few pops of each consumer from a killed node may be delivered again.</summary>
+    [LongFact]
+    public async Task Plain_pops_lose_nothing_and_are_repeated_only_after_a_crash()
+    {
+        const int Consumers = 16, Kills = 3;
+        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = 1 });
+        using var main = new Caller(cluster);
+        var consumers = Enumerable.Range(0, Consumers)
+            .Select(_ => Run(cluster, each => Consume(each, "brpop {q}list 0.05", isOnce: false))).ToArray();
+        async Task WhilePoppingAsync(Func<Task> change)
+        {
+            var isChanging = true;
+            var producer = Run(cluster, caller =>
+            {
+                while (Volatile.Read(ref isChanging))
+                {
+                    var jobs = Enumerable.Range(_pushed.Count, Consumers).Select(i => $"job{i}").ToList();
+                    caller.Call("lpush {q}list " + string.Join(' ', jobs));
+                    jobs.ForEach(_pushed.Enqueue);
+                }
+            });
+            await UntilPoppedAsync(_popped.Count + 500, consumers);
+            await change();
+            Volatile.Write(ref isChanging, false);
+            await producer;
+        }
+        async Task<int> CountDuplicatesAsync()
+        {
+            // This key expires after the record of every unconfirmed pop.
+            main.Call($"set {{q}}timer 1 px {Engine.Deliveries.TimeoutMs + 2_000}");
+            await Waiting.UntilAsync(
+                () => main.Call("getex {q}timer") == "nil" && !_pushed.Except(_popped).Any(),
+                Patience, () => $"lost {string.Join(' ', _pushed.Except(_popped).Take(20))}");
+            return _popped.Count - _pushed.Count;
+        }
+
+        await WhilePoppingAsync(() => Ctl.RunAsync(cluster.AdminPorts[0], "split", "1", "--at", "8192", "--watch"));
+        await WhilePoppingAsync(() => RestartAsync(cluster, main.FindLeader(), isCrash: false));
+        Assert.Equal(0, await CountDuplicatesAsync());
+        for (var i = 0; i < Kills; i++)
+            await WhilePoppingAsync(() => RestartAsync(cluster, main.FindLeader(), isCrash: true));
+        Assert.InRange(await CountDuplicatesAsync(), 0, 3 * Kills * Consumers);
+        _isPopping = false;
+        await Task.WhenAll(consumers).WaitAsync(Patience);
+    }
+
+    private static async Task RestartAsync(ClusterProcess cluster, int node, bool isCrash)
+    {
+        await (isCrash ? cluster.KillAsync(node) : cluster.StopAsync(node));
+        cluster.Start(node);
+        await cluster.WaitReadyAsync();
+    }
+
     private static Task Run(ClusterProcess cluster, Action<Caller> work) => Task.Factory.StartNew(
         () =>
         {
@@ -78,16 +131,16 @@ public sealed class BlockedConsumerTests
         }
     }
 
-    private void Consume(Caller caller, string pop)
+    private void Consume(Caller caller, string pop, bool isOnce = true)
     {
         while (_isPopping)
         {
-            foreach (Match job in Regex.Matches(caller.Call(pop), @"job\d+"))
+            foreach (Match job in Regex.Matches(caller.Call(pop, isOnce), @"job\d+"))
                 _popped.Enqueue(job.Value);
         }
     }
 
-    /// <summary>Sends each command inside SHARDSTORE.ONCE to one node after another, until one executes it.</summary>
+    /// <summary>Sends each command to one node after another, until one executes it.</summary>
     private sealed class Caller(ClusterProcess cluster) : IDisposable
     {
         private static int s_count;
@@ -102,9 +155,9 @@ public sealed class BlockedConsumerTests
             return _node;
         }
 
-        public string Call(string command)
+        public string Call(string command, bool isOnce = true)
         {
-            var line = $"shardstore.once {_id} 0 {++_number} {command}";
+            var line = isOnce ? $"shardstore.once {_id} 0 {++_number} {command}" : command;
             for (var tries = 1; ; tries++)
             {
                 var reply = TryCall(line);

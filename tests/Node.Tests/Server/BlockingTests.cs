@@ -127,28 +127,61 @@ public sealed class BlockingTests : IAsyncLifetime
         var attempt = router.Take();
         Assert.Equal(":1", (await SendAsync("client unblock 1 timeout")).Read());
 
-        Answer(attempt, "*2 +k +1");
+        Answer(attempt, "*2 $1 k $1 1");
 
-        Assert.Equal("[+k, +1]", client.Read());
+        Assert.Equal("[k, 1]", Read(client));
+        client.Dispose();
+        Answer(router.Take(), "+OK");
     }
 
     [Theory]
-    [InlineData("brpop k 0", "*2 +k +a", "rpush k a")]
-    [InlineData("blmpop 0 1 k left count 2", "*2 +k *2 +a +b", "lpush k b a")]
-    [InlineData("bzpopmin k 0", "*3 +k +a ,1.5", "zadd k NX 1.5 a")]
-    [InlineData("bzmpop 0 1 k min count 2", "*2 +k *2 *2 +a +1 *2 +b +2", "zadd k NX 2 b 1 a")]
-    public async Task Elements_are_put_back_if_the_client_leaves_during_the_pop(string call, string reply, string undo)
+    [InlineData("sends")]
+    [InlineData("leaves")]
+    [InlineData("stays")]
+    public async Task A_pop_is_confirmed_after_its_reply(string clientThen)
     {
         var router = await HoldRequestsAsync();
-        var client = await SendAsync(call);
+        var client = await SendAsync("blpop j k 0");
         var attempt = router.Take();
+        var id = Engine.Token.Integer(attempt.Arguments[1]);
+        Answer(attempt, "*2 $1 k $1 a");
+        Assert.Equal("[k, a]", Read(client));
+
+        if (clientThen == "sends")
+            client.Call("ping");
+        if (clientThen == "leaves")
+            client.Dispose();
+
+        Expect(router, $"shardstore.confirm k {id}");
+    }
+
+    [Fact]
+    public async Task An_element_is_put_back_if_the_client_leaves_before_all_of_it_was_sent()
+    {
+        Assert.Equal(":1", _other.Call("rpush k " + new string('x', 15 << 20)));
+        var slow = await SendAsync("blpop k 0");
+        await OrderTrial.UntilAsync(() => slow.Socket.Available > 0, "no reply");
+        Assert.Equal(":0", _other.Call("llen k"));
+
+        slow.Dispose();
+
+        await OrderTrial.UntilAsync(() => _other.Call("llen k") == ":1", "the element is lost");
+    }
+
+    [Fact]
+    public async Task Elements_are_put_back_if_the_client_leaves_during_the_pop()
+    {
+        var router = await HoldRequestsAsync();
+        var client = await SendAsync("brpop k 0");
+        var attempt = router.Take();
+        var id = Engine.Token.Integer(attempt.Arguments[1]);
         var blocked = _cluster.Server.State.Connections.Open.Single().Session.Blocked!;
         client.Socket.Shutdown(SocketShutdown.Send);
         await OrderTrial.UntilAsync(() => blocked.Interruption == Interruption.Disconnected, "still connected");
 
-        Answer(attempt, reply);
+        Answer(attempt, "*2 $1 k $1 a");
 
-        Assert.Equal(RespClient.Encode(undo), RespClient.Encode(router.Take().Arguments));
+        Expect(router, $"shardstore.requeue k {id}");
         Assert.Equal("closed", client.Read());
     }
 
@@ -179,6 +212,13 @@ public sealed class BlockingTests : IAsyncLifetime
     }
 
     private static string Read(RespClient client) => client.Read().Replace("\"", "", StringComparison.Ordinal);
+
+    private static void Expect(HoldingRouter router, string command)
+    {
+        var request = router.Take();
+        Assert.Equal(RespClient.Encode(command), RespClient.Encode(request.Arguments));
+        Answer(request, "+OK");
+    }
 
     private static void Answer(ClientRequest request, string lines)
     {

@@ -20,14 +20,18 @@ internal sealed class BlockedCall : IRequestOwner
     private readonly ClientRequest _attempt;
     private readonly WaitPlan _plan;
     private readonly long _startedMicros;
+    private readonly long _deliveryId = Random.Shared.NextInt64();
     private RespArguments _arguments;
     private volatile ITimer? _timer;
+    private Delivery? _delivery;
 
     private BlockedCall(ConnectionSession session, ClientRequest request, WaitPlan plan)
     {
         (_session, _request, _arguments, _plan) = (session, request, request.Arguments, plan);
         (Slot, _startedMicros) = (request.Slot, request.ReceivedMicros);
         _attempt = new ClientRequest(this);
+        if (NeedsConfirmation)
+            session.TrackDeliveries();
     }
 
     public int Slot { get; }
@@ -49,6 +53,9 @@ internal sealed class BlockedCall : IRequestOwner
 
     private BlockedClients Clients => _session.Server.Blocked;
     private bool IsOnce => _request.Spec.InnerAt > 0;
+
+    /// <summary>With SHARDSTORE.ONCE, the client can fetch a lost reply itself.</summary>
+    private bool NeedsConfirmation => _plan.PopsFromBack is not null && !IsOnce;
 
     /// <summary>Takes over a request if it may have to wait. Called on the connection's loop.</summary>
     public static bool TryStart(ConnectionSession session, ClientRequest request, ShardTarget target)
@@ -88,6 +95,10 @@ internal sealed class BlockedCall : IRequestOwner
             queues.Add(this, [.. _arguments[1], 0, .. _arguments[2]], LaneType, group: null);
     }
 
+    /// <summary>Returns what has to be confirmed once the reply of a complete request has been sent.</summary>
+    public Delivery? TakeDelivery(ClientRequest request) =>
+        request == _request ? Interlocked.Exchange(ref _delivery, null) : null;
+
     /// <inheritdoc cref="BlockedClients.Interrupt"/>
     public bool Interrupt(Interruption reason) => Clients.Interrupt(this, reason);
 
@@ -123,10 +134,9 @@ internal sealed class BlockedCall : IRequestOwner
         {
             FinishEmpty();
         }
-        else if (Interruption == Interruption.Disconnected && _plan.Undo is not null && !IsOnce)
+        else if (NeedsConfirmation)
         {
-            PutBack();
-            FinishEmpty();
+            Deliver(reply);
         }
         else
         {
@@ -144,6 +154,19 @@ internal sealed class BlockedCall : IRequestOwner
             Park();
         else
             Finish(reply);
+    }
+
+    private void Deliver(ReadOnlySpan<byte> reply)
+    {
+        var delivery = new Delivery(Deliveries.KeyIn(reply).ToArray(), _deliveryId);
+        if (Interruption == Interruption.Disconnected)
+        {
+            _session.Deliveries!.Requeue(delivery);
+            FinishEmpty();
+            return;
+        }
+        _delivery = delivery;
+        Finish(reply);
     }
 
     private void Park()
@@ -173,7 +196,7 @@ internal sealed class BlockedCall : IRequestOwner
         if (_session.Account?.Rights.Check(_request.Spec, _arguments.List) is { IsNone: false } refusal)
             _attempt.Fail(refusal.Tell(_request.Spec));
         else
-            Submit(_attempt);
+            _session.Server.Route(_attempt, _session.Forwarding);
     }
 
     private void PrepareAttempt(bool isLast)
@@ -181,44 +204,15 @@ internal sealed class BlockedCall : IRequestOwner
         _attempt.Arguments.Clear();
         if (IsOnce && !isLast)
             AttemptArguments.WriteOpenAttempt(_arguments.List, _attempt.Arguments);
+        else if (NeedsConfirmation)
+            AttemptArguments.WriteDelivery(_deliveryId, _arguments.List, _attempt.Arguments);
         else if (!AttemptArguments.TryWriteLastIdsQuery(_arguments.List, _plan, _attempt.Arguments))
             _attempt.Arguments.AddAll(_arguments.List);
-        Prepare(_attempt);
-    }
-
-    /// <summary>The client left while the pop was being committed.</summary>
-    private void PutBack()
-    {
-        var push = new ClientRequest(DetachedOwner.Instance);
-        AttemptArguments.WriteUndo(_plan, _attempt.Reply, push.Arguments);
-        Prepare(push);
-        // Nobody could follow a redirection, so a node that has just handed the shard over must forward the push.
-        push.IsToldOfMoves = true;
-        Submit(push);
-    }
-
-    private void Prepare(ClientRequest request)
-    {
-        request.Prepare(_request.Reply.Protocol);
-        request.Spec = ShardCommands.Table.Resolve(request.Arguments.List)!;
-        request.IsWrite = request.Spec.IsWrite;
-        request.SubmittedMicros = ServerState.NowMicros();
-        request.WatchesKeys = IsForwarded;
-    }
-
-    private void Submit(ClientRequest request)
-    {
-        var map = _session.Server.Cluster.Map;
-        if (ShardTarget.Find(map, request.Spec, request.Arguments.List, out var target) is { } error)
-        {
-            request.Fail(error);
-            return;
-        }
-        (request.ShardId, request.Slot, request.Level) = (target.ShardId, target.Slot, map.Level);
-        if (_session.Forwarding is { } forwarding)
-            forwarding.Post(request);
-        else
-            _session.Server.Router.Submit(request);
+        _attempt.Prepare(_request.Reply.Protocol);
+        _attempt.Spec = ShardCommands.Table.Resolve(_attempt.Arguments.List)!;
+        _attempt.IsWrite = _attempt.Spec.IsWrite;
+        _attempt.SubmittedMicros = ServerState.NowMicros();
+        _attempt.WatchesKeys = IsForwarded;
     }
 
     private void FinishEmpty()

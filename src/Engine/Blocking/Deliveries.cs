@@ -1,0 +1,147 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using ShardStore.Resp;
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>Keeps the elements of a blocking pop until the client's node confirms that it has delivered them. They are
+/// put back if that node asks for it, or if their record expires because the node has failed.
+/// <code>
+/// key:    slot:2 id:8
+/// value:  format:1 type:1 from-back:1 expiry-of-the-key:8 reply
+/// </code></summary>
+public static class Deliveries
+{
+    /// <summary>Longer than a node tries to get a confirmation through a failover.</summary>
+    public const long TimeoutMs = 20_000;
+
+    private const CommandFlags Flags = CommandFlags.Write | CommandFlags.Internal;
+    private const int PopAt = 2;
+    private const byte Format = 1;
+    private const int KeyBytes = 10;
+    private const int HeadBytes = 11;
+
+    /// <summary>Is followed by an ID that is unique in the cluster, and by the pop.</summary>
+    public static ReadOnlySpan<byte> DeliverName => "shardstore.deliver"u8;
+
+    /// <summary>Is followed by the key that was popped from, and by the ID.</summary>
+    public static ReadOnlySpan<byte> ConfirmName => "shardstore.confirm"u8;
+
+    /// <inheritdoc cref="ConfirmName"/>
+    public static ReadOnlySpan<byte> RequeueName => "shardstore.requeue"u8;
+
+    internal static CommandSpec[] All =>
+    [
+        new("shardstore.deliver", -5, Flags) { InnerAt = PopAt, OnShard = Deliver, Level = CommandLevel.Release12 },
+        Settlement("shardstore.confirm", isDelivered: true),
+        Settlement("shardstore.requeue", isDelivered: false),
+    ];
+
+    /// <summary>The reply of every pop is an array that begins with the key.</summary>
+    public static ReadOnlySpan<byte> KeyIn(ReadOnlySpan<byte> reply)
+    {
+        var bulk = reply[(reply.IndexOf((byte)'$') + 1)..];
+        var digits = bulk.IndexOf((byte)'\r');
+        return bulk.Slice(digits + 2, (int)Token.Integer(bulk[..digits]));
+    }
+
+    internal static int SlotOf(ReadOnlySpan<byte> recordKey) => BinaryPrimitives.ReadUInt16BigEndian(recordKey);
+
+    /// <summary>Puts back the elements of the record that was read last, and deletes it. They are dropped if their key
+    /// would have expired by now, or has been given another type.</summary>
+    internal static void Requeue(ShardContext context, ReadOnlySpan<byte> recordKey)
+    {
+        var keys = context.Keys;
+        keys.Budget.Charge(keys.Record.Value.Length);
+        var record = keys.Record.Value.ToArray();
+        keys.DeleteRecord(KeySpace.Delivery, recordKey);
+        var (type, expireAtMs) = ((KeyType)record[1], BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(3)));
+        var key = KeyIn(record.AsSpan(HeadBytes));
+        if (keys.TryRead(key) ? keys.Record.Type != type : keys.IsExpired(expireAtMs))
+            return;
+        var collection = context.Open(key, type);
+        if (!collection.Exists)
+            collection.ExpireAtMs = expireAtMs;
+        var bytes = new ReadOnlySequence<byte>(record.AsMemory(HeadBytes));
+        new RespReplyReader().TryRead(ref bytes, out var reply);
+        if (type == KeyType.List)
+            Push(collection, key, Leaves(reply).Skip(1), isRight: record[2] != 0);
+        else
+            Add(new ScoredMembers(collection), key, Leaves(reply).Skip(1));
+    }
+
+    private static CommandSpec Settlement(string name, bool isDelivered) => new(name, 3, Flags | CommandFlags.Metered)
+    {
+        Keys = [KeySpec.Key(1, KeyPermissions.Write)],
+        OnShard = (context, arguments) => Settle(context, arguments, isDelivered),
+        Level = CommandLevel.Release12,
+    };
+
+    private static void Deliver(ShardContext context, ArgumentList arguments)
+    {
+        var pop = arguments.Slice(PopAt);
+        var command = (BlockingCommand)ShardCommands.Table.Resolve(pop)!;
+        var plan = command.Plan(pop)!.Value;
+        var expireAtMs = ExpiryOfFirst(context, pop.Slice(plan.FirstKey, plan.KeyCount));
+        var start = context.Reply.Length;
+        CommandExecutor.Execute(command, context, pop);
+        var reply = context.Reply.Written[start..];
+        if (reply[0] == '-' || BlockingCommand.IsEmpty(reply) || reply.Length > OnceCommand.KeptElementsBytesMax)
+            return;
+        var record = context.Scratch(HeadBytes + reply.Length);
+        (record[0], record[1], record[2]) = (Format, (byte)plan.Type, plan.PopsFromBack == true ? (byte)1 : (byte)0);
+        BinaryPrimitives.WriteInt64LittleEndian(record[3..], expireAtMs);
+        reply.CopyTo(record[HeadBytes..]);
+        var recordKey = RecordKey(KeyIn(reply), arguments[1], stackalloc byte[KeyBytes]);
+        context.Keys.PutRecord(KeySpace.Delivery, recordKey, record, context.NowMs + TimeoutMs);
+    }
+
+    private static void Settle(ShardContext context, ArgumentList arguments, bool isDelivered)
+    {
+        var recordKey = RecordKey(arguments[1], arguments[2], stackalloc byte[KeyBytes]);
+        if (isDelivered)
+            context.Keys.DeleteRecord(KeySpace.Delivery, recordKey);
+        else if (context.Keys.Buffer.TryRead(KeySpace.Delivery, recordKey, context.Keys.Record))
+            Requeue(context, recordKey);
+        context.Reply.WriteOk();
+    }
+
+    private static long ExpiryOfFirst(ShardContext context, ArgumentList keys)
+    {
+        for (var i = 0; i < keys.Count; i++)
+        {
+            if (context.Keys.TryRead(keys[i]))
+                return context.Keys.Record.ExpireAtMs;
+        }
+        return 0;
+    }
+
+    private static Span<byte> RecordKey(ReadOnlySpan<byte> key, ReadOnlySpan<byte> id, Span<byte> into)
+    {
+        BinaryPrimitives.WriteUInt16BigEndian(into, (ushort)HashSlot.Of(key));
+        BinaryPrimitives.WriteInt64BigEndian(into[2..], Token.Integer(id));
+        return into;
+    }
+
+    private static void Push(Collection list, ReadOnlySpan<byte> key, IEnumerable<RespReply> elements, bool isRight)
+    {
+        foreach (var element in elements.Reverse())
+            list.Elements.InsertAt(isRight ? list.Count : 0, element.Bytes.Span);
+        list.Save(key, QueueCommands.PushEvent(isRight));
+    }
+
+    /// <summary>A member that has been added again keeps its newer score.</summary>
+    private static void Add(ScoredMembers members, ReadOnlySpan<byte> key, IEnumerable<RespReply> membersAndScores)
+    {
+        foreach (var pair in membersAndScores.Chunk(2))
+        {
+            if (members.ScoreOf(pair[0].Bytes.Span) is null)
+                members.Set(pair[0].Bytes.Span, Score.Parse(pair[1].Bytes.Span));
+        }
+        members.Collection.Save(key, "zadd"u8);
+    }
+
+    private static IEnumerable<RespReply> Leaves(RespReply reply) =>
+        reply.Items.IsEmpty ? [reply] : reply.Items.ToArray().SelectMany(Leaves);
+}
