@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 
 namespace ShardStore.Storage.Files;
 
@@ -10,6 +11,13 @@ namespace ShardStore.Storage.Files;
 public static class Crc32C
 {
     public const uint Seed = 0xFFFF_FFFF;
+
+    /// <summary>The instruction takes three cycles, but one can start in every cycle. Three adjacent blocks of this
+    /// size are therefore summed at the same time.</summary>
+    private const int BlockBytes = 80;
+
+    /// <summary>For each byte of a running checksum, what a block of zeros turns it into.</summary>
+    private static readonly uint[] s_shifted = ShiftTable();
 
     /// <param name="bytes">What it is of.</param>
     /// <param name="before">The checksum of the bytes before them.</param>
@@ -21,6 +29,19 @@ public static class Crc32C
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static uint Append(uint running, ReadOnlySpan<byte> bytes)
     {
+        for (; BitConverter.IsLittleEndian && bytes.Length >= 3 * BlockBytes; bytes = bytes[(3 * BlockBytes)..])
+        {
+            const int Words = BlockBytes / sizeof(ulong);
+            var words = MemoryMarshal.Cast<byte, ulong>(bytes)[..(3 * Words)];
+            uint second = 0, third = 0;
+            for (var i = 0; i < Words; i++)
+            {
+                running = BitOperations.Crc32C(running, words[i]);
+                second = BitOperations.Crc32C(second, words[i + Words]);
+                third = BitOperations.Crc32C(third, words[i + (2 * Words)]);
+            }
+            running = Shift(Shift(running) ^ second) ^ third;
+        }
         while (bytes.Length >= sizeof(ulong))
         {
             running = BitOperations.Crc32C(running, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
@@ -34,4 +55,20 @@ public static class Crc32C
     public static uint Append(uint running, ulong value) => BitOperations.Crc32C(running, value);
 
     public static uint Append(uint running, byte value) => BitOperations.Crc32C(running, value);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static uint Shift(uint running) => s_shifted[(byte)running] ^ s_shifted[256 + (byte)(running >> 8)]
+        ^ s_shifted[512 + (byte)(running >> 16)] ^ s_shifted[768 + (running >> 24)];
+
+    private static uint[] ShiftTable()
+    {
+        var table = new uint[4 * 256];
+        for (var i = 0; i < table.Length; i++)
+        {
+            table[i] = (uint)(byte)i << (8 * (i / 256));
+            for (var at = 0; at < BlockBytes; at += sizeof(ulong))
+                table[i] = BitOperations.Crc32C(table[i], 0UL);
+        }
+        return table;
+    }
 }
