@@ -86,7 +86,10 @@ internal sealed class ShardReads(
     {
         if (slow.TryAddBehind(request))
             return;
-        if (!IsSlow(request))
+        var outcome = TryReadQuickly(request);
+        if (outcome == LeasedRead.Answered)
+            request.Complete();
+        else if (outcome == LeasedRead.Refused)
             End(request, TryRead(request), HasLease);
         else if (request.IsAbandoned)
             request.Complete();
@@ -98,9 +101,17 @@ internal sealed class ShardReads(
             ServeInBackground(request);
     }
 
-    /// <summary>Looks at many keys, or at a value that is on disk or large.</summary>
-    private bool IsSlow(ClientRequest request) =>
-        !request.Spec.ReadsKeysOnly || group.Leased?.Probe(host.Options.Loop, request) == LeasedRead.Slow;
+    /// <summary>Finding out whether a read is slow costs as much as the read, so its reply is used if possible.
+    /// Otherwise, a node that falls behind would need twice the time for each read.</summary>
+    private LeasedRead TryReadQuickly(ClientRequest request)
+    {
+        if (!request.Spec.ReadsKeysOnly)
+            return LeasedRead.Slow;
+        if (group.Leased is not { } leased)
+            return LeasedRead.Refused;
+        var outcome = HasLease ? leased.TryRead(host.Options.Loop, request) : LeasedRead.Refused;
+        return outcome == LeasedRead.Refused ? leased.Probe(host.Options.Loop, request) : outcome;
+    }
 
     /// <summary>Under a lease that holds as it begins: what it finds was the newest then, or came later.</summary>
     private void ServeInBackground(ClientRequest request)
