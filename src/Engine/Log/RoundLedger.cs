@@ -17,7 +17,7 @@ public readonly record struct WriteTicket(ulong Lane, long Round, int Ordinal, i
 
 /// <summary>Applies writes with a <see cref="WriteTicket"/> exactly once and in order. A session record for each lane
 /// holds the replies of its latest round. It is stored once for all consecutive writes of that lane in an entry.
-/// <code>format:1 unused:1 round:8 (ordinal:varint length:varint reply)*</code>
+/// <code>format:1 unused:1 round:8 (ordinal:varint length:varint reply)* zeros</code>
 /// The header is that of <see cref="OnceCommand"/>'s records. An empty reply was not kept.</summary>
 internal sealed class RoundLedger(ShardContext context)
 {
@@ -28,8 +28,13 @@ internal sealed class RoundLedger(ShardContext context)
     private const byte Format = 2;
     private const int HeadBytes = 10;
 
+    /// <summary>FASTER overwrites a record in place only if its size stays the same.</summary>
+    private const int PaddedBytes = 256;
+
     /// <summary>Expiry times are rounded, so that most updates leave the expiry index alone.</summary>
     private const long ExpiryStepMs = 600_000;
+
+    private static readonly byte[] s_zeros = new byte[PaddedBytes];
 
     private readonly RespWriter _record = new();
     private readonly byte[] _key = new byte[sizeof(ulong)];
@@ -40,7 +45,8 @@ internal sealed class RoundLedger(ShardContext context)
     public static bool IsRecord(ReadOnlySpan<byte> session) => session[0] == Format;
 
     /// <summary>Joins the records that the two parents of a merge have of the same round.</summary>
-    public static byte[] Join(byte[] one, byte[] other) => [.. one, .. other.AsSpan(HeadBytes)];
+    public static byte[] Join(byte[] one, byte[] other) =>
+        [.. one.AsSpan(0, HeadBytes), .. Replies(one), .. Replies(other)];
 
     /// <summary>Returns true if the write is to be executed. Otherwise, the reply is the recorded one, or it is empty
     /// because it is not the write's turn.</summary>
@@ -82,6 +88,7 @@ internal sealed class RoundLedger(ShardContext context)
         if (_changedVersion != 0)
         {
             var expireAtMs = (((context.NowMs + OnceCommand.SessionMs) / ExpiryStepMs) + 1) * ExpiryStepMs;
+            _record.WriteRaw(s_zeros.AsSpan(0, -_record.Length & (PaddedBytes - 1)));
             context.Keys.Buffer.Put(KeySpace.Session, _key, _record.Written, expireAtMs, _changedVersion);
         }
         Discard();
@@ -91,6 +98,19 @@ internal sealed class RoundLedger(ShardContext context)
     {
         (_open, _highest, _changedVersion) = (null, 0, 0);
         _record.Clear();
+    }
+
+    /// <summary>No ordinal is 0, so the padding can be recognized.</summary>
+    private static ReadOnlySpan<byte> Replies(ReadOnlySpan<byte> stored)
+    {
+        var at = HeadBytes;
+        while (at < stored.Length && stored[at] != 0)
+        {
+            Varint.Read(stored, ref at);
+            var length = (int)Varint.Read(stored, ref at);
+            at += length;
+        }
+        return stored[HeadBytes..at];
     }
 
     /// <summary>Returns false if the lane has a later round.</summary>
@@ -108,7 +128,7 @@ internal sealed class RoundLedger(ShardContext context)
         BinaryPrimitives.WriteInt64LittleEndian(head[2..], ticket.Round);
         _record.WriteRaw(head);
         if (round == ticket.Round && !stored.IsEmpty)
-            _record.WriteRaw(stored[HeadBytes..]);
+            _record.WriteRaw(Replies(stored));
         for (var at = HeadBytes; at < _record.Length;)
             _highest = Math.Max(_highest, ReadNext(ref at, out _));
         return true;
