@@ -37,7 +37,7 @@ public sealed class PatchedSource : IDisposable
 
     /// <summary>Builds the libraries it touches and puts them in the place of the clean ones: a diff that changes no
     /// interface needs no more. Taken from obj, where no other library lies. What the compiler says against it, or
-    /// null.</summary>
+    /// null. The libraries are built in the order of the diff.</summary>
     public string? Build(PlantedBug bug)
     {
         foreach (var project in bug.Touched.Select(ProjectOf).Distinct())
