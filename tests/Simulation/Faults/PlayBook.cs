@@ -20,7 +20,7 @@ public sealed class PlayBook
         _all =
         [
             LeaseEdge, OldTerm, AnswerCut, SlowLeader, new HandoverPlay(cluster), new InstallPlay(cluster),
-            new CutoverPlay(cluster, probe), FastClock,
+            new CutoverPlay(cluster, probe), FastClock, new LateChangePlay(cluster),
         ];
     }
 
