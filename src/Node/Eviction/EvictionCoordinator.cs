@@ -12,8 +12,11 @@ namespace ShardStore.Node.Eviction;
 /// keys loses none. Thread-safe. <code>pressure:ppm pendingBytes (coldness count)*</code></summary>
 public sealed class EvictionCoordinator
 {
-    /// <summary>Eviction starts below the limit, so that writes rarely have to wait for it.</summary>
-    private const double GoalShare = 0.95;
+    /// <summary>Eviction starts below the limit, so that writes rarely have to wait for it. A small cache gives up
+    /// a larger share, because the writes that arrive meanwhile do not depend on its size.</summary>
+    private const double HeadroomShareMin = 0.05;
+    private const double HeadroomShareMax = 0.1;
+    private const long HeadroomBytes = 8 << 20;
 
     /// <summary>An eviction shows in the node's size about this many ticks after it was asked for.</summary>
     private const double LagTicks = 3;
@@ -125,9 +128,10 @@ public sealed class EvictionCoordinator
     {
         var stored = _limit.StoredBytes;
         _pendingBytes = Math.Floor(_pendingBytes * PendingKeptPerTick);
-        var excess = _limit is { BytesMax: > 0, CanEvict: true }
-            ? stored - _pendingBytes - (GoalShare * _limit.BytesMax) : 0;
-        var isStuck = excess > (1 - GoalShare) / 3 * _limit.BytesMax && stored >= _storedBefore;
+        var bytesMax = _limit.BytesMax;
+        var headroom = Math.Clamp(HeadroomBytes, HeadroomShareMin * bytesMax, HeadroomShareMax * bytesMax);
+        var excess = bytesMax > 0 && _limit.CanEvict ? stored - _pendingBytes - (bytesMax - headroom) : 0;
+        var isStuck = excess > HeadroomShareMin / 3 * bytesMax && stored >= _storedBefore;
         (_boost, _storedBefore) = (Math.Clamp(_boost * (isStuck ? 1.15 : 0.8), 1, BoostMax), stored);
         return excess <= 0 ? 0 : Math.Min(PressureMax, _boost * excess / stored * _limit.Samples / LagTicks);
     }
