@@ -67,7 +67,14 @@ function showOutlook({ outlook, overloads }) {
 
 function showAlerts(alerts) {
   document.getElementById('alerts').hidden = alerts.length === 0;
-  show('alerts', element('ul', {}, ...alerts.map(alert =>
+  // Every stall of the last ten minutes is an alert, and a series of them would fill the screen.
+  const stalls = alerts.filter(alert => alert.kind === 'stall');
+  const earlier = stalls.length > 1 ? ` (and ${stalls.length - 1} more; see the events)` : '';
+  const shown = [
+    ...alerts.filter(alert => alert.kind !== 'stall'),
+    ...stalls.slice(-1).map(stall => ({ ...stall, text: stall.text + earlier })),
+  ];
+  show('alerts', element('ul', {}, ...shown.map(alert =>
     element('li', { class: alert.severity === 'error' ? 'problem' : 'warning' }, alert.text))));
 }
 
