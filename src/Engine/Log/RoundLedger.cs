@@ -29,7 +29,7 @@ internal sealed class RoundLedger(ShardContext context)
     private const int HeadBytes = 10;
 
     /// <summary>FASTER overwrites a record in place only if its size stays the same.</summary>
-    private const int PaddedBytes = 256;
+    private const int PaddedBytes = 128;
 
     /// <summary>Expiry times are rounded, so that most updates leave the expiry index alone.</summary>
     private const long ExpiryStepMs = 600_000;
