@@ -85,7 +85,9 @@ internal sealed class OverloadSplits(Round round, ReshardRules rules)
             var slots = new SlotShares(layout);
             // Three pieces are enough to isolate a hot slot.
             int[] counts = [2, slots.HottestShare > 0.5 ? 3 : ReshardRules.PiecesMax];
-            var options = counts.Select(count => ShardPieces.Of(layout, slots, count))
+            // The halves of a shard that fills a node and is still growing might have to be split during the peak.
+            var mayOutgrowHalves = span == _times.Count - 1 && share + (curves.Background(node) / room) > 1;
+            var options = counts.Skip(mayOutgrowHalves ? 1 : 0).Select(count => ShardPieces.Of(layout, slots, count))
                 .Where(pieces => share * (1 - pieces.Shares.Max()) >= ReliefMin)
                 .DistinctBy(pieces => pieces.Cuts.Length).ToList();
             if (options.Count > 0)

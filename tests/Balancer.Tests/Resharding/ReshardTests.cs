@@ -35,6 +35,13 @@ public class ReshardTests
     }
 
     [Fact]
+    public void A_shard_that_is_about_to_outgrow_a_node_is_cut_in_four()
+    {
+        var rising = TestCluster.Curve(step => 0.2 + (0.065 * step), 0.02);
+        Assert.Equal(3, Assert.Single(Cluster(0.2, s_even, rising).Decide().Reshards).Cuts.Length);
+    }
+
+    [Fact]
     public void With_steps_of_seconds_a_split_is_due_in_time()
     {
         var peak = TestCluster.Curve(step => step > 15 ? 1.5 : 0.2, 0.02, steps: 30) with { StepSeconds = 2 };
