@@ -8,6 +8,8 @@ internal static class RespStore
     /// <summary>Enough that every shard gets some.</summary>
     private const int ProbeKeys = 2_000;
 
+    private static int s_lastSeed;
+
     public static Task FillAsync(IReadOnlyList<string> endpoints, KeySet keys, CancellationToken stop) =>
         LoadGenerator.FillAsync(OptionsFor(Workload.Mixed, keys, endpoints), stop);
 
@@ -38,6 +40,8 @@ internal static class RespStore
         Keys = load.Command is null ? keys.Keys : Workload.Collections,
         ValueBytes = keys.ValueBytes,
         OneNodeEach = true,
+        // SADD must not find the members of the previous round. Checked values depend on the seed.
+        Seed = load.Command is null ? 1 : Interlocked.Add(ref s_lastSeed, load.Connections),
         CheckReplies = load.Command is null,
         ReplyTimeoutMs = 30_000,
     };
