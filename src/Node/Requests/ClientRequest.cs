@@ -61,7 +61,8 @@ public sealed class ClientRequest : Invocation
     /// <summary>The reply may be large: a value was too large, or too far away, to be read at once.</summary>
     public bool IsSlow { get; internal set; }
 
-    /// <summary>When the command was handed over. Unit: microseconds of the monotonic clock.</summary>
+    /// <summary>Latency and deadlines count from here. For a client's command, it includes the wait behind the others
+    /// that its loop found at the same time. Unit: microseconds of the monotonic clock.</summary>
     public long SubmittedMicros { get; internal set; }
 
     /// <summary>Its place among the requests that the loop of its shard has accepted.</summary>

@@ -358,6 +358,7 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
             request.Fail(_parser.ErrorText);
             return false;
         }
+        request.SubmittedMicros = _loop.RoundStartMicros;
         CommandDispatcher.Dispatch(Session, request);
         if (request.IsSlow)
             _replyBytes = Math.Max(_replyBytes, SlowReplyBytes);

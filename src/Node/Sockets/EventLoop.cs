@@ -75,6 +75,9 @@ internal sealed class EventLoop : IDisposable
     /// <summary>On the loop, about once a second.</summary>
     public event Action? Second;
 
+    /// <summary>When the loop last looked for ready sockets, by <see cref="Clocks.SystemClock"/>.</summary>
+    public long RoundStartMicros { get; private set; }
+
     public void Start() => _thread.Start();
 
     public void Post(ILoopItem item)
@@ -178,6 +181,7 @@ internal sealed class EventLoop : IDisposable
         Volatile.Write(ref _awakeTicks, _awakeTicks + Stopwatch.GetTimestamp() - _awakeSince);
         var count = _epoll.Wait(hasWork ? 0 : Math.Min(SecondMs, Work?.SleepMsMax ?? SecondMs));
         _awakeSince = Stopwatch.GetTimestamp();
+        RoundStartMicros = Clocks.SystemClock.NowMicros;
         Interlocked.Exchange(ref _isAsleep, 0);
         for (var place = 0; place < count; place++)
         {

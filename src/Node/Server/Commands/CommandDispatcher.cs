@@ -31,7 +31,7 @@ internal static class CommandDispatcher
     public static void Dispatch(ConnectionSession session, ClientRequest request)
     {
         session.Server.CountCommand();
-        request.SubmittedMicros = request.ReceivedMicros = session.LastUsedMicros = ServerState.NowMicros();
+        request.ReceivedMicros = session.LastUsedMicros = ServerState.NowMicros();
         request.Asking = session.IsAsking;
         session.IsAsking = false;
         if (session.IsHeld)
