@@ -10,14 +10,14 @@ namespace ShardStore.Simulation.Faults;
 public sealed class LateChangePlay(SimulatedCluster cluster) : Play(cluster)
 {
     private readonly HashSet<long> _seen = [];
-    private MetaState? _state;
+    private long _nextLookMicros;
 
     public override void OnTurn(SimulatedNode node)
     {
-        if (IsOver || !node.Core!.Meta.IsLeader || ReferenceEquals(_state, node.Core.Meta.State))
+        if (IsOver || !node.Core!.Meta.IsLeader || World.NowMicros < _nextLookMicros)
             return;
-        _state = node.Core.Meta.State;
-        foreach (var move in _state.Migrations.Values)
+        _nextLookMicros = World.NowMicros + 50_000;
+        foreach (var move in node.Core.Meta.State.Migrations.Values)
         {
             if (move.Stage == MigrationStage.Failed && MigrationRules.CreatesReplica(move.Kind) && _seen.Add(move.Id)
                 && World.Chance(0.2))
