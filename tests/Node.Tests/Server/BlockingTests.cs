@@ -158,7 +158,7 @@ public sealed class BlockingTests : IAsyncLifetime
     [Fact]
     public async Task An_element_is_put_back_if_the_client_leaves_before_all_of_it_was_sent()
     {
-        Assert.Equal(":1", _other.Call("rpush k " + new string('x', 15 << 20)));
+        Assert.Equal(":1", _other.Call("rpush"u8.ToArray(), "k"u8.ToArray(), new byte[15 << 20]));
         var slow = await SendAsync("blpop k 0");
         await OrderTrial.UntilAsync(() => slow.Socket.Available > 0, "no reply");
         Assert.Equal(":0", _other.Call("llen k"));
