@@ -11,7 +11,7 @@ public static class MigrationRules
         if (!state.Shards.TryGetValue(start.Shard, out var shard))
             return $"shard {start.Shard} does not exist";
         if (state.Reshards.Active is { } reshard && reshard.Shards.Contains(shard.Id)
-            && !(start.IsForMerge && reshard.Stage == ReshardStage.Aligning))
+            && !(start.IsForMerge && reshard.Stage == ReshardStage.Aligning && reshard.Parents[1].Id == shard.Id))
             return $"shard {shard.Id} cannot move until {ReshardRules.Name(reshard)} has finished";
         if (!state.Nodes.TryGetValue(start.From, out var source) || !state.Nodes.TryGetValue(start.To, out var target))
             return $"node {(source is null ? start.From : start.To)} does not exist";

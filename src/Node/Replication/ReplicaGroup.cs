@@ -60,11 +60,9 @@ public sealed class ReplicaGroup
     /// <summary>Set while the group is being taken away: nothing more is sent or applied.</summary>
     public bool Stopped { get; private set; }
 
-    /// <summary>Index of the first entry of the own term while leader: reads by lease wait for it.</summary>
-    public LogIndex TermStart { get; private set; }
-
     /// <summary>True when a leader may answer from its store: it has applied an entry of its own term.</summary>
-    public bool IsReadyLeader => Raft.Role == RaftRole.Leader && Raft.AppliedIndex >= TermStart && !IsBroken;
+    public bool IsReadyLeader => Raft.Role == RaftRole.Leader && Raft.Term == _termStart.Term
+        && Raft.AppliedIndex >= _termStart.Index && !IsBroken;
 
     /// <summary>An entry could not be applied, since the store is damaged where it had to be read: what the store holds
     /// is the state of no index any more. Entries pass it by; the copy that takes its place gets them from the log. Not
@@ -96,6 +94,10 @@ public sealed class ReplicaGroup
     public Action<ReadState>? OnReadState { get; set; }
 
     private (RaftRole Role, ReplicaId Leader, Term Term) _lastSeen;
+
+    /// <summary>Where the last term that this replica led began. It is set in the round of work after the election.
+    /// </summary>
+    private (Term Term, LogIndex Index) _termStart;
 
     /// <summary>Proposes an entry; <paramref name="proposal"/> hears of its fate, unless the result is not Ok.
     /// </summary>
@@ -273,8 +275,8 @@ public sealed class ReplicaGroup
         var seen = (Raft.Role, Raft.Leader, Raft.Term);
         if (seen == _lastSeen)
             return;
-        if (Raft.Role == RaftRole.Leader && (_lastSeen.Role != RaftRole.Leader || _lastSeen.Term != Raft.Term))
-            TermStart = Raft.LastIndex;
+        if (Raft.Role == RaftRole.Leader && _termStart.Term != Raft.Term)
+            _termStart = (Raft.Term, Raft.LastIndex);
         _lastSeen = seen;
         _host.OnLeadershipChanged(this);
     }
