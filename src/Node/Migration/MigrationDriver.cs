@@ -1,4 +1,5 @@
 using ShardStore.Balancer;
+using ShardStore.Engine;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
@@ -145,8 +146,10 @@ public sealed class MigrationDriver(
         _areOthersIntact = false;
         if (MigrationRules.CreatesReplica(Migration.Kind) && !_hashesMatch && !_hasNewVoters && status.Outgoing.IsEmpty)
             CompareHashes();
-        else if (Migration.Kind == MoveKind.RemoveReplica && step.Request is { Remove: not 0 } && !areOthersIntact)
+        else if (Migration.Kind == MoveKind.RemoveReplica && step.Request is not null && !areOthersIntact)
             CheckOthers(status);
+        else if (step.Request is { Kind: ControlKind.TransferLeader } && meta.State.Level >= CommandLevel.Release12)
+            TransferIfIntact(step, status);
         else
             Take(step, status);
     }
@@ -158,6 +161,15 @@ public sealed class MigrationDriver(
         int[] others = [.. status.Voters.Select(voter => ReplicaHost.NodeOf(new(voter))).Except([Migration.From])];
         FindIntact([.. others.Where(IsConnected)], (others.Length / 2) + 1);
     }
+
+    /// <summary>Only a leader sends checkpoints, so a replica that awaits repair would hand the leadership back.
+    /// </summary>
+    private void TransferIfIntact(MigrationStep step, ShardStatus status) =>
+        Ask(Migration.To, Request(ControlKind.CopyStatus), reply =>
+        {
+            if (reply.Copy is { NeedsRepair: false } && Migration.Stage == MigrationStage.SwitchingOver)
+                Take(step, status);
+        });
 
     private void FindIntact(int[] nodes, int needed)
     {

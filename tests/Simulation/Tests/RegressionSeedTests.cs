@@ -23,4 +23,11 @@ public sealed class RegressionSeedTests
         var run = Simulator.Run(seed);
         Assert.True(run.Failure is null, $"once: {found}\n{run.Report}");
     }
+
+    [Fact]
+    public void The_only_intact_replica_keeps_leading_until_it_has_repaired_the_others()
+    {
+        var run = Simulator.Run(new RunPlan(10212472) { WithReshards = true });
+        Assert.True(run.Failure is null, run.Report);
+    }
 }
