@@ -147,13 +147,27 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
 
     private async Task<T> GetAsync<T>(string path)
     {
-        using var answer = await FirstAsync(endpoint => _http.GetAsync(Url(endpoint, path)));
+        using var answer = await ReadAsync(path);
         var text = await answer.Content.ReadAsStringAsync();
         // Of a node that has just started, or has no leader to ask.
         if (answer.StatusCode == System.Net.HttpStatusCode.ServiceUnavailable)
             throw new IOException($"{path}: {text}");
         Assert.True(answer.IsSuccessStatusCode, $"{path}: {text}");
         return JsonSerializer.Deserialize<T>(text, JsonSerializerOptions.Web)!;
+    }
+
+    /// <summary>The timeout is short in order to skip a paused node. A busy machine can exceed it for all nodes.
+    /// </summary>
+    private async Task<HttpResponseMessage> ReadAsync(string path, int retries = 3)
+    {
+        try
+        {
+            return await FirstAsync(endpoint => _http.GetAsync(Url(endpoint, path)));
+        }
+        catch (IOException failure) when (failure.InnerException is TaskCanceledException && retries > 0)
+        {
+            return await ReadAsync(path, retries - 1);
+        }
     }
 
     /// <summary>Some nodes may be down, that is what the tests are about; a node that is up may not know yet.</summary>
