@@ -36,6 +36,8 @@ internal sealed class Gather : IRequestOwner
     /// <summary>If a shard has been replaced, only the successor with this slot is asked. Null asks all.</summary>
     private int? Slot { get; init; }
 
+    private bool OmitsErrors { get; init; }
+
     public bool IsGone => _parent.IsAbandoned;
 
     /// <summary>Shards that this node answers for, by slot: those it leads, and those that the map gives it while their
@@ -58,9 +60,9 @@ internal sealed class Gather : IRequestOwner
     /// <summary>Sends the command to every shard this node answers for.</summary>
     public static void FromOwnShards(
         ConnectionSession session, ClientRequest parent, RespArguments command, Action<Gather, RespWriter> merge,
-        TimeSpan ledWithin = default)
+        TimeSpan ledWithin = default, bool omitsErrors = false)
     {
-        var gather = new Gather(session, parent, merge);
+        var gather = new Gather(session, parent, merge) { OmitsErrors = omitsErrors };
         foreach (var shard in OwnShards(session, ledWithin))
             gather.AddChild(command.List, shard);
         gather.Submit(session);
@@ -109,6 +111,8 @@ internal sealed class Gather : IRequestOwner
         at += 1 + used + 2;
         return value;
     }
+
+    private static bool IsError(ClientRequest child) => child.Reply.Written.StartsWith("-"u8);
 
     private static bool HasMoved(ClientRequest child) =>
         child.Slot < 0 && child.Reply.Written.StartsWith("-MOVED "u8);
@@ -188,8 +192,8 @@ internal sealed class Gather : IRequestOwner
     private void Finish()
     {
         // Where a node of the release before is asked too, a shard that was handed over is left to its new leader.
-        Children.RemoveAll(child => HasMoved(child) || IsSuperseded(child));
-        var failed = Children.Find(child => child.Reply.Written.StartsWith("-"u8));
+        Children.RemoveAll(child => HasMoved(child) || IsSuperseded(child) || (OmitsErrors && IsError(child)));
+        var failed = Children.Find(IsError);
         _parent.Failure = failed?.Failure;
         try
         {

@@ -26,8 +26,9 @@ internal static class StatusReportCommand
         }
         var command = new RespArguments();
         command.Add("shardstore.keycount"u8);
+        // Clients send INFO when they connect, and monitoring needs it most while a shard is unavailable.
         Gather.FromOwnShards(session, request, command, (gather, reply) =>
-            reply.WriteVerbatim(StatusReport.Build(session, IsWanted, CountKeys(gather))));
+            reply.WriteVerbatim(StatusReport.Build(session, IsWanted, CountKeys(gather))), omitsErrors: true);
     }
 
     private static (long Keys, long Expiring) CountKeys(Gather gather)
