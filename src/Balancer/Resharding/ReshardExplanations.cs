@@ -34,7 +34,7 @@ internal static class ReshardExplanations
 
     public static string ForSpread(ShardLoad shard, SlotShares slots, string node) =>
         $"{HotSlot(shard, slots)} and overloads {node}. Most of the work is reads, so the shard's followers will serve "
-        + "a share of them. Run `ctl hotkeys` to find the keys.";
+        + "an equal share of them. Run `ctl hotkeys` to find the keys.";
 
     public static string ForSpreadEnd(ShardId shard, string node) =>
         $"The reads of shard {shard} fit on {node} again, so its followers no longer need to serve them.";

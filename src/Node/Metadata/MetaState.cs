@@ -260,20 +260,16 @@ public sealed class MetaState
         if (_entries.TryGetValue(shard.Id, out var known) && ReferenceEquals(known.Record, shard))
             return known.Entry;
         // While a move shifts reads, its weights take precedence.
-        var spreadOver = shard.SpreadSinceMs > 0 && shard.Replicas.All(replica => replica.ReadWeight == 0)
-            ? shard.Replicas.Count(replica => replica.IsVoter)
+        var even = shard.SpreadSinceMs > 0 && shard.Replicas.All(replica => replica.ReadWeight == 0)
+            ? 100 / shard.Replicas.Count(replica => replica.IsVoter)
             : 0;
         var entry = new ShardEntry(
             shard.Id, shard.FirstSlot, shard.LastSlot,
             [.. shard.Replicas.Select(r =>
-                new ReplicaEntry(r.ReplicaId, r.Node, r.IsVoter, spreadOver > 0 ? SpreadWeight(r) : r.ReadWeight))],
+                new ReplicaEntry(r.ReplicaId, r.Node, r.IsVoter, r.ReadWeight + (r.IsVoter ? even : 0)))],
             shard.LeaderNode, shard.LeaderTerm);
         _entries[shard.Id] = (shard, entry);
         return entry;
-
-        // A read takes a follower about 1.5 times the CPU that it takes the leader, which can answer under its lease.
-        int SpreadWeight(ReplicaRecord replica) =>
-            replica.IsVoter ? (replica.Node == shard.LeaderNode ? 300 : 200) / ((2 * spreadOver) + 1) : 0;
     }
 
     /// <summary>Reads everything back from a store.</summary>
