@@ -60,13 +60,13 @@ internal sealed class Gather : IRequestOwner
     /// <summary>Sends the command to every shard this node answers for.</summary>
     public static void FromOwnShards(
         ConnectionSession session, ClientRequest parent, RespArguments command, Action<Gather, RespWriter> merge,
-        TimeSpan ledWithin = default, bool omitsErrors = false)
-    {
-        var gather = new Gather(session, parent, merge) { OmitsErrors = omitsErrors };
-        foreach (var shard in OwnShards(session, ledWithin))
-            gather.AddChild(command.List, shard);
-        gather.Submit(session);
-    }
+        TimeSpan ledWithin = default) =>
+        new Gather(session, parent, merge).AskAll(session, command, OwnShards(session, ledWithin));
+
+    /// <summary>Like <see cref="FromOwnShards"/>, but omits the shards that reply with an error.</summary>
+    public static void FromAvailableShards(
+        ConnectionSession session, ClientRequest parent, RespArguments command, Action<Gather, RespWriter> merge) =>
+        new Gather(session, parent, merge) { OmitsErrors = true }.AskAll(session, command, OwnShards(session));
 
     /// <summary>Sends a command without keys to a shard, or to the successor that holds the slot.</summary>
     public static void FromSlot(
@@ -116,6 +116,13 @@ internal sealed class Gather : IRequestOwner
 
     private static bool HasMoved(ClientRequest child) =>
         child.Slot < 0 && child.Reply.Written.StartsWith("-MOVED "u8);
+
+    private void AskAll(ConnectionSession session, RespArguments command, ImmutableArray<ShardRange> shards)
+    {
+        foreach (var shard in shards)
+            AddChild(command.List, shard);
+        Submit(session);
+    }
 
     /// <summary>The shard was handed over meanwhile.</summary>
     private void AskElsewhere(ClientRequest child)

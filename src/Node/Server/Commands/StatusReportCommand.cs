@@ -27,8 +27,8 @@ internal static class StatusReportCommand
         var command = new RespArguments();
         command.Add("shardstore.keycount"u8);
         // Clients send INFO when they connect, and monitoring needs it most while a shard is unavailable.
-        Gather.FromOwnShards(session, request, command, (gather, reply) =>
-            reply.WriteVerbatim(StatusReport.Build(session, IsWanted, CountKeys(gather))), omitsErrors: true);
+        Gather.FromAvailableShards(session, request, command, (gather, reply) =>
+            reply.WriteVerbatim(StatusReport.Build(session, IsWanted, CountKeys(gather))));
     }
 
     private static (long Keys, long Expiring) CountKeys(Gather gather)
