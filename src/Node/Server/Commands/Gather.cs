@@ -36,7 +36,7 @@ internal sealed class Gather : IRequestOwner
     /// <summary>If a shard has been replaced, only the successor with this slot is asked. Null asks all.</summary>
     private int? Slot { get; init; }
 
-    private bool OmitsErrors { get; init; }
+    private bool OmitsUnavailable { get; init; }
 
     public bool IsGone => _parent.IsAbandoned;
 
@@ -63,10 +63,11 @@ internal sealed class Gather : IRequestOwner
         TimeSpan ledWithin = default) =>
         new Gather(session, parent, merge).AskAll(session, command, OwnShards(session, ledWithin));
 
-    /// <summary>Like <see cref="FromOwnShards"/>, but omits the shards that reply with an error.</summary>
+    /// <summary>Like <see cref="FromOwnShards"/>, but omits the shards that reply with an error. An exception
+    /// still fails the request, so that it is reported.</summary>
     public static void FromAvailableShards(
         ConnectionSession session, ClientRequest parent, RespArguments command, Action<Gather, RespWriter> merge) =>
-        new Gather(session, parent, merge) { OmitsErrors = true }.AskAll(session, command, OwnShards(session));
+        new Gather(session, parent, merge) { OmitsUnavailable = true }.AskAll(session, command, OwnShards(session));
 
     /// <summary>Sends a command without keys to a shard, or to the successor that holds the slot.</summary>
     public static void FromSlot(
@@ -199,7 +200,9 @@ internal sealed class Gather : IRequestOwner
     private void Finish()
     {
         // Where a node of the release before is asked too, a shard that was handed over is left to its new leader.
-        Children.RemoveAll(child => HasMoved(child) || IsSuperseded(child) || (OmitsErrors && IsError(child)));
+        Children.RemoveAll(child => HasMoved(child) || IsSuperseded(child));
+        if (OmitsUnavailable)
+            Children.RemoveAll(static child => IsError(child) && child.Failure is null);
         var failed = Children.Find(IsError);
         _parent.Failure = failed?.Failure;
         try
