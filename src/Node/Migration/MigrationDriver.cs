@@ -163,7 +163,7 @@ public sealed class MigrationDriver(
     }
 
     /// <summary>Only a leader sends checkpoints, so a replica that awaits repair would hand the leadership back.
-    /// </summary>
+    /// Nodes before release 1.2 cannot be asked.</summary>
     private void TransferIfIntact(MigrationStep step, ShardStatus status) =>
         Ask(Migration.To, Request(ControlKind.CopyStatus), reply =>
         {

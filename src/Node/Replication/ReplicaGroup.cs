@@ -95,8 +95,8 @@ public sealed class ReplicaGroup
 
     private (RaftRole Role, ReplicaId Leader, Term Term) _lastSeen;
 
-    /// <summary>Where the last term that this replica led began. It is set in the round of work after the election.
-    /// </summary>
+    /// <summary>The start of this replica's latest term as leader. It is outdated between an election and the next
+    /// <see cref="ProcessReady"/>.</summary>
     private (Term Term, LogIndex Index) _termStart;
 
     /// <summary>Proposes an entry; <paramref name="proposal"/> hears of its fate, unless the result is not Ok.
