@@ -45,8 +45,10 @@ internal sealed class LogPages
 
     public unsafe Span<byte> From(long address)
     {
-        int offset = (int)(address % _pageBytes);
-        return new Span<byte>((byte*)_pointers[address / _pageBytes % _pointers.Length] + offset, _pageBytes - offset);
+        // FASTER makes both the page size and the ring size powers of two.
+        int offset = (int)address & (_pageBytes - 1);
+        long slot = (address >> int.TrailingZeroCount(_pageBytes)) & (_pointers.Length - 1);
+        return new Span<byte>((byte*)_pointers[slot] + offset, _pageBytes - offset);
     }
 
     /// <summary>Starts to flush and evict the pages beyond a limit. It does not wait for the flush, so it must be

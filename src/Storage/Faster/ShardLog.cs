@@ -18,6 +18,7 @@ internal sealed class ShardLog : IDisposable
     private readonly CheckpointTokens _tokens = new();
     private readonly ReadSink _probe = new();
     private readonly Session _session;
+    private readonly ResidentRecords _resident;
     private readonly byte[] _pad = new byte[LogDevice.Sector * 2];
     private long _operations;
     private bool _isDisposed;
@@ -42,6 +43,7 @@ internal sealed class ShardLog : IDisposable
         Index.InstallIn(_faster);
         Expiries = new ExpiryIndex(shape.PageBytes);
         Pages = new LogPages(_faster, shape.PageBytes);
+        _resident = new ResidentRecords(_faster.Log, Pages);
         Memory = new LogMemory(this, Pages, budget);
         Readers = new LogReaders(_faster, _device, shape.PageBytes);
         _session = _faster.For(new KeyValueFunctions()).NewSession<KeyValueFunctions>(
@@ -106,24 +108,12 @@ internal sealed class ShardLog : IDisposable
     }
 
     /// <summary>False when there is no such record. A record on disk is waited for.</summary>
-    public unsafe bool TryFind(ReadOnlySpan<byte> storedKey, ReadSink sink)
+    public bool TryFind(ReadOnlySpan<byte> storedKey, ReadSink sink)
     {
         _operations++;
-        fixed (byte* pinned = storedKey)
-        {
-            SpanByte key = new(storedKey.Length, (nint)pinned);
-            SpanByte input = default;
-            ReadSink output = sink;
-            ReadOptions options = default;
-            Status status = _session.Read(ref key, ref input, ref output, ref options, out _);
-            if (status.IsPending)
-            {
-                _session.CompletePending(wait: true);
-                status = sink.Status;
-            }
-            ThrowIfDamaged(sink);
-            return status.Found;
-        }
+        bool isFound = _resident.TryRead(Index.HeadOf(storedKey), storedKey, sink) || ReadInSession(storedKey, sink);
+        ThrowIfDamaged(sink);
+        return isFound;
     }
 
     /// <summary>Whether a record that is no tombstone is the current one of its key. The index alone usually tells,
@@ -140,18 +130,12 @@ internal sealed class ShardLog : IDisposable
 
     /// <summary>Writes a record and leaves the header of the one it replaces in <paramref name="old"/>; false when
     /// there was none.</summary>
-    public unsafe bool Replace(ReadOnlySpan<byte> storedKey, ReadOnlySpan<byte> stored, ReadSink old)
+    public bool Replace(ReadOnlySpan<byte> storedKey, ReadOnlySpan<byte> stored, ReadSink old)
     {
         _device.ThrowIfFailed();
         long tail = TailAddress;
-        fixed (byte* pinnedKey = storedKey, pinnedValue = stored)
-        {
-            SpanByte key = new(storedKey.Length, (nint)pinnedKey);
-            SpanByte input = new(stored.Length, (nint)pinnedValue);
-            ReadSink output = old;
-            if (_session.RMW(ref key, ref input, ref output).IsPending)
-                _session.CompletePending(wait: true);
-        }
+        if (!_resident.TryOverwrite(Index.HeadOf(storedKey), storedKey, stored, old))
+            ReplaceInSession(storedKey, stored, old);
         ThrowIfDamaged(old);
         if (RecordCodec.ExpiryOf(stored) is var expireAtMs and not 0)
             Expiries.Add(tail == TailAddress ? old.Address : Index.HeadOf(storedKey), expireAtMs);
@@ -251,6 +235,36 @@ internal sealed class ShardLog : IDisposable
         Pages.ReleaseAll();
         Index.Release();
         NextIndex?.Release();
+    }
+
+    private unsafe bool ReadInSession(ReadOnlySpan<byte> storedKey, ReadSink sink)
+    {
+        fixed (byte* pinned = storedKey)
+        {
+            SpanByte key = new(storedKey.Length, (nint)pinned);
+            SpanByte input = default;
+            ReadSink output = sink;
+            ReadOptions options = default;
+            Status status = _session.Read(ref key, ref input, ref output, ref options, out _);
+            if (status.IsPending)
+            {
+                _session.CompletePending(wait: true);
+                status = sink.Status;
+            }
+            return status.Found;
+        }
+    }
+
+    private unsafe void ReplaceInSession(ReadOnlySpan<byte> storedKey, ReadOnlySpan<byte> stored, ReadSink old)
+    {
+        fixed (byte* pinnedKey = storedKey, pinnedValue = stored)
+        {
+            SpanByte key = new(storedKey.Length, (nint)pinnedKey);
+            SpanByte input = new(stored.Length, (nint)pinnedValue);
+            ReadSink output = old;
+            if (_session.RMW(ref key, ref input, ref output).IsPending)
+                _session.CompletePending(wait: true);
+        }
     }
 
     private void OnWritten()
