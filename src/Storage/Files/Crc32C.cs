@@ -29,6 +29,19 @@ public static class Crc32C
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static uint Append(uint running, ReadOnlySpan<byte> bytes)
     {
+        if (!Crc32CFolding.IsSupported || bytes.Length < Crc32CFolding.BytesMin)
+            return AppendWords(running, bytes);
+        var folded = bytes.Length & -Crc32CFolding.StepBytes;
+        return AppendWords(Crc32CFolding.Append(running, bytes[..folded]), bytes[folded..]);
+    }
+
+    public static uint Append(uint running, ulong value) => BitOperations.Crc32C(running, value);
+
+    public static uint Append(uint running, byte value) => BitOperations.Crc32C(running, value);
+
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    internal static uint AppendWords(uint running, ReadOnlySpan<byte> bytes)
+    {
         for (; BitConverter.IsLittleEndian && bytes.Length >= 3 * BlockBytes; bytes = bytes[(3 * BlockBytes)..])
         {
             const int Words = BlockBytes / sizeof(ulong);
@@ -51,10 +64,6 @@ public static class Crc32C
             running = BitOperations.Crc32C(running, value);
         return running;
     }
-
-    public static uint Append(uint running, ulong value) => BitOperations.Crc32C(running, value);
-
-    public static uint Append(uint running, byte value) => BitOperations.Crc32C(running, value);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static uint Shift(uint running) => s_shifted[(byte)running] ^ s_shifted[256 + (byte)(running >> 8)]

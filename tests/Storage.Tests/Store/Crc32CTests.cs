@@ -18,6 +18,7 @@ public sealed class Crc32CTests
         {
             expected = Crc32C.Append(expected, bytes[length]);
             Assert.Equal(expected, Crc32C.Append(Crc32C.Seed, bytes.AsSpan(1, length)));
+            Assert.Equal(expected, Crc32C.AppendWords(Crc32C.Seed, bytes.AsSpan(1, length)));
         }
     }
 }
