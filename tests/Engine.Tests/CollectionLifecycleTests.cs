@@ -124,7 +124,7 @@ public sealed class CollectionLifecycleTests
         _shard.Write("zunionstore z 1 s", "spop s 7000", "ltrim l 100 -3000", "zremrangebyrank z 2000 8000",
             "hexpire h 10 fields 1 m7", "linsert l before m3000 x", "copy h gone", "del gone");
 
-        Assert.Equal(13325490945578570691UL, _shard.Leader.Store.ContentHash);
+        Assert.Equal(17482654143838667996UL, _shard.Leader.Store.ContentHash);
         Assert.True(_shard.AreEqual);
     }
 

@@ -9,7 +9,7 @@ namespace ShardStore.Engine;
 /// that is 0, their id and last number; the time at which an element expires next; the number of counters and the
 /// counters; the number of trees and their roots. The roots of a small collection are leaves, so it is one record.
 /// </para></summary>
-internal sealed class Collection(KeyReader keys)
+internal sealed class Collection
 {
     /// <summary>Every element must fit into a request, so that a backup can be restored.</summary>
     public const int ElementBytesMax = 29 << 20;
@@ -18,13 +18,18 @@ internal sealed class Collection(KeyReader keys)
     private const int CountersMax = 8;
     private const int HeaderBytesMax = (7 + CountersMax) * Varint.BytesMax;
 
-    private readonly CollectionPages _pages = new(keys);
+    private readonly CollectionPages _pages = new();
     private readonly CountedTree[] _trees = new CountedTree[TreesMax];
     private readonly long[] _counters = new long[CountersMax];
     private readonly RecordBuffer _keyRoom = new();
     private readonly RecordBuffer _valueRoom = new();
     private int _treeCount;
     private long _storedDueAtMs;
+
+    public KeyReader Keys { get => _pages.Keys; set => _pages.Keys = value; }
+
+    /// <summary>Links the collections that a <see cref="CollectionPool"/> has lent to one command.</summary>
+    public Collection? LentBefore { get; set; }
 
     public KeyType Type { get; private set; }
 
@@ -46,7 +51,7 @@ internal sealed class Collection(KeyReader keys)
     public long PageBytes => _pages.Bytes;
     public bool IsPaged => _pages.Bytes > 0;
 
-    private Keyspace Writable => (Keyspace)keys;
+    private Keyspace Writable => (Keyspace)Keys;
 
     public static long PageBytesOf(ReadOnlySpan<byte> head)
     {
@@ -79,7 +84,7 @@ internal sealed class Collection(KeyReader keys)
         (Exists, ExpireAtMs) = (true, record.ExpireAtMs);
         var head = record.Value;
         var at = 0;
-        keys.Budget.Charge(head.Length);
+        Keys.Budget.Charge(head.Length);
         if ((_pages.Bytes = Varint.Read(head, ref at)) > 0)
         {
             _pages.Id = new(_pages.Id.Slot, (ulong)Varint.Read(head, ref at), (int)Varint.Read(head, ref at));
@@ -144,7 +149,8 @@ internal sealed class Collection(KeyReader keys)
         for (; _treeCount > 0; _treeCount--)
             _trees[_treeCount - 1].Reset();
         Counters.Clear();
-        (Exists, ExpireAtMs, DueAtMs, _storedDueAtMs, _pages.Bytes, _pages.LastNumber) = (false, 0, 0, 0, 0, 0);
+        (Exists, ExpireAtMs, DueAtMs, _storedDueAtMs) = (false, 0, 0, 0);
+        _pages.Reset();
         _keyRoom.Release();
         _valueRoom.Release();
     }
@@ -192,7 +198,7 @@ internal sealed class Collection(KeyReader keys)
         head[at++] = (byte)trees.Length;
         foreach (var tree in trees)
         {
-            tree.Root.Encode(tree.Root.Bytes).CopyTo(head[at..]);
+            tree.Root.Encode(head.Slice(at, tree.Root.Bytes));
             at += tree.Root.Bytes;
         }
         // Most changes keep the padded size, which lets FASTER overwrite the record in place.

@@ -25,14 +25,16 @@ internal readonly record struct CollectionId(int Slot, ulong Version, int Ordina
 
 /// <summary>Reads, writes and numbers the pages of one collection, which are records in <see cref="KeySpace.Page"/>.
 /// </summary>
-internal sealed class CollectionPages(KeyReader keys)
+internal sealed class CollectionPages
 {
     /// <summary>FASTER overwrites a record in place only if its size stays the same.</summary>
     private const int PaddingBytes = 256;
 
     private readonly byte[] _key = new byte[CollectionId.KeyBytes];
+    private readonly RecordBuffer _record = new();
 
-    public WorkBudget Budget { get; } = keys.Budget;
+    public KeyReader Keys { get; set; } = null!;
+    public WorkBudget Budget => Keys.Budget;
 
     /// <summary>Only its slot is set until the first page is allocated.</summary>
     public CollectionId Id { get; set; }
@@ -42,7 +44,13 @@ internal sealed class CollectionPages(KeyReader keys)
     /// <summary>The total size of the stored pages.</summary>
     public long Bytes { get; set; }
 
-    private Keyspace Writable => (Keyspace)keys;
+    private Keyspace Writable => (Keyspace)Keys;
+
+    public void Reset()
+    {
+        (Bytes, LastNumber) = (0, 0);
+        _record.Release();
+    }
 
     public long Allocate()
     {
@@ -62,10 +70,11 @@ internal sealed class CollectionPages(KeyReader keys)
 
     public void Read(long number, TreePage into)
     {
-        if (!keys.TryReadPage(Id.KeyOf(number, _key), out var stored))
+        if (!Keys.TryReadPage(Id.KeyOf(number, _key), _record))
             throw Corrupt(number, "a page, found none");
-        into.Decode(stored, number);
-        into.StoredBytes = stored.Length;
+        Budget.Charge(_record.Length);
+        into.Decode(_record.Value, number);
+        into.StoredBytes = _record.Length;
     }
 
     /// <summary>Does nothing if the page is unchanged.</summary>
@@ -73,7 +82,8 @@ internal sealed class CollectionPages(KeyReader keys)
     {
         if (!page.IsDirty)
             return;
-        var stored = page.Encode((page.Bytes + PaddingBytes - 1) & -PaddingBytes);
+        var stored = _record.Reset((page.Bytes + PaddingBytes - 1) & -PaddingBytes, expireAtMs: 0, sequence: 0);
+        page.Encode(stored);
         Writable.PutRecord(KeySpace.Page, Id.KeyOf(page.Number, _key), stored, expireAtMs: 0);
         Bytes += stored.Length - page.StoredBytes;
         (page.StoredBytes, page.IsDirty) = (stored.Length, false);

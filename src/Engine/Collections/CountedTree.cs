@@ -31,35 +31,34 @@ internal sealed class CountedTree
     /// <summary>Returns whether the key exists. The rank is the number of smaller keys in any case.</summary>
     public bool Find(scoped ReadOnlySpan<byte> key, out long rank)
     {
-        _pages.Budget.Charge(WorkBudget.Element);
-        var isFound = _path.Seek(key, out var index);
+        var isFound = Seek(key, out var index);
         rank = _path.LeafStart + index;
         return isFound;
     }
 
     public bool TryGet(scoped ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
     {
-        var isFound = Find(key, out var rank);
-        value = isFound ? _path.Leaf[(int)(rank - _path.LeafStart)].Value : [];
+        var isFound = Seek(key, out var index);
+        value = isFound ? _path.Leaf[index].Value : [];
         return isFound;
     }
 
     /// <summary>Inserts an element or replaces its value. Returns true if the key is new.</summary>
     public bool Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        var isFound = Find(key, out var rank);
+        var isFound = Seek(key, out var index);
         if (isFound)
-            Replace((int)(rank - _path.LeafStart), key, value);
+            Replace(index, value);
         else
-            Insert((int)(rank - _path.LeafStart), key, value);
+            Insert(index, key, value);
         return !isFound;
     }
 
     public bool Remove(ReadOnlySpan<byte> key)
     {
-        if (!Find(key, out var rank))
+        if (!Seek(key, out var index))
             return false;
-        RemoveRange(rank, 1);
+        RemoveFromLeaf(index, 1, EdgeInLeaf(index, index + 1));
         return true;
     }
 
@@ -71,7 +70,7 @@ internal sealed class CountedTree
     }
 
     /// <summary>Only for a tree without keys.</summary>
-    public void ReplaceAt(long rank, ReadOnlySpan<byte> value) => Replace(SeekExisting(rank), [], value);
+    public void ReplaceAt(long rank, ReadOnlySpan<byte> value) => Replace(SeekExisting(rank), value);
 
     public void RemoveRange(long rank, long count)
     {
@@ -80,10 +79,8 @@ internal sealed class CountedTree
         {
             var index = SeekExisting(rank);
             var removed = (int)Math.Min(count, _path.Leaf.Count - index);
-            _path.Leaf.Remove(index, removed);
-            _path.AddElements(-removed);
-            (Count, count) = (Count - removed, count - removed);
-            Rebalancer.AfterRemoval(edge);
+            RemoveFromLeaf(index, removed, edge);
+            count -= removed;
         }
     }
 
@@ -114,6 +111,12 @@ internal sealed class CountedTree
         Count = 0;
     }
 
+    private bool Seek(scoped ReadOnlySpan<byte> key, out int index)
+    {
+        _pages.Budget.Charge(WorkBudget.Element);
+        return _path.Seek(key, out index);
+    }
+
     private int SeekExisting(long rank)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((ulong)rank, (ulong)Count, nameof(rank));
@@ -124,12 +127,22 @@ internal sealed class CountedTree
     private TreeEdge EdgeOf(long start, long end) =>
         end == Count ? TreeEdge.Back : start == 0 ? TreeEdge.Front : TreeEdge.None;
 
+    private TreeEdge EdgeInLeaf(int start, int end) =>
+        start > 0 && end < _path.Leaf.Count ? TreeEdge.None : EdgeOf(_path.LeafStart + start, _path.LeafStart + end);
+
+    private void RemoveFromLeaf(int index, int count, TreeEdge edge)
+    {
+        _path.Leaf.Remove(index, count);
+        _path.AddElements(-count);
+        Count -= count;
+        Rebalancer.AfterRemoval(edge);
+    }
+
     private void Insert(int index, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        var edge = EdgeOf(_path.LeafStart + index, _path.LeafStart + index);
+        var edge = EdgeInLeaf(index, index);
         Count++;
-        if (edge != TreeEdge.None && _path.Height > 0
-            && _path.Leaf.Bytes + TreePage.SizeOf(key.Length, value.Length) > TreePage.BytesMax)
+        if (edge != TreeEdge.None && _path.Height > 0 && !_path.Leaf.HasRoomFor(key.Length, value.Length))
         {
             Rebalancer.AddLeaf(edge, key, value);
             return;
@@ -139,12 +152,9 @@ internal sealed class CountedTree
         Rebalancer.AfterGrowth(edge);
     }
 
-    private void Replace(int index, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    private void Replace(int index, ReadOnlySpan<byte> value)
     {
-        if (_path.Leaf[index].Value.SequenceEqual(value))
-            return;
-        _path.Leaf.Remove(index);
-        _path.Leaf.Insert(index, key, value);
+        _path.Leaf.SetValue(index, value);
         Rebalancer.AfterGrowth(TreeEdge.None);
     }
 }

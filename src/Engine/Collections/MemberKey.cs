@@ -23,5 +23,5 @@ internal static class MemberKey
         collection.Elements[rank].Key[HashBytes..];
 
     public static bool Contains(this Collection collection, ReadOnlySpan<byte> member) =>
-        collection.Elements.Find(collection.KeyOf(member), out _);
+        collection.Elements.TryGet(collection.KeyOf(member), out _);
 }

@@ -22,7 +22,7 @@ internal static class PageReclaimer
         List<(long, int)> stack = [];
         for (var at = 0; at < stored.Length;)
             stack.Add((Varint.Read(stored, ref at), stored[at++]));
-        var (pages, inner) = (new CollectionPages(keys) { Id = CollectionId.OfKey(key) }, new TreePage());
+        var (pages, inner) = (new CollectionPages { Keys = keys, Id = CollectionId.OfKey(key) }, new TreePage());
         for (var deleted = 0; deleted < pagesMax && stack.Count > 0; deleted++)
         {
             var (number, height) = stack[^1];

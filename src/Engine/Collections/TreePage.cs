@@ -9,10 +9,12 @@ internal readonly ref struct TreeEntry(ReadOnlySpan<byte> key, ReadOnlySpan<byte
     public ReadOnlySpan<byte> Value { get; } = value;
 }
 
-/// <summary>One node of a <see cref="CountedTree"/>, edited in its stored form: the height (u8, 0 for a leaf), the
-/// number of entries (u16), and for each entry the lengths of its key and value (varints), the key and the value. In an
-/// inner page, the key is a lower bound for a child's keys, which is empty for the first child, and the value is the
-/// child's page number (u48) and its number of elements (u48).</summary>
+/// <summary>One node of a <see cref="CountedTree"/>. It is stored as the height (u8, 0 for a leaf), the number of
+/// entries (u16), their sizes (varints) and the entries. An entry is the length of its key (varint), the key and the
+/// value.
+/// <para>In an inner page, the key is a lower bound for a child's keys, which is empty for the first child, and the
+/// value is the child's page number (u48) and its number of elements (u48). The page ends with the sum of those (i64).
+/// </para></summary>
 internal sealed class TreePage
 {
     /// <summary>A page is split beyond this size, so a larger element has a leaf to itself.</summary>
@@ -28,7 +30,9 @@ internal sealed class TreePage
     private byte[] _bytes = new byte[128];
 
     // Where each entry begins, followed by the end of the last one.
-    private int[] _starts = [HeaderBytes, 0, 0, 0, 0, 0, 0, 0];
+    private int[] _starts = [0];
+    private int _sizesBytes;
+    private long _sum;
 
     public long Number { get; set; }
     public int Height { get; private set; }
@@ -38,62 +42,61 @@ internal sealed class TreePage
     /// <summary>The size of the page's record, or 0 if it has none yet.</summary>
     public int StoredBytes { get; set; }
 
-    public int Bytes => _starts[Count];
+    public int Bytes => HeaderBytes + _sizesBytes + End + SumBytes;
     public bool IsLeaf => Height == 0;
     public bool MustSplit => Bytes > BytesMax && Count >= 2 * EntriesMin;
 
     /// <summary>The number of elements in the page and below it.</summary>
-    public long Elements => IsLeaf ? Count : ElementsBefore(Count);
+    public long Elements => IsLeaf ? Count : _sum;
 
     /// <summary>A split leaves an inner page two children, which bounds the height even with very long keys.</summary>
     private int EntriesMin => IsLeaf ? 1 : 2;
+
+    private int End => _starts[Count];
+    private int SumBytes => IsLeaf ? 0 : sizeof(long);
 
     public TreeEntry this[int index]
     {
         get
         {
             var at = _starts[index];
-            var keyBytes = (int)Varint.Read(_bytes, ref at);
-            var valueBytes = (int)Varint.Read(_bytes, ref at);
-            return new TreeEntry(_bytes.AsSpan(at, keyBytes), _bytes.AsSpan(at + keyBytes, valueBytes));
+            var valueAt = (int)Varint.Read(_bytes, ref at) + at;
+            return new TreeEntry(_bytes.AsSpan(at..valueAt), _bytes.AsSpan(valueAt.._starts[index + 1]));
         }
     }
 
-    public static int SizeOf(int keyBytes, int valueBytes) =>
-        Varint.SizeOf(keyBytes) + Varint.SizeOf(valueBytes) + keyBytes + valueBytes;
+    public bool HasRoomFor(int keyBytes, int valueBytes) => Bytes + WithSize(SizeOf(keyBytes, valueBytes)) <= BytesMax;
 
     public void Reset(int height = 0, long number = Unnumbered)
     {
-        (Height, Number, Count, IsDirty, StoredBytes) = (height, number, 0, false, 0);
+        (Height, Number, Count, IsDirty, StoredBytes, _sizesBytes, _sum) = (height, number, 0, false, 0, 0, 0);
         if (_bytes.Length > KeptBytesMax)
             _bytes = new byte[2 * BytesMax];
     }
 
-    /// <summary>Ignores what follows the last entry.</summary>
+    /// <summary>Ignores what follows the page.</summary>
     public void Decode(ReadOnlySpan<byte> stored, long number)
     {
         Reset(stored[0], number);
         int count = BinaryPrimitives.ReadUInt16LittleEndian(stored[1..]);
         Reserve(count, 0);
-        var at = HeaderBytes;
-        foreach (ref var end in _starts.AsSpan(1, count))
-        {
-            var length = Varint.Read(stored, ref at) + Varint.Read(stored, ref at);
-            end = at += (int)length;
-        }
-        Reserve(count, at);
-        stored[..at].CopyTo(_bytes);
-        Count = count;
+        (Count, _sizesBytes) = (count, EntrySizes.Read(stored[HeaderBytes..], _starts.AsSpan(0, count + 1)));
+        var entries = stored[(HeaderBytes + _sizesBytes)..Bytes];
+        Reserve(count, End);
+        entries[..End].CopyTo(_bytes);
+        _sum = IsLeaf ? 0 : BinaryPrimitives.ReadInt64LittleEndian(entries[End..]);
     }
 
-    /// <summary>Returns the stored form, padded with zeros to <paramref name="length"/>.</summary>
-    public ReadOnlySpan<byte> Encode(int length)
+    /// <summary>Writes the stored form, and fills the rest with zeros.</summary>
+    public void Encode(Span<byte> into)
     {
-        Reserve(Count, length);
-        _bytes[0] = (byte)Height;
-        BinaryPrimitives.WriteUInt16LittleEndian(_bytes.AsSpan(1), (ushort)Count);
-        _bytes.AsSpan(Bytes..length).Clear();
-        return _bytes.AsSpan(0, length);
+        into[0] = (byte)Height;
+        BinaryPrimitives.WriteUInt16LittleEndian(into[1..], (ushort)Count);
+        EntrySizes.Write(_starts.AsSpan(0, Count + 1), into[HeaderBytes..]);
+        _bytes.AsSpan(0, End).CopyTo(into[(HeaderBytes + _sizesBytes)..]);
+        if (!IsLeaf)
+            BinaryPrimitives.WriteInt64LittleEndian(into[(Bytes - SumBytes)..], _sum);
+        into[Bytes..].Clear();
     }
 
     /// <summary>Finds the first entry whose key is not below the given one, and returns whether they are equal.
@@ -101,10 +104,11 @@ internal sealed class TreePage
     public bool Find(ReadOnlySpan<byte> key, out int index)
     {
         var (low, high) = (0, Count);
+        var prefix = PrefixOf(key);
         while (low < high)
         {
             index = (low + high) >> 1;
-            var order = this[index].Key.SequenceCompareTo(key);
+            var order = Compare(index, key, prefix);
             if (order == 0)
                 return true;
             (low, high) = order < 0 ? (index + 1, high) : (low, index);
@@ -116,25 +120,39 @@ internal sealed class TreePage
     public void Insert(int index, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         var (at, size) = (_starts[index], SizeOf(key.Length, value.Length));
-        Reserve(Count + 1, Bytes + size);
-        _bytes.AsSpan(at..Bytes).CopyTo(_bytes.AsSpan(at + size));
-        for (var i = ++Count; i > index; i--)
-            _starts[i] = _starts[i - 1] + size;
+        Reserve(Count + 1, End + size);
+        _starts.AsSpan(index..++Count).CopyTo(_starts.AsSpan(index + 1));
+        MoveEntries(index + 1, size);
         Varint.Write(_bytes, ref at, key.Length);
-        Varint.Write(_bytes, ref at, value.Length);
         key.CopyTo(_bytes.AsSpan(at));
         value.CopyTo(_bytes.AsSpan(at + key.Length));
-        IsDirty = true;
+        _sizesBytes += Varint.SizeOf(size);
+        _sum += IsLeaf ? 0 : ElementsAt(index);
+    }
+
+    /// <summary>Only for a leaf. Does nothing if the entry already has that value.</summary>
+    public void SetValue(int index, ReadOnlySpan<byte> value)
+    {
+        var old = this[index].Value;
+        if (old.SequenceEqual(value))
+            return;
+        var growth = value.Length - old.Length;
+        _sizesBytes += Varint.SizeOf(SizeAt(index) + growth) - Varint.SizeOf(SizeAt(index));
+        Reserve(Count, End + growth);
+        MoveEntries(index + 1, growth);
+        value.CopyTo(_bytes.AsSpan(_starts[index + 1] - value.Length));
     }
 
     public void Remove(int index, int count = 1)
     {
-        var (from, to) = (_starts[index], _starts[index + count]);
-        _bytes.AsSpan(to..Bytes).CopyTo(_bytes.AsSpan(from));
+        for (var i = index; i < index + count; i++)
+        {
+            _sizesBytes -= Varint.SizeOf(SizeAt(i));
+            _sum -= IsLeaf ? 0 : ElementsAt(i);
+        }
+        MoveEntries(index + count, _starts[index] - _starts[index + count]);
+        _starts.AsSpan((index + count)..(Count + 1)).CopyTo(_starts.AsSpan(index));
         Count -= count;
-        for (var i = index + 1; i <= Count; i++)
-            _starts[i] = _starts[i + count] - (to - from);
-        IsDirty = true;
     }
 
     /// <summary>Moves the entries from <paramref name="index"/> on to the end of another page.</summary>
@@ -148,8 +166,8 @@ internal sealed class TreePage
     /// <summary>Where to cut so that the right part is as large as possible within <paramref name="bytes"/>.</summary>
     public int SplitPoint(int bytes)
     {
-        var index = Count - EntriesMin;
-        while (index > EntriesMin && HeaderBytes + Bytes - _starts[index - 1] <= bytes)
+        var (index, left) = (Count, bytes - HeaderBytes - SumBytes);
+        while (index > EntriesMin && ((left -= WithSize(SizeAt(index - 1))) >= 0 || index > Count - EntriesMin))
             index--;
         return index;
     }
@@ -171,6 +189,7 @@ internal sealed class TreePage
     {
         var word = LastWordOf(index);
         BinaryPrimitives.WriteInt64LittleEndian(word, BinaryPrimitives.ReadInt64LittleEndian(word) + (change << 16));
+        _sum += change;
         IsDirty = true;
     }
 
@@ -189,13 +208,49 @@ internal sealed class TreePage
         InsertChild(index, lowerBound, number, elements);
     }
 
+    private static int SizeOf(int keyBytes, int valueBytes) => Varint.SizeOf(keyBytes) + keyBytes + valueBytes;
+
+    private static int WithSize(int entryBytes) => Varint.SizeOf(entryBytes) + entryBytes;
+
+    /// <summary>The first four bytes, padded with zeros. Keys with different prefixes have the order of those.
+    /// </summary>
+    private static uint PrefixOf(ReadOnlySpan<byte> key)
+    {
+        if (BinaryPrimitives.TryReadUInt32BigEndian(key, out var prefix))
+            return prefix;
+        for (var i = 0; i < sizeof(uint); i++)
+            prefix = (prefix << 8) | (i < key.Length ? key[i] : 0u);
+        return prefix;
+    }
+
+    private int Compare(int index, ReadOnlySpan<byte> key, uint prefix)
+    {
+        var at = _starts[index];
+        var length = (int)Varint.Read(_bytes, ref at);
+        var mask = (uint)(0xFFFF_FFFF_0000_0000 >> (8 * Math.Min(length, sizeof(uint))));
+        var own = BinaryPrimitives.ReadUInt32BigEndian(_bytes.AsSpan(at)) & mask;
+        return own < prefix ? -1 : own > prefix ? 1 : _bytes.AsSpan(at, length).SequenceCompareTo(key);
+    }
+
+    private int SizeAt(int index) => _starts[index + 1] - _starts[index];
+
+    private void MoveEntries(int first, int distance)
+    {
+        IsDirty = true;
+        if (distance == 0)
+            return;
+        _bytes.AsSpan(_starts[first]..End).CopyTo(_bytes.AsSpan(_starts[first] + distance));
+        EntrySizes.Shift(_starts.AsSpan(first..(Count + 1)), distance);
+    }
+
     private Span<byte> LastWordOf(int index) => _bytes.AsSpan(_starts[index + 1] - sizeof(long), sizeof(long));
 
     private void Reserve(int count, int bytes)
     {
         if (count >= _starts.Length)
             Array.Resize(ref _starts, 2 * count);
-        if (bytes > _bytes.Length)
+        // The prefix of a short key is read beyond its end.
+        if (bytes + sizeof(uint) > _bytes.Length)
             Array.Resize(ref _bytes, bytes + Math.Min(bytes, BytesMax));
     }
 }

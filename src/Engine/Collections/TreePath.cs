@@ -9,12 +9,18 @@ internal sealed class TreePath(CollectionPages pages)
     private (TreePage Page, int Child)[] _steps = [(new TreePage(), 0)];
     private bool _isValid;
 
+    // Negative until it is needed, which most lookups by key never do.
+    private long _leafStart;
+
+    // A command usually looks an element up before it changes it.
+    private int _lastIndex;
+
     public int Height { get; private set; }
     public TreePage Root => _steps[Height].Page;
     public TreePage Leaf => _steps[0].Page;
 
     /// <summary>The rank of the leaf's first element.</summary>
-    public long LeafStart { get; private set; }
+    public long LeafStart => _leafStart >= 0 ? _leafStart : _leafStart = CountBeforeLeaf();
 
     public ref (TreePage Page, int Child) this[int height] => ref _steps[height];
 
@@ -48,25 +54,26 @@ internal sealed class TreePath(CollectionPages pages)
                 rest -= elements;
             Descend(height, child);
         }
-        (LeafStart, _isValid) = (rank - rest, true);
+        (_leafStart, _isValid) = (rank - rest, true);
         return (int)rest;
     }
 
     /// <summary>Finds the leaf and the index at which a key is or would be inserted.</summary>
     public bool Seek(ReadOnlySpan<byte> key, out int index)
     {
-        if (_isValid && Leaf.Find(key, out index) is var isFound && (isFound || (index > 0 && index < Leaf.Count)))
-            return isFound;
-        LeafStart = 0;
+        index = _lastIndex;
+        if (_isValid && index < Leaf.Count && Leaf[index].Key.SequenceEqual(key))
+            return true;
+        if (_isValid && Leaf.Find(key, out index) is var isInLeaf && (isInLeaf || (index > 0 && index < Leaf.Count)))
+            return isInLeaf;
         for (var height = Height; height > 0; height--)
         {
-            var page = _steps[height].Page;
-            var child = page.Find(key, out var next) ? next : next - 1;
-            LeafStart += page.ElementsBefore(child);
+            var child = _steps[height].Page.Find(key, out var next) ? next : next - 1;
             Descend(height, child);
         }
-        _isValid = true;
-        return Leaf.Find(key, out index);
+        var isFound = Leaf.Find(key, out index);
+        (_isValid, _leafStart, _lastIndex) = (true, -1, index);
+        return isFound;
     }
 
     public void Descend(int height, int child)
@@ -91,5 +98,13 @@ internal sealed class TreePath(CollectionPages pages)
     {
         for (var height = 0; height < Height; height++)
             pages.Write(_steps[height].Page);
+    }
+
+    private long CountBeforeLeaf()
+    {
+        long count = 0;
+        foreach (var (page, child) in _steps.AsSpan(1, Height))
+            count += page.ElementsBefore(child);
+        return count;
     }
 }

@@ -7,7 +7,6 @@ namespace ShardStore.Engine;
 /// </summary>
 public class KeyReader(IRecordReader records, WorkBudget? budget = null)
 {
-    private RecordBuffer? _page;
     private long _agreedMs;
     private bool _ranAhead;
 
@@ -57,16 +56,7 @@ public class KeyReader(IRecordReader records, WorkBudget? budget = null)
     /// <summary>Returns 0 if the key does not exist.</summary>
     public ulong VersionOf(ReadOnlySpan<byte> key) => TryRead(key) ? RecordTag.VersionOf(Record.Sequence) : 0;
 
-    /// <summary>The page is valid until the next one is read.</summary>
-    internal bool TryReadPage(scoped ReadOnlySpan<byte> key, out ReadOnlySpan<byte> page)
-    {
-        var isFound = records.TryRead(KeySpace.Page, key, _page ??= new RecordBuffer());
-        page = isFound ? _page.Value : [];
-        Budget.Charge(page.Length);
-        return isFound;
-    }
-
-    internal void ReleasePage() => _page?.Release();
+    internal bool TryReadPage(ReadOnlySpan<byte> key, RecordBuffer into) => records.TryRead(KeySpace.Page, key, into);
 
     internal void BeginRead(Invocation read, long nowMs, long agreedMs)
     {

@@ -89,7 +89,7 @@ public sealed class Keyspace : KeyReader
 
     private void Abandon(ReadOnlySpan<byte> key, RecordBuffer head)
     {
-        _displaced ??= new Collection(this);
+        _displaced ??= new Collection { Keys = this };
         _displaced.Reset();
         _displaced.Load(key, head).Abandon(key);
     }

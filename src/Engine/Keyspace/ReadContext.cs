@@ -78,6 +78,5 @@ public class ReadContext(KeyReader keys, int seed = 0)
             return;
         _elementBytes = 0;
         _collections.ReturnAll();
-        Keys.ReleasePage();
     }
 }

@@ -13,7 +13,13 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
     /// <summary>The key space of the pending write that stands for <see cref="Clear"/>.</summary>
     private const KeySpace Cleared = 0;
 
-    private readonly PendingWrites _pending = new();
+    private static readonly PendingWrites s_none = new();
+
+    /// <summary>The shards of a thread share one list, which keeps it in the processor's cache.</summary>
+    [ThreadStatic]
+    private static PendingWrites? t_free;
+
+    private PendingWrites _pending = s_none;
     private int _clearedAt = -1;
     private IStoreReader? _probe;
 
@@ -27,7 +33,8 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
     /// <summary>Starts buffering if necessary, and returns a savepoint for <see cref="RollBack"/>.</summary>
     public int Begin()
     {
-        IsBuffering = true;
+        if (!IsBuffering)
+            (IsBuffering, _pending, t_free) = (true, t_free ?? new PendingWrites(), null);
         return _pending.Count;
     }
 
@@ -56,6 +63,7 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
                 Put(write.Space, _pending.KeyOf(write), _pending.ValueOf(write), write.ExpireAtMs, write.Sequence);
         }
         RollBack(0);
+        (t_free, _pending) = (_pending, s_none);
     }
 
     public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)

@@ -16,6 +16,11 @@ internal static class Score
     /// <summary>Rejects NaN, and numbers that are too large for a double.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out double score)
     {
+        if (Token.TryInteger(text, out var integer))
+        {
+            score = integer;
+            return true;
+        }
         if (text is [.., (>= (byte)'0' and <= (byte)'9') or (byte)'.'])
             return double.TryParse(text, Decimal, CultureInfo.InvariantCulture, out score) && double.IsFinite(score);
         score = text is [(byte)'-', ..] ? double.NegativeInfinity : double.PositiveInfinity;
