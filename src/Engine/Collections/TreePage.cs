@@ -13,8 +13,8 @@ internal readonly ref struct TreeEntry(ReadOnlySpan<byte> key, ReadOnlySpan<byte
 /// entries (u16), their sizes (varints) and the entries. An entry is the length of its key (varint), the key and the
 /// value.
 /// <para>In an inner page, the key is a lower bound for a child's keys, which is empty for the first child, and the
-/// value is the child's page number (u48) and its number of elements (u48). The page ends with the sum of those (i64).
-/// </para></summary>
+/// value is the child's page number (u48) and its number of elements (u48). An inner page ends with its total number of
+/// elements (i64).</para></summary>
 internal sealed class TreePage
 {
     /// <summary>A page is split beyond this size, so a larger element has a leaf to itself.</summary>
@@ -212,8 +212,7 @@ internal sealed class TreePage
 
     private static int WithSize(int entryBytes) => Varint.SizeOf(entryBytes) + entryBytes;
 
-    /// <summary>The first four bytes, padded with zeros. Keys with different prefixes have the order of those.
-    /// </summary>
+    /// <summary>The first four bytes, padded with zeros. They decide most comparisons of keys.</summary>
     private static uint PrefixOf(ReadOnlySpan<byte> key)
     {
         if (BinaryPrimitives.TryReadUInt32BigEndian(key, out var prefix))

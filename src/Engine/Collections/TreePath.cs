@@ -9,7 +9,7 @@ internal sealed class TreePath(CollectionPages pages)
     private (TreePage Page, int Child)[] _steps = [(new TreePage(), 0)];
     private bool _isValid;
 
-    // Negative until it is needed, which most lookups by key never do.
+    // Computed on demand, because most lookups by key need no rank. It is negative until then.
     private long _leafStart;
 
     // A command usually looks an element up before it changes it.

@@ -13,6 +13,7 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
     /// <summary>The key space of the pending write that stands for <see cref="Clear"/>.</summary>
     private const KeySpace Cleared = 0;
 
+    /// <summary>Used while nothing is buffered. All threads share it, so it must stay empty.</summary>
     private static readonly PendingWrites s_none = new();
 
     /// <summary>The shards of a thread share one list, which keeps it in the processor's cache.</summary>

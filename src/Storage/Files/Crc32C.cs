@@ -5,9 +5,9 @@ using System.Runtime.InteropServices;
 
 namespace ShardStore.Storage.Files;
 
-/// <summary>CRC32C (Castagnoli), the checksum of everything we write to disk or to a peer. Eight bytes a step by the
-/// CPU's own instruction where it has one. Of parts: begin with <see cref="Seed"/>, end with <see cref="Finish"/>.
-/// </summary>
+/// <summary>CRC32C (Castagnoli), the checksum of everything we write to disk or to a peer. Long inputs use
+/// <see cref="Crc32CFolding"/> if the CPU supports it. For an input in several parts, begin with <see cref="Seed"/> and
+/// end with <see cref="Finish"/>.</summary>
 public static class Crc32C
 {
     public const uint Seed = 0xFFFF_FFFF;
