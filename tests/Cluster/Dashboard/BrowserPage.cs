@@ -11,6 +11,21 @@ internal sealed class BrowserPage : IAsyncDisposable
 {
     public const string Browser = "/usr/bin/chromium";
 
+    /// <summary>Returns the element's center, and discards the next click if it lands anywhere else.</summary>
+    private const string PrepareClick = """
+        function () {
+          window.pendingClick = new AbortController();
+          addEventListener('click', event => {
+            if (this.contains(event.target)) return delete window.pendingClick;
+            event.preventDefault();
+            event.stopPropagation();
+          }, { capture: true, once: true, signal: window.pendingClick.signal });
+          this.scrollIntoView({ block: 'center', inline: 'center' });
+          const { x, y, width, height } = this.getBoundingClientRect();
+          return [x + width / 2, y + height / 2];
+        }
+        """;
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private readonly DirectoryInfo _profile;
     private readonly ToolProcess _browser;
@@ -44,17 +59,7 @@ internal sealed class BrowserPage : IAsyncDisposable
     }
 
     /// <summary>What there is to read, as it is laid out; nothing while the page is loaded anew.</summary>
-    public async Task<string> TextAsync()
-    {
-        try
-        {
-            return await RunAsync("document.body?.innerText ?? ''");
-        }
-        catch (InvalidOperationException gone) when (gone.Message.Contains("navigated", StringComparison.Ordinal))
-        {
-            return "";
-        }
-    }
+    public Task<string> TextAsync() => ReadAsync("document.body?.innerText ?? ''");
 
     public async Task WaitTextAsync(string text)
     {
@@ -121,6 +126,19 @@ internal sealed class BrowserPage : IAsyncDisposable
         _profile.Delete(recursive: true);
     }
 
+    /// <summary>The value of an expression, or an empty string while the page reloads.</summary>
+    private async Task<string> ReadAsync(string script)
+    {
+        try
+        {
+            return await RunAsync(script);
+        }
+        catch (InvalidOperationException gone) when (gone.Message.Contains("navigated", StringComparison.Ordinal))
+        {
+            return "";
+        }
+    }
+
     private async Task ConnectAsync()
     {
         var file = Path.Combine(_profile.FullName, "DevToolsActivePort");
@@ -141,29 +159,39 @@ internal sealed class BrowserPage : IAsyncDisposable
         await _socket.ConnectAsync(new Uri($"{page!["webSocketDebuggerUrl"]}"), CancellationToken.None);
     }
 
-    private async Task ClickAsync(string role, string name)
+    /// <summary>The page grows while its sections load, so an element can move away before the click arrives.</summary>
+    private Task ClickAsync(string role, string name) => Waiting.UntilAsync(
+        async () => await TryClickAsync(await FindAsync(role, name)), Patience,
+        () => $"no click reaches the {role} '{name}'");
+
+    private async Task<bool> TryClickAsync(long node)
     {
-        var found = await FindAsync(role, name);
-        await CallAsync("DOM.scrollIntoViewIfNeeded", new JsonObject { ["backendNodeId"] = found });
-        var place = await CallAsync("DOM.getContentQuads", new JsonObject { ["backendNodeId"] = found });
-        var corners = place["quads"]![0]!.AsArray().Select(number => (double)number!).ToArray();
+        var element = await CallAsync("DOM.resolveNode", new JsonObject { ["backendNodeId"] = node });
+        var center = await CallAsync("Runtime.callFunctionOn", new JsonObject
+        {
+            ["objectId"] = $"{element["object"]!["objectId"]}",
+            ["functionDeclaration"] = PrepareClick,
+            ["returnByValue"] = true,
+        });
         foreach (var type in new[] { "mousePressed", "mouseReleased" })
         {
             await CallAsync("Input.dispatchMouseEvent", new JsonObject
             {
                 ["type"] = type,
-                ["x"] = (corners[0] + corners[4]) / 2,
-                ["y"] = (corners[1] + corners[5]) / 2,
+                ["x"] = (double)center["result"]!["value"]![0]!,
+                ["y"] = (double)center["result"]!["value"]![1]!,
                 ["button"] = "left",
                 ["clickCount"] = 1,
             });
         }
+        return await ReadAsync("window.pendingClick?.abort(), 'pendingClick' in window ? 'missed' : ''") == "";
     }
 
     /// <summary>Waits for the one element of that role and name which can be used now.</summary>
     private async Task<long> FindAsync(string role, string name)
     {
         JsonNode[] found = [];
+        var seen = "";
         await Waiting.UntilAsync(
             async () =>
             {
@@ -175,9 +203,11 @@ internal sealed class BrowserPage : IAsyncDisposable
                     ["accessibleName"] = name,
                 });
                 found = [.. answer["nodes"]!.AsArray().Where(node => !(bool)node!["ignored"]!)!];
+                if (found.Length != 1)
+                    seen = await TextAsync();
                 return found.Length == 1;
             },
-            Patience, () => $"there are {found.Length} of {role} '{name}'");
+            Patience, () => $"there are {found.Length} of {role} '{name}':\n{seen}");
         return (long)found[0]["backendDOMNodeId"]!;
     }
 
