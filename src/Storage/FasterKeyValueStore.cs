@@ -147,6 +147,12 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         }
     }
 
+    public void FlushFullPages()
+    {
+        if (_run is null)
+            _log.FlushFullPages();
+    }
+
     public bool TryBeginCheckpoint(CheckpointState state)
     {
         if (_run is not null)

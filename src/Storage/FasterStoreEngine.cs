@@ -17,6 +17,8 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
     /// <summary>Logs that were compared and opened while they were received: who opens the store gets them.</summary>
     private readonly ConcurrentDictionary<string, ShardLog> _received = new();
 
+    static FasterStoreEngine() => PageWriteQueue.StartThreads();
+
     public FasterStoreEngine() : this(new StoreOptions())
     {
     }

@@ -24,4 +24,8 @@ public interface IStoreMaintenance
     /// <summary>Compacts or indexes about one page of the log, which may have to be read from disk. Corruption is
     /// reported through <see cref="IKeyValueStore.Damage"/>.</summary>
     void RunStep(bool isIdle);
+
+    /// <summary>Starts to write the log's full pages to disk, so that the next checkpoint need not. They stay in
+    /// memory, but their records are no longer updated in place.</summary>
+    void FlushFullPages();
 }

@@ -22,6 +22,8 @@ public sealed class CopyImport(IKeyValueStore store, int parents) : IRecordMirro
         _parent = parent;
         batch.MoveTo(this);
         _keys[parent] += store.KeyCount - before;
+        // The shard's first checkpoint would otherwise write all of it in one burst.
+        store.Maintenance?.FlushFullPages();
     }
 
     void IRecordMirror.Put(

@@ -24,7 +24,8 @@ internal static class ReshardStarts
             .Where(proposal => maySplit && proposal.StartMs <= round.AtMs && IsInformed(proposal))
             .Where(proposal => !proposal.Shards.Any(IsCoolingDown)).Take(1)
             .Select(proposal => new StartReshard(
-                proposal.Kind, [.. proposal.Shards.Select(id => (int)id.Value)], proposal.Cuts, proposal.Explanation));
+                proposal.Kind, [.. proposal.Shards.Select(id => (int)id.Value)], proposal.Cuts, proposal.Explanation)
+            { IsPlanned = true });
         return [.. spreads, .. starts];
 
         // Otherwise, a copy that has failed or that an operator has cancelled would start again in the next round.

@@ -24,7 +24,8 @@ public sealed class ChildKeeper(MetaLink meta, Action<ReplicaGroup, int> handOve
             if (record.Reshard is { } reshard && reshard.Children.Contains(shard.Range()))
             {
                 var isCommitted = reshard.Stage > ReshardStage.Copying;
-                copy.Start(shard.Range(), [.. reshard.Parents.Select(range => range.Id)], isCommitted);
+                copy.Start(
+                    shard.Range(), [.. reshard.Parents.Select(range => range.Id)], isCommitted, reshard.IsPlanned);
                 HandOverIfUnready(group, copy, nowMicros);
             }
             else if (record.IsCurrent)

@@ -68,8 +68,10 @@ internal sealed class ControllerLoop(
             meters.Add((new ShardMeterKey(shard.Shard.ShardId, shard.Group.Identity.Replica.Value), meter));
         }
         var snapshots = loop.Host.Snapshots;
-        snapshots.Observe([.. parts.Telemetry.Nodes()
-            .Select(node => new NodeLatency(node.Utilization.Node, node.Utilization.RequestMicrosP99))]);
+        NodeLatency[] latencies = [.. parts.Telemetry.Nodes()
+            .Select(node => new NodeLatency(node.Utilization.Node, node.Utilization.RequestMicrosP99))];
+        snapshots.Observe(latencies);
+        loop.Host.CopyPace.Observe(latencies);
         snapshots.Share = _shares.Of(loop.Host.Options.Loop);
         return (meters, snapshots.Sending.Count());
     }

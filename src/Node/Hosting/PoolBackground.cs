@@ -1,17 +1,21 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using ShardStore.Node.Replication;
 using ShardStore.Storage;
 
 namespace ShardStore.Node.Hosting;
 
-/// <summary>Background work on the thread pool, or on threads of low priority, its end brought back to the loop.
+/// <summary>Background work on the thread pool, or on threads of their own, its end brought back to the loop.
 /// </summary>
 public sealed class PoolBackground(Mailbox mailbox) : IBackground
 {
     // Copying and scrubbing shards must not take the cores from clients. A long script has a client waiting for it.
-    private static readonly Lazy<WorkerThreads> s_lowPriority = new(() => new("leisure", isLowPriority: true));
-    private static readonly Lazy<WorkerThreads> s_longWork = new(() => new("long-work", isLowPriority: false));
+    private static readonly Lazy<WorkerThreads> s_lowPriority =
+        new(() => new("leisure", Environment.ProcessorCount, ThreadPriorities.Lower));
+
+    private static readonly Lazy<WorkerThreads> s_longWork = new(() => new("long-work", Environment.ProcessorCount));
+
+    private static readonly Lazy<WorkerThreads> s_bulkWork = new(
+        () => new("bulk-work", Math.Clamp(Environment.ProcessorCount / 2, 1, 3), ThreadPriorities.MakePreemptible));
 
     public void Run(Action work, Action<Exception?> done) =>
         ThreadPool.UnsafeQueueUserWorkItem(_ => RunAndTell(work, done), null);
@@ -21,6 +25,9 @@ public sealed class PoolBackground(Mailbox mailbox) : IBackground
 
     public void RunLong(Action work, Action<Exception?> done) =>
         s_longWork.Value.Queue(() => RunAndTell(work, done));
+
+    public void RunBulk(Action work, Action<Exception?> done) =>
+        s_bulkWork.Value.Queue(() => RunAndTell(work, done));
 
     public void RunDiskRead(Action work, Action<Exception?> done) =>
         DiskReadPool.Shared.Queue(() => RunAndTell(work, done));
@@ -38,27 +45,5 @@ public sealed class PoolBackground(Mailbox mailbox) : IBackground
             failure = caught;
         }
         mailbox.Post(() => done(failure));
-    }
-}
-
-/// <summary>As many threads as there are cores, apart from the thread pool.</summary>
-internal sealed class WorkerThreads
-{
-    private readonly BlockingCollection<Action> _work = [];
-
-    public WorkerThreads(string name, bool isLowPriority)
-    {
-        for (var i = 0; i < Environment.ProcessorCount; i++)
-            new Thread(() => Run(isLowPriority)) { Name = $"{name}-{i}", IsBackground = true }.Start();
-    }
-
-    public void Queue(Action work) => _work.Add(work);
-
-    private void Run(bool isLowPriority)
-    {
-        if (isLowPriority)
-            ThreadPriorities.Lower();
-        foreach (var work in _work.GetConsumingEnumerable())
-            work();
     }
 }

@@ -29,6 +29,7 @@ internal static class ReshardLedger
             Stage = AreAligned(state, parents) ? ReshardStage.Copying : ReshardStage.Aligning,
             StartedMs = change.NowMs,
             Reason = start.Reason,
+            IsPlanned = start.IsPlanned,
             IsForced = start.IsForced,
         };
         Enter(change, record);

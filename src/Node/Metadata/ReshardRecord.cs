@@ -34,6 +34,9 @@ public sealed record ReshardRecord(
     public string Reason { get; init; } = "";
     public string Error { get; init; } = "";
 
+    /// <inheritdoc cref="StartReshard.IsPlanned"/>
+    public bool IsPlanned { get; init; }
+
     /// <inheritdoc cref="StartReshard.IsForced"/>
     public bool IsForced { get; init; }
 
@@ -60,6 +63,9 @@ public sealed record ShardOrigin(int Shard, ImmutableArray<int> Parents, long Cr
 public sealed record StartReshard(ReshardKind Kind, ImmutableArray<int> Shards, ImmutableArray<int> Cuts, string Reason)
     : MetaCommand
 {
+    /// <summary>The balancer has started it, and relies on its duration.</summary>
+    public bool IsPlanned { get; init; }
+
     /// <summary>Cuts even where multi-key commands have crossed.</summary>
     public bool IsForced { get; init; }
 }

@@ -10,13 +10,17 @@ internal sealed class CopySource : IRecordMirror
     /// <summary>The parent stops applying entries while a child is this far behind.</summary>
     private const int BacklogBytesMax = 32 << 20;
     private const int SliceBytesMax = 1 << 20;
-    private const long SliceMicros = 2_000;
-    private const int StepKeysMax = 128;
+    private const long SliceMicros = 3_000;
+    private const int StepKeysMax = 64;
     private readonly ReplicaHost _host;
     private readonly ReplicaGroup _group;
     private readonly ShardStateMachine _machine;
     private readonly List<Feed> _feeds = [];
     private bool _isTickQueued;
+
+    /// <summary>How much may still be scanned in this tick. Large values can make it negative.</summary>
+    private long _creditBytes;
+    private long _scannedBytes;
 
     private CopySource(ReplicaHost host, ReplicaGroup group)
     {
@@ -31,7 +35,7 @@ internal sealed class CopySource : IRecordMirror
     public bool MustNotRestart => _feeds.Exists(static feed => feed.WasScanned && feed.Stream.Target.IsAwaited);
 
     /// <summary>Clients get most of the time, unless they are waiting for the copy.</summary>
-    private bool IsUrgent => _machine.Lifecycle.IsSealed || !_host.Snapshots.HasClients;
+    private bool IsUrgent => _machine.Lifecycle.IsSealed || !_host.CopyPace.HasClients;
 
     /// <summary>On the parent's loop.</summary>
     public static void Subscribe(ReplicaHost host, int parent, CopyStream stream)
@@ -57,6 +61,7 @@ internal sealed class CopySource : IRecordMirror
         _group.Applier.WhenFree(() =>
         {
             _isTickQueued = false;
+            AddCredit();
             Continue(mayScan: true);
         });
     }
@@ -107,8 +112,26 @@ internal sealed class CopySource : IRecordMirror
         if (_machine.Lifecycle.IsSealed
             && _feeds.TrueForAll(static feed => feed is { IsSending: false, WasScanned: true }))
             Confirm();
-        else if (mayScan && _feeds.Exists(static feed => feed.CanScan))
-            _group.Applier.RunInBackground(ScanSlice, OnScanned);
+        else if (mayScan)
+            StartSlice();
+    }
+
+    private void AddCredit()
+    {
+        var rate = _host.CopyPace.BytesPerSecond(_feeds.Exists(static feed => feed.Stream.HasDeadline));
+        // The two parents of a merge have one feed each, and share the rate.
+        var share = _feeds.Count == 1 ? 0.5 : 1;
+        _creditBytes = Math.Min(0, _creditBytes) + (long)(share * rate * _host.Options.TickMs / 1000);
+        _host.CopyPace.Add((long)(_scannedBytes / share), _group.Raft.Configuration.Voters.Select(ReplicaHost.NodeOf));
+        _scannedBytes = 0;
+    }
+
+    private void StartSlice()
+    {
+        if (IsUrgent)
+            _creditBytes = SliceBytesMax * _feeds.Count;
+        if (NextToScan() is not null)
+            _group.Applier.RunInBackground(ScanSlice, OnScanned, _host.Background.RunBulk);
     }
 
     /// <summary>False if no stream is left. A snapshot or a repair replaces the store without telling the mirror.
@@ -127,19 +150,27 @@ internal sealed class CopySource : IRecordMirror
 
     private void Detach() => (_machine.Mirror, _group.CopyOut) = (null, null);
 
+    /// <summary>The scans advance together, so that only the first one has to fetch a record from memory or disk.
+    /// </summary>
     private void ScanSlice()
     {
-        var keysMax = _host.Options.CopySliceKeys;
-        foreach (var feed in _feeds)
+        var stepKeys = Math.Min(_host.Options.CopySliceKeys, StepKeysMax);
+        var stepsMax = (long)_feeds.Count * _host.Options.CopySliceKeys / stepKeys;
+        var end = _host.NowMicros + SliceMicros;
+        for (var step = 0; step < stepsMax && NextToScan() is { } feed; step++)
         {
-            var end = _host.NowMicros + SliceMicros;
-            for (var keys = 0; keys < keysMax && feed.CanScan; keys += StepKeysMax)
-            {
-                feed.Scan.Step(Math.Min(keysMax, StepKeysMax));
-                if (_host.NowMicros >= end)
-                    break;
-            }
+            var bytes = feed.Step(stepKeys);
+            _creditBytes -= bytes;
+            _scannedBytes += bytes;
+            if (_host.NowMicros >= end)
+                break;
         }
+    }
+
+    private Feed? NextToScan()
+    {
+        var last = _feeds.Where(static feed => !feed.Scan.IsScanned).MinBy(static feed => feed.Steps);
+        return _creditBytes > 0 && last?.Scan.PendingBytes < SliceBytesMax ? last : null;
     }
 
     private void OnScanned(Exception? failure)
@@ -200,6 +231,15 @@ internal sealed class CopySource : IRecordMirror
 
         public long Keys { get; set; }
 
-        public bool CanScan => !scan.IsScanned && scan.PendingBytes < SliceBytesMax;
+        public long Steps { get; private set; }
+
+        /// <summary>Returns the number of bytes that the step has added to the batch.</summary>
+        public int Step(int keysMax)
+        {
+            var before = scan.PendingBytes;
+            scan.Step(keysMax);
+            Steps++;
+            return scan.PendingBytes - before;
+        }
     }
 }

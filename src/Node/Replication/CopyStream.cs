@@ -20,6 +20,9 @@ internal sealed class CopyStream(CopyTarget target, int place, ShardRange range)
     /// <summary>The source may still refuse the copy for lack of disk space.</summary>
     public bool MayBeRefused { get; init; }
 
+    /// <summary>The copy must not slow down for clients.</summary>
+    public bool HasDeadline { get; init; }
+
     /// <summary>Either side may end a stream. The target then starts again, if it still needs a copy.</summary>
     public bool IsClosed => _isClosed;
 

@@ -14,6 +14,7 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
     private (ShardRange Range, ImmutableArray<int> Parents)? _order;
     private Parent[] _parents = [];
     private CopyImport? _import;
+    private bool _isPlanned;
     private bool _isDirty;
     private bool _isResetting;
     private volatile bool _isAwaited;
@@ -40,8 +41,8 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
     private bool IsWanted => !group.Stopped && group.IsClosed && !group.IsBroken;
 
     /// <summary>May be called again with the same shards.</summary>
-    public void Start(ShardRange range, ImmutableArray<int> parents, bool isCommitted) =>
-        (_order, IsCommitted) = ((range, parents), isCommitted);
+    public void Start(ShardRange range, ImmutableArray<int> parents, bool isCommitted, bool isPlanned) =>
+        (_order, IsCommitted, _isPlanned) = ((range, parents), isCommitted, isPlanned);
 
     /// <summary>The parents are gone. Unless the copy is complete, the store must come from another replica.</summary>
     public void GiveUp() => group.Applier.WhenFree(() =>
@@ -120,7 +121,7 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
             if (isQuick)
                 Done(Try(Work));
             else
-                group.Applier.RunInBackground(Work, Done);
+                group.Applier.RunInBackground(Work, Done, host.Background.RunBulk);
         });
 
     /// <summary>The parent is sealed, and all its batches have been imported.</summary>
@@ -161,8 +162,11 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
         if (_isDirty)
             group.EmptyStore();
         (_isDirty, _import) = (false, new CopyImport(group.Machine.Store, parents.Length));
-        _parents = [.. parents.Select(
-            (_, place) => new Parent(new CopyStream(this, place, range) { MayBeRefused = !IsCommitted }))];
+        _parents = [.. parents.Select((_, place) => new Parent(new CopyStream(this, place, range)
+        {
+            MayBeRefused = !IsCommitted,
+            HasDeadline = IsCommitted || _isPlanned,
+        }))];
         foreach (var (id, stream) in parents.Zip(_parents.Select(parent => parent.Stream)).ToArray())
         {
             var source = host.HostOf(id);

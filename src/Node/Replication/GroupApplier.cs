@@ -73,14 +73,14 @@ public sealed class GroupApplier
     }
 
     /// <summary>Runs what would take too long for a turn. The machine must be free.</summary>
-    public void RunInBackground(Action work, Action<Exception?> then, bool isLong = false)
+    public void RunInBackground(Action work, Action<Exception?> then, BackgroundRunner? runner = null)
     {
         IsBusy = true;
         lock (_atWork)
             _isAtWork = true;
         _group.Raft.HoldsCommitted = true;
-        if (isLong)
-            _host.Background.RunLong(() => RunAndTell(work), OnEnded);
+        if (runner is not null)
+            runner(() => RunAndTell(work), OnEnded);
         else
             _host.Background.Run(() => RunAndTell(work), OnEnded);
 

@@ -1,5 +1,8 @@
 namespace ShardStore.Node.Replication;
 
+/// <summary>One of the methods of <see cref="IBackground"/>.</summary>
+public delegate void BackgroundRunner(Action work, Action<Exception?> done);
+
 /// <summary>Runs disk and compression work off the loop and brings its result back onto it. The simulator runs both
 /// in its one thread, some virtual time apart.</summary>
 public interface IBackground
@@ -13,6 +16,10 @@ public interface IBackground
 
     /// <summary>The same for work that may compute for seconds, and would starve the thread pool.</summary>
     void RunLong(Action work, Action<Exception?> done) => Run(work, done);
+
+    /// <summary>The same for one of a long series of steps. It keeps its share of the processor on a busy node, but
+    /// requests run first.</summary>
+    void RunBulk(Action work, Action<Exception?> done) => Run(work, done);
 
     /// <summary>The same for work that mostly waits for the disk, much of which may run at the same time.</summary>
     void RunDiskRead(Action work, Action<Exception?> done) => Run(work, done);

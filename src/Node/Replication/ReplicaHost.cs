@@ -79,6 +79,8 @@ public sealed class ReplicaHost
     public Mailbox Mailbox => _seams.Mailbox;
     public LogPump Pump { get; }
     public SnapshotTraffic Snapshots { get; }
+
+    public CopyPace CopyPace { get; } = new();
     public RequestDispatcher Requests { get; }
     public WriteAdmission Admission { get; }
     public Hibernation Hibernation { get; }

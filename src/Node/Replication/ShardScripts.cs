@@ -95,7 +95,7 @@ internal sealed class ShardScripts(
             longCall?.SetRunning(false);
             End(round);
             activate();
-        }, isLong: longCall is not null);
+        }, longCall is null ? null : host.Background.RunLong);
     }
 
     /// <summary>The requests after the last script need not run twice, and a large write has its own entry.</summary>

@@ -60,7 +60,7 @@ internal sealed class CheckpointRun
         CheckpointManifest manifest = draft with
         {
             FasterMetadata = metadata,
-            PageCrcs = PageChecks.Compute(Log.Directory, draft, sameLog),
+            PageCrcs = PageChecks.Compute(Log, draft, sameLog),
         };
         try
         {

@@ -10,16 +10,20 @@ namespace ShardStore.Storage.Checkpoints;
 /// opened or received. Pages that the checkpoint before had whole are not read again.</summary>
 internal static class PageChecks
 {
-    public static uint[] Compute(string directory, CheckpointManifest draft, CheckpointManifest? before)
+    public static uint[] Compute(ShardLog log, CheckpointManifest draft, CheckpointManifest? before)
     {
         long firstPage = draft.FirstPage;
         uint[] crcs = new uint[CheckpointManifest.PageCount(
             draft.BeginAddress, draft.TailAddress, draft.PageBytes)];
-        using SegmentFiles files = new(directory, draft.SegmentBytes);
+        using SegmentFiles files = new(log.Directory, draft.SegmentBytes);
         byte[] page = ArrayPool<byte>.Shared.Rent(draft.PageBytes);
         for (int index = 0; index < crcs.Length; index++)
         {
             if (before is not null && TryReuse(before, firstPage + index, out crcs[index]))
+                continue;
+            bool isNewAndWhole = (firstPage + index) * draft.PageBytes >= (before?.TailAddress ?? 0)
+                && LengthOf(draft, index) == draft.PageBytes;
+            if (isNewAndWhole && log.Device.TryTakeChecksum(firstPage + index, out crcs[index]))
                 continue;
             crcs[index] = CrcOf(files, draft, index, page);
             if (before is not null)

@@ -28,6 +28,7 @@ internal sealed class SyncThreads : TaskScheduler
 
     private void Work()
     {
+        ThreadPriorities.MakePreemptible();
         while (true)
             TryExecuteTask(s_queue.Take());
     }

@@ -72,6 +72,8 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
         _examinedLeft--;
         _heads.Clear();
         log.Index.CopyHeads(bucket, _heads);
+        foreach (long head in _heads)
+            log.Memory.Prefetch(head);
         long lowest = Math.Max(boundary, log.BeginAddress);
         foreach (long head in _heads)
         {

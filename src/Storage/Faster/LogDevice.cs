@@ -12,7 +12,7 @@ namespace ShardStore.Storage.Faster;
 /// write, so the first failure is kept here and every later use of the store throws it. FASTER's requests to delete
 /// segments are not followed: the newest checkpoint may need them; <see cref="DeleteBelow"/> does it when told.
 /// </summary>
-internal sealed class LogDevice(string directory, StoreBudget budget)
+internal sealed class LogDevice(string directory, int pageBytes, StoreBudget budget)
     : StorageDeviceBase(Path.Combine(directory, "log"), Sector, -1)
 {
     public const uint Sector = 512;
@@ -32,9 +32,11 @@ internal sealed class LogDevice(string directory, StoreBudget budget)
     private readonly PageWriteQueue _writes = new();
     private readonly ConcurrentDictionary<int, SafeFileHandle> _segments = new();
     private readonly ConcurrentDictionary<int, bool> _dirty = new();
+    private readonly ConcurrentDictionary<long, uint> _checksums = new(concurrencyLevel: 1, capacity: 0);
     private readonly Lock _creating = new();
     private IOException? _failure;
     private volatile bool _directoryDirty = true;
+    private volatile bool _isWritingThrough;
     private bool _disposed;
     private long _unsyncedBytes;
     private ReadCache? _cache;
@@ -69,6 +71,13 @@ internal sealed class LogDevice(string directory, StoreBudget budget)
             callback(error, numBytesToWrite, context);
         });
     }
+
+    /// <summary>Until the next <see cref="Sync"/>, sends each page to the disk at once and takes its checksum, which
+    /// leaves little to do for the next checkpoint.</summary>
+    public void WriteThrough() => _isWritingThrough = true;
+
+    /// <summary>The checksum of a whole page in its file, if it was taken when the page was written.</summary>
+    public bool TryTakeChecksum(long page, out uint crc) => _checksums.TryRemove(page, out crc);
 
     /// <summary>Waits for the writes under way: they read FASTER's memory, which must not go before them.</summary>
     public void Drain() => _writes.WaitUntilEmpty();
@@ -117,6 +126,7 @@ internal sealed class LogDevice(string directory, StoreBudget budget)
     {
         ThrowIfFailed();
         Volatile.Write(ref _unsyncedBytes, 0);
+        _isWritingThrough = false;
         try
         {
             foreach (int segment in _dirty.Keys)
@@ -243,7 +253,9 @@ internal sealed class LogDevice(string directory, StoreBudget budget)
         {
             RandomAccess.Write(Open(segment), new ReadOnlySpan<byte>((void*)source, length), offset);
             _dirty[segment] = true;
-            if (Interlocked.Add(ref _unsyncedBytes, length) > UnsyncedBytesMax && budget.FreeBytes > -ExcessBytesMax)
+            UpdateChecksum((segment * SegmentSize) + offset, length);
+            if ((Interlocked.Add(ref _unsyncedBytes, length) > UnsyncedBytesMax || _isWritingThrough)
+                && budget.FreeBytes > -ExcessBytesMax)
                 LibC.WriteBack(PathOf(directory, segment), offset, length);
             return true;
         }
@@ -254,6 +266,18 @@ internal sealed class LogDevice(string directory, StoreBudget budget)
                 + failure.Message, failure));
             return false;
         }
+    }
+
+    /// <summary>Reads the page back, because the checksum must describe the file, whatever happens in memory.</summary>
+    private void UpdateChecksum(long address, int length)
+    {
+        _checksums.TryRemove(address / pageBytes, out _);
+        if (!_isWritingThrough || length != pageBytes)
+            return;
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(length);
+        ReadFile(address, buffer.AsSpan(0, length), FileMode.Open);
+        _checksums[address / pageBytes] = Crc32C.Compute(buffer.AsSpan(0, length));
+        ArrayPool<byte>.Shared.Return(buffer);
     }
 
     private void Complete(DiskRead read) => read.Callback(TryRead(read) ? 0u : 1u, (uint)read.Length, read.Context);

@@ -1,3 +1,7 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics.X86;
+
 namespace ShardStore.Storage.Faster;
 
 /// <summary>Keeps the newest pages of a log in memory, as many as the <see cref="StoreBudget"/> allows. Only the log's
@@ -57,6 +61,13 @@ internal sealed class LogMemory : IDisposable
 
     /// <summary>The bytes from an address that is in memory to the end of its page.</summary>
     public Span<byte> From(long address) => _pages.From(address);
+
+    /// <summary>Starts to load a record into the processor's cache, so that the misses of several overlap.</summary>
+    public unsafe void Prefetch(long address)
+    {
+        if (Sse.IsSupported && address >= _log.HeadAddress)
+            Sse.Prefetch0(Unsafe.AsPointer(ref MemoryMarshal.GetReference(From(address))));
+    }
 
     /// <summary>Called after each write.</summary>
     public void OnWritten()

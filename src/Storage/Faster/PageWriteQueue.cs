@@ -2,19 +2,26 @@ using System.Collections.Concurrent;
 
 namespace ShardStore.Storage.Faster;
 
-/// <summary>Runs the page writes of one log on the thread pool, in order and one at a time. A checkpoint submits all
-/// its pages at once, and requests that need the pool must not wait behind thousands of them. The pages in memory
-/// bound the queue.</summary>
-internal sealed class PageWriteQueue : IThreadPoolWorkItem
+/// <summary>Runs the page writes of one log in order and one at a time, so that other logs do not wait behind the
+/// thousands of pages that a checkpoint submits at once. The pages in memory bound the queue.</summary>
+internal sealed class PageWriteQueue
 {
+    // A write may wait for the disk, which would block a thread of the pool.
+    private static readonly WorkerThreads s_threads =
+        new("page-write", Math.Clamp(Environment.ProcessorCount, 2, 8), ThreadPriorities.MakePreemptible);
+
     private readonly ConcurrentQueue<Action> _writes = new();
     private int _unfinished;
+
+    /// <summary>A thread inherits the priority of its creator, and the first write may come from a thread of low
+    /// priority.</summary>
+    public static void StartThreads() => GC.KeepAlive(s_threads);
 
     public void Add(Action write)
     {
         _writes.Enqueue(write);
         if (Interlocked.Increment(ref _unfinished) == 1)
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            s_threads.Queue(WriteNext);
     }
 
     public void WaitUntilEmpty()
@@ -24,11 +31,11 @@ internal sealed class PageWriteQueue : IThreadPoolWorkItem
             wait.SpinOnce();
     }
 
-    void IThreadPoolWorkItem.Execute()
+    private void WriteNext()
     {
         if (_writes.TryDequeue(out Action? write))
             write();
         if (Interlocked.Decrement(ref _unfinished) > 0)
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            s_threads.Queue(WriteNext);
     }
 }

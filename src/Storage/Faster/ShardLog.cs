@@ -28,7 +28,7 @@ internal sealed class ShardLog : IDisposable
         Directory = directory;
         Generation = generation;
         Shape = shape;
-        _device = new LogDevice(directory, budget);
+        _device = new LogDevice(directory, shape.PageBytes, budget);
         _faster = new FasterKV<SpanByte, SpanByte>(new FasterKVSettings<SpanByte, SpanByte>
         {
             LogDevice = _device,
@@ -217,6 +217,12 @@ internal sealed class ShardLog : IDisposable
         await _faster.CompleteCheckpointAsync().ConfigureAwait(false);
         return _tokens.Take(token)
             ?? throw new IOException($"{Directory}: FASTER ended checkpoint {token} without its metadata");
+    }
+
+    public void FlushFullPages()
+    {
+        _device.WriteThrough();
+        _faster.Log.ShiftReadOnlyAddress(TailAddress & -Shape.PageBytes, wait: false);
     }
 
     public void Dispose()

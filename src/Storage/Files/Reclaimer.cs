@@ -28,6 +28,7 @@ internal static class Reclaimer
 
     private static void Run(BlockingCollection<Action> queue)
     {
+        ThreadPriorities.MakePreemptible();
         while (true)
         {
             var tookMs = RunNext(queue);

@@ -56,10 +56,13 @@ internal sealed class CheckedLoad : IAsyncDisposable
     }
 
     /// <summary>Latencies go into a new record from here on.</summary>
-    public Latencies BeginPhase()
+    public Latencies BeginPhase() => BeginPhase(_ => true);
+
+    /// <summary>The same for some of the shards, which are numbered from 0.</summary>
+    public Latencies BeginPhase(Func<int, bool> includesShard)
     {
         var latencies = new Latencies();
-        foreach (var worker in _workers)
+        foreach (var worker in _workers.Where((_, number) => includesShard(number % Histories.Count)))
             worker.Latencies = latencies;
         return latencies;
     }

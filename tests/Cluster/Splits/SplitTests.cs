@@ -119,22 +119,29 @@ public sealed class SplitTests(ITestOutputHelper output)
         await FillAsync(cluster, keys: 1_000_000, valueBytes: 1_000, slotEnd: 8192);
         await using var load = await StartLoadAsync(cluster, new LoadShape { Shards = 4, WorkersAShard = 1 });
 
-        string[][] steps = [["split", "1"], ["merge", "3", "4"]];
+        Node.Admin.Contracts.ReshardRequest[] steps = [new("split", [1]), new("merge", [3, 4])];
         foreach (var step in steps)
         {
-            var before = load.BeginPhase();
-            await load.WaitOperationsAsync(4_000, Patience);
-            load.ResetGaps();
-            var during = load.BeginPhase();
-            await CtlAsync(cluster, step);
-            await UntilDoneAsync(api, cluster);
-            var gaps = load.Histories.Select(history => $"{history.LongestGap.TotalMilliseconds:0}");
-            _figures.Write($"{await CtlAsync(cluster, "reshards")}\nbefore: {before}\nduring: {during}\n"
-                + $"longest gap between writes by quarter of the slots: {string.Join(", ", gaps)} ms");
+            // The checkpoints of the previous step must not raise the baseline.
+            await load.WaitOperationsAsync(10_000, Patience);
+            await MeasureAsync("before", () => load.WaitOperationsAsync(15_000, Patience));
+            // Starting ctl would take a core from the nodes.
+            await MeasureAsync(step.Kind!, async () => Assert.Null(await api.ReshardAsync(step, 3 * Patience)));
         }
+        _figures.Write(await CtlAsync(cluster, "reshards"));
 
         await EndAsync(load, cluster);
         await AssertFilledAsync(cluster, keys: 1_000_000, valueBytes: 1_000, slotEnd: 8192);
+
+        async Task MeasureAsync(string phase, Func<Task> run)
+        {
+            load.ResetGaps();
+            var (own, other) = (load.BeginPhase(quarter => quarter < 2), load.BeginPhase(quarter => quarter >= 2));
+            await run();
+            var gaps = load.Histories.Select(history => $"{history.LongestGap.TotalMilliseconds:0}");
+            _figures.Write($"{phase}: large shard: {own}; other shard: {other}; "
+                + $"longest gap between writes by quarter of the slots: {string.Join(", ", gaps)} ms");
+        }
     }
 
     [LongFact]

@@ -96,7 +96,7 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
     }
 
     /// <summary>Runs a split or merge to its end. Returns why it was refused or has failed, or null.</summary>
-    public async Task<string?> ReshardAsync(ReshardRequest request)
+    public async Task<string?> ReshardAsync(ReshardRequest request, TimeSpan? timeout = null)
     {
         using var answer = await FirstAsync(endpoint => _http.PostAsJsonAsync(
             Url(endpoint, "reshards"), request, JsonSerializerOptions.Web));
@@ -105,7 +105,7 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
         var view = (await answer.Content.ReadFromJsonAsync<ReshardView>(JsonSerializerOptions.Web))!;
         await Waiting.UntilAsync(
             async () => (view = await GetAsync<ReshardView>($"reshards/{view.Id}")).EndedUnixMs is not null,
-            ClusterProcess.ReadyTimeout, () => $"{view}");
+            timeout ?? ClusterProcess.ReadyTimeout, () => $"{view}");
         return view.Error;
     }
 

@@ -86,6 +86,10 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
             ReclaimableBytes += 4 << 10;
             owner.OnMaintained();
         }
+
+        public void FlushFullPages()
+        {
+        }
     }
 
     private sealed class Store(FragileStores owner, string directory, IKeyValueStore store) : IKeyValueStore
