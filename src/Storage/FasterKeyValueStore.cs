@@ -62,6 +62,14 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into) =>
         _records.TryRead(space, key, into);
 
+    public long PrefetchIndex(ReadOnlySpan<byte> key) => _records.PrefetchIndex(key);
+
+    public void PrefetchRecords(ReadOnlySpan<long> keys)
+    {
+        foreach (long hash in keys)
+            _log.Memory.Prefetch(_log.Index.HeadOf(hash));
+    }
+
     public IStoreReader OpenReader() => new FasterStoreReader(_log.Readers.Open());
 
     public void Put(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)

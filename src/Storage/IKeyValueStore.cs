@@ -59,6 +59,15 @@ public interface IKeyValueStore : IRecordReader, IDisposable
         return wasTagged;
     }
 
+    /// <summary>A hint that a client's key is about to be used. It accepts any bytes and never reads the disk. The
+    /// result stands for the key in <see cref="PrefetchRecords"/>.</summary>
+    long PrefetchIndex(ReadOnlySpan<byte> key) => 0;
+
+    /// <summary>Starts to load the records that are in memory into the processor's cache.</summary>
+    void PrefetchRecords(ReadOnlySpan<long> keys)
+    {
+    }
+
     /// <summary>False when there was nothing to delete.</summary>
     bool Delete(KeySpace space, ReadOnlySpan<byte> key, ulong sequence);
 

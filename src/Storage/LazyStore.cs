@@ -46,6 +46,10 @@ internal sealed class LazyStore(Func<FasterKeyValueStore> open) : IKeyValueStore
         ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence, RecordBuffer tagged) =>
         Opened.Exchange(key, value, expireAtMs, sequence, tagged);
 
+    public long PrefetchIndex(ReadOnlySpan<byte> key) => _store?.PrefetchIndex(key) ?? 0;
+
+    public void PrefetchRecords(ReadOnlySpan<long> keys) => _store?.PrefetchRecords(keys);
+
     public bool Delete(KeySpace space, ReadOnlySpan<byte> key, ulong sequence) => Opened.Delete(space, key, sequence);
 
     public void Clear(ulong sequence) => _store?.Clear(sequence);

@@ -139,6 +139,8 @@ public sealed class ShardStateMachine
                 _doneOfEntry = i;
                 return false;
             }
+            if (i % EntryPrefetch.GroupCommands == 0 && i >= _doneOfEntry)
+                EntryPrefetch.Run(reader, reader.Count - i, Store, ref _ends);
             var arguments = reader.ReadCommand(ref _ends, out var protocol);
             if (i < _doneOfEntry)
             {

@@ -64,6 +64,16 @@ internal sealed unsafe class HashIndex
 
     public long BucketOf(long hash) => hash & (Buckets - 1);
 
+    /// <summary>Starts to load a key's bucket into the processor's cache, and returns its hash.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public long Prefetch(ReadOnlySpan<byte> storedKey)
+    {
+        long hash = HashOf(storedKey);
+        if (Sse.IsSupported)
+            Sse.Prefetch0(Bucket(BucketOf(hash)));
+        return hash;
+    }
+
     /// <summary>Makes the records of a walk the newest of their chains, and returns the address that follows them.
     /// The buckets of a group of records are prefetched together, so that their cache misses overlap.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
@@ -77,9 +87,7 @@ internal sealed unsafe class HashIndex
             {
                 if (record.Info.Invalid)
                     continue;
-                long hash = HashOf(record.Key);
-                if (Sse.IsSupported)
-                    Sse.Prefetch0(Bucket(BucketOf(hash)));
+                long hash = Prefetch(record.Key);
                 group[count++] = (hash, record.Address);
                 if (expiries is not null && record.ExpireAtMs is var expireAtMs and not 0)
                     expiries.Add(record.Address, expireAtMs);
@@ -112,9 +120,10 @@ internal sealed unsafe class HashIndex
 
     /// <summary>The address of the newest record in a key's chain, which may belong to another key; 0 if the chain is
     /// empty.</summary>
-    public long HeadOf(ReadOnlySpan<byte> storedKey)
+    public long HeadOf(ReadOnlySpan<byte> storedKey) => HeadOf(HashOf(storedKey));
+
+    public long HeadOf(long hash)
     {
-        long hash = HashOf(storedKey);
         for (long* bucket = Bucket(BucketOf(hash)); bucket != null; bucket = OverflowOf(bucket))
         {
             for (int slot = 0; slot < EntriesPerBucket; slot++)

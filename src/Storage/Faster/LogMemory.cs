@@ -10,6 +10,8 @@ internal sealed class LogMemory : IDisposable
 {
     /// <summary>Freeing a page takes some tens of microseconds, and the log's thread may be an event loop.</summary>
     private const int EvictedPagesMax = 16;
+    private const int CacheLineBytes = 64;
+    private const int PrefetchedBytes = 4 * CacheLineBytes;
     private const long AgingMs = 1000;
 
     /// <summary>The weight loses 1/32 per second, which is a half-life of 22 s.</summary>
@@ -65,8 +67,12 @@ internal sealed class LogMemory : IDisposable
     /// <summary>Starts to load a record into the processor's cache, so that the misses of several overlap.</summary>
     public unsafe void Prefetch(long address)
     {
-        if (Sse.IsSupported && address >= _log.HeadAddress)
-            Sse.Prefetch0(Unsafe.AsPointer(ref MemoryMarshal.GetReference(From(address))));
+        if (!Sse.IsSupported || address < _log.HeadAddress)
+            return;
+        // A prefetch never faults, so it may reach beyond the page.
+        byte* record = (byte*)Unsafe.AsPointer(ref MemoryMarshal.GetReference(From(address)));
+        for (int at = 0; at < PrefetchedBytes; at += CacheLineBytes)
+            Sse.Prefetch0(record + at);
     }
 
     /// <summary>Called after each write.</summary>

@@ -4,6 +4,9 @@ namespace ShardStore.Storage.Faster;
 /// at the old record first, to take it out of the counters.</summary>
 internal sealed class ShardRecords(ShardLog log, in StoreCounters counters)
 {
+    /// <summary>Hashing a longer key twice would cost more than the cache misses.</summary>
+    private const int PrefetchedKeyBytesMax = 128;
+
     private readonly ReadSink _sink = new();
     private StoreCounters _counters = counters;
     private readonly KeyRoom _key = new();
@@ -22,6 +25,10 @@ internal sealed class ShardRecords(ShardLog log, in StoreCounters counters)
             ReadParts(key, _sink.Header, into);
         return true;
     }
+
+    /// <summary>Returns the key's hash.</summary>
+    public long PrefetchIndex(ReadOnlySpan<byte> key) =>
+        key.Length > PrefetchedKeyBytesMax ? 0 : log.Index.Prefetch(KeyOf(KeySpace.User, key));
 
     /// <summary>Returns the sequence of the replaced record, or 0. That record is copied if it has a tag.</summary>
     public ulong Put(

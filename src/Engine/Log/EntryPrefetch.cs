@@ -1,0 +1,26 @@
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>Loads the records of an entry's next commands into the processor's cache. A lookup waits for memory twice,
+/// for its bucket and for its record, and the waits of a group of keys overlap.</summary>
+internal static class EntryPrefetch
+{
+    public const int GroupCommands = 16;
+
+    /// <summary>Reads ahead in a copy of the reader. The first argument of most commands is their key, and a wrong
+    /// guess costs less than looking the command up.</summary>
+    public static void Run(EntryReader reader, int commandsLeft, IKeyValueStore store, ref int[] ends)
+    {
+        if (commandsLeft < 2)
+            return;
+        Span<long> keys = stackalloc long[GroupCommands];
+        var count = 0;
+        for (var i = Math.Min(commandsLeft, GroupCommands); i > 0; i--)
+        {
+            if (reader.ReadCommand(ref ends, out _) is { Count: > 1 } arguments)
+                keys[count++] = store.PrefetchIndex(arguments[1]);
+        }
+        store.PrefetchRecords(keys[..count]);
+    }
+}
