@@ -55,7 +55,7 @@ public sealed class CollectionLifecycleTests
     [Fact]
     public void A_transaction_can_delete_a_collection_and_create_it_again()
     {
-        var (first, second) = (new string('a', 2_000), new string('b', 2_000));
+        var (first, second) = (new string('a', 3_000), new string('b', 3_000));
         _shard.Write($"shardstore.exec 0 3 3 rpush k {first} 2 del k 3 rpush k {second}");
         Reclaim();
 
@@ -113,6 +113,19 @@ public sealed class CollectionLifecycleTests
             reply => Assert.EndsWith(element, reply));
     }
 
+    [Fact]
+    public void A_collection_is_one_record_until_it_exceeds_two_kibibytes()
+    {
+        var element = new string('e', 98);
+        for (var i = 0; i < 20; i++)
+            _shard.Write($"rpush k {element}");
+        Assert.EndsWith("listpack", _shard.Read("object encoding k"));
+
+        _shard.Write($"rpush k {element}");
+
+        Assert.EndsWith("quicklist", _shard.Read("object encoding k"));
+    }
+
     /// <summary>Replicas of different releases must store the same bytes. Change this hash only together with the
     /// command level.</summary>
     [Fact]
@@ -124,7 +137,7 @@ public sealed class CollectionLifecycleTests
         _shard.Write("zunionstore z 1 s", "spop s 7000", "ltrim l 100 -3000", "zremrangebyrank z 2000 8000",
             "hexpire h 10 fields 1 m7", "linsert l before m3000 x", "copy h gone", "del gone");
 
-        Assert.Equal(17482654143838667996UL, _shard.Leader.Store.ContentHash);
+        Assert.Equal(9405074833257723938UL, _shard.Leader.Store.ContentHash);
         Assert.True(_shard.AreEqual);
     }
 

@@ -181,7 +181,7 @@ internal sealed class Collection
     private ReadOnlySpan<byte> EncodeHead()
     {
         var trees = FlushTrees();
-        var head = ValueRoom(HeaderBytesMax + ((trees.Length + 1) * TreePage.BytesMax));
+        var head = ValueRoom(HeaderBytesMax + ((trees.Length + 1) * TreePage.RootBytesMax));
         var at = 0;
         Varint.Write(head, ref at, _pages.Bytes);
         if (IsPaged)

@@ -20,6 +20,10 @@ internal sealed class TreePage
     /// <summary>A page is split beyond this size, so a larger element has a leaf to itself.</summary>
     public const int BytesMax = 1024;
 
+    /// <summary>A root may be larger, because changing a head of this size costs less than changing one more page.
+    /// </summary>
+    public const int RootBytesMax = 2 * BytesMax;
+
     /// <summary>The number of a root, which is stored in the collection's head, and of an unused page.</summary>
     public const long Unnumbered = 0;
 

@@ -22,7 +22,13 @@ internal sealed class TreeRebalancer(TreePath path, CollectionPages pages)
         for (var height = fromHeight; path[height].Page is { Bytes: > TreePage.BytesMax } page; height++)
         {
             if (height == path.Height)
+            {
+                if (page.Bytes <= TreePage.RootBytesMax)
+                    return;
                 AddRoot();
+                // A split at the back moves only one entry, but the old root fills several pages.
+                edge = TreeEdge.None;
+            }
             while (page.MustSplit)
                 Split(height, edge);
         }
@@ -80,7 +86,7 @@ internal sealed class TreeRebalancer(TreePath path, CollectionPages pages)
         path.Root.InsertChild(0, [], old.Number, old.Elements);
     }
 
-    /// <summary>A child that is too large for the collection's head stays below its root.</summary>
+    /// <summary>A child with an oversized entry stays below its root.</summary>
     private bool TryRemoveRoot()
     {
         if (path.Root.Count == 0)

@@ -26,7 +26,7 @@ internal sealed class SetAlgebra
         (_operation, _given) = (operation, new Input[keys.Count]);
         for (var i = 0; i < keys.Count; i++)
         {
-            context.Hold(TreePage.BytesMax);
+            context.Hold(TreePage.RootBytesMax);
             var set = context.Open(keys[i], KeyType.Set, allowsSorted ? KeyType.SortedSet : KeyType.Set);
             _given[i] = new Input(set.Elements);
         }

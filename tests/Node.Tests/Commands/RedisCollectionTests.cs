@@ -9,12 +9,12 @@ public sealed class RedisCollectionTests(ITestOutputHelper output)
 {
     private static readonly string[] s_unordered = ["smembers", "sunion", "sinter", "sdiff", "hkeys", "hvals"];
 
-    /// <summary>Collections drawn from 6 members are one record, those from 40 cross that limit often, and those from
-    /// 600 have several levels of pages.</summary>
+    /// <summary>Collections drawn from 6 members are one record, those from 80 cross that limit often, and those from
+    /// 1,200 have several levels of pages.</summary>
     [Theory]
     [InlineData(6, 2)]
-    [InlineData(40, 3)]
-    [InlineData(600, 2)]
+    [InlineData(80, 3)]
+    [InlineData(1200, 2)]
     public Task Random_commands_get_the_replies_of_a_real_redis(int members, int protocol) => BesideAsync((redis, us) =>
     {
         var seed = int.Parse(Environment.GetEnvironmentVariable("SHARDSTORE_TEST_SEED") ?? "1");

@@ -8,7 +8,7 @@ namespace ShardStore.Simulation.Clients;
 internal static class CollectionCalls
 {
     /// <summary>A collection has pages from its third element on.</summary>
-    private const int ElementBytes = 400;
+    private const int ElementBytes = 800;
 
     private const string PopField = "local all = redis.call('hkeys', KEYS[1]) table.sort(all) "
         + "if all[1] then redis.call('hdel', KEYS[1], all[1]) end return all[1]";
