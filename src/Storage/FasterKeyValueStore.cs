@@ -157,7 +157,9 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
 
     public void FlushFullPages()
     {
-        if (_run is null)
+        // Every overwrite of a flushed record takes disk space that only a checkpoint frees.
+        long needed = LiveBytes + (_records.Counters.RecordCount * LogShape.RecordOverheadBytes);
+        if (_run is null && UncheckpointedBytes <= needed + (needed / 8))
             _log.FlushFullPages();
     }
 

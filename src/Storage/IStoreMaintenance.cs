@@ -26,6 +26,7 @@ public interface IStoreMaintenance
     void RunStep(bool isIdle);
 
     /// <summary>Starts to write the log's full pages to disk, so that the next checkpoint need not. They stay in
-    /// memory, but their records are no longer updated in place.</summary>
+    /// memory, but their records are no longer updated in place. It does nothing if many have been overwritten.
+    /// </summary>
     void FlushFullPages();
 }

@@ -21,6 +21,7 @@ internal sealed class CopySource : IRecordMirror
     /// <summary>How much may still be scanned in this tick. Large values can make it negative.</summary>
     private long _creditBytes;
     private long _scannedBytes;
+    private long _writtenBytes;
 
     private CopySource(ReplicaHost host, ReplicaGroup group)
     {
@@ -74,6 +75,7 @@ internal sealed class CopySource : IRecordMirror
     void IRecordMirror.Put(
         KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
+        _writtenBytes += key.Length + value.Length;
         foreach (var feed in _feeds)
             feed.Scan.Put(space, key, value, expireAtMs, sequence);
     }
@@ -121,9 +123,11 @@ internal sealed class CopySource : IRecordMirror
         var rate = _host.CopyPace.BytesPerSecond(_feeds.Exists(static feed => feed.Stream.HasDeadline));
         // The two parents of a merge have one feed each, and share the rate.
         var share = _feeds.Count == 1 ? 0.5 : 1;
-        _creditBytes = Math.Min(0, _creditBytes) + (long)(share * rate * _host.Options.TickMs / 1000);
+        var pacedBytes = (long)(share * rate * _host.Options.TickMs / 1000);
+        // A child frees no disk space before it opens, so the scan should not be slower than the writes.
+        _creditBytes = Math.Min(0, _creditBytes) + Math.Max(pacedBytes, _writtenBytes);
         _host.CopyPace.Add((long)(_scannedBytes / share), _group.Raft.Configuration.Voters.Select(ReplicaHost.NodeOf));
-        _scannedBytes = 0;
+        _scannedBytes = _writtenBytes = 0;
     }
 
     private void StartSlice()

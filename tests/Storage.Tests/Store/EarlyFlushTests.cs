@@ -21,6 +21,19 @@ public sealed class EarlyFlushTests : StoreTestBase
         Assert.Equal(15 * Small.PageBytes, files.Sum(file => file.Length));
     }
 
+    [Fact]
+    public void Repeated_overwrites_do_not_keep_the_log_growing()
+    {
+        using IKeyValueStore store = _engine.Create(PathOf("a"));
+        for (int round = 0; round < 20; round++)
+        {
+            Fill(store, ..1000, 4000);
+            store.Maintenance!.FlushFullPages();
+        }
+
+        Assert.InRange(store.Maintenance!.UncheckpointedBytes, store.LiveBytes, 2.2 * store.LiveBytes);
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -35,7 +48,7 @@ public sealed class EarlyFlushTests : StoreTestBase
                 model.ApplyRandom(random, store, sequence);
                 if (random.Next(20) == 0)
                     store.Maintenance!.FlushFullPages();
-                if (random.Next(1500) == 0)
+                if (random.Next(300) == 0)
                     store.Checkpoint(sequence);
             }
             store.Checkpoint(sequence);
