@@ -14,8 +14,9 @@ public sealed class PoolBackground(Mailbox mailbox) : IBackground
 
     private static readonly Lazy<WorkerThreads> s_longWork = new(() => new("long-work", Environment.ProcessorCount));
 
-    private static readonly Lazy<WorkerThreads> s_bulkWork = new(
-        () => new("bulk-work", Math.Clamp(Environment.ProcessorCount / 2, 1, 3), ThreadPriorities.MakePreemptible));
+    // A split scans one store and fills at least two, and each of them may wait for the disk.
+    private static readonly Lazy<WorkerThreads> s_bulkWork =
+        new(() => new("bulk-work", count: 3, ThreadPriorities.MakePreemptible));
 
     public void Run(Action work, Action<Exception?> done) =>
         ThreadPool.UnsafeQueueUserWorkItem(_ => RunAndTell(work, done), null);

@@ -10,8 +10,8 @@ internal sealed class CopySource : IRecordMirror
     /// <summary>The parent stops applying entries while a child is this far behind.</summary>
     private const int BacklogBytesMax = 32 << 20;
     private const int SliceBytesMax = 1 << 20;
-    private const long SliceMicros = 3_000;
-    private const int StepKeysMax = 64;
+    private const long SliceMicros = 4_000;
+    private const int StepKeysMax = 128;
     private readonly ReplicaHost _host;
     private readonly ReplicaGroup _group;
     private readonly ShardStateMachine _machine;
@@ -21,7 +21,9 @@ internal sealed class CopySource : IRecordMirror
     /// <summary>How much may still be scanned in this tick. Large values can make it negative.</summary>
     private long _creditBytes;
     private long _scannedBytes;
-    private long _writtenBytes;
+
+    /// <summary>The bytes that have been written since the copy began, less those that have been scanned.</summary>
+    private long _lagBytes;
 
     private CopySource(ReplicaHost host, ReplicaGroup group)
     {
@@ -35,8 +37,9 @@ internal sealed class CopySource : IRecordMirror
     /// restart the copy while clients wait for it.</summary>
     public bool MustNotRestart => _feeds.Exists(static feed => feed.WasScanned && feed.Stream.Target.IsAwaited);
 
-    /// <summary>Clients get most of the time, unless they are waiting for the copy.</summary>
-    private bool IsUrgent => _machine.Lifecycle.IsSealed || !_host.CopyPace.HasClients;
+    /// <summary>Clients get most of the time, unless they are waiting for the copy or their writes outpace it: a
+    /// child frees no disk space before it opens.</summary>
+    private bool IsUrgent => _machine.Lifecycle.IsSealed || !_host.CopyPace.HasClients || _lagBytes > BacklogBytesMax;
 
     /// <summary>On the parent's loop.</summary>
     public static void Subscribe(ReplicaHost host, int parent, CopyStream stream)
@@ -75,7 +78,7 @@ internal sealed class CopySource : IRecordMirror
     void IRecordMirror.Put(
         KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
-        _writtenBytes += key.Length + value.Length;
+        _lagBytes += key.Length + value.Length;
         foreach (var feed in _feeds)
             feed.Scan.Put(space, key, value, expireAtMs, sequence);
     }
@@ -123,11 +126,9 @@ internal sealed class CopySource : IRecordMirror
         var rate = _host.CopyPace.BytesPerSecond(_feeds.Exists(static feed => feed.Stream.HasDeadline));
         // The two parents of a merge have one feed each, and share the rate.
         var share = _feeds.Count == 1 ? 0.5 : 1;
-        var pacedBytes = (long)(share * rate * _host.Options.TickMs / 1000);
-        // A child frees no disk space before it opens, so the scan should not be slower than the writes.
-        _creditBytes = Math.Min(0, _creditBytes) + Math.Max(pacedBytes, _writtenBytes);
+        _creditBytes = Math.Min(0, _creditBytes) + (long)(share * rate * _host.Options.TickMs / 1000);
         _host.CopyPace.Add((long)(_scannedBytes / share), _group.Raft.Configuration.Voters.Select(ReplicaHost.NodeOf));
-        _scannedBytes = _writtenBytes = 0;
+        _scannedBytes = 0;
     }
 
     private void StartSlice()
@@ -166,6 +167,7 @@ internal sealed class CopySource : IRecordMirror
             var bytes = feed.Step(stepKeys);
             _creditBytes -= bytes;
             _scannedBytes += bytes;
+            _lagBytes -= bytes;
             if (_host.NowMicros >= end)
                 break;
         }

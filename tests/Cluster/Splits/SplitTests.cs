@@ -138,7 +138,10 @@ public sealed class SplitTests(ITestOutputHelper output)
             load.ResetGaps();
             var (own, other) = (load.BeginPhase(quarter => quarter < 2), load.BeginPhase(quarter => quarter >= 2));
             await run();
-            var gaps = load.Histories.Select(history => $"{history.LongestGap.TotalMilliseconds:0}");
+            // The old shards are deleted last.
+            await load.WaitOperationsAsync(1_000, Patience);
+            load.BeginPhase();
+            var gaps = load.Histories.Select(history => $"{history.LongestGap.TotalMilliseconds:0}").ToList();
             _figures.Write($"{phase}: large shard: {own}; other shard: {other}; "
                 + $"longest gap between writes by quarter of the slots: {string.Join(", ", gaps)} ms");
         }
