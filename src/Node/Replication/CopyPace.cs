@@ -5,7 +5,9 @@ namespace ShardStore.Node.Replication;
 public sealed class CopyPace
 {
     public const double BytesPerSecondMax = 50 << 20;
-    private readonly TransferPace _adaptive = new();
+
+    // All replicas copy at once, so a write cannot commit through the unaffected ones, as it can during a move.
+    private readonly TransferPace _adaptive = new() { SlowerMax = 1.05 };
     private readonly HashSet<int> _copyingNodes = [];
     private long _copiedBytes;
 

@@ -11,7 +11,6 @@ public sealed class TransferPace
     /// <summary>With clients about, a copy begins at that. Unit: bytes per second.</summary>
     public const double BytesPerSecondFirst = 2 * BytesPerSecondMin;
 
-    private const double SlowerMax = 1.2;
     private const double NormWeight = 0.2;
 
     /// <summary>Doubled until clients suffer for the first time: by then the right rate is near.</summary>
@@ -20,6 +19,9 @@ public sealed class TransferPace
 
     private readonly Dictionary<int, double> _norms = [];
     private bool _hasSuffered;
+
+    /// <summary>The multiple of its norm above which a node's latency halves the rate.</summary>
+    public double SlowerMax { get; init; } = 1.2;
 
     /// <summary>For each copy.</summary>
     public double BytesPerSecond { get; private set; } = double.PositiveInfinity;

@@ -37,5 +37,5 @@ internal sealed class Latencies
     }
 
     public override string ToString() => FormattableString.Invariant(
-        $"{Count} calls, p50 {Percentile(50):0.0} ms, p99 {Percentile(99):0.0} ms, max {Percentile(100):0.0} ms");
+        $"{Count} calls, p50 {Percentile(50):0.0} ms, p99 {Percentile(99):0.00} ms, max {Percentile(100):0.0} ms");
 }
