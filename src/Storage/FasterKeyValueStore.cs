@@ -158,7 +158,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     public void FlushFullPages()
     {
         // Every overwrite of a flushed record takes disk space that only a checkpoint frees.
-        long needed = LiveBytes + (_records.Counters.RecordCount * LogShape.RecordOverheadBytes);
+        long needed = LogCompactor.CompactedBytes(_records.Counters);
         if (_run is null && UncheckpointedBytes <= needed + (needed / 8))
             _log.FlushFullPages();
     }

@@ -9,8 +9,11 @@ internal sealed class LogCompactor(ShardLog log, StoreBudget budget)
 {
     /// <summary>Whether the log is larger than its live records times a factor, plus the store's slack.</summary>
     public bool Exceeds(double factor, in StoreCounters counters) => log.BeginAddress < log.ReadOnlyAddress
-        && log.TailAddress - log.BeginAddress
-        > budget.SlackBytes + (factor * (counters.LiveBytes + (counters.RecordCount * LogShape.RecordOverheadBytes)));
+        && log.TailAddress - log.BeginAddress > budget.SlackBytes + (factor * CompactedBytes(counters));
+
+    /// <summary>The size of a log that holds only the live records.</summary>
+    public static long CompactedBytes(in StoreCounters counters) =>
+        counters.LiveBytes + (counters.RecordCount * LogShape.RecordOverheadBytes);
 
     /// <summary>A page on disk is read as a whole. In memory, a quarter keeps the step under a millisecond.</summary>
     public long StepBytes => log.Memory.Holds(log.BeginAddress) ? log.Shape.PageBytes / 4 : log.Shape.PageBytes;
