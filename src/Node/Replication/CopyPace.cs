@@ -11,7 +11,7 @@ public sealed class CopyPace
     private readonly HashSet<int> _copyingNodes = [];
     private long _copiedBytes;
 
-    /// <summary>On any node: one without clients of its own still replicates their writes.</summary>
+    /// <summary>Whether any node has clients. A node without clients still replicates their writes.</summary>
     public bool HasClients { get; private set; }
 
     public double BytesPerSecond(bool hasDeadline) =>

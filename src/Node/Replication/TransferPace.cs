@@ -1,8 +1,9 @@
 namespace ShardStore.Node.Replication;
 
 /// <summary>How fast copies may leave a node while clients are served. Once a second it hears the request p99 of the
-/// nodes. What that is without a copy is each node's norm; while a node that sends or receives answers more than a
-/// fifth slower, the rate is halved, else it grows. Where nobody asks anything there is nothing to spare.</summary>
+/// nodes. What that is without a copy is each node's norm; while a node that sends or receives is slower than
+/// <see cref="SlowerMax"/> allows, the rate is halved, and otherwise it grows. Without clients, there is no limit.
+/// </summary>
 public sealed class TransferPace
 {
     /// <summary>Below it a copy would outlast what it prevents. Unit: bytes per second.</summary>
