@@ -56,7 +56,7 @@ internal sealed class FasterSnapshotSource : ISnapshotSource
         }
     }
 
-    public void Dispose() => _files.Dispose();
+    public void Dispose() => _files.DisposeInBackground();
 
     private int ReadHead(int chunk, byte[] into)
     {

@@ -48,7 +48,7 @@ internal sealed class CheckpointScrub : IScrub
     public void Dispose()
     {
         _manifestFile.Dispose();
-        _files.Dispose();
+        _files.DisposeInBackground();
     }
 
     private static SafeFileHandle OpenFile(string path)

@@ -36,6 +36,7 @@ internal sealed class SegmentFiles : IDisposable
     /// <summary>Fills the whole span; bytes that are missing are damage.</summary>
     public void Read(long address, Span<byte> into)
     {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
         while (!into.IsEmpty)
         {
             long offset = address % _segmentBytes;
@@ -77,5 +78,13 @@ internal sealed class SegmentFiles : IDisposable
         foreach (SafeFileHandle file in _files.Values)
             file.Dispose();
         _isDisposed = true;
+    }
+
+    /// <summary>For a reader that may outlive the files. Closing the last handle of a deleted file frees its blocks,
+    /// which is too slow for an event loop.</summary>
+    public void DisposeInBackground()
+    {
+        _isDisposed = true;
+        Reclaimer.Queue([.. _files.Values.Select(static file => (Action)file.Dispose)]);
     }
 }

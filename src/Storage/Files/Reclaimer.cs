@@ -10,39 +10,38 @@ internal static class Reclaimer
     /// <summary>Most items hold a file descriptor. Beyond this many, the caller does the work itself.</summary>
     private const int QueuedMax = 512;
     private const int RestMsMax = 20;
-    private static readonly BlockingCollection<Action> s_queue = Start();
+    private static readonly BlockingCollection<Action[]> s_queue = Start();
 
-    /// <summary>The work must not throw.</summary>
-    public static void Queue(Action work)
+    /// <summary>The steps take one place in the queue together, and must not throw.</summary>
+    public static void Queue(params Action[] steps)
     {
-        if (!s_queue.TryAdd(work))
-            work();
+        if (!s_queue.TryAdd(steps))
+            Array.ForEach(steps, static step => step());
     }
 
-    private static BlockingCollection<Action> Start()
+    private static BlockingCollection<Action[]> Start()
     {
-        BlockingCollection<Action> queue = new(QueuedMax);
+        BlockingCollection<Action[]> queue = new(QueuedMax);
         new Thread(() => Run(queue)) { Name = "reclaimer", IsBackground = true }.UnsafeStart();
         return queue;
     }
 
-    private static void Run(BlockingCollection<Action> queue)
+    private static void Run(BlockingCollection<Action[]> queue)
     {
         ThreadPriorities.MakePreemptible();
         while (true)
-        {
-            var tookMs = RunNext(queue);
-            if (queue.Count < QueuedMax / 2)
-                Thread.Sleep(Math.Min(tookMs, RestMsMax));
-        }
+            RunNext(queue);
     }
 
     /// <summary>A method of its own, so that the waiting thread does not keep the last item's memory alive.</summary>
-    private static int RunNext(BlockingCollection<Action> queue)
+    private static void RunNext(BlockingCollection<Action[]> queue)
     {
-        var work = queue.Take();
-        var started = Stopwatch.GetTimestamp();
-        work();
-        return (int)Stopwatch.GetElapsedTime(started).TotalMilliseconds;
+        foreach (var step in queue.Take())
+        {
+            var started = Stopwatch.GetTimestamp();
+            step();
+            if (queue.Count < QueuedMax / 2)
+                Thread.Sleep(Math.Min((int)Stopwatch.GetElapsedTime(started).TotalMilliseconds, RestMsMax));
+        }
     }
 }

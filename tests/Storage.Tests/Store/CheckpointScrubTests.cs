@@ -1,3 +1,4 @@
+using ShardStore.Storage.Files;
 using Xunit;
 
 namespace ShardStore.Storage.Tests.Store;
@@ -99,6 +100,31 @@ public sealed class CheckpointScrubTests : IDisposable
         Assert.True(ReadAll(scrub) > Keys * 1000);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_last_reader_of_deleted_segments_leaves_closing_them_to_the_reclaimer(bool isScrub)
+    {
+        IDisposable reader = isScrub ? _store.OpenScrub()! : _store.OpenSnapshot()!;
+        string oldest = Segments[0];
+        for (ulong sequence = 2; sequence < 12 && File.Exists(oldest); sequence++)
+        {
+            Fill(sequence);
+            _store.Checkpoint(sequence);
+        }
+
+        // The reclaimer cannot start on the handles while it runs this.
+        Assert.True(await OnReclaimerAsync(() =>
+        {
+            reader.Dispose();
+            return IsOpen();
+        }));
+        Assert.False(await OnReclaimerAsync(IsOpen));
+
+        bool IsOpen() => new DirectoryInfo("/proc/self/fd").EnumerateFileSystemInfos()
+            .Any(link => link.LinkTarget == $"{oldest} (deleted)");
+    }
+
     [Fact]
     public void A_flip_in_the_page_where_a_checkpoint_ended_is_not_hidden_by_the_next_one()
     {
@@ -124,6 +150,13 @@ public sealed class CheckpointScrubTests : IDisposable
         _store.Checkpoint(8);
         Assert.True(File.Exists(oldest));
         Assert.Equal(Keys, _store.KeyCount);
+    }
+
+    private static Task<bool> OnReclaimerAsync(Func<bool> work)
+    {
+        Task<bool> task = new(work, TaskCreationOptions.RunContinuationsAsynchronously);
+        Reclaimer.Queue(task.RunSynchronously);
+        return task;
     }
 
     private static long ReadAll(IScrub scrub)
