@@ -26,6 +26,9 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
     /// <summary>The parents may already be sealed, so the copy must be made at any cost.</summary>
     public bool IsCommitted { get; private set; }
 
+    /// <inheritdoc cref="CopyStream.HasDeadline"/>
+    public bool HasDeadline => IsCommitted || _isPlanned;
+
     /// <summary>A parent has stopped serving, so its clients wait for this copy. Any thread.</summary>
     public bool IsAwaited { get => _isAwaited; set => _isAwaited = value; }
 
@@ -165,7 +168,7 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
         _parents = [.. parents.Select((_, place) => new Parent(new CopyStream(this, place, range)
         {
             MayBeRefused = !IsCommitted,
-            HasDeadline = IsCommitted || _isPlanned,
+            HasDeadline = HasDeadline,
         }))];
         foreach (var (id, stream) in parents.Zip(_parents.Select(parent => parent.Stream)).ToArray())
         {

@@ -26,6 +26,11 @@ public sealed class Scrubber(ReplicaHost host)
 
     private long RateBytes => host.Options.ScrubBytesPerSecond;
 
+    /// <summary>The store that is being read has been deleted or replaced. Its open files still take disk space.
+    /// </summary>
+    private bool IsStoreGone =>
+        _group is { } group && (group.Identity.Generation != _generation || host.Group(group.Id) != group);
+
     /// <summary>Reads all of it once, then calls <paramref name="done"/>.</summary>
     public void Begin(bool withLog, Action done)
     {
@@ -101,7 +106,7 @@ public sealed class Scrubber(ReplicaHost host)
             host.NoteBackground(_group ?? host.Groups[0], "scrubbing data on disk", failure);
         // The log goes on behind what is damaged; a damaged store is replaced as a whole.
         var goesOn = failure is null ? read > 0 : _group is null && failure is StorageCorruptException;
-        if (goesOn)
+        if (goesOn && !IsStoreGone)
             return;
         _reading!.Dispose();
         _reading = null;
@@ -109,8 +114,7 @@ public sealed class Scrubber(ReplicaHost host)
 
     private void OnDamage(StorageCorruptException damage)
     {
-        // A store that was replaced meanwhile may be as damaged as it likes.
-        if (_group is { } group && group.Identity.Generation == _generation && host.Group(group.Id) == group)
+        if (_group is { } group && !IsStoreGone)
             host.Damage.Report(group, damage);
     }
 }

@@ -26,6 +26,9 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
 
     public Action OnMaintained { get; set; } = () => { };
 
+    /// <summary>Supplies the scrub for a store, or null to use the store's own.</summary>
+    public Func<IKeyValueStore, IScrub?> ScrubOf { get; set; } = _ => null;
+
     public IKeyValueStore Create(string directory) => new Store(this, directory, stores.Create(directory));
 
     public IKeyValueStore Open(string directory, out CheckpointState? state) =>
@@ -147,7 +150,7 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
 
         public ISnapshotSource? OpenSnapshot() => store.OpenSnapshot();
 
-        public IScrub? OpenScrub() => store.OpenScrub();
+        public IScrub? OpenScrub() => owner.ScrubOf(this) ?? store.OpenScrub();
 
         public void Dispose() => store.Dispose();
     }

@@ -3,6 +3,7 @@ using ShardStore.Balancer;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
 using ShardStore.Simulation.Nodes;
+using ShardStore.Storage;
 using Xunit;
 
 namespace ShardStore.Simulation.Tests;
@@ -34,6 +35,34 @@ public sealed class ReshardTests
             && node.Group(Child)?.CopyIn is { IsCaughtUp: true };
     }
 
+    [Fact]
+    public void The_scrubber_releases_the_files_of_a_shard_that_has_been_merged()
+    {
+        var (node, scrub) = (_calm.NodeOf(_calm.Leader!), new EndlessScrub());
+        node.Stores!.ScrubOf = store => store == node.Group(1)?.Machine.Store ? scrub : null;
+        _calm.WaitUntil(() => scrub.Reads > 1);
+        Assert.False(scrub.IsDisposed);
+
+        node.OnLoop(core => core.Meta.Propose(new StartReshard(ReshardKind.Merge, [1, 2], [], ""), _ => { }));
+
+        _calm.WaitUntil(() => scrub.IsDisposed);
+        Assert.Null(node.Group(1));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Only_the_copy_for_a_planned_split_has_a_deadline(bool isPlanned)
+    {
+        var node = _calm.NodeOf(_calm.Leader!);
+        var split = new StartReshard(ReshardKind.Split, [1], [100], "") { IsPlanned = isPlanned };
+
+        node.OnLoop(core => core.Meta.Propose(split, _ => { }));
+
+        _calm.WaitUntil(() => node.Group(Child)?.CopyIn is not null);
+        Assert.Equal(isPlanned, node.Group(Child)!.CopyIn!.HasDeadline);
+    }
+
     [Theory]
     [InlineData(ClusterShape.ClusterId, true)]
     [InlineData("another", false)]
@@ -49,5 +78,20 @@ public sealed class ReshardTests
         _calm.Run(2_000_000);
 
         Assert.Equal(isEnabled, node.Core!.Meta.State.Cluster!.SplitsByDefault);
+    }
+
+    /// <summary>Stands for a shard that takes longer to read than to merge.</summary>
+    private sealed class EndlessScrub : IScrub
+    {
+        public int Reads { get; private set; }
+        public bool IsDisposed { get; private set; }
+
+        public int Read(int bytesMax)
+        {
+            Reads++;
+            return bytesMax;
+        }
+
+        public void Dispose() => IsDisposed = true;
     }
 }
