@@ -203,6 +203,7 @@ public sealed class ConnectionSession
             Forwarding.Submit(request);
             return;
         }
+        Server.KeyTraffic.Prefetch(request.Slot);
         if (!request.IsWrite && !_inFlight.Any && Server.Router.TryAnswer(request))
             return;
         SubmittedCount++;

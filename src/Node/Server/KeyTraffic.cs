@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics.X86;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Sockets;
@@ -33,6 +35,19 @@ public sealed class KeyTraffic
         foreach (var loop in _loops)
             loop?.Keys.AddTo(counts, ServerState.NowMicros());
         return counts.Hottest(countMax);
+    }
+
+    /// <summary>Starts to load a slot's counters into the processor's cache, so that this overlaps with the lookup of
+    /// the key. A prefetch never faults, so the arrays need not be pinned.</summary>
+    internal unsafe void Prefetch(int slot)
+    {
+        var index = EventLoop.CurrentIndex;
+        if (!Sse.IsSupported || slot < 0 || index < 0 || _loops[index] is not { } loop)
+            return;
+        Sse.Prefetch0(Unsafe.AsPointer(ref loop.Requests[slot]));
+        // The first and the last counter may be in different cache lines.
+        Sse.Prefetch0(Unsafe.AsPointer(ref loop.Slots[slot].CpuTicks));
+        Sse.Prefetch0(Unsafe.AsPointer(ref loop.Slots[slot].BytesOut));
     }
 
     /// <summary>Called on the connection's loop for a request that was answered without an error.</summary>
