@@ -15,9 +15,9 @@ public sealed class CalmCluster
     private const long WaitMicrosMax = 20_000_000;
     private readonly Convergence _convergence;
 
-    public CalmCluster()
+    public CalmCluster(int replicas = 3)
     {
-        var shape = ClusterShape.Draw(World.Random) with { Nodes = 4, Shards = 2 };
+        var shape = ClusterShape.Draw(World.Random) with { Nodes = 4, Shards = 2, Replicas = replicas };
         Cluster = new SimulatedCluster(World, shape);
         _convergence = new Convergence(Cluster);
         foreach (var node in Cluster.Nodes)
