@@ -23,6 +23,9 @@ public sealed class StoreRepair(ReplicaHost host, MetaLink nodes, Action<Replica
     /// <summary>On the loop: there is no other copy that the store could be replaced by.</summary>
     public event Action<ReplicaGroup>? Hopeless;
 
+    /// <summary>The time that a new leader gets to learn which of its followers can succeed it.</summary>
+    private long ProbeMicros => 2_000L * host.Options.Raft.HeartbeatMs;
+
     public void Tick(long nowMicros)
     {
         if (_attempts.Count == 0 && host.Damage.Groups.Count == 0)
@@ -50,8 +53,12 @@ public sealed class StoreRepair(ReplicaHost host, MetaLink nodes, Action<Replica
         if (attempt.WasHopeless)
             return;
         if (group.Raft.Role == RaftRole.Leader)
+        {
             HandOver(group, attempt, nowMicros);
-        else if (!group.Raft.Leader.IsNone && nowMicros >= attempt.NextAskMicros
+            return;
+        }
+        attempt.NextHandOverMicros = Math.Max(attempt.NextHandOverMicros, nowMicros + ProbeMicros);
+        if (!group.Raft.Leader.IsNone && nowMicros >= attempt.NextAskMicros
             && !host.Snapshots.IsComing(group, ReplicaHost.NodeOf(group.Raft.Leader), nowMicros - SilenceMicros))
             Ask(group, attempt, nowMicros);
     }
@@ -60,8 +67,10 @@ public sealed class StoreRepair(ReplicaHost host, MetaLink nodes, Action<Replica
     {
         if (group.Raft.IsTransferring || nowMicros < attempt.NextHandOverMicros)
             return;
-        attempt.NextHandOverMicros = nowMicros + (HandOverMicros << Math.Min(attempt.HandOvers, DoublingsMax));
-        handOver(group, attempt.HandOvers++);
+        handOver(group, attempt.HandOvers);
+        // The count selects the successor. If attempts without one counted, the intact replica could always be skipped.
+        attempt.NextHandOverMicros = nowMicros
+            + (group.Raft.IsTransferring ? HandOverMicros << Math.Min(attempt.HandOvers++, DoublingsMax) : ProbeMicros);
     }
 
     /// <summary>The checkpoint must reach the place from which this replica's log can go on: behind what was cut from

@@ -44,6 +44,30 @@ public sealed class StoreRepairTests
         _calm.WaitUntil(() => _calm.IsAtRest);
     }
 
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(1, 3)]
+    [InlineData(2, 1)]
+    [InlineData(2, 3)]
+    [InlineData(3, 1)]
+    [InlineData(3, 2)]
+    public void Two_corrupt_replicas_pass_the_leadership_to_the_intact_one(int leading, int following)
+    {
+        SimulatedNode[] corrupt = [_calm.Cluster.Node(leading), _calm.Cluster.Node(following)];
+        Return(corrupt[0].Group(CalmCluster.Shard)!);
+        _calm.WaitUntil(() => _calm.Leader == corrupt[0].Group(CalmCluster.Shard) && _calm.IsAtRest);
+
+        foreach (var node in corrupt)
+        {
+            node.OnLoopOf(CalmCluster.Shard, host => host.Damage.Report(
+                host.Group(CalmCluster.Shard)!, new StorageCorruptException("store", 0, "another byte")));
+        }
+        _calm.WaitUntil(() => !corrupt.Any(IsSound));
+        _calm.Run(RepairMicrosMax);
+
+        Assert.All(corrupt, node => Assert.True(IsSound(node)));
+    }
+
     [Fact]
     public void A_repair_does_not_wait_for_entries_that_the_replica_no_longer_asks_for()
     {
