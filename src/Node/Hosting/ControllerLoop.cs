@@ -17,6 +17,7 @@ internal sealed class ControllerLoop(
     private readonly DemandDeltas _deltas = new();
     private readonly HashSet<ShardMeterKey> _metered = [];
     private readonly TransferShares _shares = new();
+    private readonly NodeActivity _activity = new();
     private readonly BalancingLoop _balancing = new(parts, clock, logger);
 
     public async Task RunAsync(CancellationToken stopping)
@@ -40,7 +41,7 @@ internal sealed class ControllerLoop(
             _shares.Note([.. looks.Select(loop => loop.Sending)]);
             (parts.Feed.Relays, var level) = await parts.Loops.AskFirstAsync(
                 () => (parts.Core.Meta.IsLeader, parts.Core.Meta.State.Level), AskTimeout);
-            PublishSample(level);
+            PublishSample(level, looks.Aggregate(0UL, (sum, loop) => sum + loop.AppliedSum));
             parts.Core.SlotHistory.Add(clock.WallMs, traffic.TakeRequests());
             // A round of forecasts takes many seconds on a node that is short of CPU, and just then the others have to
             // hear of it: who is not heard counts as down.
@@ -57,12 +58,14 @@ internal sealed class ControllerLoop(
         }
     }
 
-    /// <summary>On that loop: the meters of its replicas, and how many checkpoints it sends.</summary>
-    private (List<(ShardMeterKey Key, ShardMeter Meter)> Meters, int Sending) LookAt(LoopCore loop)
+    /// <summary>On that loop: its replicas' meters and applied indexes, and how many checkpoints it sends.</summary>
+    private (List<(ShardMeterKey Key, ShardMeter Meter)> Meters, int Sending, ulong AppliedSum) LookAt(LoopCore loop)
     {
         var meters = new List<(ShardMeterKey, ShardMeter)>();
+        var appliedSum = 0UL;
         foreach (var shard in loop.Host.Requests.Shards)
         {
+            appliedSum += shard.Group.Raft.AppliedIndex.Value;
             var meter = shard.Shard.Meter;
             meter.SetSize(shard.Shard.Store.LiveBytes, shard.Shard.Store.KeyCount);
             meters.Add((new ShardMeterKey(shard.Shard.ShardId, shard.Group.Identity.Replica.Value), meter));
@@ -73,7 +76,7 @@ internal sealed class ControllerLoop(
         snapshots.Observe(latencies);
         loop.Host.CopyPace.Observe(latencies);
         snapshots.Share = _shares.Of(loop.Host.Options.Loop);
-        return (meters, snapshots.Sending.Count());
+        return (meters, snapshots.Sending.Count(), appliedSum);
     }
 
     private void NoteMeters(IReadOnlyList<(ShardMeterKey Key, ShardMeter Meter)> meters)
@@ -92,12 +95,12 @@ internal sealed class ControllerLoop(
         }
     }
 
-    private void PublishSample(int level)
+    private void PublishSample(int level, ulong appliedSum)
     {
         if (sampler.Sample() is not { } sample)
             return;
         parts.Stalls.NoteRequests((long)sample.Node.RequestMicrosP99);
-        IdleCollector.OfProcess.Look(sample.Node, parts.Core.Hosts.First.Log);
+        IdleCollector.OfProcess.Look(_activity.WasUsed(sample.Node, appliedSum), parts.Core.Hosts.First.Log);
         var led = parts.Core.Routing.LedShards;
         var demands = sample.Demands.Where(demand => led.AsSpan().BinarySearch(demand.ShardId) >= 0).ToArray();
         var nowMs = clock.MonotonicMicros / 1000;

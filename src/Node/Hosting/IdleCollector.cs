@@ -10,9 +10,6 @@ internal sealed class IdleCollector
 {
     private const long IdleMs = 10_000;
 
-    /// <summary>A follower counts no requests, so its traffic shows whether it is in use.</summary>
-    private const float IdleBytesPerSecondMax = 64 << 10;
-
     /// <summary>A load that allocated less is not worth the pause of a full collection.</summary>
     private const long LoadBytesMin = 16 << 20;
 
@@ -29,10 +26,8 @@ internal sealed class IdleCollector
     public static IdleCollector OfProcess { get; } = new();
 
     /// <summary>Called by each node once a second.</summary>
-    public void Look(in NodeUtilization node, AppendLog log)
+    public void Look(bool isUsed, AppendLog log)
     {
-        var isUsed = node.ReadsPerSecond > 0 || node.WritesPerSecond > 0
-            || node.NetworkInBytesPerSecond > IdleBytesPerSecondMax;
         lock (_lock)
         {
             var (nowMs, allocated) = (Environment.TickCount64, GC.GetTotalAllocatedBytes());
@@ -58,5 +53,22 @@ internal sealed class IdleCollector
             GC.Collect(0);
             _allocatedAtCollection = allocated;
         }
+    }
+}
+
+/// <summary>Decides whether clients depend on a node. A follower counts no requests, but writes wait for it.</summary>
+internal sealed class NodeActivity
+{
+    /// <summary>Heartbeats stay below this rate, and the transfer of a shard exceeds it.</summary>
+    private const float IdleBytesPerSecondMax = 64 << 10;
+
+    private ulong _appliedSum;
+
+    /// <summary>Called once per sample, with the sum of the applied indexes of the node's shard replicas.</summary>
+    public bool WasUsed(in NodeUtilization node, ulong appliedSum)
+    {
+        var hasApplied = appliedSum != _appliedSum;
+        _appliedSum = appliedSum;
+        return hasApplied || node.OpsPerSecond > 0 || node.NetworkInBytesPerSecond > IdleBytesPerSecondMax;
     }
 }
