@@ -23,6 +23,17 @@ public interface IRecordReader
     bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into);
 }
 
+/// <summary>Changes records by their keys.</summary>
+public interface IRecordWriter
+{
+    /// <summary>Inserts or replaces. <paramref name="sequence"/> is the version and <see cref="RecordTag"/>.
+    /// </summary>
+    void Put(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence);
+
+    /// <summary>False when there was nothing to delete.</summary>
+    bool Delete(KeySpace space, ReadOnlySpan<byte> key, ulong sequence);
+}
+
 /// <summary>What a checkpoint stands for, in the words of the consensus layer, which alone reads it.</summary>
 public sealed record CheckpointState(ulong AppliedIndex, ulong AppliedTerm, byte[] Configuration, long ClockMs);
 
@@ -40,14 +51,10 @@ public interface IRecordVisitor
 /// checkpoint's files are written and read in the background and that readers are for others. It never reads a clock
 /// and never expires anything by itself. Damaged data throws <see cref="StorageCorruptException"/>; other I/O errors
 /// throw IOException.</summary>
-public interface IKeyValueStore : IRecordReader, IDisposable
+public interface IKeyValueStore : IRecordReader, IRecordWriter, IDisposable
 {
     /// <summary>A way in for another thread, until the next <see cref="Clear"/> or the store's end.</summary>
     IStoreReader OpenReader();
-
-    /// <summary>Inserts or replaces. <paramref name="sequence"/> is the version and <see cref="RecordTag"/>.
-    /// </summary>
-    void Put(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence);
 
     /// <summary>Puts a client's key. Returns true if that replaced a record with a <see cref="RecordTag"/>, which is
     /// then in <paramref name="tagged"/>. A tagged record must be short enough to have no parts.</summary>
@@ -67,9 +74,6 @@ public interface IKeyValueStore : IRecordReader, IDisposable
     void PrefetchRecords(ReadOnlySpan<long> keys)
     {
     }
-
-    /// <summary>False when there was nothing to delete.</summary>
-    bool Delete(KeySpace space, ReadOnlySpan<byte> key, ulong sequence);
 
     /// <summary>Deletes all records except those of <see cref="KeySpace.Session"/>.</summary>
     void Clear(ulong sequence);

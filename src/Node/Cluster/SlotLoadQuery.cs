@@ -19,13 +19,7 @@ public sealed class SlotLoadQuery(MetaGroup meta, ControlPlane control)
     /// <summary>Each range's share of the requests to all of them, in each hour. Hours without requests take the mean
     /// share, or the share of the slots.</summary>
     public void SharesByHour(ImmutableArray<ShardRange> ranges, Action<ImmutableArray<float>[]> done) =>
-        Sum(ControlKind.LoadByHour, ranges, ranges.Length * SlotHistory.Hours, loads =>
-        {
-            var rows = loads.Chunk(SlotHistory.Hours).ToArray();
-            var (total, slots) = (loads.Sum(), ranges[^1].LastSlot - ranges[0].FirstSlot + 1f);
-            done([.. ranges.Zip(rows, (range, row) => SharesOf(
-                row, rows, total > 0 ? row.Sum() / total : (range.LastSlot - range.FirstSlot + 1) / slots))]);
-        });
+        Sum(ControlKind.LoadByHour, ranges, ranges.Length * SlotHistory.Hours, loads => done(SharesOf(ranges, loads)));
 
     internal static ControlReply Answer(ControlRequest request, SlotHistory history)
     {
@@ -34,6 +28,20 @@ public sealed class SlotLoadQuery(MetaGroup meta, ControlPlane control)
             .Where(range => range.FirstSlot >= 0 && range.Holds(range.LastSlot) && range.LastSlot < ShardMap.SlotCount)
             .SelectMany(read).ToArray();
         return new ControlReply { Id = request.Id, Ok = true, Reply = MemoryMarshal.AsBytes(loads.AsSpan()).ToArray() };
+    }
+
+    internal static void Add(ControlReply reply, float[] sums)
+    {
+        if (reply.Ok && reply.Reply.Length == sums.Length * sizeof(float))
+            TensorPrimitives.Add(sums, MemoryMarshal.Cast<byte, float>(reply.Reply), sums);
+    }
+
+    internal static ImmutableArray<float>[] SharesOf(ImmutableArray<ShardRange> ranges, float[] loads)
+    {
+        var rows = loads.Chunk(SlotHistory.Hours).ToArray();
+        var (total, slots) = (loads.Sum(), ranges[^1].LastSlot - ranges[0].FirstSlot + 1f);
+        return [.. ranges.Zip(rows, (range, row) => SharesOf(
+            row, rows, total > 0 ? row.Sum() / total : (range.LastSlot - range.FirstSlot + 1) / slots))];
     }
 
     private static ImmutableArray<float> SharesOf(float[] row, float[][] rows, float usual) =>
@@ -50,8 +58,7 @@ public sealed class SlotLoadQuery(MetaGroup meta, ControlPlane control)
         {
             control.Ask(node, new ControlRequest { Id = 0, Kind = kind, Ranges = [.. ranges] }, reply =>
             {
-                if (reply.Ok && reply.Reply.Length == length * sizeof(float))
-                    TensorPrimitives.Add(sums, MemoryMarshal.Cast<byte, float>(reply.Reply), sums);
+                Add(reply, sums);
                 if (--left == 0)
                     done(sums);
             });

@@ -368,8 +368,10 @@ public sealed class NodeRuntime : IAsyncDisposable
             ControllerLog.OpenToOthers(_logger, exposed.ToString());
         var watching = BackgroundLoop.RestartOnFailureAsync(
             "stall detection", () => _stalls.RunAsync(_stopping.Token), _logger, _stopping.Token);
+        var warming = BackgroundLoop.RestartOnFailureAsync(
+            "code warm-up", () => CodeWarmUp.RunLaterAsync(_stopping.Token), _logger, _stopping.Token);
         // The listeners end before the node stops only by failing.
-        await await Task.WhenAny(watching, Resp.Completion);
+        await await Task.WhenAny(Task.WhenAll(watching, warming), Resp.Completion);
     }
 
     private void OnFatal(Exception failure)

@@ -6,7 +6,7 @@ namespace ShardStore.Node.Metadata;
 
 /// <summary>A command while it is applied: what it changes, with which entry of the log, and the time it counts as.
 /// </summary>
-internal readonly record struct MetaChange(MetaState State, IKeyValueStore Store, ulong Index, long NowMs)
+internal readonly record struct MetaChange(MetaState State, IRecordWriter Store, ulong Index, long NowMs)
 {
     public void Set(ClusterRecord cluster) => State.Set(Store, Index, cluster);
 

@@ -93,13 +93,13 @@ public sealed class MetaState
 
     public IEnumerable<MigrationRecord> ActiveMigrations => Migrations.Values.Where(migration => !migration.IsOver);
 
-    public void Set(IKeyValueStore store, ulong index, ClusterRecord record)
+    public void Set(IRecordWriter store, ulong index, ClusterRecord record)
     {
         Cluster = record;
         Put(store, index, "cluster", record, MetaJson.Default.ClusterRecord);
     }
 
-    public void Set(IKeyValueStore store, ulong index, NodeRecord record)
+    public void Set(IRecordWriter store, ulong index, NodeRecord record)
     {
         Nodes[record.Number] = record;
         Put(store, index, $"node/{record.Number:d5}", record, MetaJson.Default.NodeRecord);
@@ -108,7 +108,7 @@ public sealed class MetaState
     /// <summary>A node's number for the next one that is admitted.</summary>
     public int NextNode => Nodes.Keys.Concat(Removed.Keys).Append(Cluster?.FoundingNodes ?? 0).Max() + 1;
 
-    public void Remove(IKeyValueStore store, ulong index, NodeRecord record)
+    public void Remove(IRecordWriter store, ulong index, NodeRecord record)
     {
         Nodes.Remove(record.Number);
         store.Delete(KeySpace.User, Encoding.ASCII.GetBytes($"node/{record.Number:d5}"), index);
@@ -116,20 +116,20 @@ public sealed class MetaState
         Put(store, index, $"removed/{record.Number:d5}", record, MetaJson.Default.NodeRecord);
     }
 
-    public void Set(IKeyValueStore store, ulong index, ShardRecord record)
+    public void Set(IRecordWriter store, ulong index, ShardRecord record)
     {
         Shards = Shards.SetItem(record.Id, record);
         Put(store, index, $"shard/{record.Id:d5}", record, MetaJson.Default.ShardRecord);
     }
 
-    public void RemoveShard(IKeyValueStore store, ulong index, int id)
+    public void RemoveShard(IRecordWriter store, ulong index, int id)
     {
         Shards = Shards.Remove(id);
         _entries.Remove(id);
         store.Delete(KeySpace.User, Encoding.ASCII.GetBytes($"shard/{id:d5}"), index);
     }
 
-    public void Set(IKeyValueStore store, ulong index, MigrationRecord record)
+    public void Set(IRecordWriter store, ulong index, MigrationRecord record)
     {
         Migrations[record.Id] = record;
         Put(store, index, $"migration/{record.Id:d10}", record, MetaJson.Default.MigrationRecord);
@@ -141,7 +141,7 @@ public sealed class MetaState
         }
     }
 
-    public void Set(IKeyValueStore store, ulong index, EventRecord record)
+    public void Set(IRecordWriter store, ulong index, EventRecord record)
     {
         Events[record.Id] = record;
         Put(store, index, $"event/{record.Id:d10}", record, MetaJson.Default.EventRecord);
@@ -153,7 +153,7 @@ public sealed class MetaState
         }
     }
 
-    public void Set(IKeyValueStore store, ulong index, PolicyRecord record)
+    public void Set(IRecordWriter store, ulong index, PolicyRecord record)
     {
         Policy = record;
         Put(store, index, "policy", record, MetaJson.Default.PolicyRecord);
@@ -167,20 +167,20 @@ public sealed class MetaState
         }
     }
 
-    public void SetLearning(IKeyValueStore store, ulong index, JsonElement learning)
+    public void SetLearning(IRecordWriter store, ulong index, JsonElement learning)
     {
         Learning = LearningRecord.FromJson(learning);
         Put(store, index, "learning", learning, MetaJson.Default.JsonElement);
     }
 
-    public void Set(IKeyValueStore store, ulong index, UserRecords users)
+    public void Set(IRecordWriter store, ulong index, UserRecords users)
     {
         Users = users;
         Put(store, index, "users", users, MetaJson.Default.UserRecords);
     }
 
     /// <summary>Also forgets the oldest that are over at <paramref name="nowMs"/>, where there are too many.</summary>
-    public void Set(IKeyValueStore store, ulong index, RecommendationRecord record, long nowMs)
+    public void Set(IRecordWriter store, ulong index, RecommendationRecord record, long nowMs)
     {
         Recommendations[record.Id] = record;
         Put(store, index, $"recommendation/{record.Id:d10}", record, MetaJson.Default.RecommendationRecord);
@@ -191,20 +191,20 @@ public sealed class MetaState
 
     /// <summary>A proposal that the planner no longer makes and that nobody said anything about leaves no trace.
     /// </summary>
-    public void Forget(IKeyValueStore store, ulong index, long recommendation)
+    public void Forget(IRecordWriter store, ulong index, long recommendation)
     {
         Recommendations.Remove(recommendation);
         store.Delete(KeySpace.User, Encoding.ASCII.GetBytes($"recommendation/{recommendation:d10}"), index);
     }
 
-    public void PutModel(IKeyValueStore store, ulong index, long number, byte[] onnx)
+    public void PutModel(IRecordWriter store, ulong index, long number, byte[] onnx)
     {
         ModelBytes = ModelBytes.SetItem(number, onnx);
         store.Put(KeySpace.User, ModelKey(number), onnx, 0, index);
     }
 
     /// <summary>Also forgets the bytes of models that are no longer among them.</summary>
-    public void Set(IKeyValueStore store, ulong index, ModelSet models)
+    public void Set(IRecordWriter store, ulong index, ModelSet models)
     {
         Models = models;
         Put(store, index, "models", models, MetaJson.Default.ModelSet);
@@ -216,7 +216,7 @@ public sealed class MetaState
     }
 
     /// <summary>Adds a batch and drops those that are over at <paramref name="nowMs"/>, or too many.</summary>
-    public void AddHistory(IKeyValueStore store, ulong index, byte[] batch, (long ExpiresUnixSeconds, long NowMs) times)
+    public void AddHistory(IRecordWriter store, ulong index, byte[] batch, (long ExpiresUnixSeconds, long NowMs) times)
     {
         var number = History.Count == 0 ? 1 : History.Keys[^1] + 1;
         History[number] = times.ExpiresUnixSeconds;
@@ -290,7 +290,7 @@ public sealed class MetaState
 
     private static byte[] ModelKey(long number) => Encoding.ASCII.GetBytes($"model/{number:d10}");
 
-    internal static void Put<T>(IKeyValueStore store, ulong index, string key, T record, JsonTypeInfo<T> type) =>
+    internal static void Put<T>(IRecordWriter store, ulong index, string key, T record, JsonTypeInfo<T> type) =>
         store.Put(
             KeySpace.User, Encoding.ASCII.GetBytes(key), JsonSerializer.SerializeToUtf8Bytes(record, type), 0, index);
 

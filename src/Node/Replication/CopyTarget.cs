@@ -165,13 +165,15 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
         if (_isDirty)
             group.EmptyStore();
         (_isDirty, _import) = (false, new CopyImport(group.Machine.Store, parents.Length));
-        _parents = [.. parents.Select((_, place) => new Parent(new CopyStream(this, place, range)
+        _parents = new Parent[parents.Length];
+        for (var place = 0; place < parents.Length; place++)
         {
-            MayBeRefused = !IsCommitted,
-            HasDeadline = HasDeadline,
-        }))];
-        foreach (var (id, stream) in parents.Zip(_parents.Select(parent => parent.Stream)).ToArray())
+            _parents[place] = new Parent(
+                new CopyStream(this, place, range) { MayBeRefused = !IsCommitted, HasDeadline = HasDeadline });
+        }
+        foreach (var parent in _parents)
         {
+            var (id, stream) = (parents[parent.Stream.Place], parent.Stream);
             var source = host.HostOf(id);
             host.Tell(source, () => CopySource.Subscribe(source, id, stream));
         }

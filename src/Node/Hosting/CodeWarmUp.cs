@@ -1,0 +1,101 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using ShardStore.Balancer;
+using ShardStore.Engine;
+using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
+using ShardStore.Node.Replication;
+using ShardStore.Node.Telemetry;
+using ShardStore.Storage;
+
+namespace ShardStore.Node.Hosting;
+
+/// <summary>Runs a move, a split and a merge on scratch metadata. JSON and LINQ code over value types cannot be fully
+/// precompiled, so the first real one would otherwise make every node compile hundreds of methods on its event loop,
+/// all at the same moment.</summary>
+internal static class CodeWarmUp
+{
+    private const int Nodes = 3;
+
+    /// <summary>A node that has just started needs its CPU for elections and for catching up.</summary>
+    private static readonly TimeSpan s_delay = TimeSpan.FromSeconds(10);
+
+    public static async Task RunLaterAsync(CancellationToken stop)
+    {
+        await Task.Delay(s_delay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!stop.IsCancellationRequested)
+            Run();
+    }
+
+    /// <summary>Returns the scratch metadata.</summary>
+    public static MetaState Run()
+    {
+        var change = Bootstrap();
+        Move(change);
+        Reshard(change, new StartReshard(ReshardKind.Split, Shards: [1], Cuts: [1000], Reason: ""));
+        Reshard(change, new StartReshard(ReshardKind.Merge, Shards: [2, 3], Cuts: [], Reason: ""));
+
+        var status = new ShardStatus(1, 1, 1, 1, [1], [], [], [new PeerStatus(1, 1, true)], 0, 0, 0, 0);
+        var reply = new ControlReply { Id = 0, Ok = true, Status = status, Copy = new CopyStatus(), Reply = [0] };
+        RoundTrip(reply, ControlJson.Default.ControlReply);
+        var pace = new CopyPace();
+        pace.Add(bytes: 1, status.Voters.Select(voter => (int)voter));
+        pace.Observe([new NodeLatency(1, 1)]);
+        return change.State;
+    }
+
+    private static MetaChange Bootstrap()
+    {
+        var change = new MetaChange(new MetaState(), new DiscardingWriter(), Index: 1, NowMs: 1);
+        change.Set(new ClusterRecord("", 1, 1, 2, 1, 1) { FoundingNodes = Nodes });
+        for (var node = 1; node <= Nodes; node++)
+            change.Set(new NodeRecord(node, "", "", "", 0, 0, 0, "", 1, false) { Level = CommandLevel.Release12 });
+        foreach (var shard in BootstrapLayout.Shards(new FoundCluster("", Nodes, Shards: 1, Replicas: Nodes)))
+            change.Set(shard);
+        return change;
+    }
+
+    private static void Move(MetaChange change)
+    {
+        var start = new StartMigration(MoveKind.LeaderTransfer, Shard: 1, From: 1, To: 2, Reason: "", Urgency: 0);
+        var id = MigrationLedger.Start(change, RoundTrip(start)).Id;
+        foreach (var next in new[] { MigrationStage.SwitchingOver, MigrationStage.Done })
+        {
+            var advance = new AdvanceMigration(id, change.State.Migrations[id].Stage, next, 0, 0, "");
+            MigrationLedger.Advance(change, RoundTrip(advance));
+        }
+    }
+
+    private static void Reshard(MetaChange change, StartReshard start)
+    {
+        var id = ReshardLedger.Start(change, RoundTrip(start)).Id;
+        var children = change.State.Reshards.Records[id].Children;
+        var history = new SlotHistory(seasonMs: 1);
+        history.Add(unixMs: 0, new float[Routing.ShardMap.SlotCount]);
+        var request = new ControlRequest { Id = 0, Kind = ControlKind.LoadByHour, Ranges = [.. children] };
+        var loads = new float[children.Length * SlotHistory.Hours];
+        SlotLoadQuery.Add(SlotLoadQuery.Answer(RoundTrip(request, ControlJson.Default.ControlRequest), history), loads);
+        var measures = SlotLoadQuery.SharesOf(children, loads).Select(shares => new ChildMeasures(0, shares));
+        for (var stage = ReshardStage.Copying; stage < ReshardStage.Done; stage++)
+        {
+            var advance = new AdvanceReshard(id, stage, stage + 1) { Children = [.. measures] };
+            ReshardLedger.Advance(change, RoundTrip(advance));
+        }
+    }
+
+    private static T RoundTrip<T>(T command) where T : MetaCommand =>
+        (T)RoundTrip(new MetaEnvelope(0, command), MetaJson.Default.MetaEnvelope).Command;
+
+    private static T RoundTrip<T>(T value, JsonTypeInfo<T> type) =>
+        JsonSerializer.Deserialize(JsonSerializer.SerializeToUtf8Bytes(value, type), type)!;
+
+    private sealed class DiscardingWriter : IRecordWriter
+    {
+        public void Put(
+            KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
+        {
+        }
+
+        public bool Delete(KeySpace space, ReadOnlySpan<byte> key, ulong sequence) => false;
+    }
+}
