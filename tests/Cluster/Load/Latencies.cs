@@ -28,6 +28,15 @@ internal sealed class Latencies
             _ms.AddRange(other._ms);
     }
 
+    /// <summary>The calls are numbered in the order in which they finished.</summary>
+    public Latencies Slice(Range calls)
+    {
+        var slice = new Latencies();
+        lock (_gate)
+            slice._ms.AddRange(_ms[calls]);
+        return slice;
+    }
+
     public double Percentile(double percent)
     {
         double[] sorted;

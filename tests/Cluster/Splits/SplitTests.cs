@@ -124,26 +124,30 @@ public sealed class SplitTests(ITestOutputHelper output)
         {
             // The checkpoints of the previous step must not raise the baseline.
             await load.WaitOperationsAsync(10_000, Patience);
-            await MeasureAsync("before", () => load.WaitOperationsAsync(15_000, Patience));
+            await MeasureAsync("before", _ => load.WaitOperationsAsync(15_000, Patience));
             // Starting ctl would take a core from the nodes.
-            await MeasureAsync(step.Kind!, async () => Assert.Null(await api.ReshardAsync(step, 3 * Patience)));
+            var takeover = await MeasureAsync(
+                step.Kind!, async watch => Assert.Null(await api.ReshardAsync(step, 3 * Patience, watch.Note)));
+            _figures.Write($"{step.Kind}, during the takeover: large shard: {takeover.Calls()}");
         }
         _figures.Write(await CtlAsync(cluster, "reshards"));
 
         await EndAsync(load, cluster);
         await AssertFilledAsync(cluster, keys: 1_000_000, valueBytes: 1_000, slotEnd: 8192);
 
-        async Task MeasureAsync(string phase, Func<Task> run)
+        async Task<TakeoverWatch> MeasureAsync(string phase, Func<TakeoverWatch, Task> run)
         {
             load.ResetGaps();
             var (own, other) = (load.BeginPhase(quarter => quarter < 2), load.BeginPhase(quarter => quarter >= 2));
-            await run();
+            var takeover = new TakeoverWatch(own);
+            await run(takeover);
             // The old shards are deleted last.
             await load.WaitOperationsAsync(1_000, Patience);
             load.BeginPhase();
             var gaps = load.Histories.Select(history => $"{history.LongestGap.TotalMilliseconds:0}").ToList();
             _figures.Write($"{phase}: large shard: {own}; other shard: {other}; "
                 + $"longest gap between writes by quarter of the slots: {string.Join(", ", gaps)} ms");
+            return takeover;
         }
     }
 

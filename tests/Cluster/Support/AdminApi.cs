@@ -96,7 +96,8 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
     }
 
     /// <summary>Runs a split or merge to its end. Returns why it was refused or has failed, or null.</summary>
-    public async Task<string?> ReshardAsync(ReshardRequest request, TimeSpan? timeout = null)
+    public async Task<string?> ReshardAsync(
+        ReshardRequest request, TimeSpan? timeout = null, Action<ReshardView>? onPoll = null)
     {
         using var answer = await FirstAsync(endpoint => _http.PostAsJsonAsync(
             Url(endpoint, "reshards"), request, JsonSerializerOptions.Web));
@@ -104,7 +105,12 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
             return await answer.Content.ReadAsStringAsync();
         var view = (await answer.Content.ReadFromJsonAsync<ReshardView>(JsonSerializerOptions.Web))!;
         await Waiting.UntilAsync(
-            async () => (view = await GetAsync<ReshardView>($"reshards/{view.Id}")).EndedUnixMs is not null,
+            async () =>
+            {
+                view = await GetAsync<ReshardView>($"reshards/{view.Id}");
+                onPoll?.Invoke(view);
+                return view.EndedUnixMs is not null;
+            },
             timeout ?? ClusterProcess.ReadyTimeout, () => $"{view}");
         return view.Error;
     }
