@@ -1,12 +1,11 @@
-using System.Collections.Concurrent;
-
 namespace ShardStore.Storage;
 
 /// <summary>Threads for work that would occupy the thread pool, which also serves clients and peers. They live as long
 /// as the process, and the callers bound the queue.</summary>
 public sealed class WorkerThreads
 {
-    private readonly BlockingCollection<Action> _work = [];
+    // BlockingCollection spins before each wait, which takes CPU from clients between the slices of a paced copy.
+    private readonly Queue<Action> _work = [];
 
     public WorkerThreads(string name, int count, Action? onStart = null)
     {
@@ -15,7 +14,14 @@ public sealed class WorkerThreads
     }
 
     /// <summary>The work must not throw.</summary>
-    public void Queue(Action work) => _work.Add(work);
+    public void Queue(Action work)
+    {
+        lock (_work)
+        {
+            _work.Enqueue(work);
+            Monitor.Pulse(_work);
+        }
+    }
 
     private void Run(Action? onStart)
     {
@@ -25,5 +31,14 @@ public sealed class WorkerThreads
     }
 
     /// <summary>A method of its own, so that a waiting thread does not keep the last item's memory alive.</summary>
-    private void RunNext() => _work.Take()();
+    private void RunNext()
+    {
+        Action? work;
+        lock (_work)
+        {
+            while (!_work.TryDequeue(out work))
+                Monitor.Wait(_work);
+        }
+        work();
+    }
 }
