@@ -1,10 +1,11 @@
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Tests.Ordering;
 
 namespace ShardStore.Cluster.Tests;
 
 public sealed class OneNodeTests
 {
-    [Fact]
+    [LongFact]
     public async Task A_cluster_of_three_forms()
     {
         await using var cluster = await ClusterProcess.StartAsync();

@@ -89,7 +89,7 @@ public sealed class AdminLoginTests : IDisposable
             cluster.Errors);
     }
 
-    [ToolFact(RedisCli)]
+    [LongToolFact(RedisCli)]
     public async Task Nodes_that_speak_https_pass_requests_on_as_well()
     {
         await using var cluster = await TlsCluster.StartAsync();

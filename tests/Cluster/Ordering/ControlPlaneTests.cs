@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using ShardStore.Cluster.Tests.Life;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Tests.Ordering;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Ordering;
@@ -48,7 +49,7 @@ public sealed class ControlPlaneTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData("builtin")]
+    [LongRow("builtin")]
     [InlineData("dotnext")]
     public async Task The_policy_survives_a_kill_of_all_nodes_and_a_node_joins_and_leaves(string controlPlane)
     {

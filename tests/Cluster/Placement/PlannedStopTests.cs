@@ -36,7 +36,7 @@ public sealed class PlannedStopTests(ITestOutputHelper output)
         _figures.Write($"leaders even {even.TotalSeconds:0} s after the last restart: {await scene.EndLoadAsync()}");
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_node_in_maintenance_leads_nothing_and_a_drain_of_48_shards_fails_no_call()
     {
         await using var scene = await PlacementScene.StartAsync(new ClusterShape { Nodes = 4, Shards = 64 });

@@ -21,7 +21,7 @@ public sealed class AgentCheckTests
         More = ["--forecast-step-seconds", $"{StepSeconds}", "--forecast-season-steps", $"{SeasonSteps}"],
     };
 
-    [ToolFact(HaproxyProcess.Program)]
+    [LongToolFact(HaproxyProcess.Program)]
     public async Task HAProxy_sends_less_to_a_node_whose_overload_is_forecast_and_nothing_to_one_that_drains()
     {
         await using var cluster = await ClusterProcess.StartAsync(Shape);

@@ -3,6 +3,7 @@ using System.Reflection.PortableExecutable;
 using ShardStore.Cluster.Tests.Forecasts;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Tests.Commands;
+using ShardStore.Node.Tests.Ordering;
 
 namespace ShardStore.Extensions.Tests.Packages;
 
@@ -11,7 +12,7 @@ public sealed class InstalledToolTests(InstalledTool tool) : IClassFixture<Insta
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(60);
 
     [Theory]
-    [InlineData("--balancer=predictive")]
+    [LongRow("--balancer=predictive")]
     [InlineData("--processes")]
     public async Task A_cluster_serves_in_any_folder(string option)
     {

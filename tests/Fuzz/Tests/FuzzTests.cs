@@ -1,4 +1,5 @@
 using ShardStore.Cli.Tests.Docs;
+using ShardStore.Node.Tests.Ordering;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -6,16 +7,16 @@ namespace ShardStore.Fuzz.Tests;
 
 public sealed class FuzzTests(ITestOutputHelper output)
 {
-    /// <summary>For each reader, and the same each time, however fast the machine; for long runs see
+    /// <summary>Each reader gets the same inputs each time, however fast the machine; for long runs see
     /// docs/testing.md#fuzzers.</summary>
-    private const int Inputs = 50_000;
-
-    [Fact]
-    public void No_reader_breaks_hangs_or_swallows_memory_on_damaged_bytes()
+    [Theory]
+    [InlineData(20_000)]
+    [LongRow(50_000)]
+    public void No_reader_breaks_hangs_or_swallows_memory_on_damaged_bytes(int inputs)
     {
         var results = FuzzTargets.All()
             .AsParallel().WithDegreeOfParallelism(Math.Clamp(Environment.ProcessorCount, 1, 4))
-            .Select(target => FuzzRun.Run(target, 1, Inputs, TimeSpan.MaxValue)).ToArray();
+            .Select(target => FuzzRun.Run(target, 1, inputs, TimeSpan.MaxValue)).ToArray();
 
         foreach (var result in results)
             output.WriteLine(result.ToString());

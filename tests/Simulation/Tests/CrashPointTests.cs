@@ -1,3 +1,4 @@
+using ShardStore.Node.Tests.Ordering;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -7,8 +8,10 @@ public sealed class CrashPointTests(ITestOutputHelper output)
 {
     /// <summary>Tries one point in <paramref name="share"/>; "--crash-points" tries all.</summary>
     [Theory]
-    [InlineData(false, 29)]
-    [InlineData(true, 113)]
+    [InlineData(false, 59)]
+    [InlineData(true, 227)]
+    [LongRow(false, 29)]
+    [LongRow(true, 113)]
     public void A_process_may_die_in_any_disk_operation(bool withReshards, int share)
     {
         var points = CrashPoints.From(1, withReshards);
