@@ -2,7 +2,7 @@ using ShardStore.Node.Tests.Ordering;
 
 namespace ShardStore.Cluster.Tests.Support;
 
-/// <summary>A test that needs a foreign program and takes minutes.</summary>
+/// <summary>A test that needs a foreign program and runs only with the long tests.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class LongToolFactAttribute : FactAttribute
 {

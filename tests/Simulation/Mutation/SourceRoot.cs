@@ -5,7 +5,11 @@ public static class SourceRoot
 {
     private const string Solution = "ShardStore.sln";
     private static readonly string[] Folders =
-        ["src", "tests/MemoryStore", "tests/Simulation", "tests/Raft.Tests", "tests/Cli.Tests/Docs", "models"];
+    [
+        "src", "tests/MemoryStore", "tests/Simulation", "tests/Raft.Tests", "tests/Cli.Tests/Docs",
+        "tests/Node.Tests/Ordering", "models",
+    ];
+
     private static readonly string[] NotCopied = ["bin", "obj", "node_modules"];
 
     public static string Path { get; } = Find();
