@@ -9,7 +9,8 @@ internal static class PackedPackages
 
     private static async Task<string> PackAsync()
     {
-        await Tool.RunAsync(Path.GetTempPath(), Repository.PathOf("pack"));
+        if (Environment.GetEnvironmentVariable("SHARDSTORE_TEST_PACKED") is null)
+            await Tool.RunAsync(Path.GetTempPath(), Repository.PathOf("pack"));
         return Repository.PathOf("artifacts", "packages");
     }
 }
