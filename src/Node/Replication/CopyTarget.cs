@@ -165,6 +165,7 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
         if (_isDirty)
             group.EmptyStore();
         (_isDirty, _import) = (false, new CopyImport(group.Machine.Store, parents.Length));
+        // LINQ over value types is not precompiled, and compiling it here would stall the loop.
         _parents = new Parent[parents.Length];
         for (var place = 0; place < parents.Length; place++)
         {
