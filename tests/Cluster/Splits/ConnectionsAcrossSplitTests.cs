@@ -110,11 +110,11 @@ public sealed class ConnectionsAcrossSplitTests(ConnectionsAcrossSplitTests.OneN
         using var client = await node.Cluster.ConnectAsync();
         var split = new ReshardRequest("split", [await ShardOfAsync(Cut)]);
         Assert.Equal("+OK", client.Call($"MSET {Low} 1 {High} 2"));
-        Assert.Contains($"slot {Cut}: in the last 15 days", await node.Api.ReshardAsync(split));
+        Assert.Contains($"slot {Cut}: in the last 15 days", await node.Api.TryReshardAsync(split));
 
         client.Call("MULTI");
         Assert.Equal(("+QUEUED", "+QUEUED"), (client.Call($"DEL {Low}"), client.Call($"DEL {High}")));
-        Assert.Null(await node.Api.ReshardAsync(split with { Force = true }));
+        await node.Api.ReshardAsync(split with { Force = true });
         Assert.StartsWith("-CROSSSLOT", client.Call("EXEC"));
         Assert.StartsWith("-CROSSSLOT", client.Call($"MGET {Low} {High}"));
 
@@ -127,10 +127,10 @@ public sealed class ConnectionsAcrossSplitTests(ConnectionsAcrossSplitTests.OneN
             .Where(key => (uint)(HashSlot.Of(Encoding.ASCII.GetBytes(key)) - firstSlot) < slots);
 
     private async Task SplitAsync() =>
-        Assert.Null(await node.Api.ReshardAsync(new("split", [await ShardOfAsync(Cut)])));
+        await node.Api.ReshardAsync(new("split", [await ShardOfAsync(Cut)]));
 
     private async Task MergeAsync() =>
-        Assert.Null(await node.Api.ReshardAsync(new("merge", [await ShardOfAsync(Cut - 1), await ShardOfAsync(Cut)])));
+        await node.Api.ReshardAsync(new("merge", [await ShardOfAsync(Cut - 1), await ShardOfAsync(Cut)]));
 
     private async Task<int> ShardOfAsync(int slot) =>
         (await node.Api.ShardsAsync()).Single(shard => shard.FirstSlot <= slot && slot <= shard.LastSlot).Id;

@@ -127,7 +127,7 @@ public sealed class SplitTests(ITestOutputHelper output)
             await MeasureAsync("before", _ => load.WaitOperationsAsync(15_000, Patience));
             // Starting ctl would take a core from the nodes.
             var takeover = await MeasureAsync(
-                step.Kind!, async watch => Assert.Null(await api.ReshardAsync(step, 3 * Patience, watch.Note)));
+                step.Kind!, watch => api.ReshardAsync(step, 3 * Patience, watch.Note));
             _figures.Write($"{step.Kind}, during the takeover: large shard: {takeover.Calls()}");
         }
         _figures.Write(await CtlAsync(cluster, "reshards"));

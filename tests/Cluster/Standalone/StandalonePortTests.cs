@@ -126,11 +126,11 @@ public sealed class StandalonePortTests(StandaloneNodes nodes)
         await WaitForJobAsync();
         await nodes.WithoutAsync(await nodes.LeaderOfAsync("jobs"), DeliverJobAsync);
         var shard = await nodes.ShardOfAsync("jobs");
-        Assert.Null(await nodes.Api.ReshardAsync(new("split", [shard.Id])));
+        await nodes.Api.ReshardAsync(new("split", [shard.Id]));
         await DeliverJobAsync();
         var halves = (await nodes.Api.ShardsAsync())
             .Where(half => half.FirstSlot == shard.FirstSlot || half.LastSlot == shard.LastSlot);
-        Assert.Null(await nodes.Api.ReshardAsync(new("merge", [.. halves.Select(half => half.Id)])));
+        await nodes.Api.ReshardAsync(new("merge", [.. halves.Select(half => half.Id)]));
         await DeliverJobAsync();
         await stop.CancelAsync();
         await counting;

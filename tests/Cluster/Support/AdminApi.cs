@@ -95,8 +95,14 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
         return JsonSerializer.Deserialize<MigrationView>(text, JsonSerializerOptions.Web)!;
     }
 
+    public async Task ReshardAsync(ReshardRequest request, TimeSpan? timeout = null, Action<ReshardView>? onPoll = null)
+    {
+        if (await TryReshardAsync(request, timeout, onPoll) is { } reason)
+            Assert.Fail($"the {request.Kind} failed: {reason}");
+    }
+
     /// <summary>Runs a split or merge to its end. Returns why it was refused or has failed, or null.</summary>
-    public async Task<string?> ReshardAsync(
+    public async Task<string?> TryReshardAsync(
         ReshardRequest request, TimeSpan? timeout = null, Action<ReshardView>? onPoll = null)
     {
         using var answer = await FirstAsync(endpoint => _http.PostAsJsonAsync(
