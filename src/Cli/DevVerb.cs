@@ -137,8 +137,11 @@ internal static class DevVerb
         foreach (var first in new[] { given.Port, given.Port + PeerPortOffset })
         {
             if (given.AdminPort < first + given.Nodes && first < ends)
-                throw new UsageException(values.Refusal(adminPort,
-                    $"must leave room for {given.Nodes} ports from {first}, which the nodes themselves use"));
+            {
+                throw new UsageException(values.Refusal(adminPort, given.Nodes == 1
+                    ? $"must differ from the client port {given.Port} and the peer port {given.Port + PeerPortOffset}"
+                    : $"must leave room for {given.Nodes} ports from {first}, which the nodes themselves use"));
+            }
         }
     }
 }

@@ -19,6 +19,7 @@ public class UsageTests
         { "dev --nodes 0", "--nodes '0' (from the command line): must be a whole number from 1 to 32" },
         { "dev --nodes -3", "--nodes" },
         { "dev --nodes 2 --replicas 3", "--replicas '3' (from the command line): must be at most --nodes 2" },
+        { "dev --nodes 1 --replicas 1 --admin-port 7101", "the client port 7001 and the peer port 7101" },
         { "dev --admin-port 7002", "--admin-port '7002' (from the command line): must leave room" },
         { "dev --colour", "'--colour' is not recognized; expected one of --nodes, --shards" },
         { "dev --balancer best", "must be one of off, reactive, predictive" },
