@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Sockets;
 using System.Text.Json;
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Cli.Tests;
@@ -21,23 +20,12 @@ public sealed class RestoreTests : IAsyncLifetime
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
     private readonly SampleStore _store = new();
     private NodeRuntime _node = null!;
-    private int _port;
-    private int _adminPort;
+    private readonly int _port = Ports.Free(1)[0];
+    private readonly int _adminPort = Ports.Free(1)[0];
 
     private string Directory => Path.Combine(_store.Folder, "backup");
 
-    public async Task InitializeAsync()
-    {
-        using (var free = new TcpListener(IPAddress.Loopback, 0))
-        using (var other = new TcpListener(IPAddress.Loopback, 0))
-        {
-            free.Start();
-            other.Start();
-            _adminPort = ((IPEndPoint)other.LocalEndpoint).Port;
-            _port = ((IPEndPoint)free.LocalEndpoint).Port;
-        }
-        await StartAsync(diskReserveMb: 128);
-    }
+    public Task InitializeAsync() => StartAsync(diskReserveMb: 128);
 
     private async Task StartAsync(int diskReserveMb)
     {

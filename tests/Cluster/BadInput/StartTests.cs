@@ -32,12 +32,13 @@ public sealed class StartTests(OneNode running)
     public async Task A_port_that_another_program_has_is_named()
     {
         using var trial = new NodeTrial();
-        using var taken = new TcpListener(IPAddress.Loopback, trial.ClientPort);
+        var ports = new DevPorts(nodes: 1);
+        using var taken = new TcpListener(IPAddress.Loopback, ports.Client);
         taken.Start();
         var dev = await NodeProcess.RunAsync("dev", "--nodes", "1", "--replicas", "1", "--dir", trial.Root,
-            "--port", NodeTrial.Text(trial.ClientPort), "--admin-port", NodeTrial.Text(trial.AdminPort));
+            "--port", NodeTrial.Text(ports.Client), "--admin-port", NodeTrial.Text(ports.Admin));
         new ToolResult(dev.ExitCode, dev.Output, dev.Errors).AssertRefused(
-            1, $"cannot listen on {NodeTrial.At(trial.ClientPort)}", "already in use");
+            1, $"cannot listen on {NodeTrial.At(ports.Client)}", "already in use");
     }
 
     [Fact]

@@ -10,7 +10,7 @@ public class DevNode : IAsyncLifetime
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
     private readonly int _shards;
-    private readonly int[] _ports = Ports.Free(2);
+    private readonly DevPorts _ports = new(nodes: 1);
     private ToolProcess? _dev;
 
     public DevNode() : this(shards: 48)
@@ -19,7 +19,7 @@ public class DevNode : IAsyncLifetime
 
     internal DevNode(int shards) => _shards = shards;
 
-    internal int Port => _ports[0];
+    internal int Port => _ports.Client;
 
     /// <summary>Where the node makes its folder.</summary>
     internal string Temporary { get; private set; } = "";
@@ -34,7 +34,7 @@ public class DevNode : IAsyncLifetime
         // A shell that runs the tests in the background makes its children ignore Ctrl-C.
         _dev = ToolProcess.Start("env", "--default-signal=INT", $"TMPDIR={Temporary}", "dotnet", NodeProcess.Program,
             "dev", "--nodes", "1", "--replicas", "1", "--shards", NodeTrial.Text(_shards), "--memory-mb", "256",
-            "--port", NodeTrial.Text(_ports[0]), "--admin-port", NodeTrial.Text(_ports[1]), "--balancer", "off");
+            "--port", NodeTrial.Text(Port), "--admin-port", NodeTrial.Text(_ports.Admin), "--balancer", "off");
         await _dev.WaitForLineAsync("Ctrl-C stops", Deadline);
     }
 

@@ -97,3 +97,13 @@ internal static class Ports
         }
     }
 }
+
+/// <summary>The first ports for `dev`. It derives its peer ports from the client ports, so those are reserved too.
+/// </summary>
+internal sealed class DevPorts(int nodes)
+{
+    private const int PeerOffset = 100, AdminOffset = 200;
+
+    public int Client { get; } = Ports.FreeRun(nodes, PeerOffset, AdminOffset);
+    public int Admin => Client + AdminOffset;
+}

@@ -1,6 +1,5 @@
-using System.Net;
-using System.Net.Sockets;
 using ShardStore.Balancer;
+using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Admin.Views;
@@ -167,7 +166,7 @@ public sealed class LoadEndpointTests : IAsyncLifetime
     public async Task A_controller_that_cannot_be_reached_is_named()
     {
         _cluster.Decide();
-        _cluster.Apply(new ReportNode(_cluster.State.Nodes[1] with { AdminPort = UnusedPort() }));
+        _cluster.Apply(new ReportNode(_cluster.State.Nodes[1] with { AdminPort = Ports.Free(1)[0] }));
         var problem = await _other.RefusedAsync(HttpMethod.Get, "/api/v1/forecasts");
         Assert.Equal(503, problem.Status);
         Assert.Contains("runs on n1", problem.Detail);
@@ -251,12 +250,5 @@ public sealed class LoadEndpointTests : IAsyncLifetime
         var problem = await _leader.RefusedAsync(HttpMethod.Get, $"/api/v1/series?{query}");
         Assert.Equal((400, "urn:shardstore:bad-query"), (problem.Status, problem.Type));
         Assert.StartsWith(detail, problem.Detail);
-    }
-
-    private static int UnusedPort()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 }

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
+using ShardStore.Cluster.Tests.Support;
 
 namespace ShardStore.Node.Tests.Commands;
 
@@ -23,7 +22,7 @@ internal sealed class RedisProcess : IDisposable
 
     public static async Task<RedisProcess> StartAsync(params string[] options)
     {
-        var port = FreePort();
+        var port = Ports.Free(1)[0];
         var start = new ProcessStartInfo(Path) { RedirectStandardOutput = true };
         foreach (var argument in new[] { "--port", port.ToString(CultureInfo.InvariantCulture), "--bind", "127.0.0.1",
             "--save", "", "--dir", System.IO.Path.GetTempPath() }.Concat(options))
@@ -43,12 +42,5 @@ internal sealed class RedisProcess : IDisposable
         _process.Kill();
         _process.WaitForExit();
         _process.Dispose();
-    }
-
-    public static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 }

@@ -1,6 +1,6 @@
 using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
+using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Tests.Admin;
 
@@ -51,9 +51,7 @@ public sealed class ForeignDirectoryTests : IDisposable
 
     private NodeOptions OptionsOf(string name)
     {
-        using var free = new TcpListener(IPAddress.Loopback, 0);
-        free.Start();
-        var peers = (IPEndPoint)free.LocalEndpoint;
+        var peers = new IPEndPoint(IPAddress.Loopback, Ports.Free(1)[0]);
         return TestCluster.OptionsOf("n1", Path.Combine(_directory, name)) with
         {
             PeerListen = peers,

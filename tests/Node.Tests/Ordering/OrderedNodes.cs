@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Balancer;
+using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Metadata;
@@ -152,15 +152,6 @@ internal sealed class OrderedNodes : IAsyncDisposable
 
     private IPEndPoint At(int node, int kind) => new(IPAddress.Loopback, _ports[(3 * (node - 1)) + kind]);
 
-    private static int[] FreePorts(int count)
-    {
-        var taken = Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToArray();
-        foreach (var port in taken)
-            port.Start();
-        // Founders are numbered in the order of their addresses.
-        int[] ports = [.. taken.Select(port => ((IPEndPoint)port.LocalEndpoint).Port).Order()];
-        foreach (var port in taken)
-            port.Dispose();
-        return ports;
-    }
+    /// <summary>The initial members are numbered in the order of their addresses.</summary>
+    private static int[] FreePorts(int count) => [.. Ports.Free(count).Order()];
 }
