@@ -126,10 +126,12 @@ public class UsageTests
         Assert.Matches(@"^\d+\.\d+\.\d+", run.Output);
     }
 
-    [Fact]
-    public async Task A_node_that_does_not_answer_is_exit_code_1_with_advice()
+    [Theory]
+    [InlineData("http://127.0.0.1:1")]
+    [InlineData("127.0.0.1:1")]
+    public async Task A_node_that_does_not_answer_is_exit_code_1_with_advice(string admin)
     {
-        var run = await CliRun.OfAsync("ctl", "status", "--admin", "http://127.0.0.1:1");
+        var run = await CliRun.OfAsync("ctl", "status", "--admin", admin);
         Assert.Equal(1, run.ExitCode);
         Assert.Contains("http://127.0.0.1:1/ does not answer", run.Errors);
         Assert.Contains("--admin URL", run.Errors);

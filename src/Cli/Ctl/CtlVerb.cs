@@ -66,8 +66,13 @@ internal static class CtlVerb
         return command;
     }
 
+    /// <summary>Also accepts host:port, which is how a node's admin-listen setting is written.</summary>
     private static Parsed<Uri>? ParseUrl(string text) =>
-        Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
+        Uri.TryCreate(IsHostAndPort(text) ? "http://" + text : text, UriKind.Absolute, out var url)
+        && url.Scheme is "http" or "https"
             ? new Parsed<Uri>(url)
             : null;
+
+    private static bool IsHostAndPort(string text) =>
+        !text.Contains('/') && text.Split(':') is [_, .., var port] && ushort.TryParse(port, out _);
 }
