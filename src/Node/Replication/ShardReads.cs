@@ -14,6 +14,7 @@ internal sealed class ShardReads(
 
     private readonly List<ClientRequest> _waiting = [];
     private long _leaseDueMicros;
+    private bool _mayFollowTimed;
 
     /// <summary>Reads that rest on this node's clock. They go through the log, ahead of writes that came after them on
     /// their connection.</summary>
@@ -63,6 +64,7 @@ internal sealed class ShardReads(
         for (; served < _waiting.Count && !MustWait && !host.IsOutOfTime; served++)
             Serve(_waiting[served]);
         _waiting.RemoveRange(0, served);
+        _mayFollowTimed &= AnyWaits;
     }
 
     public bool TryServeFollower(ClientRequest request)
@@ -86,6 +88,11 @@ internal sealed class ShardReads(
     {
         if (slow.TryAddBehind(request))
             return;
+        if (_mayFollowTimed && request.FollowsLoggedRead)
+        {
+            AddTimed(request);
+            return;
+        }
         var outcome = TryReadQuickly(request);
         if (outcome == LeasedRead.Answered)
             request.Complete();
@@ -171,7 +178,14 @@ internal sealed class ShardReads(
         else if (stands.Value)
             Complete(request);
         else
-            Timed.Add(request);
+            AddTimed(request);
+    }
+
+    private void AddTimed(ClientRequest request)
+    {
+        request.MarkLogged();
+        Timed.Add(request);
+        _mayFollowTimed = true;
     }
 
     /// <summary>As <see cref="ShardReplica.TryRead"/>; null when the record is damaged: another replica has it whole,

@@ -5,10 +5,10 @@ using ShardStore.Raft;
 
 namespace ShardStore.Node.Replication;
 
-/// <summary>The client requests of one shard on this node, each sorted to where it is served: a read on the leader
-/// under its lease; a write through the log, and so a read where there is no lease, or where its connection has a write
-/// under way that it must see: that the entry was committed proves that nobody else led meanwhile. Reads on other
-/// replicas ask for a read index.</summary>
+/// <summary>Decides how each client request for one shard is served on this node. The leader serves reads under its
+/// lease, and writes through the log. A read also goes through the log if there is no lease, or if an earlier request
+/// of its connection is still there: committing the entry proves that no other replica has led meanwhile. Reads on
+/// other replicas ask for a read index.</summary>
 public sealed class ShardRequests
 {
     private readonly ReplicaHost _host;
@@ -165,9 +165,14 @@ public sealed class ShardRequests
     {
         if (_slow.TryAddBehind(request))
             return;
-        if (!request.IsWrite && !request.FollowsWrite && (_reads.IsLeased || _reads.WakeForLease()))
+        if (request is { IsWrite: false, FollowsWrite: false, FollowsLoggedRead: false }
+            && (_reads.IsLeased || _reads.WakeForLease()))
+        {
             _reads.Add(request);
-        else if (request.FollowsAny && _reads.AnyWaits)
+            return;
+        }
+        request.MarkLogged();
+        if (request.FollowsAny && _reads.AnyWaits)
             _following.Add(request);
         else
             _proposals.Add(request);

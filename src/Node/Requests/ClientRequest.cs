@@ -16,6 +16,7 @@ public sealed class ClientRequest : Invocation
     private readonly IRequestOwner _owner;
     private int _state;
     private RequestsInFlight? _inFlight;
+    private bool _isLoggedRead;
 
     public ClientRequest(IRequestOwner owner) => _owner = owner;
 
@@ -58,6 +59,10 @@ public sealed class ClientRequest : Invocation
     /// <summary>Its connection has anything under way: it must not overtake that.</summary>
     public bool FollowsAny { get; internal set; }
 
+    /// <summary>Its connection has a read in the log. That read will see the uncommitted writes of other clients, so
+    /// a later read under the lease could return an older value.</summary>
+    internal bool FollowsLoggedRead => FollowsAny && _inFlight is { AnyLoggedRead: true };
+
     /// <summary>The reply may be large: a value was too large, or too far away, to be read at once.</summary>
     public bool IsSlow { get; internal set; }
 
@@ -98,8 +103,8 @@ public sealed class ClientRequest : Invocation
     public void Complete()
     {
         // Before the owner may reuse this request: its later reads need not wait for it any more.
-        _inFlight?.Leave(IsWrite);
-        _inFlight = null;
+        _inFlight?.Leave(IsWrite, _isLoggedRead);
+        (_inFlight, _isLoggedRead) = (null, false);
         var replyBytes = Reply.Length;
         if (Interlocked.CompareExchange(ref _state, Done, Pending) != Pending)
             ThrowTwice();
@@ -161,6 +166,15 @@ public sealed class ClientRequest : Invocation
         _inFlight = others;
     }
 
+    /// <summary>For the shard, when it has decided to put the request into its log.</summary>
+    internal void MarkLogged()
+    {
+        if (IsWrite || _isLoggedRead)
+            return;
+        _isLoggedRead = true;
+        _inFlight?.AddLoggedRead();
+    }
+
     /// <summary>For the owner, when the reply is on its way.</summary>
     internal void Release()
     {
@@ -196,30 +210,5 @@ internal sealed class DetachedOwner : IRequestOwner
     public void OnCompleted(ClientRequest request, int replyBytes)
     {
         // Whoever ran the handler reads the reply next; nobody else waits.
-    }
-}
-
-/// <summary>How many requests of one connection are with the router. Entered by the connection's loop, left by whatever
-/// thread completes them.</summary>
-public sealed class RequestsInFlight
-{
-    private int _all;
-    private int _writes;
-
-    public bool Any => Volatile.Read(ref _all) > 0;
-    public bool AnyWrite => Volatile.Read(ref _writes) > 0;
-
-    public void Enter(bool isWrite)
-    {
-        Interlocked.Increment(ref _all);
-        if (isWrite)
-            Interlocked.Increment(ref _writes);
-    }
-
-    public void Leave(bool isWrite)
-    {
-        if (isWrite)
-            Interlocked.Decrement(ref _writes);
-        Interlocked.Decrement(ref _all);
     }
 }

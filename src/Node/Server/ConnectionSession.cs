@@ -143,6 +143,9 @@ public sealed class ConnectionSession
     /// <summary>The number of requests handed to the router so far.</summary>
     internal long SubmittedCount { get; private set; }
 
+    /// <inheritdoc cref="RequestsInFlight.MustDrain"/>
+    internal bool MustDrain => _inFlight.MustDrain;
+
     /// <summary>The map that the current command is routed by.</summary>
     internal ShardMap Map => _map ?? Server.Cluster.Map;
 

@@ -1,7 +1,4 @@
-using System.Text;
-using ShardStore.Engine;
 using ShardStore.Node.Replication;
-using ShardStore.Node.Requests;
 using ShardStore.Simulation.Nodes;
 using Xunit;
 
@@ -23,12 +20,14 @@ public sealed class ColdKeyTests
 
     private SimulatedNode Node => _calm.NodeOf(_leader);
 
+    private ShardConnection Connect() => new(Node, _completed.Add);
+
     [Fact]
     public void A_key_in_memory_does_not_wait_for_another_connections_key_on_disk()
     {
         Node.Stores!.ColdKeys.Add("cold");
-        new Connection(this).Send("GET cold");
-        new Connection(this).Send("GET hot");
+        Connect().Send("GET cold");
+        Connect().Send("GET hot");
         _calm.WaitUntil(() => _completed.Count == 2);
         Assert.Equal(["GET hot", "GET cold"], _completed);
     }
@@ -37,7 +36,7 @@ public sealed class ColdKeyTests
     public void A_pipeline_keeps_its_order_whichever_keys_are_on_disk()
     {
         Node.Stores!.ColdKeys.UnionWith(["a", "b", "c"]);
-        var replies = new Connection(this).Send(
+        var replies = Connect().Send(
             "MSET a 1 hot 1", "APPEND hot 2", "RENAME hot b", "GET b", "SET c 3", "FLUSHALL", "EXISTS a b c");
         _calm.WaitUntil(() => _completed.Count == 7);
         Assert.Equal(["+OK", ":2", "+OK", "$2\r\n12", "+OK", "+OK", ":0"], replies);
@@ -52,51 +51,11 @@ public sealed class ColdKeyTests
             node.Stores!.ColdKeys.UnionWith(keys);
         var (index, micros) = (_leader.Raft.LastIndex.Value, _calm.World.NowMicros);
 
-        new Connection(this).Send([.. keys.Select(key => $"APPEND {key} v")]);
+        Connect().Send([.. keys.Select(key => $"APPEND {key} v")]);
 
         _calm.WaitUntil(() => replicas.All(node => node.Group(CalmCluster.Shard)!.Machine.Store.KeyCount == 200));
         Assert.InRange(_leader.Raft.LastIndex.Value - index, 1UL, 30UL);
         Assert.InRange(_calm.World.NowMicros - micros, 0, 1_000_000);
         Assert.All(replicas, node => Assert.Empty(node.Stores!.ColdKeys));
-    }
-
-    private sealed class Connection(ColdKeyTests test)
-    {
-        private readonly RequestsInFlight _inFlight = new();
-
-        public string[] Send(params string[] lines)
-        {
-            var replies = new string[lines.Length];
-            var requests = lines.Select((line, place) => Request(line, reply => replies[place] = reply)).ToArray();
-            test.Node.OnLoopOf(CalmCluster.Shard, host => Assert.All(
-                requests, request => Assert.True(host.Mailbox.TryPost(request))));
-            return replies;
-        }
-
-        /// <summary>Each request has its own owner, as the internal requests of a command such as FLUSHALL do.
-        /// </summary>
-        private ClientRequest Request(string line, Action<string> done)
-        {
-            var request = new ClientRequest(new Owner(reply =>
-            {
-                done(reply);
-                test._completed.Add(line);
-            }));
-            request.Prepare(2);
-            foreach (var word in line.Split(' '))
-                request.Arguments.Add(Encoding.ASCII.GetBytes(word));
-            request.Spec = ShardCommands.Table.Resolve(request.Arguments.List)!;
-            (request.ShardId, request.IsWrite) = (CalmCluster.Shard, request.Spec.IsWrite);
-            request.Follow(_inFlight);
-            return request;
-        }
-    }
-
-    private sealed class Owner(Action<string> done) : IRequestOwner
-    {
-        public bool IsGone => false;
-
-        public void OnCompleted(ClientRequest request, int replyBytes) =>
-            done(Encoding.ASCII.GetString(request.Reply.Written).TrimEnd());
     }
 }

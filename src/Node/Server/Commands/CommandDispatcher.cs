@@ -23,7 +23,7 @@ internal static class CommandDispatcher
     /// port, a message must not announce a write before it happens. The others could be reordered by a split or merge.
     /// </summary>
     public static bool NeedsIdle(ConnectionSession session, ClientRequest next) =>
-        session.PinMap() || NodeWideCommands.IsNamed(next.Arguments[0])
+        session.PinMap() || session.MustDrain || NodeWideCommands.IsNamed(next.Arguments[0])
         || (session.Transaction.HasWatches && Ascii.EqualsIgnoreCase(next.Arguments[0], "exec"u8))
         || PubSubCommands.IsSubscribe(next.Arguments[0]) || Ascii.EqualsIgnoreCase(next.Arguments[0], "monitor"u8)
         || (session.IsStandalone && Ascii.EqualsIgnoreCase(next.Arguments[0], "publish"u8));
