@@ -1,3 +1,4 @@
+using ShardStore.Node.Tests.Ordering;
 using Xunit;
 
 namespace ShardStore.Balancer.Tests;
@@ -41,7 +42,7 @@ public class PlannerConvergenceTests
     /// <summary>Where nothing can be gained, as where nothing needs to be.</summary>
     [Theory]
     [InlineData(0.3)]
-    [InlineData(0.95)]
+    [LongRow(0.95)]
     public void A_cluster_that_is_nowhere_or_everywhere_full_is_left_alone_in_the_end(double fill)
     {
         for (var seed = 0; seed < Cases / 4; seed++)

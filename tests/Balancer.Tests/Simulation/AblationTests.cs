@@ -1,5 +1,6 @@
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Balancer.Simulation;
+using ShardStore.Node.Tests.Ordering;
 using Xunit;
 using static ShardStore.Balancer.Simulation.SimulatedStrategy;
 
@@ -20,7 +21,7 @@ public class AblationTests
     private static SimulationCase LargeShards =>
         SimulationRuns.Case("drain", seed: 4, SimulationRuns.Rules with { ShardBytes = 20e9 }, shards: 18);
 
-    [Theory, MemberData(nameof(Parts))]
+    [LongTheory, MemberData(nameof(Parts))]
     public void Leaving_a_part_out_changes_predictive_and_no_other_balancer(PredictivePart part)
     {
         var whole = s_whole.Value;

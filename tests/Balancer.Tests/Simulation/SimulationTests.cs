@@ -31,7 +31,7 @@ public class SimulationTests(ITestOutputHelper output)
         Assert.Equal(0, sums[Off].Moves + sums[Off].LeaderTransfers);
     }
 
-    [Fact]
+    [LongFact]
     public void On_noise_without_a_pattern_predictive_sends_no_more_than_reactive_and_its_transfers_pay()
     {
         // As large as by default: of few shards each is a good part of a node, and predictive has to pass more of them.

@@ -5,6 +5,7 @@ using ShardStore.Cluster.Tests.Support;
 using ShardStore.Engine;
 using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Tests.Commands;
+using ShardStore.Node.Tests.Ordering;
 using ShardStore.Resp;
 
 namespace ShardStore.Cluster.Tests.Commands;
@@ -22,6 +23,9 @@ public sealed class EveryCommandTests : IAsyncLifetime
 
     /// <summary>Three times the memory of the store, which pushes older records to disk.</summary>
     private const int FillerBytes = 12 << 20;
+
+    /// <summary>Each invalid call takes every route in the long tests, and a third of them otherwise.</summary>
+    private static readonly int s_invalidCallStride = LongTests.Unasked is null ? 1 : 3;
 
     private static readonly Route s_leased = new("leased");
     private static readonly Route s_onDisk = new("on-disk");
@@ -104,6 +108,7 @@ public sealed class EveryCommandTests : IAsyncLifetime
     /// <summary>A write brings a record back into memory, so every call on disk has keys of its own.</summary>
     private static IEnumerable<Call> CallsOf(CommandSpec spec, Route route) => CommandSamples.InvalidCalls(spec)
         .Where(_ => route.Name is not ("redirected" or "resp3"))
+        .Where((_, index) => (index + Array.IndexOf(s_routes, route)) % s_invalidCallStride == 0)
         .Prepend(CommandSamples.ValidCall(spec))
         .Select((words, index) => new Call(spec, route, words, IsValid: index == 0)
         {

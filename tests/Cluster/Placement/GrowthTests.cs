@@ -33,7 +33,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
             + $"back on 3 after {shrunk.TotalSeconds:0} s: {await scene.EndLoadAsync()}");
     }
 
-    [Fact]
+    [LongFact]
     public async Task One_node_with_three_replicas_gets_them_when_it_grows_and_can_shrink_to_one_again()
     {
         await using var scene = await PlacementScene.StartAsync(new ClusterShape { Nodes = 1, Shards = 6 });
