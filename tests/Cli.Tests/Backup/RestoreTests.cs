@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -39,12 +38,7 @@ public sealed class RestoreTests : IAsyncLifetime
         };
         System.IO.Directory.CreateDirectory(options.Dir);
         _node = await NodeRuntime.StartAsync(options, new NodeEnvironment { Loggers = NullLoggerFactory.Instance });
-        var started = Stopwatch.GetTimestamp();
-        while (!_node.IsReady())
-        {
-            Assert.True(Stopwatch.GetElapsedTime(started) < Deadline, "the node did not get ready in time");
-            await Task.Delay(20);
-        }
+        await Waiting.UntilAsync(() => _node.IsReady(), Deadline, () => "the node is not ready");
     }
 
     public async Task DisposeAsync()

@@ -88,16 +88,8 @@ internal sealed class OrderedNodes : IAsyncDisposable
     public static Task<T> ReadAsync<T>(NodeRuntime node, Func<MetaGroup, T> read) =>
         node.Loops.AskFirstAsync(() => read(node.Core.Meta), s_patience);
 
-    public static async Task UntilAsync(Func<bool> isSo, Func<string> otherwise)
-    {
-        var deadline = Environment.TickCount64 + (long)s_patience.TotalMilliseconds;
-        while (!isSo())
-        {
-            if (Environment.TickCount64 >= deadline)
-                Assert.Fail(otherwise());
-            await Task.Delay(20);
-        }
-    }
+    public static Task UntilAsync(Func<bool> isSo, Func<string> otherwise) =>
+        Waiting.UntilAsync(isSo, s_patience, otherwise);
 
     public async ValueTask DisposeAsync()
     {
