@@ -14,6 +14,8 @@ internal sealed class ShardReads(
 
     private readonly List<ClientRequest> _waiting = [];
     private long _leaseDueMicros;
+
+    // A read was moved to Timed while others were waiting. Those of its connection must follow it into the log.
     private bool _mayFollowTimed;
 
     /// <summary>Reads that rest on this node's clock. They go through the log, ahead of writes that came after them on

@@ -59,8 +59,8 @@ public sealed class ClientRequest : Invocation
     /// <summary>Its connection has anything under way: it must not overtake that.</summary>
     public bool FollowsAny { get; internal set; }
 
-    /// <summary>Its connection has a read in the log. That read will see the uncommitted writes of other clients, so
-    /// a later read under the lease could return an older value.</summary>
+    /// <summary>Its connection has a read in the log. That read will see the writes ahead of it once they are
+    /// committed, so a later read that is served under the lease now could return an older value.</summary>
     internal bool FollowsLoggedRead => FollowsAny && _inFlight is { AnyLoggedRead: true };
 
     /// <summary>The reply may be large: a value was too large, or too far away, to be read at once.</summary>

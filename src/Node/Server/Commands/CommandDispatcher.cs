@@ -21,7 +21,7 @@ internal static class CommandDispatcher
     /// <summary>EXEC compares versions that WATCH may still be fetching: it must wait for all before it. So must
     /// SUBSCRIBE and MONITOR, or their first messages would come before replies that are still owed. On the standalone
     /// port, a message must not announce a write before it happens. The others could be reordered by a split or merge.
-    /// </summary>
+    /// Any command waits while <see cref="RequestsInFlight.MustDrain"/> is true.</summary>
     public static bool NeedsIdle(ConnectionSession session, ClientRequest next) =>
         session.PinMap() || session.MustDrain || NodeWideCommands.IsNamed(next.Arguments[0])
         || (session.Transaction.HasWatches && Ascii.EqualsIgnoreCase(next.Arguments[0], "exec"u8))
