@@ -6,7 +6,7 @@ namespace ShardStore.Engine;
 public static class CommandLevel
 {
     /// <summary>1: SETBIT, BITOP, BITFIELD, RESTORE; INCRBYFLOAT reads hexadecimal numbers.</summary>
-    public const int Current = Release12;
+    public const int Current = Release13;
 
     /// <summary>Users, and reasons for vetoes.</summary>
     public const int Release11 = 2;
@@ -14,4 +14,7 @@ public static class CommandLevel
     /// <summary>The replica count, maintenance, hibernation, splits and merges, and moves that repair or even out the
     /// placement.</summary>
     public const int Release12 = 3;
+
+    /// <summary>Corrections that change the effect of a log entry.</summary>
+    public const int Release13 = 4;
 }
