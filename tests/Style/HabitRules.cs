@@ -69,6 +69,16 @@ internal static partial class HabitRules
             .Select(call => At(file, call, "sleep", $"{call.Expression} as synchronization: wait on a signal"));
     }
 
+    /// <summary>A gate that compares levels itself would be missing from <c>ctl upgrade status</c>.</summary>
+    public static IEnumerable<Finding> BypassedFeatures(SourceFile file)
+    {
+        if (!file.IsIn("src") || Path.GetFileName(file.Path) == "Features.cs")
+            return [];
+        return file.Syntax.DescendantNodes().OfType<MemberAccessExpressionSyntax>()
+            .Where(name => FinalizedLevel().IsMatch(name.ToString()))
+            .Select(name => At(file, name, "feature-gate", $"{name}: add a feature to Features and ask it instead"));
+    }
+
     private static bool IsInLoop(SyntaxNode node) => node.Ancestors()
         .TakeWhile(above => above is not MemberDeclarationSyntax)
         .Any(above => above is WhileStatementSyntax or DoStatementSyntax or ForStatementSyntax
@@ -87,6 +97,9 @@ internal static partial class HabitRules
 
     [GeneratedRegex(@"(Manager|Helpers?|Utils?|Utility|Utilities|Data|Info)(?=[A-Z]|$)")]
     private static partial Regex VagueWord();
+
+    [GeneratedRegex(@"^CommandLevel\.Release(?!1[12]$)\d+$")]
+    private static partial Regex FinalizedLevel();
 
     // Split, so that this file does not find itself.
     [GeneratedRegex("\\b(TO" + "DO|FIX" + "ME|HA" + "CK|NotImplemented" + "Exception)\\b")]

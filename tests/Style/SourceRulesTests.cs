@@ -41,6 +41,9 @@ public class SourceRulesTests
     public void Tests_wait_for_signals_not_for_time() => Check("sleep", HabitRules.SleepsInTests);
 
     [Fact]
+    public void Every_new_format_is_gated_by_a_listed_feature() => Check("feature-gate", HabitRules.BypassedFeatures);
+
+    [Fact]
     public void The_list_of_exceptions_names_only_files_that_exist()
     {
         foreach (var line in File.ReadLines(Path.Combine(SourceTree.Root, "tests", "Style", "ratchet.txt")))

@@ -46,6 +46,7 @@ internal static class CtlVerb
         verb.Add(CanStopCommand.Build(Open));
         verb.Add(MaintenanceCommand.Build(Open));
         verb.Add(ReplicasCommand.Build(Open));
+        verb.Add(UpgradeCommand.Build(Open));
         verb.Add(PolicyCommand.Build(Open));
         verb.Add(PlanCommand.Build(Open));
         verb.Add(ModelCommand.Build(Open));

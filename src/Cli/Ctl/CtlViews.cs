@@ -59,6 +59,8 @@ internal static class CtlViews
         table.Row(Text("balancer"), Text($"{cluster.BalancerMode}, policy {cluster.PolicyVersion}"));
         table.Row(Text("migrations"), Text($"{cluster.MigrationsRunning} running"));
         table.Row(Text("alerts"), Text($"{cluster.AlertsActive}", cluster.AlertsActive > 0 ? "yellow" : ""));
+        if (cluster.UpgradeReminder is { } reminder)
+            table.Row(Text("upgrade"), Text(reminder, "yellow"));
         foreach (var stall in cluster.Stalls.TakeLast(StallsShown))
             table.Row(Text("stalled"), Text(stall, "yellow"));
         table.Row(Text("demand"), Text(Quantity.Rate(cluster.OpsPerSecond)));

@@ -1,20 +1,40 @@
 namespace ShardStore.Engine;
 
-/// <summary>Numbers the sets of commands that a log may contain. A replica stops at a command that it does not know, so
-/// a new one is written only once every node has reported its level. Each release that adds commands adds a level.
-/// </summary>
+/// <summary>Numbers the sets of commands and formats that a cluster may use: in logs, in stores, in the metadata and
+/// between nodes. A cluster reaches the levels up to <see cref="Automatic"/> as soon as every node has reported them.
+/// It reaches a higher level only when an operator finalizes an upgrade, so that the upgrade can be rolled back until
+/// then. <see cref="Features"/> lists what those levels enable.</summary>
 public static class CommandLevel
 {
-    /// <summary>1: SETBIT, BITOP, BITFIELD, RESTORE; INCRBYFLOAT reads hexadecimal numbers.</summary>
+    /// <summary>The highest level that this release supports.</summary>
     public const int Current = Release13;
 
-    /// <summary>Users, and reasons for vetoes.</summary>
+    /// <summary>The highest level that a node may report. Release 1.2.0 takes the lowest reported level as the
+    /// cluster's, and cannot wait for a finalization.</summary>
+    public const int Automatic = Release12;
+
+    /// <summary>Users, and reasons for vetoes. Level 1 added SETBIT, BITOP, BITFIELD and RESTORE, and hexadecimal
+    /// numbers for INCRBYFLOAT.</summary>
     public const int Release11 = 2;
 
     /// <summary>The replica count, maintenance, hibernation, splits and merges, and moves that repair or even out the
     /// placement.</summary>
     public const int Release12 = 3;
 
-    /// <summary>Corrections that change the effect of a log entry.</summary>
     public const int Release13 = 4;
+
+    /// <summary>The first release that supports a level.</summary>
+    public static string ReleaseOf(int level) => level switch
+    {
+        < Release11 => "1.0.0",
+        Release11 => "1.1.0",
+        Release12 => "1.2.0",
+        Release13 => "1.3.0",
+        _ => throw new ArgumentOutOfRangeException(nameof(level), level, "This release does not know the level."),
+    };
+
+    /// <summary>Completes an error message about something that needs <paramref name="level"/>.</summary>
+    public static string Requirement(int level) => level <= Automatic
+        ? "requires all nodes to be upgraded first"
+        : $"requires release {ReleaseOf(level)}; upgrade all nodes, and then run 'ctl upgrade finalize'";
 }

@@ -107,6 +107,7 @@ internal sealed class AdminRoutes
         var maintenance = new MaintenanceEndpoints(context);
         var replicas = new ReplicaCountEndpoints(context);
         var reshards = new ReshardEndpoints(context);
+        var upgrade = new UpgradeEndpoints(context);
         return
         [
             View("GET", $"{Api}/nodes/{{name}}/can-stop",
@@ -116,6 +117,10 @@ internal sealed class AdminRoutes
                 "Start maintenance: transfer the node's leaderships and suspend repair.",
                 maintenance.BeginAsync),
             Operate("DELETE", $"{Api}/nodes/{{name}}/maintenance", "End the node's maintenance.", maintenance.EndAsync),
+            View("GET", $"{Api}/upgrade",
+                "Get each node's release, whether a rollback is possible, and which features wait.", upgrade.GetAsync),
+            Operate("POST", $"{Api}/upgrade/finalize",
+                "Enable the formats of this release. A rollback is impossible afterward.", upgrade.FinalizeAsync),
             View("GET", $"{Api}/replicas",
                 "Get the replica count and the number of shards that differ from it.", replicas.GetAsync),
             Operate("PUT", $"{Api}/replicas", "Change the replica count.", replicas.PutAsync),

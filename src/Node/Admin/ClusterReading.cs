@@ -1,4 +1,5 @@
 using ShardStore.Balancer;
+using ShardStore.Engine;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Events;
 using ShardStore.Node.Metadata;
@@ -68,6 +69,8 @@ internal sealed class ClusterReading
     {
         if (View.Level >= level)
             return;
+        if (level > Math.Max(CommandLevel.Automatic, View.FinalizedLevel))
+            throw AdminProblem.Refused($"{feature} {CommandLevel.Requirement(level)}.");
         var behind = string.Join(", ", View.Nodes.Where(node => node.Level < level).Select(node => node.Name));
         throw AdminProblem.Later($"{feature} requires that all nodes run this release. "
             + (behind.Length > 0 ? $"Upgrade or start {behind} first." : "Start all initial nodes first."));

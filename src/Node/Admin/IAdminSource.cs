@@ -60,6 +60,9 @@ public interface IAdminSource
 
     Task<MetaResult> CancelAsync(long migration, CancellationToken cancellation);
 
+    /// <summary>Sends a request to any member. The reply says so if the member did not answer.</summary>
+    Task<ControlReply> AskAsync(int node, ControlRequest request, CancellationToken cancellation);
+
     /// <summary>A shard's group as its leader sees it; null when the leader does not say in time.</summary>
     Task<ShardStatus?> StatusAsync(int shard, int leaderNode, CancellationToken cancellation);
 

@@ -19,11 +19,15 @@ public sealed class ClusterBootstrap(
     /// planner spreads the replicas over the zones later.</summary>
     private const long ZonePatienceMicros = 10_000_000;
 
+    /// <summary>How long to wait for the releases of the connected nodes.</summary>
+    private const long ReleasePatienceMicros = 2_000_000;
+
     private readonly Dictionary<int, string?> _zones = new() { [self.Number] = self.Zone };
     private readonly HashSet<int> _asking = [];
     private long? _leadingSinceMicros;
     private long _nextMicros;
     private bool _isProposing;
+    private bool _hasOlderNode;
 
     /// <summary>Nobody chose the number of shards, so a cluster that this node creates may change it. That can be
     /// recorded only once all nodes have registered, so the command must have the same id after a restart.</summary>
@@ -53,9 +57,14 @@ public sealed class ClusterBootstrap(
     {
         _leadingSinceMicros ??= nowMicros;
         var unknown = Others.Where(node => !_zones.ContainsKey(node)).ToArray();
-        if (self.Zone == DefaultZone || unknown.Length == 0 || nowMicros - _leadingSinceMicros > ZonePatienceMicros)
+        var waitedMicros = nowMicros - _leadingSinceMicros;
+        var awaitsZones = self.Zone != DefaultZone && unknown.Length > 0 && waitedMicros <= ZonePatienceMicros;
+        var awaitsReleases = unknown.Except(Awaited).Any() && waitedMicros <= ReleasePatienceMicros;
+        if (!awaitsZones && !awaitsReleases)
         {
-            Propose(command with { Zones = KnownZones() });
+            // With a node of an older release, the cluster starts like one that is being upgraded.
+            var layout = command with { Zones = KnownZones() };
+            Propose(_hasOlderNode ? layout : new BootstrapAtLevel(layout, CommandLevel.Current));
             return;
         }
         _nextMicros = nowMicros + AskMicros;
@@ -66,8 +75,11 @@ public sealed class ClusterBootstrap(
     private Action<ControlReply> OnAnswer(int node) => reply =>
     {
         _asking.Remove(node);
-        if (reply.Ok)
-            _zones[node] = reply.Zone;
+        if (NodeRelease.Of(reply) is not { } release)
+            return;
+        _zones[node] = reply.Zone;
+        _hasOlderNode |= release.SupportedLevel < CommandLevel.Current;
+        _nextMicros = 0;
     };
 
     /// <summary>Null unless every node has named its zone. One of an earlier release names none, and would ignore the

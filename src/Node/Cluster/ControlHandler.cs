@@ -1,4 +1,3 @@
-using ShardStore.Engine;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Telemetry;
@@ -7,7 +6,7 @@ namespace ShardStore.Node.Cluster;
 
 /// <summary>Answers what other nodes ask of this one. On the first loop; what is asked about a shard is answered on the
 /// loop of that shard.</summary>
-public sealed class ControlHandler(ReplicaHosts hosts, MetaGroup meta, string zone, SlotHistory slots)
+public sealed class ControlHandler(ReplicaHosts hosts, MetaGroup meta, LevelKeeper levels, SlotHistory slots)
 {
     public void Handle(ControlRequest request, Action<ControlReply> done)
     {
@@ -18,7 +17,12 @@ public sealed class ControlHandler(ReplicaHosts hosts, MetaGroup meta, string zo
         }
         if (request.Kind == ControlKind.TellLevel)
         {
-            done(new ControlReply { Id = request.Id, Ok = true, Index = CommandLevel.Current, Zone = zone });
+            done(levels.Describe(request));
+            return;
+        }
+        if (request.Kind == ControlKind.PrepareFinalization)
+        {
+            levels.Prepare(request, done);
             return;
         }
         if (request.Kind == ControlKind.TellAsker)

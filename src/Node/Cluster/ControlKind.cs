@@ -21,8 +21,7 @@ public enum ControlKind : byte
     SendCheckpoint = 8,
     /// <summary>Carry out <see cref="ControlRequest.Arguments"/>, a client's command; for the shard's leader.</summary>
     Execute = 10,
-    /// <summary>The highest <see cref="CommandLevel"/> that the node reads, as the reply's index. An older release
-    /// answers that it does not know the question.</summary>
+    /// <summary>Asks for the node's release and zone. <see cref="NodeRelease.Of"/> interprets the reply.</summary>
     TellLevel = 9,
     /// <summary>Who the ticket and request in <see cref="ControlRequest.Arguments"/> are for: the reply, with an index
     /// of 1 where the ticket is good.</summary>
@@ -46,4 +45,8 @@ public enum ControlKind : byte
 
     /// <summary>The same for the parameters of CONFIG SET.</summary>
     ParametersVersion = 18,
+
+    /// <summary>Record the level in <see cref="ControlRequest.Index"/> in the data directory. It is sent only once all
+    /// nodes are known to support that level.</summary>
+    PrepareFinalization = 19,
 }

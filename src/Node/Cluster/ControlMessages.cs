@@ -58,6 +58,14 @@ public sealed record ControlReply
     /// <summary>The zone of the node, in an answer to <see cref="ControlKind.TellLevel"/> since 1.2.0.</summary>
     public string? Zone { get; init; }
 
+    /// <summary>In an answer to <see cref="ControlKind.TellLevel"/> since 1.3.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public NodeRelease? Release { get; init; }
+
+    /// <summary>The node could not be reached or did not answer in time, so the asker made this reply itself.</summary>
+    [JsonIgnore]
+    public bool IsUnanswered { get; init; }
+
     /// <summary>Not <see cref="Ok"/>, but it may have been done all the same.</summary>
     public bool MayBeDone { get; init; }
 }

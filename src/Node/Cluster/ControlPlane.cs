@@ -34,7 +34,7 @@ public sealed class ControlPlane(int self, IClock clock, IPeerTransport transpor
         var bytes = JsonSerializer.SerializeToUtf8Bytes(request, ControlJson.Default.ControlRequest);
         if (_waiting.Count >= WaitingMax || !transport.SendBulk(node, RequestChannel, bytes))
         {
-            done(Failure(request.Id, $"node {node} cannot be reached"));
+            done(Failure(request.Id, $"node {node} cannot be reached") with { IsUnanswered = true });
             return;
         }
         _waiting[request.Id] = (node, done, clock.MonotonicMicros + TimeoutMicros);
@@ -62,8 +62,8 @@ public sealed class ControlPlane(int self, IClock clock, IPeerTransport transpor
         {
             if (waiting.DeadlineMicros > nowMicros || !_waiting.Remove(id))
                 continue;
-            waiting.Done(
-                Failure(id, $"no answer within {TimeoutMicros / 1_000_000} s") with { MayBeDone = true });
+            var failure = Failure(id, $"no answer within {TimeoutMicros / 1_000_000} s");
+            waiting.Done(failure with { MayBeDone = true, IsUnanswered = true });
         }
     }
 

@@ -1,3 +1,4 @@
+using ShardStore.Engine;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Routing;
@@ -24,7 +25,9 @@ public sealed class MetaGroup(
     /// <summary>Proposes here or at the leader. <paramref name="done"/> is called on the loop, exactly once.</summary>
     public void Propose(MetaCommand command, Action<MetaResult> done)
     {
-        if (IsLeader)
+        if (command.RequiredFeature() is { } feature && !feature.IsEnabledAt(State.FinalizedLevel))
+            done(MetaResult.Refused($"this change {CommandLevel.Requirement(feature.Level)}"));
+        else if (IsLeader)
             consensus.Propose(command, done);
         else if (LeaderNode == 0 || LeaderNode == node)
             done(MetaResult.NotProposed("the metadata group currently has no leader; try again"));
@@ -48,6 +51,8 @@ public sealed class MetaGroup(
         SplitsByDefault = State.Cluster?.SplitsByDefault ?? false,
         ReplicaCount = State.ReplicaCount,
         Level = State.Level,
+        FinalizedLevel = State.FinalizedLevel,
+        HasAllInitialNodes = State.HasAllInitialNodes,
         Events = [.. State.Events.Values],
         Policy = State.Policy,
         Policies = [.. State.Policies.Values],

@@ -7,7 +7,7 @@ namespace ShardStore.Node.Cluster;
 /// <summary>Keeps this node's own record in the cluster metadata true.</summary>
 public sealed class NodeReporter(IClock clock, MetaGroup meta, NodeRecord self)
 {
-    private readonly NodeRecord _self = self with { Level = CommandLevel.Current };
+    private readonly NodeRecord _self = self with { Level = CommandLevel.Automatic };
     private const long RetryMicros = 500_000;
     private bool _underWay;
     private long _nextTryMicros;
@@ -20,7 +20,7 @@ public sealed class NodeReporter(IClock clock, MetaGroup meta, NodeRecord self)
         var recorded = meta.State.Nodes.GetValueOrDefault(_self.Number);
         // Clients know the node by the id that it was first given.
         var now = recorded is null ? _self : _self with { HexId = recorded.HexId };
-        if (MemberLedger.Merge(now, recorded) == recorded)
+        if (MemberLedger.Merge(meta.State, now, recorded) == recorded)
             return;
         _underWay = true;
         _nextTryMicros = clock.MonotonicMicros + RetryMicros;

@@ -58,6 +58,7 @@ internal static class EventText
         MaintenanceStarted => $"Started maintenance of {data.Node} for {data.Minutes} min",
         MaintenanceEnded => $"Ended the maintenance of {data.Node}",
         NodeRestarted => $"{data.Node} restarted with version {data.Release}",
+        UpgradeFinalized => $"Finalized the upgrade to release {data.Release}",
         LeadersElected => $"{data.Elections!.Before.Sum(leader => leader.Shards)} shards elected a new leader; they "
             + $"were led by {Leaders(data.Elections.Before)} and are now led by {Leaders(data.Elections.After)}",
         ProcessPaused or RequestsSlow or EventLoopStalled or LogWriteStalled => $"{data.Node}: {Stall(data)}",

@@ -43,6 +43,7 @@ public static class EventTypes
     public const string MaintenanceStarted = "maintenanceStarted";
     public const string MaintenanceEnded = "maintenanceEnded";
     public const string NodeRestarted = "nodeRestarted";
+    public const string UpgradeFinalized = "upgradeFinalized";
     public const string LeadersElected = "leadersElected";
     public const string ProcessPaused = "processPaused";
     public const string RequestsSlow = "requestsSlow";
@@ -74,6 +75,7 @@ public static class EventTypes
         ReplicaCountChanged => EventKinds.Replicas,
         MaintenanceStarted or MaintenanceEnded => EventKinds.Maintenance,
         NodeRestarted => EventKinds.Restart,
+        UpgradeFinalized => EventKinds.Upgrade,
         LeadersElected => EventKinds.Election,
         ProcessPaused or RequestsSlow or EventLoopStalled or LogWriteStalled => EventKinds.Stall,
         ReplicaCorrupt or ReplicaUnrepairable or LogCorrupt => EventKinds.Corruption,
@@ -99,6 +101,7 @@ public static class EventKinds
     public const string Replicas = "replicas";
     public const string Maintenance = "maintenance";
     public const string Restart = "restart";
+    public const string Upgrade = "upgrade";
     public const string Election = "election";
     public const string Stall = "stall";
     public const string Corruption = "damage";

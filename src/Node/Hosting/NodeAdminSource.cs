@@ -92,6 +92,9 @@ public sealed class NodeAdminSource : IAdminSource
     public Task<MetaResult> CancelAsync(long migration, CancellationToken cancellation) =>
         HearAsync<MetaResult>(done => _node.Core.Migrations.Cancel(migration, done), ProposeTimeout, cancellation);
 
+    public Task<ControlReply> AskAsync(int node, ControlRequest request, CancellationToken cancellation) =>
+        HearAsync<ControlReply>(done => _node.Core.Control.Ask(node, request, done), ProposeTimeout, cancellation);
+
     public async Task<ShardStatus?> StatusAsync(int shard, int leaderNode, CancellationToken cancellation)
     {
         var request = new ControlRequest { Id = 0, Kind = ControlKind.ShardStatus, Shard = shard };

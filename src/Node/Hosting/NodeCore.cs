@@ -36,7 +36,8 @@ public sealed class NodeCore
             ? DotNextConsensus.Open(first, order, Control)
             : BuiltinConsensus.Open(first, founding.NodeCount, Control);
         SlotHistory = new SlotHistory(founding.SeasonMs);
-        Control.Handler = new ControlHandler(Hosts, Meta, founding.Self.Zone, SlotHistory).Handle;
+        _levels = new LevelKeeper(first, Meta, Control, founding.Self, founding.Directory);
+        Control.Handler = new ControlHandler(Hosts, Meta, _levels, SlotHistory).Handle;
         Routing = new RoutingPublisher(Hosts, Meta, founding.Peers);
         Elsewhere = new ShardsElsewhere(first.Clock, Routing, Control);
         Messenger = new PeerMessenger(options.Node, first.Transport, first.Post);
@@ -64,7 +65,6 @@ public sealed class NodeCore
         };
         _crossings = new CrossingReporter(first.Clock, Meta, Crossings);
         _reporter = new NodeReporter(first.Clock, Meta, founding.Self);
-        _levels = new LevelKeeper(options.Node, Meta, Control);
         var tally = new LeaderTally();
         Loops = [.. Hosts.All.Select(host => new LoopCore(
             new MetaLink(host, _records, Control), Routing, founding, tally,
@@ -141,6 +141,9 @@ public sealed record NodeFounding
 
     /// <summary>The period after which demand repeats itself.</summary>
     public long SeasonMs { get; init; } = 86_400_000;
+
+    /// <summary>The default is for a node without a data directory.</summary>
+    public DirectoryLevel Directory { get; init; } = new(recorded: 0, write: _ => { });
 
     public MigrationTiming Pace { get; init; } = new();
     public PeerObservations Peers { get; init; } = new();

@@ -71,7 +71,11 @@ public sealed class NodeRuntime : IAsyncDisposable
         var live = new LiveSettings(new KeyEvents(), new MemoryLimit()) { Log = environment.LogLevel };
         var streams = NewStreams();
         var inbox = new PeerInbox(mailboxes, Telemetry, Clock) { Streams = streams };
-        var peers = _parts.Transport with { Tls = options.Tls.Peers == TlsDemand.No ? null : new TlsPeers(tls!) };
+        var peers = _parts.Transport with
+        {
+            Tls = options.Tls.Peers == TlsDemand.No ? null : new TlsPeers(tls!),
+            FinalizedLevel = () => directory.Identity?.FinalizedLevel ?? 0,
+        };
         Transport = new TcpPeerTransport(peers, inbox, Feed, _logger, events);
         _search = new MemberSearch(options, identity, Transport, OnFatal);
         _members = new Members(identity, Transport, _search, OnFatal);
@@ -260,6 +264,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         TlsStore? tls = null;
         try
         {
+            DirectoryLevel.RequireSupported(directory.Identity?.FinalizedLevel ?? 0, options.Dir);
             var logger = environment.Loggers.CreateLogger($"shardstore.{options.Id}");
             var identity = await ClusterMembership.OfAsync(options, directory.Identity, logger, stop);
             var files = options.Tls with { Names = [options.Id, options.PeerAnnounce.Host] };
@@ -284,6 +289,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     private NodeFounding Founding(PeerStreams? streams) => _parts.Founding with
     {
         Order = OrderBy(streams),
+        Directory = new DirectoryLevel(Directory.Identity!.FinalizedLevel, Directory.RaiseLevel),
         Peers = new PeerObservations
         {
             IsSilent = node =>

@@ -15,13 +15,14 @@ internal static class MemberLedger
             return MetaResult.Refused(
                 $"{known.Name} is registered with disk {known.DiskId}, but reported disk {reported.DiskId}");
         }
-        change.Set(Merge(reported, known));
+        change.Set(Merge(change.State, reported, known));
         return MetaResult.Success;
     }
 
     /// <summary>What a node reports about itself, with the fields that only the cluster knows.</summary>
-    public static NodeRecord Merge(NodeRecord reported, NodeRecord? known) => reported with
+    public static NodeRecord Merge(MetaState state, NodeRecord reported, NodeRecord? known) => reported with
     {
+        Level = Math.Max(reported.Level, state.FinalizedLevel),
         Draining = known?.Draining ?? false,
         EntryNonce = known?.EntryNonce ?? "",
         MaintenanceUntilMs = known?.MaintenanceUntilMs ?? 0,
@@ -39,7 +40,9 @@ internal static class MemberLedger
         }
         var number = state.NextNode;
         var hexId = BootstrapLayout.HexIdOf(state.Cluster!.ClusterId, name, number);
-        change.Set(joining with { Number = number, HexId = hexId, Draining = false, EntryNonce = nonce });
+        var level = Math.Max(joining.Level, state.FinalizedLevel);
+        change.Set(
+            joining with { Number = number, HexId = hexId, Draining = false, EntryNonce = nonce, Level = level });
         change.Record(new EventFields(EventTypes.NodeJoined) { Node = name, NodeNumber = number });
         return new MetaResult(true, "", number);
     }

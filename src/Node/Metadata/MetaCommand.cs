@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ShardStore.Balancer;
+using ShardStore.Engine;
 using ShardStore.Node.Events;
 
 namespace ShardStore.Node.Metadata;
@@ -42,7 +43,14 @@ namespace ShardStore.Node.Metadata;
 [JsonDerivedType(typeof(AddLibraries), "add-libraries")]
 [JsonDerivedType(typeof(DeleteLibrary), "delete-library")]
 [JsonDerivedType(typeof(SetParameters), "parameters")]
-public abstract record MetaCommand;
+[JsonDerivedType(typeof(BootstrapAtLevel), "bootstrap")]
+[JsonDerivedType(typeof(FinalizeUpgrade), "finalize")]
+public abstract record MetaCommand
+{
+    /// <summary>A node exits when it applies a command that it does not know, so a command is proposed only if the
+    /// cluster has enabled this feature. Null for the commands of release 1.2.0 and those that set the level.</summary>
+    public virtual Feature? RequiredFeature() => null;
+}
 
 /// <summary>Stores values of CONFIG SET that apply to all nodes.</summary>
 public sealed record SetParameters(ImmutableSortedDictionary<string, string> Values) : MetaCommand;

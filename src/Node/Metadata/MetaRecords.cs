@@ -39,6 +39,10 @@ public sealed record ClusterRecord(
     /// <summary>The cluster was bootstrapped without a choice of the number of shards.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool SplitsByDefault { get; init; }
+
+    /// <inheritdoc cref="MetaState.FinalizedLevel"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int FinalizedLevel { get; init; }
 }
 
 /// <summary>A member. Host and Port are what clients are told, PeerHost and PeerPort what other nodes dial.</summary>
@@ -54,7 +58,8 @@ public sealed record NodeRecord(
     /// <summary>Of the data directory that the node has for life; empty until it has reported it.</summary>
     public string DiskId { get; init; } = "";
 
-    /// <summary>Highest <see cref="CommandLevel"/> that the node reads; 0 for a release that does not tell.</summary>
+    /// <summary>The <see cref="CommandLevel"/> that the node has reported (0 for release 1.0.0), or the cluster's
+    /// finalized level once there is one.</summary>
     public int Level { get; init; }
 
     /// <summary>What clients are told to dial that came over TLS; 0 = the node has no such port.</summary>

@@ -84,12 +84,16 @@ public sealed class MetaState
     /// the shards were created with.</summary>
     public int ReplicaCount => Cluster is { ReplicaCount: > 0 } cluster ? cluster.ReplicaCount : FoundingReplicas;
 
-    /// <summary>The highest <see cref="CommandLevel"/> that every member reads. It is 0 while an initial node has not
+    /// <summary>The <see cref="CommandLevel"/> that the cluster may use. It is 0 while an initial node has not
     /// registered, because its release is unknown.</summary>
-    public int Level => Cluster is { } cluster && Nodes.Count > 0
-        && Enumerable.Range(1, cluster.FoundingNodes).All(node => Nodes.ContainsKey(node) || Removed.ContainsKey(node))
-        ? Nodes.Values.Min(node => node.Level)
-        : 0;
+    public int Level => HasAllInitialNodes ? Nodes.Values.Min(node => node.Level) : 0;
+
+    /// <summary>The level that the cluster was bootstrapped or last finalized at. It is 0 in a cluster that was
+    /// upgraded from release 1.2.0 or older and has not been finalized since.</summary>
+    public int FinalizedLevel => Cluster?.FinalizedLevel ?? 0;
+
+    public bool HasAllInitialNodes => Cluster is { } cluster && Nodes.Count > 0
+        && Enumerable.Range(1, cluster.FoundingNodes).All(node => Nodes.ContainsKey(node) || Removed.ContainsKey(node));
 
     public IEnumerable<MigrationRecord> ActiveMigrations => Migrations.Values.Where(migration => !migration.IsOver);
 

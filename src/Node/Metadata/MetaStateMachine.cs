@@ -79,7 +79,9 @@ public sealed class MetaStateMachine : IGroupMachine
     private MetaResult ApplyCommand(MetaCommand command)
     {
         if (command is FoundCluster found)
-            return Found(found);
+            return Found(found, level: 0);
+        if (command is BootstrapAtLevel bootstrap)
+            return Found(bootstrap.Layout, bootstrap.Level);
         if (State.Cluster is null)
             return MetaResult.Refused("the cluster has not been bootstrapped yet");
         return command switch
@@ -102,6 +104,7 @@ public sealed class MetaStateMachine : IGroupMachine
             ReportNode report => MemberLedger.Report(Change, report.Node),
             AdmitNode admit => MemberLedger.Admit(Change, admit.Node, admit.Nonce),
             RemoveNode remove => MemberLedger.Remove(Change, remove.Node),
+            FinalizeUpgrade upgrade => UpgradeLedger.Finalize(Change, upgrade),
             LoadModel load => Load(load),
             MoveModel move => Move(move),
             SetLearning learning => Set(learning),
@@ -118,13 +121,14 @@ public sealed class MetaStateMachine : IGroupMachine
         };
     }
 
-    private MetaResult Found(FoundCluster found)
+    private MetaResult Found(FoundCluster found, int level)
     {
         if (State.Cluster is not null)
             return MetaResult.Refused("the cluster has already been bootstrapped");
         Set(new ClusterRecord(found.ClusterId, _nowMs, 1, FirstFreeIncarnation, 1, 1)
         {
             FoundingNodes = found.NodeCount,
+            FinalizedLevel = level,
         });
         foreach (var shard in BootstrapLayout.Shards(found))
             State.Set(Store, _index, shard);

@@ -37,6 +37,11 @@ public sealed record MetaView
     /// <inheritdoc cref="MetaState.Level"/>
     public int Level { get; init; }
 
+    /// <inheritdoc cref="MetaState.FinalizedLevel"/>
+    public int FinalizedLevel { get; init; }
+
+    public bool HasAllInitialNodes { get; init; }
+
     public required ImmutableArray<EventRecord> Events { get; init; }
     public required PolicyRecord? Policy { get; init; }
 

@@ -56,11 +56,9 @@ public sealed class ShardMap
         ClusterId = clusterId;
         Nodes = nodes;
         Shards = shards;
+        Level = nodes.IsEmpty ? CommandLevel.Automatic : nodes.Min(node => node.Level);
         foreach (var node in nodes)
-        {
             _nodesByNumber[node.Number] = node;
-            Level = Math.Min(Level, node.Level);
-        }
         if (previous is not null && previous.Shards.SequenceEqual(shards, (one, other) => one.Range == other.Range))
         {
             (_placeOfSlot, _placeOfId) = (previous._placeOfSlot, previous._placeOfId);
@@ -80,7 +78,7 @@ public sealed class ShardMap
     public string ClusterId { get; }
 
     /// <summary>Which commands every node may find in a log.</summary>
-    public int Level { get; } = CommandLevel.Current;
+    public int Level { get; }
 
     /// <summary>Sorted by number.</summary>
     public ImmutableArray<NodeEntry> Nodes { get; }

@@ -24,7 +24,7 @@ internal readonly record struct ShardTarget(int ShardId, int Slot)
             spec = inner;
         }
         if (spec.Level > map.Level)
-            return $"ERR '{spec.Name}' requires all nodes to be upgraded first";
+            return $"ERR '{spec.Name}' {CommandLevel.Requirement(spec.Level)}";
         foreach (var (i, _) in spec.KeysOf(arguments))
         {
             var error = target.Join(map, arguments[i], out target);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using ShardStore.Engine;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Node.Transport;
@@ -10,13 +11,19 @@ namespace ShardStore.Node.Transport;
 /// Every version keeps the first eight bytes, so that a newer peer can be refused by name.</summary>
 internal sealed record PeerGreeting(int Node, string Name, string ClusterId, string DiskId)
 {
-    public const int ProtocolVersion = 2;
+    /// <summary>Both versions have the same layout. A node of a finalized cluster sends the newer one, so that
+    /// releases which cannot read its formats refuse to talk to it.</summary>
+    private const int OldestVersion = 2;
+    private const int NewestVersion = 3;
     public const int PrefixBytes = 8;
     private const int BodyBytesMax = 1024;
     private const int CrcBytes = 4;
 
     /// <summary>Only wants the verdict: the connection ends with it.</summary>
     public bool IsQuestion { get; init; }
+
+    /// <summary>The sender's finalized level. It only selects the version, so a decoded greeting has none.</summary>
+    public int FinalizedLevel { get; init; }
 
     private static ReadOnlySpan<byte> Magic => "SSPR"u8;
 
@@ -28,7 +35,8 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
             throw new ArgumentException($"cluster id and node name have {body} bytes; the limit is {BodyBytesMax}");
         var bytes = new byte[PrefixBytes + body + CrcBytes];
         Magic.CopyTo(bytes);
-        BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(4), ProtocolVersion);
+        var version = Features.ReleaseCheck.IsEnabledAt(FinalizedLevel) ? NewestVersion : OldestVersion;
+        BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(4), (ushort)version);
         BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(6), (ushort)body);
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(PrefixBytes), Node);
         var rest = bytes.AsSpan(PrefixBytes + sizeof(int));
@@ -54,9 +62,9 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
             throw new PeerProtocolException(
                 $"it does not use the peer protocol (it began with {Convert.ToHexString(prefix[..4])})");
         var version = BinaryPrimitives.ReadUInt16LittleEndian(prefix[4..]);
-        if (version != ProtocolVersion)
+        if (version is < OldestVersion or > NewestVersion)
             throw new PeerProtocolException(
-                $"it uses protocol version {version}, but this node uses version {ProtocolVersion}");
+                $"it uses protocol version {version}, but this node uses version {OldestVersion} or {NewestVersion}");
         var body = BinaryPrimitives.ReadUInt16LittleEndian(prefix[6..]);
         if (body > BodyBytesMax)
             throw new PeerProtocolException($"its handshake has {body} bytes; the limit is {BodyBytesMax}");

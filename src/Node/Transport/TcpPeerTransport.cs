@@ -98,7 +98,7 @@ public sealed class TcpPeerTransport : IAsyncDisposable
             using var socket = await PeerSocket.ConnectAsync(address, _options, _loops[0], deadline.Token);
             await PeerHandshake.SecureAsync(socket, _options, address, deadline.Token);
             await PeerHandshake.GreetAsync(
-                socket, _self with { IsQuestion = true },
+                socket, Greeting() with { IsQuestion = true },
                 other => Judge(answer = other, expected: null) ?? JudgeNames(socket, other, address),
                 TimeSpan.FromMilliseconds(_options.HandshakeMs), deadline.Token);
         }
@@ -209,7 +209,7 @@ public sealed class TcpPeerTransport : IAsyncDisposable
         {
             await PeerHandshake.SecureAsync(socket, _options, expected, cancel);
             var greeting = await PeerHandshake.GreetAsync(
-                socket, _self,
+                socket, Greeting(),
                 other => Judge(other, expected)
                     ?? JudgeNames(socket, other, expected ?? _known.GetValueOrDefault(other.Node)),
                 TimeSpan.FromMilliseconds(_options.HandshakeMs), cancel);
@@ -240,6 +240,8 @@ public sealed class TcpPeerTransport : IAsyncDisposable
     private EventLoop LoopOf(PeerAddress address) => _loops[address.Node % _loops.Count];
 
     private static string EndpointOf(PeerAddress address) => new HostPort(address.Host, address.Port).ToString();
+
+    private PeerGreeting Greeting() => _self with { FinalizedLevel = _options.FinalizedLevel() };
 
     private string? Judge(PeerGreeting other, PeerAddress? expected) =>
         other.Refusal(_self, expected ?? _known.GetValueOrDefault(other.Node), RecordOf(other.Node));

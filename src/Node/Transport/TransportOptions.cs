@@ -13,6 +13,9 @@ public sealed record TransportOptions
     /// <summary>Of the data directory; empty in tests that have none.</summary>
     public string DiskId { get; init; } = "";
 
+    /// <summary>The finalized level of the data directory, which can rise while the node runs.</summary>
+    public Func<int> FinalizedLevel { get; init; } = () => 0;
+
     public required System.Net.IPEndPoint Listen { get; init; }
 
     /// <summary>Null: peers are not authenticated, and the peer port belongs on a network that only the cluster

@@ -7,12 +7,14 @@ namespace ShardStore.Storage.Identity;
 
 /// <summary>A node's data directory: locked by this process, and bound to one node of one cluster by its file
 /// "identity". On disk: magic u32, version u8, node number u64, cluster id, name and, from version 2, disk id (each
-/// length u8, UTF-8), CRC32C u32. What does not fit is refused; nothing is ever overwritten or deleted because of it.
-/// </summary>
+/// length u8, UTF-8), in version 3 the finalized level u8, CRC32C u32. Version 3 is written only once there is such a
+/// level, because releases before 1.3.0 refuse it. What does not fit is refused; nothing is ever overwritten or deleted
+/// because of it.</summary>
 public sealed class NodeDirectory : IDisposable
 {
     private const uint Magic = 0x4449_5353; // "SSID"
-    private const byte Version = 2;
+    private const byte Version = 3;
+    private const byte VersionWithoutLevel = 2;
     private const byte VersionWithoutDisk = 1;
     private const int DiskIdDigits = 16;
     private const string IdentityName = "identity";
@@ -74,12 +76,14 @@ public sealed class NodeDirectory : IDisposable
             DiskId = Identity is { DiskId.Length: > 0 } known
                 ? known.DiskId
                 : RandomNumberGenerator.GetHexString(DiskIdDigits, lowercase: true),
+            FinalizedLevel = Identity?.FinalizedLevel ?? 0,
         };
-        if (bound == Identity)
-            return;
-        DurableFile.Write(IdentityFile, Write(bound));
-        Identity = bound;
+        Store(bound);
     }
+
+    /// <summary>Records that the directory may hold the formats of <paramref name="level"/> from now on.</summary>
+    public void RaiseLevel(int level) =>
+        Store(Identity! with { FinalizedLevel = Math.Max(level, Identity.FinalizedLevel) });
 
     /// <summary>For a start that went no further: a directory that was free before it is free again, and so fit for a
     /// node of another cluster.</summary>
@@ -98,6 +102,14 @@ public sealed class NodeDirectory : IDisposable
     }
 
     public void Dispose() => _lock.Dispose();
+
+    private void Store(NodeIdentity identity)
+    {
+        if (identity == Identity)
+            return;
+        DurableFile.Write(IdentityFile, Write(identity));
+        Identity = identity;
+    }
 
     private void Refuse<T>(string what, T found, T wanted) where T : IEquatable<T>
     {
@@ -139,11 +151,13 @@ public sealed class NodeDirectory : IDisposable
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes);
         writer.Write(Magic);
-        writer.Write(Version);
+        writer.Write(identity.FinalizedLevel > 0 ? Version : VersionWithoutLevel);
         writer.Write(identity.NodeNumber);
         WriteText(writer, "cluster id", identity.ClusterId);
         WriteText(writer, "node name", identity.NodeName);
         WriteText(writer, "disk id", identity.DiskId);
+        if (identity.FinalizedLevel > 0)
+            writer.Write(checked((byte)identity.FinalizedLevel));
         writer.Flush();
         writer.Write(Crc32C.Compute(bytes.ToArray()));
         writer.Flush();
@@ -183,6 +197,7 @@ public sealed class NodeDirectory : IDisposable
         return new NodeIdentity(cluster, ReadText(reader), number)
         {
             DiskId = version == VersionWithoutDisk ? "" : ReadText(reader),
+            FinalizedLevel = version > VersionWithoutLevel ? reader.ReadByte() : 0,
         };
     }
 
@@ -201,4 +216,8 @@ public sealed record NodeIdentity(string ClusterId, string NodeName, ulong NodeN
     /// voted for and acknowledged, can be distinguished from the original. 16 hex digits; empty for a directory
     /// that is not bound yet.</summary>
     public string DiskId { get; init; } = "";
+
+    /// <summary>The command level that a release must support to open the directory; 0 until the cluster has been
+    /// finalized at one.</summary>
+    public int FinalizedLevel { get; init; }
 }

@@ -17,7 +17,7 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
     public async Task RunAsync()
     {
         foreach (var node in cluster.State.Nodes.Values.ToList())
-            cluster.Apply(new ReportNode(node with { Level = CommandLevel.Current }));
+            cluster.Apply(new ReportNode(node with { Level = CommandLevel.Automatic }));
         cluster.Pass(180, heard: [1, 2, 3, 4]);
         cluster.Decide();
         await LoadAsync();
@@ -112,6 +112,8 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         await api.GetAsync<IReadOnlyList<EventView>>("events?limit=1");
         await api.GetAsync<ReplicaCountView>("replicas");
         await api.CallAsync<ReplicaCountView>(Put, "replicas", new ReplicaCountRequest(3));
+        await api.GetAsync<UpgradeView>("upgrade");
+        await api.CallAsync<UpgradeView>(Post, "upgrade/finalize");
         await api.GetAsync<CanStopView>("nodes/n2/can-stop");
         await api.CallAsync<NodeView>(Post, "nodes/n2/maintenance", new MaintenanceRequest(30));
         await api.CallAsync<NodeView>(Delete, "nodes/n2/maintenance");

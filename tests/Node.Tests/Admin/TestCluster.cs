@@ -194,6 +194,8 @@ internal sealed class TestCluster : IClock
                 SplitsByDefault = State.Cluster!.SplitsByDefault,
                 ReplicaCount = State.ReplicaCount,
                 Level = State.Level,
+                FinalizedLevel = State.FinalizedLevel,
+                HasAllInitialNodes = State.HasAllInitialNodes,
                 Events = [.. State.Events.Values],
                 Policy = State.Policy,
                 Policies = [.. State.Policies.Values],

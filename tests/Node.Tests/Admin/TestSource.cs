@@ -85,6 +85,17 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
             new AdvanceMigration(migration, stage, MigrationStage.RollingBack, 0, 0, "cancelled"), cancellation);
     }
 
+    /// <summary>How the members answer; by default, each runs this release.</summary>
+    public Func<int, ControlRequest, ControlReply> Answers { get; set; } = (_, _) => new ControlReply
+    {
+        Id = 0,
+        Ok = true,
+        Release = NodeRelease.Own with { FinalizedLevel = cluster.State.FinalizedLevel },
+    };
+
+    public Task<ControlReply> AskAsync(int node, ControlRequest request, CancellationToken cancellation) =>
+        AnswerAsync(Answers(node, request));
+
     public Task<ShardStatus?> StatusAsync(int shard, int leaderNode, CancellationToken cancellation) =>
         Task.FromResult(StatusOf?.Invoke(shard) ?? Status);
 

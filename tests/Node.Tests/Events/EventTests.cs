@@ -160,9 +160,9 @@ public sealed class EventTests
     [Fact]
     public void Every_type_has_a_stored_form_that_is_read_back()
     {
-        // Splits and read spreading need 1.2.0 on all nodes, so their events are always stored with their fields.
+        // These kinds occur only once all nodes run 1.2.0 or later, so they are always stored with their fields.
         var types = typeof(EventTypes).GetFields().Select(field => (string?)field.GetRawConstantValue())
-            .Where(type => EventTypes.KindOf(type!) is not (EventKinds.Reshard or EventKinds.Reads));
+            .Where(type => EventTypes.KindOf(type!) is not (EventKinds.Reshard or EventKinds.Reads or EventKinds.Upgrade));
         var read = Stored.Select(row => LegacyEventReader.Parse((string)row[0], (string)row[1])?.Type);
         Assert.Equal(types.Order(), read.Distinct().Order());
     }

@@ -59,7 +59,7 @@ public sealed class PipelineClient(SimulatedCluster cluster) : IRequestOwner
         if (_expected.Count > 0 && HasLostServer)
             UseNewCounters();
         if (_expected.Count == 0 && cluster.Node(cluster.RandomNode()) is
-            { Core: { Routing.Map: { Level: CommandLevel.Current, Shards.IsEmpty: false } } core } node)
+            { Core: { Routing.Map: { Level: >= CommandLevel.Release12, Shards.IsEmpty: false } } core } node)
         {
             (_server, _sentMicros) = ((node, core), _world.NowMicros);
             var host = core.Loops[_world.Random.Next(core.Loops.Length)].Host;

@@ -98,6 +98,23 @@ public sealed class NodeDirectoryTests : IDisposable
     }
 
     [Fact]
+    public void The_file_keeps_the_released_format_until_a_level_is_finalized_and_the_level_never_falls()
+    {
+        string file = Path.Combine(_root.Path, "identity");
+        var identity = new NodeIdentity(Cluster, "n1", 7);
+        using (NodeDirectory directory = NodeDirectory.Open(_root.Path))
+        {
+            directory.Bind(identity);
+            Assert.Equal(2, File.ReadAllBytes(file)[4]);
+            directory.RaiseLevel(5);
+            directory.RaiseLevel(4);
+        }
+        using NodeDirectory reopened = NodeDirectory.Open(_root.Path);
+        reopened.Bind(identity);
+        Assert.Equal((3, 5), (File.ReadAllBytes(file)[4], reopened.Identity!.FinalizedLevel));
+    }
+
+    [Fact]
     public void Any_flipped_bit_and_a_newer_format_are_refused()
     {
         string file = Path.Combine(_root.Path, "identity");
@@ -111,11 +128,11 @@ public sealed class NodeDirectoryTests : IDisposable
             File.WriteAllBytes(file, flipped);
             Assert.Throws<StorageCorruptException>(() => NodeDirectory.Open(_root.Path));
         }
-        good[4] = 3;
+        good[4] = 4;
         BitConverter.TryWriteBytes(good.AsSpan(good.Length - 4), Crc32C.Compute(good.AsSpan(0, good.Length - 4)));
         File.WriteAllBytes(file, good);
         IOException newer = Assert.Throws<IOException>(() => NodeDirectory.Open(_root.Path));
-        Assert.Contains("version 3, this node reads version 1 to 2", newer.Message, StringComparison.Ordinal);
+        Assert.Contains("version 4, this node reads version 1 to 3", newer.Message, StringComparison.Ordinal);
         Assert.Equal(good, File.ReadAllBytes(file));
     }
 }

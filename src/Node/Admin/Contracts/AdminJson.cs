@@ -46,6 +46,7 @@ namespace ShardStore.Node.Admin.Contracts;
 [JsonSerializable(typeof(MaintenanceRequest))]
 [JsonSerializable(typeof(ReplicaCountView))]
 [JsonSerializable(typeof(ReplicaCountRequest))]
+[JsonSerializable(typeof(UpgradeView))]
 [JsonSerializable(typeof(EntryRequest))]
 [JsonSerializable(typeof(EntryView))]
 [JsonSerializable(typeof(SessionRequest))]

@@ -47,6 +47,9 @@ public sealed record ClusterView
     /// <summary>What came of overloads, and of forecasts of them; null before the first.</summary>
     public OverloadTallyView? Overloads { get; init; }
 
+    /// <summary>Null unless an upgrade waits for its finalization.</summary>
+    public string? UpgradeReminder { get; init; }
+
     /// <summary>off, reactive or predictive.</summary>
     public required string BalancerMode { get; init; }
 

@@ -59,10 +59,11 @@ function showSummary(now) {
 }
 
 /** In the words of the node; one of an older release says nothing. */
-function showOutlook({ outlook, overloads }) {
+function showOutlook({ outlook, overloads, upgradeReminder }) {
   const kinds = { short: 'problem', expected: 'warning', unknown: 'note' };
   show('outlook', outlook && element('p', { class: kinds[outlook.state] }, outlook.sentence),
-    overloads && element('p', { class: 'note' }, overloads.sentence));
+    overloads && element('p', { class: 'note' }, overloads.sentence),
+    upgradeReminder && element('p', { class: 'warning' }, upgradeReminder));
 }
 
 function showAlerts(alerts) {

@@ -1,7 +1,7 @@
-using System.Reflection;
 using ShardStore.Balancer;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Admin.Overloads;
+using ShardStore.Node.Cluster;
 using ShardStore.Node.Events;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Routing;
@@ -13,8 +13,7 @@ internal static class ClusterViews
 {
     private const int ReasonsMax = 10;
 
-    public static string Version { get; } = typeof(ClusterViews).Assembly
-        .GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
+    public static string Version => NodeRelease.Own.Version;
 
     public static ClusterView Of(ClusterReading reading, BalancingPolicy defaults, int alerts)
     {
@@ -43,6 +42,7 @@ internal static class ClusterViews
             Stalls = [.. AlertRules.Stalls(reading).Select(stall => EventText.Of(stall, reading.Names))],
             AlertsActive = alerts,
             Overloads = OverloadTally.Of(view.Events)?.ToView(),
+            UpgradeReminder = UpgradeViews.Reminder(view),
             BalancerMode = Words.Camel(policy.Mode.ToString()),
             PolicyVersion = view.Policy?.Version ?? 0,
             ForecastStepSeconds = reading.ForecastStepSeconds,

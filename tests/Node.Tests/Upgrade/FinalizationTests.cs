@@ -1,0 +1,171 @@
+using System.Text.Json;
+using ShardStore.Engine;
+using ShardStore.Engine.Tests;
+using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
+using ShardStore.Node.Routing;
+using ShardStore.Node.Tests.Admin;
+using ShardStore.Node.Transport;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Tests.Upgrade;
+
+[Trait("Category", "Timing")]
+public sealed class FinalizationTests : IAsyncLifetime
+{
+    private const string Finalize = "/api/v1/upgrade/finalize";
+    private readonly TestCluster _cluster = new();
+    private readonly int[] _directoryLevels = new int[TestCluster.Nodes + 1];
+    private readonly Dictionary<int, Func<ControlRequest, ControlReply?>> _exceptions = [];
+    private AdminBench _bench = null!;
+
+    public async Task InitializeAsync()
+    {
+        foreach (var node in _cluster.State.Nodes.Values.ToArray())
+            _cluster.Apply(new ReportNode(node with { Level = CommandLevel.Automatic }));
+        var source = _cluster.SourceOf(1);
+        source.Answers = Answer;
+        _bench = await AdminBench.StartAsync(source);
+    }
+
+    public async Task DisposeAsync() => await _bench.DisposeAsync();
+
+    [Fact]
+    public async Task An_upgraded_cluster_keeps_its_level_until_it_is_finalized()
+    {
+        var before = await StatusAsync();
+        Assert.Equal((false, "1.2.0", "1.2.0"), (before.IsFinalized, before.FormatRelease, before.RollbackRelease));
+        Assert.Equal(Features.All.Select(feature => feature.Description), before.PendingFeatures);
+        Assert.Contains("ctl upgrade finalize", await ReminderAsync());
+        Assert.Equal(CommandLevel.Release12, _cluster.ViewOf(1).Map.Level);
+
+        (await _bench.SendAsync(HttpMethod.Post, Finalize)).EnsureSuccessStatusCode().Dispose();
+
+        var after = await StatusAsync();
+        Assert.Equal((true, "1.3.0", null), (after.IsFinalized, after.FormatRelease, after.RollbackRelease));
+        Assert.Empty(after.PendingFeatures);
+        Assert.Null(await ReminderAsync());
+        Assert.All(_directoryLevels[1..], level => Assert.Equal(CommandLevel.Current, level));
+        Assert.Equal(CommandLevel.Current, MetaState.Load(_cluster.Store).ToShardMap().Level);
+        var events = _cluster.State.Events.Count;
+        (await _bench.SendAsync(HttpMethod.Post, Finalize)).EnsureSuccessStatusCode().Dispose();
+        Assert.Equal(events, _cluster.State.Events.Count);
+    }
+
+    [Theory]
+    [InlineData(true, false, 0, "n3 is down")]
+    [InlineData(false, false, 0, "n3 runs release 1.0.0")]
+    [InlineData(false, true, 2, "n3 runs release 1.1.0")]
+    [InlineData(false, true, 3, "n3 runs release 1.2.0")]
+    public async Task A_refused_finalization_changes_nothing(bool isDown, bool isOk, ulong level, string reason)
+    {
+        _exceptions[3] = _ => new ControlReply { Id = 0, Ok = isOk, Index = level, IsUnanswered = isDown };
+        var problem = await _bench.RefusedAsync(HttpMethod.Post, Finalize);
+        Assert.Equal(409, problem.Status);
+        Assert.Contains(reason, problem.Detail);
+        Assert.Equal((0, 0), (_directoryLevels.Max(), _cluster.State.FinalizedLevel));
+        Assert.Equal("1.2.0", (await StatusAsync()).RollbackRelease);
+    }
+
+    [Fact]
+    public async Task An_interrupted_finalization_enables_nothing_reports_no_rollback_and_can_be_repeated()
+    {
+        _exceptions[3] = request =>
+            request.Kind == ControlKind.PrepareFinalization ? ControlPlane.Failure(0, "the disk is full") : null;
+        Assert.Contains("the disk is full", (await _bench.RefusedAsync(HttpMethod.Post, Finalize)).Detail);
+        var status = await StatusAsync();
+        Assert.Equal((false, "1.2.0", null), (status.IsFinalized, status.FormatRelease, status.RollbackRelease));
+        _exceptions.Clear();
+        (await _bench.SendAsync(HttpMethod.Post, Finalize)).EnsureSuccessStatusCode().Dispose();
+        Assert.True((await StatusAsync()).IsFinalized);
+    }
+
+    [Fact]
+    public void A_member_that_joined_after_the_check_prevents_the_finalization()
+    {
+        _cluster.Apply(new AdmitNode(_cluster.State.Nodes[1] with { Name = "n5", Level = 0 }, "nonce"));
+        Assert.False(_cluster.Apply(new FinalizeUpgrade(CommandLevel.Current, [1, 2, 3, 4])).Ok);
+        Assert.Equal(0, _cluster.State.FinalizedLevel);
+    }
+
+    [Fact]
+    public void The_finalized_level_survives_a_restarted_and_a_joining_node()
+    {
+        Assert.True(_cluster.Apply(new FinalizeUpgrade(CommandLevel.Current, [1, 2, 3, 4])).Ok);
+        _cluster.Apply(new ReportNode(_cluster.State.Nodes[2] with { Level = CommandLevel.Automatic }));
+        _cluster.Apply(new AdmitNode(_cluster.State.Nodes[1] with { Name = "n5", Level = 0 }, "nonce"));
+        Assert.Equal(
+            (CommandLevel.Current, CommandLevel.Current), (_cluster.State.Level, _cluster.ViewOf(1).Map.Level));
+    }
+
+    [Fact]
+    public void A_map_without_nodes_does_not_enable_new_formats()
+    {
+        var meta = new MetaStateMachine(new DictionaryStore(), 0);
+        var command = new MetaEnvelope(1, new FoundCluster("cafe", 3, 4, 3));
+        meta.Apply(1, JsonSerializer.SerializeToUtf8Bytes(command, MetaJson.Default.MetaEnvelope), null);
+        Assert.Equal(CommandLevel.Automatic, meta.Map.Level);
+    }
+
+    [Fact]
+    public void A_client_command_of_the_new_level_names_the_way_to_enable_it()
+    {
+        var spec = new CommandSpec("future", 1, default, "") { Level = CommandLevel.Current };
+        Assert.Equal(
+            "ERR 'future' requires release 1.3.0; upgrade all nodes, and then run 'ctl upgrade finalize'",
+            ShardTarget.Find(_cluster.ViewOf(1).Map, spec, default(ArgumentList), out _));
+    }
+
+    [Fact]
+    public void A_metadata_command_of_the_new_level_is_not_proposed()
+    {
+        MetaResult? result = null;
+        var meta = new MetaGroup(1, consensus: null!, new MetaStateMachine(_cluster.Store, 0), control: null!);
+        meta.Propose(new FutureCommand(), heard => result = heard);
+        Assert.Contains("ctl upgrade finalize", result!.Error);
+    }
+
+    [Theory]
+    [InlineData(0, 2)]
+    [InlineData(CommandLevel.Current, 3)]
+    public void Only_a_finalized_node_sends_a_handshake_that_older_releases_reject(int level, byte version)
+    {
+        var bytes = new PeerGreeting(2, "n2", "cafe", "") { FinalizedLevel = level }.Encode();
+        Assert.Equal(version, bytes[4]);
+        Assert.Equal(bytes.Length - PeerGreeting.PrefixBytes, PeerGreeting.ReadPrefix(bytes));
+    }
+
+    [Fact]
+    public void A_directory_that_a_later_release_has_finalized_is_refused()
+    {
+        DirectoryLevel.RequireSupported(CommandLevel.Current, "/data");
+        var refusal = Assert.Throws<IOException>(
+            () => DirectoryLevel.RequireSupported(CommandLevel.Current + 1, "/data"));
+        Assert.Contains("start the newer release again", refusal.Message);
+    }
+
+    private ControlReply Answer(int node, ControlRequest request)
+    {
+        if (_exceptions.GetValueOrDefault(node)?.Invoke(request) is { } exceptional)
+            return exceptional;
+        if (request.Kind == ControlKind.PrepareFinalization)
+            _directoryLevels[node] = (int)request.Index;
+        var release = NodeRelease.Own with
+        {
+            DirectoryLevel = _directoryLevels[node],
+            FinalizedLevel = _cluster.State.FinalizedLevel,
+        };
+        return new ControlReply { Id = 0, Ok = true, Release = release };
+    }
+
+    private Task<UpgradeView> StatusAsync() => _bench.GetAsync("/api/v1/upgrade", AdminJson.Default.UpgradeView);
+
+    private async Task<string?> ReminderAsync() =>
+        (await _bench.GetAsync("/api/v1/cluster", AdminJson.Default.ClusterView)).UpgradeReminder;
+
+    private sealed record FutureCommand : MetaCommand
+    {
+        public override Feature RequiredFeature() => Features.ReleaseCheck;
+    }
+}

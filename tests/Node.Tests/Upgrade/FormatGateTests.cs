@@ -1,0 +1,56 @@
+using System.Runtime.CompilerServices;
+using ShardStore.Engine;
+using ShardStore.Node.Metadata;
+
+namespace ShardStore.Node.Tests.Upgrade;
+
+/// <summary>Makes it impossible to add a format without deciding what an older release will do with it.</summary>
+public sealed class FormatGateTests
+{
+    private static readonly HashSet<string> s_released =
+        [.. File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Upgrade", "formats-1.2.0.txt"))];
+
+    /// <summary>Each entry is the beginning of one or more elements, with the feature that they wait for.</summary>
+    private static readonly Dictionary<string, Feature> s_gated = new()
+    {
+        ["event upgradeFinalized"] = Features.ReleaseCheck,
+        ["json BootstrapAtLevel"] = Features.ReleaseCheck,
+        ["json ClusterRecord.FinalizedLevel"] = Features.ReleaseCheck,
+        ["json FinalizeUpgrade"] = Features.ReleaseCheck,
+        ["tag ControlKind 19"] = Features.ReleaseCheck,
+        ["version NodeDirectory 3"] = Features.ReleaseCheck,
+        ["version PeerGreeting 3"] = Features.ReleaseCheck,
+    };
+
+    /// <summary>Optional fields of messages, which are never stored and which release 1.2.0 ignores.</summary>
+    private static readonly string[] s_ignored = ["json ControlReply.Release", "json NodeRelease"];
+
+    [Fact]
+    public void Everything_that_release_1_2_does_not_know_waits_for_a_feature()
+    {
+        var added = FormatInventory.Elements().Where(element => !s_released.Contains(element)).ToArray();
+        string[] declared = [.. s_gated.Keys, .. s_ignored];
+        var undeclared = added.Where(element => !declared.Any(start => Matches(element, start))).ToArray();
+        Assert.True(
+            undeclared.Length == 0,
+            $"Gate these with a member of {nameof(Features)}, and list them here:\n{string.Join('\n', undeclared)}");
+        Assert.All(declared, start => Assert.Contains(added, element => Matches(element, start)));
+        Assert.All(s_gated.Values, feature => Assert.True(feature.Level > CommandLevel.Automatic));
+    }
+
+    [Fact]
+    public void New_shard_commands_are_rejected_until_the_upgrade_is_finalized() => Assert.All(
+        ShardCommands.Table.WithSubcommands.Where(spec => spec.RunsOnShard && !s_released.Contains($"command {spec.Name}")),
+        spec => Assert.True(spec.Level > CommandLevel.Automatic, $"{spec.Name} needs the level of its feature"));
+
+    [Fact]
+    public void New_metadata_commands_name_their_feature() => Assert.All(
+        typeof(MetaCommand).Assembly.GetTypes()
+            .Where(type => type.IsSubclassOf(typeof(MetaCommand)) && !type.IsAbstract)
+            .Where(type => !s_released.Contains($"json {type.Name}"))
+            .Except([typeof(BootstrapAtLevel), typeof(FinalizeUpgrade)]),
+        type => Assert.NotNull(((MetaCommand)RuntimeHelpers.GetUninitializedObject(type)).RequiredFeature()));
+
+    private static bool Matches(string element, string start) =>
+        element == start || element.StartsWith($"{start}.", StringComparison.Ordinal);
+}
