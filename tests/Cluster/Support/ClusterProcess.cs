@@ -67,7 +67,7 @@ internal sealed class ClusterProcess : IAsyncDisposable
             for (var i = 0; i < cluster.Count; i++)
             {
                 if (shape?.FirstProgram is { } program)
-                    cluster._nodes[i] = NodeProcess.StartProgram(program, cluster.ArgumentsOf(i));
+                    cluster.StartProgram(i, program);
                 else
                     cluster.Start(i);
             }
@@ -117,6 +117,10 @@ internal sealed class ClusterProcess : IAsyncDisposable
     ];
 
     public void Start(int node) => StartUnder(node, node == 0 ? _shape.OfFirst.Before : []);
+
+    /// <summary>Starts a node with another shardstore.dll, such as that of an earlier release.</summary>
+    public void StartProgram(int node, string program) =>
+        _nodes[node] = NodeProcess.StartProgram(program, ArgumentsOf(node));
 
     /// <summary>Under another program, such as strace.</summary>
     public NodeProcess StartUnder(int node, IEnumerable<string> wrapper) =>

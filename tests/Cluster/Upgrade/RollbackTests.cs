@@ -1,0 +1,145 @@
+using System.Security.Cryptography;
+using ShardStore.Cluster.Tests.Docker;
+using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Events;
+using ShardStore.Node.Tests.Ordering;
+using Xunit.Abstractions;
+
+namespace ShardStore.Cluster.Tests.Upgrade;
+
+/// <summary>Runs the real program of release 1.2.0 in one cluster with this one.</summary>
+public sealed class RollbackTests(ITestOutputHelper output)
+{
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(120);
+    private static readonly Lazy<Task<string>> s_previous = new(BuildPreviousAsync);
+
+    [LongTheory]
+    [InlineData("builtin")]
+    [InlineData("dotnext")]
+    public async Task A_cluster_is_upgraded_rolled_back_upgraded_and_finalized_under_load(string controlPlane)
+    {
+        var previous = await s_previous.Value;
+        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape
+        {
+            Nodes = 4,
+            Shards = 2,
+            CheckpointMb = 1,
+            FirstProgram = previous,
+            More = ["--control-plane", controlPlane],
+        });
+        using var api = new AdminApi(cluster.AdminPorts);
+        await using var load = await EveryTypeLoad.StartAsync(cluster);
+        await load.AdvanceAsync();
+
+        await SwitchAsync(cluster, load, NodeProcess.Program, 0, 1);
+        (await FinalizeAsync(cluster)).AssertRefused(1, "n3 runs release 1.2.0", "n4 runs release 1.2.0");
+        // A split and a move compare the content hashes of replicas, which here run different releases.
+        await api.ReshardAsync(new ReshardRequest("split", [1], [4096]), s_patience);
+        await MoveAsync(cluster, api, shard: 2);
+        await SwitchAsync(cluster, load, NodeProcess.Program, 2, 3);
+        Assert.Contains("A rollback to 1.2.0 is possible", await CtlAsync(cluster, "upgrade", "status"));
+        Assert.Contains("run ctl upgrade finalize", await CtlAsync(cluster, "status"));
+        await api.ReshardAsync(new ReshardRequest("split", [2], [12288]), s_patience);
+        await MoveAsync(cluster, api, shard: 3);
+
+        await SwitchAsync(cluster, load, previous, 0, 1, 2, 3);
+        await MoveAsync(cluster, api, shard: 4);
+        await SwitchAsync(cluster, load, NodeProcess.Program, 0, 1, 2);
+        await StopAsync(cluster, 3);
+        (await FinalizeAsync(cluster)).AssertRefused(1, "n4 is down");
+        cluster.Start(3);
+        await cluster.WaitReadyAsync();
+        await Waiting.UntilAsync(async () => (await api.ClusterAsync()).State == "ok", s_patience, cluster.Errors);
+        Assert.Contains("The upgrade to 1.3.0 is finalized", (await FinalizeAsync(cluster)).Checked());
+        Assert.Null((await api.ClusterAsync()).UpgradeReminder);
+
+        await cluster.KillAsync(3);
+        await AssertRefusesDirectoryAsync(cluster, previous, 3);
+        cluster.Start(3);
+        await cluster.WaitReadyAsync();
+        await MoveAsync(cluster, api, shard: 5);
+        await load.AdvanceAsync();
+        await load.VerifyAsync();
+        var corrupt = (await api.EventsAsync()).Where(entry => entry.Kind == EventKinds.Corruption);
+        Safety.Equal("", string.Join('\n', corrupt.Select(entry => entry.Text)), "the replicas that differed");
+        new Figures(output).Write($"rollback on {controlPlane}: {load.Rounds} rounds of writes to every type");
+    }
+
+    [LongFact]
+    public async Task A_new_cluster_is_finalized_unless_one_of_its_initial_nodes_runs_the_previous_release()
+    {
+        var previous = await s_previous.Value;
+        await using (var fresh = await ClusterProcess.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1 }))
+        {
+            Assert.Contains("The upgrade to 1.3.0 is finalized", await CtlAsync(fresh, "upgrade", "status"));
+            await fresh.StopAsync(0);
+            await AssertRefusesDirectoryAsync(fresh, previous, 0);
+        }
+        await using var mixed = await ClusterProcess.BeginAsync(
+            new ClusterShape { Nodes = 2, Replicas = 2, Shards = 2 });
+        await mixed.KillAsync(1);
+        mixed.StartProgram(1, previous);
+        await mixed.WaitReadyAsync();
+        Assert.Contains("n2 runs release 1.2.0", await CtlAsync(mixed, "upgrade", "status"));
+    }
+
+    private static async Task<string> BuildPreviousAsync()
+    {
+        await using var build = ToolProcess.Start(
+            Path.Combine(ProgramRun.RepositoryRoot(), ".ci", "build-release"), "previous");
+        return (await build.WaitAsync(TimeSpan.FromMinutes(7))).Checked().Trim();
+    }
+
+    private static Task<string> CtlAsync(ClusterProcess cluster, params string[] words) =>
+        Ctl.RunAsync(cluster.AdminPorts[0], words);
+
+    private static async Task<ToolResult> FinalizeAsync(ClusterProcess cluster)
+    {
+        var (code, text, errors) = await NodeProcess.RunAsync(
+            "ctl", "upgrade", "finalize", "--admin", $"127.0.0.1:{cluster.AdminPorts[0]}");
+        return new ToolResult(code, text, errors);
+    }
+
+    private static async Task StopAsync(ClusterProcess cluster, int node)
+    {
+        await CtlAsync(cluster, "can-stop", $"n{node + 1}", "--watch");
+        await cluster.StopAsync(node);
+    }
+
+    private static async Task SwitchAsync(
+        ClusterProcess cluster, EveryTypeLoad load, string program, params int[] nodes)
+    {
+        foreach (var node in nodes)
+        {
+            await StopAsync(cluster, node);
+            cluster.StartProgram(node, program);
+            await cluster.WaitReadyAsync();
+            await load.AdvanceAsync();
+        }
+    }
+
+    private static async Task MoveAsync(ClusterProcess cluster, AdminApi api, int shard)
+    {
+        var holders = (await api.ShardAsync(shard)).Replicas.Select(replica => replica.Node).ToArray();
+        var spare = (await api.NodesAsync()).Single(node => !holders.Contains(node.Name));
+        await CtlAsync(cluster, "migrate", $"{shard}", "--from", holders[0], "--to", spare.Name, "--watch");
+    }
+
+    private static async Task AssertRefusesDirectoryAsync(ClusterProcess cluster, string previous, int node)
+    {
+        var before = ContentsOf(cluster.DirOf(node));
+        cluster.StartProgram(node, previous);
+        var (code, errors) = await cluster.WaitEndAsync(node, s_patience);
+        Assert.Equal(1, code);
+        Assert.Contains("its format is version 3, this node reads version 1 to 2", errors);
+        Assert.Equal(before, ContentsOf(cluster.DirOf(node)));
+    }
+
+    private static string[] ContentsOf(string directory) =>
+    [
+        .. Directory.EnumerateFiles(directory, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal).Select(
+            path => $"{path} {File.GetLastWriteTimeUtc(path).Ticks} "
+                + Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path)))),
+    ];
+}
