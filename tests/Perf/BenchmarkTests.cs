@@ -21,7 +21,7 @@ public sealed class BenchmarkTests
         return found;
     }
 
-    [LongTheory]
+    [SoakTheory]
     [MemberData(nameof(Benchmarks))]
     public void Every_benchmark_runs(string typeName, string benchmark)
     {

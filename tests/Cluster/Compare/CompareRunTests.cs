@@ -20,7 +20,7 @@ public sealed class CompareRunTests(ITestOutputHelper output)
 
     private readonly Figures _figures = new(output);
 
-    [LongFact]
+    [SoakFact]
     public async Task A_run_replays_its_plan_to_the_last_request_and_counts_what_the_nodes_publish()
     {
         var script = DemoScript.Of(GeneratedTrace.Build(seed: 1), new DemoOptions

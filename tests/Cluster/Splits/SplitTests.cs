@@ -110,7 +110,7 @@ public sealed class SplitTests(ITestOutputHelper output)
             ClusterProcess.ReadyTimeout, () => why);
     }
 
-    [LongFact]
+    [SoakFact]
     public async Task A_shard_of_a_gigabyte_is_split_and_merged_under_load()
     {
         var shape = new ClusterShape { Shards = 2, MemoryMb = 3_500, OnDisk = true };

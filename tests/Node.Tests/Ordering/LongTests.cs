@@ -3,7 +3,7 @@ using Xunit.Sdk;
 
 namespace ShardStore.Node.Tests.Ordering;
 
-/// <summary>Takes seconds or minutes, and so runs only when it is asked for.</summary>
+/// <summary>Takes seconds or minutes, so .ci/run runs it but ./test alone does not.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class LongFactAttribute : Xunit.FactAttribute
 {
@@ -28,10 +28,26 @@ internal sealed class LongRowAttribute : DataAttribute
     public override IEnumerable<object[]> GetData(MethodInfo testMethod) => [_row];
 }
 
+/// <summary>A soak run or a benchmark, which .ci/run skips. It must not be the only test of a guarantee.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class SoakFactAttribute : Xunit.FactAttribute
+{
+    public SoakFactAttribute() => Skip = LongTests.SoakUnasked;
+}
+
+/// <summary>As <see cref="SoakFactAttribute"/>.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class SoakTheoryAttribute : Xunit.TheoryAttribute
+{
+    public SoakTheoryAttribute() => Skip = LongTests.SoakUnasked;
+}
+
 internal static class LongTests
 {
-    private const string Variable = "SHARDSTORE_LONG_TESTS";
+    public static string? Unasked { get; } = SkipUnless("SHARDSTORE_LONG_TESTS");
 
-    public static string? Unasked { get; } =
-        Environment.GetEnvironmentVariable(Variable) is null ? $"{Variable}=1 runs it" : null;
+    public static string? SoakUnasked { get; } = SkipUnless("SHARDSTORE_SOAK_TESTS");
+
+    private static string? SkipUnless(string variable) =>
+        Environment.GetEnvironmentVariable(variable) is null ? $"{variable}=1 runs it" : null;
 }
