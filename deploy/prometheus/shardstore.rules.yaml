@@ -3,8 +3,13 @@ groups:
   - name: shardstore
     rules:
       - alert: ShardStoreClusterDown
-        # All other rules need a node that still reports. The second part covers targets that have disappeared.
-        expr: max by (job) (up{job=~".*shardstore.*"}) == 0 or on () absent(shardstore_node_up)
+        # All other rules need a node that still reports. absent() cannot name a job, so each job that was seen during
+        # the last day is checked, even if its targets have disappeared. The last line covers having no job at all.
+        expr: >-
+          (group by (job) (last_over_time(up{job=~".*shardstore.*"}[1d]))
+          or group by (job) (last_over_time(shardstore_node_up[1d])))
+          unless on (job) shardstore_node_up
+          or on () absent(shardstore_node_up)
         for: 1m
         labels:
           severity: error

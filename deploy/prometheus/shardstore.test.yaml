@@ -101,7 +101,52 @@ tests:
       - eval_time: 4m
         alertname: ShardStoreClusterDown
         exp_alerts:
+          - exp_labels: { job: kv, severity: error }
+            exp_annotations:
+              summary: No ShardStore node reports metrics. The cluster is down, or Prometheus cannot reach or log in to it.
+  - name: no cluster has ever been scraped
+    interval: 30s
+    input_series:
+      - series: up{job="other", instance="a"}
+        values: 1x10
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: ShardStoreClusterDown
+        exp_alerts:
           - exp_labels: { severity: error }
+            exp_annotations:
+              summary: No ShardStore node reports metrics. The cluster is down, or Prometheus cannot reach or log in to it.
+  - name: one cluster is healthy, the targets of a second have disappeared, and those of a third have no metrics
+    interval: 30s
+    input_series:
+      - series: up{job="shardstore-a", instance="a"}
+        values: 1x300
+      - series: shardstore_node_up{job="shardstore-a", instance="a", node="n1"}
+        values: 1x300
+      - series: up{job="shardstore-b", instance="b"}
+        values: 1x4 stale
+      - series: shardstore_node_up{job="shardstore-b", instance="b", node="n1"}
+        values: 1x4 stale
+      - series: up{job="shardstore-c", instance="c"}
+        values: 1x300
+      - series: shardstore_node_up{job="shardstore-c", instance="c", node="n1"}
+        values: 1x4 stale _x10 1x280
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: ShardStoreClusterDown
+      - eval_time: 4m
+        alertname: ShardStoreClusterDown
+        exp_alerts:
+          - exp_labels: { job: shardstore-b, severity: error }
+            exp_annotations:
+              summary: No ShardStore node reports metrics. The cluster is down, or Prometheus cannot reach or log in to it.
+          - exp_labels: { job: shardstore-c, severity: error }
+            exp_annotations:
+              summary: No ShardStore node reports metrics. The cluster is down, or Prometheus cannot reach or log in to it.
+      - eval_time: 2h
+        alertname: ShardStoreClusterDown
+        exp_alerts:
+          - exp_labels: { job: shardstore-b, severity: error }
             exp_annotations:
               summary: No ShardStore node reports metrics. The cluster is down, or Prometheus cannot reach or log in to it.
   - name: one of two clusters is down, and the other has no controller and one node that cannot be scraped
