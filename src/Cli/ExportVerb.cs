@@ -4,6 +4,7 @@ using ShardStore.Cli.Ctl;
 using ShardStore.Cli.Import;
 using ShardStore.Cli.Settings;
 using ShardStore.Node;
+using ShardStore.Storage.Files;
 
 namespace ShardStore.Cli;
 
@@ -47,7 +48,7 @@ internal static class ExportVerb
         }
         finally
         {
-            Directory.Delete(temporary, recursive: true);
+            DiskFileSystem.Instance.DeleteDirectory(temporary);
         }
     }
 }

@@ -26,6 +26,9 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
     /// <summary>The memory that counts against <see cref="StoreOptions.TotalMemoryBytes"/>.</summary>
     internal long UsedMemoryBytes => _budget.UsedBytes;
 
+    /// <summary>Throws a <see cref="FileLoadException"/> if the wrong version of FASTER is installed.</summary>
+    public static void CheckLibrary() => _ = FasterInternals.Instance;
+
     public IKeyValueStore Create(string directory) => Create(directory, isLazy: false);
 
     public IKeyValueStore CreateLazily(string directory) => Create(directory, isLazy: true);
@@ -66,7 +69,7 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
             received.Dispose();
         string doomed = directory.TrimEnd(Path.DirectorySeparatorChar) + DeletedSuffix;
         if (Directory.Exists(doomed))
-            Directory.Delete(doomed, recursive: true);
+            DiskFileSystem.UnlinkAll(doomed);
         if (!Directory.Exists(directory))
             return;
         Directory.Move(directory, doomed);

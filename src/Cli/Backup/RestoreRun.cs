@@ -1,3 +1,5 @@
+using ShardStore.Storage.Files;
+
 namespace ShardStore.Cli.Backup;
 
 /// <summary>Writes the keys of a backup into a cluster, which may have any other number of nodes and shards: the keys
@@ -26,7 +28,7 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
         }
         finally
         {
-            temporary.Delete(recursive: true);
+            DiskFileSystem.Instance.DeleteDirectory(temporary.FullName);
         }
         return ReportOf(manifest, intoCluster, await metadata.FinishAsync(stop));
     }

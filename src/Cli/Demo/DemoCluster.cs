@@ -7,6 +7,7 @@ using ShardStore.Node.Balancing;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
+using ShardStore.Storage.Files;
 
 namespace ShardStore.Cli.Demo;
 
@@ -86,7 +87,7 @@ internal sealed class DemoCluster : IAsyncDisposable
         if (_cluster is not null)
             await _cluster.DisposeAsync();
         _loggers.Dispose();
-        _directory.Delete(recursive: true);
+        DiskFileSystem.Instance.DeleteDirectory(_directory.FullName);
     }
 
     private static DevOptions DevOptionsOf(DemoScript script, DemoOptions options, double capacityCores) => new()

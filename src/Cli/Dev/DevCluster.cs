@@ -6,6 +6,7 @@ using ShardStore.Node.Hosting;
 using ShardStore.Node.Server;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Tls;
+using ShardStore.Storage.Files;
 
 namespace ShardStore.Cli.Dev;
 
@@ -28,7 +29,7 @@ public sealed class DevCluster(DevOptions options)
         finally
         {
             if (options.Dir is null)
-                Directory.Delete(directory, recursive: true);
+                DiskFileSystem.Instance.DeleteDirectory(directory);
         }
     }
 

@@ -152,6 +152,8 @@ public sealed class NodeRuntime : IAsyncDisposable
     public static async Task<NodeRuntime> PrepareAsync(
         NodeOptions options, NodeEnvironment environment, CancellationToken stop = default)
     {
+        FasterStoreEngine.CheckLibrary();
+        OrderElections.CheckLibrary();
         // Other nodes' admin ports are asked before this one has any part.
         if (options.Tls.CaFile is { } authorities)
             AdminTrust.AuthorityFile = authorities;
@@ -261,6 +263,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         try
         {
             var logger = environment.Loggers.CreateLogger($"shardstore.{options.Id}");
+            FileSystemCheck.Run(options.Dir, logger);
             var identity = await ClusterMembership.OfAsync(options, directory.Identity, logger, stop);
             var files = options.Tls with { Names = [options.Id, options.PeerAnnounce.Host] };
             tls = TlsStore.Open(files, logger);

@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using DotNext.Net.Cluster.Consensus.Raft;
 
@@ -6,6 +7,8 @@ namespace ShardStore.Node.Ordering;
 /// <summary>Removes the needless waits from DotNext's elections. Nothing here affects who may win one.</summary>
 internal sealed class OrderElections(RaftCluster cluster, OrderConnections connections, OrderSettings settings)
 {
+    private const string TimeoutField = "electionTimeout";
+
     private int _giveUps;
 
     /// <summary>How long a candidate waits for the remaining voters once a majority has answered. The answers may have
@@ -13,6 +16,20 @@ internal sealed class OrderElections(RaftCluster cluster, OrderConnections conne
     /// each must end before the election timeout.</summary>
     internal static int PatienceMs(int electionMs, int giveUps) =>
         Math.Min((electionMs / 8) << Math.Min(giveUps / 2, 3), electionMs * 3 / 4);
+
+    /// <summary>Throws a <see cref="FileLoadException"/> unless the class has the private field that
+    /// <see cref="CampaignAtOnce"/> uses. The runtime would look for it only at the first call.</summary>
+    public static void CheckLibrary(Type cluster)
+    {
+        if (cluster.GetField(TimeoutField, BindingFlags.Instance | BindingFlags.NonPublic)?.FieldType == typeof(int))
+            return;
+        throw new FileLoadException(
+            $"ShardStore cannot use version {cluster.Assembly.GetName().Version} of DotNext.Net.Cluster, in which the "
+            + $"integer field {cluster.Name}.{TimeoutField} is missing; reinstall ShardStore, or build it with the "
+            + "version in Directory.Packages.props");
+    }
+
+    public static void CheckLibrary() => CheckLibrary(typeof(RaftCluster<RaftClusterMember>));
 
     /// <summary>For one node of a new cluster, before DotNext starts: it asks for votes at every heartbeat until
     /// another voter is there to answer. DotNext has no public way to start an election, so a new cluster would
@@ -74,7 +91,7 @@ internal sealed class OrderElections(RaftCluster cluster, OrderConnections conne
 
     private static class Private<TMember> where TMember : class, IRaftClusterMember, IDisposable
     {
-        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "electionTimeout")]
+        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = TimeoutField)]
         public static extern ref int ElectionTimeoutMs(RaftCluster<TMember> cluster);
     }
 }

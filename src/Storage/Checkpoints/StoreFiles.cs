@@ -42,6 +42,11 @@ internal static class StoreFiles
             if (outdated)
                 DiskFileSystem.Unlink(path);
         }
+        if (current is null)
+        {
+            foreach (string path in Directory.GetDirectories(directory).Where(DirectoryRemover.IsLeftover))
+                DiskFileSystem.UnlinkAll(path);
+        }
         foreach (string path in Directory.GetDirectories(directory, GenerationPrefix + "*"))
         {
             ulong generation = NumberIn(path, GenerationPrefix);

@@ -29,10 +29,6 @@ internal sealed unsafe class HashIndex
     /// <summary>Bucket number 0 means "none", so FASTER leaves the first ones unused.</summary>
     private const int ReservedBuckets = 16;
 
-    private static readonly Type s_allocatorType =
-        typeof(FasterBase).GetField("overflowBucketsAllocator", BindingFlags.Instance | BindingFlags.NonPublic)!
-            .FieldType;
-
     private readonly MappedMemory _memory;
     private readonly object _allocator;
     private readonly nint[] _blocks;
@@ -45,8 +41,8 @@ internal sealed unsafe class HashIndex
         _memory = new MappedMemory(tableBytes + (MappedBlocks * BlockBytes));
         _blocks = new nint[Math.Clamp(4 * tableBytes / BlockBytes, 64, 4096)];
         _allocator = NewAllocator();
-        _allocate = FasterInternals.Method<Func<long>>(_allocator, "Allocate");
-        _allocated = FasterInternals.Method<Func<int>>(_allocator, "GetMaxValidAddress");
+        _allocate = FasterInternals.Instance.Overflow.Allocate.CreateDelegate<Func<long>>(_allocator);
+        _allocated = FasterInternals.Instance.Overflow.Allocated.CreateDelegate<Func<int>>(_allocator);
     }
 
     public long TableBytes { get; }
@@ -152,16 +148,16 @@ internal sealed unsafe class HashIndex
     /// afterwards.</summary>
     public void InstallIn(FasterKV<SpanByte, SpanByte> faster)
     {
-        Array tables = FasterInternals.Get<Array>(faster, "state");
+        FasterInternals.IndexMembers members = FasterInternals.Instance.Index;
+        Array tables = (Array)members.Tables.GetValue(faster)!;
         object table = tables.GetValue(0)!;
-        Type pointer = FasterInternals.Field(table, "tableAligned").FieldType;
-        FasterInternals.Set(table, "size", Buckets);
-        FasterInternals.Set(table, "size_mask", Buckets - 1);
-        FasterInternals.Set(table, "size_bits", BitOperations.Log2((ulong)Buckets));
-        FasterInternals.Set(table, "tableRaw", null);
-        FasterInternals.Set(table, "tableAligned", Pointer.Box((void*)_memory.Address, pointer));
+        members.Size.SetValue(table, Buckets);
+        members.SizeMask.SetValue(table, Buckets - 1);
+        members.SizeBits.SetValue(table, BitOperations.Log2((ulong)Buckets));
+        members.Array.SetValue(table, null);
+        members.Address.SetValue(table, Pointer.Box((void*)_memory.Address, members.Address.FieldType));
         tables.SetValue(table, 0);
-        FasterInternals.Set(faster, "overflowBucketsAllocator", _allocator);
+        members.Overflow.SetValue(faster, _allocator);
     }
 
     /// <summary>Returns the memory to the operating system, in the background if there is much of it.</summary>
@@ -185,21 +181,22 @@ internal sealed unsafe class HashIndex
     /// block's array only to free a bucket, which happens only when two writers race.</summary>
     private object NewAllocator()
     {
-        object allocator = RuntimeHelpers.GetUninitializedObject(s_allocatorType);
-        Type blockType = s_allocatorType.GenericTypeArguments[0].MakeArrayType();
+        FasterInternals.OverflowMembers members = FasterInternals.Instance.Overflow;
+        object allocator = RuntimeHelpers.GetUninitializedObject(FasterInternals.Instance.Index.Overflow.FieldType);
+        Type blockType = members.Arrays.FieldType.GetElementType()!;
         Array arrays = Array.CreateInstance(blockType, _blocks.Length);
         for (int block = 0; block < MappedBlocks; block++)
         {
             arrays.SetValue(Array.CreateInstanceFromArrayType(blockType, 0), block);
             _blocks[block] = _memory.Address + (nint)TableBytes + (block * BlockBytes);
         }
-        FasterInternals.Set(allocator, "values", arrays);
-        FasterInternals.Set(allocator, "pointers", _blocks);
-        FasterInternals.Set(allocator, "RecordSize", BucketBytes);
-        FasterInternals.Set(allocator, "isPinned", true);
-        FasterInternals.Set(allocator, "count", ReservedBuckets);
-        FasterInternals.Set(allocator, "writeCacheLevel", -1);
-        FasterInternals.Set(allocator, "freeList", new System.Collections.Concurrent.ConcurrentQueue<long>());
+        members.Arrays.SetValue(allocator, arrays);
+        members.Pointers.SetValue(allocator, _blocks);
+        members.RecordSize.SetValue(allocator, BucketBytes);
+        members.IsPinned.SetValue(allocator, true);
+        members.Count.SetValue(allocator, ReservedBuckets);
+        members.WriteCacheLevel.SetValue(allocator, -1);
+        members.FreeList.SetValue(allocator, new System.Collections.Concurrent.ConcurrentQueue<long>());
         return allocator;
     }
 }

@@ -11,7 +11,6 @@ namespace ShardStore.Storage.Faster;
 /// to the operating system, so that resident memory follows the budget.</summary>
 internal sealed class LogPages
 {
-    private const string PoolField = "overflowPagePool";
     private const int PooledBytes = 8 << 20;
     private static readonly ConcurrentDictionary<int, object> s_pools = new();
 
@@ -20,20 +19,18 @@ internal sealed class LogPages
     private readonly object _ownPool;
     private readonly byte[]?[] _arrays;
     private readonly long[] _pointers;
-    private readonly FieldInfo _closedUntil;
     private readonly int _pageBytes;
 
     public LogPages(FasterKV<SpanByte, SpanByte> faster, int pageBytes)
     {
         (_log, _pageBytes) = (faster.Log, pageBytes);
-        _allocator = FasterInternals.Get<object>(faster, "hlog");
-        _arrays = FasterInternals.Get<byte[]?[]>(_allocator, "values");
-        _pointers = FasterInternals.Get<long[]>(_allocator, "pointers");
-        _closedUntil = FasterInternals.Field(_allocator, "ClosedUntilAddress");
-        _ownPool = FasterInternals.Get<object>(_allocator, PoolField);
-        FasterInternals.Set(_allocator, PoolField, s_pools.GetOrAdd(pageBytes, NewPool, _ownPool.GetType()));
+        _allocator = Members.Allocator.GetValue(faster)!;
+        _arrays = (byte[]?[])Members.Arrays.GetValue(_allocator)!;
+        _pointers = (long[])Members.Pointers.GetValue(_allocator)!;
+        _ownPool = Members.Pool.GetValue(_allocator)!;
+        Members.Pool.SetValue(_allocator, s_pools.GetOrAdd(pageBytes, NewPool));
         // FASTER has a list of pending flushes per slot of the ring. It searches them by address, so one is enough.
-        object[] flushes = FasterInternals.Get<object[]>(_allocator, "PendingFlush");
+        object[] flushes = (object[])Members.PendingFlushes.GetValue(_allocator)!;
         Array.Fill(flushes, flushes[0]);
         Limit(OlderPagesMax, isExceeded: false);
     }
@@ -42,6 +39,8 @@ internal sealed class LogPages
     public int OlderPagesMax => _pointers.Length - 3;
 
     public byte[][] Arrays => [.. _arrays.OfType<byte[]>()];
+
+    private static FasterInternals.LogMembers Members => FasterInternals.Instance.Log;
 
     public unsafe Span<byte> From(long address)
     {
@@ -66,7 +65,7 @@ internal sealed class LogPages
     {
         long needed = ((_log.TailAddress / _pageBytes) - OlderPagesMax) * _pageBytes;
         SpinWait wait = default;
-        while (needed > 0 && (long)_closedUntil.GetValue(_allocator)! < needed)
+        while (needed > 0 && (long)Members.ClosedUntil.GetValue(_allocator)! < needed)
         {
             device.ThrowIfFailed();
             wait.SpinOnce();
@@ -100,10 +99,10 @@ internal sealed class LogPages
     /// <summary>Sets the addresses of a new log whose pages from <paramref name="head"/> on have been filled. FASTER
     /// clears the rest of the last page.</summary>
     public void Restore(long begin, long head, long tail) =>
-        FasterInternals.Method<Action<long, long, long, long>>(_allocator, "RecoveryReset")(tail, head, begin, tail);
+        Members.Reset.CreateDelegate<Action<long, long, long, long>>(_allocator)(tail, head, begin, tail);
 
     /// <summary>Must precede the disposal of FASTER, which would otherwise close the shared pool.</summary>
-    public void LeavePool() => FasterInternals.Set(_allocator, PoolField, _ownPool);
+    public void LeavePool() => Members.Pool.SetValue(_allocator, _ownPool);
 
     /// <summary>Called once nothing reads or writes the pages. It would take too long for an event loop.</summary>
     public void ReleaseAll()
@@ -112,16 +111,16 @@ internal sealed class LogPages
         Reclaimer.Queue(() => Array.ForEach(arrays, LibC.GiveBack));
     }
 
-    private static object NewPool(int pageBytes, Type pool)
+    private static object NewPool(int pageBytes)
     {
-        Type page = pool.GenericTypeArguments[0];
+        Type page = Members.PageArray.DeclaringType!;
         Delegate discard = typeof(LogPages).GetMethod(nameof(Discard), BindingFlags.Static | BindingFlags.NonPublic)!
             .MakeGenericMethod(page).CreateDelegate(typeof(Action<>).MakeGenericType(page));
-        return Activator.CreateInstance(pool, PooledBytes / pageBytes, discard)!;
+        return Members.NewPool.Invoke([PooledBytes / pageBytes, discard]);
     }
 
     private static void Discard<T>(T page) where T : struct =>
-        LibC.GiveBack(FasterInternals.Get<byte[]>(page, "value"));
+        LibC.GiveBack((byte[])Members.PageArray.GetValue(page)!);
 
     private void Release(long address)
     {

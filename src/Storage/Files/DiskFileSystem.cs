@@ -5,6 +5,8 @@ public sealed class DiskFileSystem : IFileSystem
 {
     public static readonly DiskFileSystem Instance = new();
 
+    private static readonly DirectoryRemover s_remover = new(Unlink);
+
     private DiskFileSystem()
     {
     }
@@ -20,7 +22,7 @@ public sealed class DiskFileSystem : IFileSystem
     public IReadOnlyList<string> ListFiles(string directory)
     {
         var names = new List<string>();
-        foreach (var path in Directory.EnumerateFiles(directory))
+        foreach (var path in Directory.EnumerateFiles(directory).Where(path => !DirectoryRemover.IsLeftover(path)))
             names.Add(Path.GetFileName(path));
         names.Sort(StringComparer.Ordinal);
         return names;
@@ -40,23 +42,19 @@ public sealed class DiskFileSystem : IFileSystem
     /// the last handle is closed and can take tens of milliseconds.</summary>
     internal static void Unlink(string path)
     {
-        var handle = LibC.TryOpenForReading(path);
+        // Opening a file that NFS has hidden would keep it alive.
+        var handle = DirectoryRemover.IsLeftover(path) ? null : LibC.TryOpenForReading(path);
         File.Delete(path);
         if (handle is not null)
             Reclaimer.Queue(handle.Dispose);
     }
 
     /// <summary>The same for a directory and everything in it.</summary>
-    internal static void UnlinkAll(string directory)
-    {
-        foreach (var path in Directory.GetFiles(directory, "*", SearchOption.AllDirectories))
-            Unlink(path);
-        Directory.Delete(directory, recursive: true);
-    }
+    internal static void UnlinkAll(string directory) => s_remover.Remove(directory);
 
     public void CreateDirectory(string path) => Directory.CreateDirectory(path);
 
-    public void DeleteDirectory(string path) => Directory.Delete(path, recursive: true);
+    public void DeleteDirectory(string path) => UnlinkAll(path);
 
     public void SyncDirectory(string path) => LibC.SyncDirectory(path);
 

@@ -87,10 +87,10 @@ public sealed class NodeDirectory : IDisposable
     {
         if (!_wasFree)
             return;
-        foreach (string directory in Directory.EnumerateDirectories(Path))
+        foreach (string directory in Directory.GetDirectories(Path))
         {
             if (!Harmless.Contains(System.IO.Path.GetFileName(directory)))
-                Directory.Delete(directory, recursive: true);
+                DiskFileSystem.UnlinkAll(directory);
         }
         // Last: what lies in a directory without it is taken for somebody else's.
         File.Delete(IdentityFile);
@@ -126,7 +126,8 @@ public sealed class NodeDirectory : IDisposable
     private static void RefuseForeign(string path)
     {
         string? foreign = Directory.EnumerateFileSystemEntries(path).Select(entry => System.IO.Path.GetFileName(entry))
-            .Where(name => !Harmless.Contains(name)).Order(StringComparer.Ordinal).FirstOrDefault();
+            .Where(name => !Harmless.Contains(name) && !DirectoryRemover.IsLeftover(name))
+            .Order(StringComparer.Ordinal).FirstOrDefault();
         if (foreign != null)
         {
             throw new IOException($"data directory {path}: contains '{foreign}' but no '{IdentityName}' file, so it is "

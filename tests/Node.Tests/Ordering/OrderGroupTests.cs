@@ -173,6 +173,13 @@ public sealed class OrderGroupTests
     public void A_candidate_waits_longer_for_slow_voters_after_each_failed_election(int giveUps, int patienceMs) =>
         Assert.Equal(patienceMs, OrderElections.PatienceMs(electionMs: 1_000, giveUps));
 
+    [Fact]
+    public void A_library_without_the_private_timeout_is_rejected()
+    {
+        var failure = Assert.Throws<FileLoadException>(() => OrderElections.CheckLibrary(typeof(Version)));
+        Assert.Contains("DotNext.Net.Cluster, in which the integer field Version.electionTimeout", failure.Message);
+    }
+
     private static async Task DecideUntilSnapshotAsync(OrderTrial.Member leader)
     {
         for (var batch = 0; batch < 21; batch++)
