@@ -62,6 +62,8 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into) =>
         _records.TryRead(space, key, into);
 
+    public int? LengthOf(KeySpace space, ReadOnlySpan<byte> key) => _records.LengthOf(space, key);
+
     public long PrefetchIndex(ReadOnlySpan<byte> key) => _records.PrefetchIndex(key);
 
     public void PrefetchRecords(ReadOnlySpan<long> keys)

@@ -66,6 +66,13 @@ public interface IKeyValueStore : IRecordReader, IRecordWriter, IDisposable
         return wasTagged;
     }
 
+    /// <summary>The length of a record's value, or null if there is none. A large value is not read.</summary>
+    int? LengthOf(KeySpace space, ReadOnlySpan<byte> key)
+    {
+        RecordBuffer record = new();
+        return TryRead(space, key, record) ? record.Length : null;
+    }
+
     /// <summary>A hint that a client's key is about to be used. It accepts any bytes and never reads the disk. The
     /// result stands for the key in <see cref="PrefetchRecords"/>.</summary>
     long PrefetchIndex(ReadOnlySpan<byte> key) => 0;
@@ -112,8 +119,9 @@ public interface IKeyValueStore : IRecordReader, IRecordWriter, IDisposable
     long EarliestExpiryMs { get; }
 
     /// <summary>Visits up to <paramref name="keysMax"/> records that have expired by <paramref name="nowMs"/>, possibly
-    /// with empty values. Returns true if it stopped early, because the work of one call is limited. A record is found
-    /// again until it is deleted.</summary>
+    /// with empty values. Returns true if it stopped early, because the work of one call is limited unless
+    /// <paramref name="keysMax"/> is <see cref="int.MaxValue"/>. A record is found again until it is deleted.
+    /// </summary>
     bool FindExpired(long nowMs, int keysMax, IRecordVisitor visitor);
 
     /// <summary>No read has to wait for the disk.</summary>

@@ -46,6 +46,8 @@ internal sealed class LazyStore(Func<FasterKeyValueStore> open) : IKeyValueStore
         ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence, RecordBuffer tagged) =>
         Opened.Exchange(key, value, expireAtMs, sequence, tagged);
 
+    public int? LengthOf(KeySpace space, ReadOnlySpan<byte> key) => _store?.LengthOf(space, key);
+
     public long PrefetchIndex(ReadOnlySpan<byte> key) => _store?.PrefetchIndex(key) ?? 0;
 
     public void PrefetchRecords(ReadOnlySpan<long> keys) => _store?.PrefetchRecords(keys);

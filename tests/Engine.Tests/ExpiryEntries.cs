@@ -8,7 +8,7 @@ internal static class ExpiryEntries
     public static bool TryEncodeExpiry(
         this ShardStateMachine leader, long nowMs, int keysMax, IBufferWriter<byte> into)
     {
-        var keys = new ExpiredKeys(leader.Store, leader.TimeAt(nowMs), keysMax);
+        var keys = new ExpiredKeys(leader, leader.TimeAt(nowMs), keysMax);
         if (keys.Count > 0)
             keys.Encode(into);
         return keys.Count > 0;

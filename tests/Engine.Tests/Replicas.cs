@@ -11,7 +11,7 @@ internal sealed class Replicas
     private ulong _index;
 
     public ShardStateMachine Leader { get; } = new(new DictionaryStore());
-    public ShardStateMachine Follower { get; } = new(new DictionaryStore());
+    public ShardStateMachine Follower { get; private set; } = new(new DictionaryStore());
     public long NowMs { get; set; } = 1_000_000;
     public ulong Index => _index;
 
@@ -56,6 +56,8 @@ internal sealed class Replicas
         Apply(null);
         return true;
     }
+
+    public void RestartFollower() => Follower = new(Follower.Store, Follower.ClockMs);
 
     public bool AreEqual => Leader.ClockMs == Follower.ClockMs
         && Leader.Store.ContentHash == Follower.Store.ContentHash;

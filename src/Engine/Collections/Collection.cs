@@ -140,7 +140,7 @@ internal sealed class Collection
         SetDeadline(key, 0);
         var trees = FlushTrees();
         if (IsPaged)
-            PageReclaimer.Schedule(Writable, _pages.Id, trees);
+            PageReclaimer.Schedule(Writable, _pages, trees);
     }
 
     /// <summary>Prepares the object for another collection.</summary>

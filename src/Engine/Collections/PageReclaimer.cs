@@ -7,22 +7,31 @@ namespace ShardStore.Engine;
 /// the leader finds it like an expired key, and every expiry entry that names it takes one step.</summary>
 internal static class PageReclaimer
 {
-    private const long AlreadyExpiredMs = 1;
+    public const long AlreadyExpiredMs = 1;
 
-    public static void Schedule(Keyspace keys, CollectionId id, ReadOnlySpan<CountedTree> trees)
+    /// <summary>Pages other than the last ones of a tree are rarely smaller.</summary>
+    private const int UsualPageBytesMin = TreePage.BytesMax / 2;
+
+    public static void Schedule(Keyspace keys, CollectionPages pages, ReadOnlySpan<CountedTree> trees)
     {
         List<(long, int)> stack = [];
         foreach (var tree in trees)
             PushChildren(stack, tree.Root);
-        Store(keys, id, stack);
+        // The number of pages is not stored, and their last number also counts those that have been freed.
+        var count = Math.Max(stack.Count, Math.Min(pages.LastNumber, pages.Bytes / UsualPageBytesMin));
+        var stackBytes = Store(keys, pages.Id, stack);
+        keys.Abandoned?.Add(pages.Id, stackBytes + pages.Bytes + (count * CollectionId.KeyBytes));
     }
 
     public static void Step(Keyspace keys, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored, int pagesMax)
     {
+        if (keys.Budget.IsLimited && !keys.Store.IsInMemory)
+            WorkBudget.Exceed();
         List<(long, int)> stack = [];
-        for (var at = 0; at < stored.Length;)
-            stack.Add((Varint.Read(stored, ref at), stored[at++]));
+        PushStored(stack, stored);
         var (pages, inner) = (new CollectionPages { Keys = keys, Id = CollectionId.OfKey(key) }, new TreePage());
+        var abandoned = keys.Abandoned!;
+        var freed = abandoned.BeforeDelete(pages.Id, TreePage.Unnumbered, height: 0);
         for (var deleted = 0; deleted < pagesMax && stack.Count > 0; deleted++)
         {
             var (number, height) = stack[^1];
@@ -32,9 +41,32 @@ internal static class PageReclaimer
                 pages.Read(number, inner);
                 PushChildren(stack, inner);
             }
+            freed += abandoned.BeforeDelete(pages.Id, number, height);
             pages.Delete(number);
         }
-        Store(keys, pages.Id, stack);
+        freed -= Store(keys, pages.Id, stack);
+        abandoned.Subtract(pages.Id, freed);
+    }
+
+    /// <summary>Adds the pages that an inner page or the stack refers to.</summary>
+    public static void ReadChildren(IRecordReader store, CollectionId id, long number, List<(long, int)> into)
+    {
+        var (record, inner) = (new RecordBuffer(), new TreePage());
+        if (!store.TryRead(KeySpace.Page, id.KeyOf(number, stackalloc byte[CollectionId.KeyBytes]), record))
+            return;
+        if (number == TreePage.Unnumbered)
+        {
+            PushStored(into, record.Value);
+            return;
+        }
+        inner.Decode(record.Value, number);
+        PushChildren(into, inner);
+    }
+
+    private static void PushStored(List<(long, int)> stack, ReadOnlySpan<byte> stored)
+    {
+        for (var at = 0; at < stored.Length;)
+            stack.Add((Varint.Read(stored, ref at), stored[at++]));
     }
 
     private static void PushChildren(List<(long, int)> stack, TreePage page)
@@ -43,7 +75,8 @@ internal static class PageReclaimer
             stack.Add((page.ChildAt(i), page.Height - 1));
     }
 
-    private static void Store(Keyspace keys, CollectionId id, List<(long Number, int Height)> stack)
+    /// <summary>Returns the size of the record.</summary>
+    private static int Store(Keyspace keys, CollectionId id, List<(long Number, int Height)> stack)
     {
         var key = id.KeyOf(TreePage.Unnumbered, stackalloc byte[CollectionId.KeyBytes]);
         var stored = new byte[stack.Sum(static page => Varint.SizeOf(page.Number) + 1)];
@@ -57,5 +90,6 @@ internal static class PageReclaimer
             keys.DeleteRecord(KeySpace.Page, key);
         else
             keys.PutRecord(KeySpace.Page, key, stored, AlreadyExpiredMs);
+        return stack.Count == 0 ? 0 : key.Length + stored.Length;
     }
 }

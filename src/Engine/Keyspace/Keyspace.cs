@@ -34,6 +34,9 @@ public sealed class Keyspace : KeyReader
 
     internal WriteBuffer Buffer { get; }
 
+    /// <summary>Null if the writes never reach the store.</summary>
+    internal AbandonedPages? Abandoned { get; init; }
+
     /// <summary>Stores a string in place of whatever the key holds.</summary>
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs) =>
         Put(key, value, expireAtMs, KeyType.String);
@@ -61,7 +64,11 @@ public sealed class Keyspace : KeyReader
         return !isExpired;
     }
 
-    public void Clear() => Buffer.Clear(Version);
+    public void Clear()
+    {
+        Buffer.Clear(Version);
+        Abandoned?.OnClear();
+    }
 
     internal void DeleteLastRead(ReadOnlySpan<byte> key)
     {

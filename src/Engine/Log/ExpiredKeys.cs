@@ -8,16 +8,28 @@ public sealed class ExpiredKeys : IRecordVisitor
 {
     private const int BytesMax = 256 << 10;
 
+    /// <summary>An entry deletes about a sixty-fourth of a large backlog of pages.</summary>
+    private const int BacklogBytesPerStep = 64 * ExpiryStep.DeletionsMin * TreePage.BytesMax;
+
+    /// <summary>Up to this many steps share the deletions of a single one.</summary>
+    private const int StepsMin = ExpiryStep.DeletionsPerEntry / ExpiryStep.DeletionsMin;
+
     private readonly List<(KeySpace Space, byte[] Key)> _keys = [];
     private readonly long _timeMs;
     private int _bytes;
 
-    /// <summary>Searches the store, which may have to read from disk.</summary>
-    public ExpiredKeys(IKeyValueStore store, long timeMs, int keysMax)
+    /// <summary>Searches the shard's store, which may have to read from disk.</summary>
+    public ExpiredKeys(ShardStateMachine shard, long timeMs, int keysMax)
     {
         _timeMs = timeMs;
-        HasMore = store.FindExpired(timeMs, keysMax, this) || _bytes >= BytesMax
+        HasMore = shard.Store.FindExpired(timeMs, keysMax, this) || _bytes >= BytesMax
             || _keys.Exists(static key => ExpiryStep.IsIncremental(key.Space));
+        // Deleted collections do not count toward maxmemory, so nothing slows down the writers that replace them. A
+        // record takes one step for each time that it is named, which lets the deletion keep up.
+        var steps = Math.Min(keysMax, shard.Abandoned.Bytes / BacklogBytesPerStep);
+        var stacks = steps > StepsMin ? _keys.FindAll(static key => key.Space == KeySpace.Page) : null;
+        for (var i = 0; stacks?.Count > 0 && _keys.Count < steps; i++)
+            _keys.Add(stacks[i % stacks.Count]);
     }
 
     public int Count => _keys.Count;

@@ -7,8 +7,8 @@ namespace ShardStore.Engine;
 /// fields of a hash, some of which are deleted.</summary>
 internal readonly ref struct ExpiryStep(KeySpace space, ReadOnlySpan<byte> key, int recordsOfEntry) : IEntryStep
 {
-    private const int DeletionsPerEntry = 256;
-    private const int DeletionsMin = 8;
+    public const int DeletionsPerEntry = 256;
+    public const int DeletionsMin = 8;
 
     private readonly ReadOnlySpan<byte> _key = key;
 

@@ -39,7 +39,8 @@ public sealed class ShardStateMachine
         Lifecycle = new ShardLifecycle(store, startsClosed);
         Store = store;
         ClockMs = clockMs;
-        _context = new ShardContext(new Keyspace(store), seed, ValueBytesMax);
+        Abandoned = new AbandonedPages(store);
+        _context = new ShardContext(new Keyspace(store) { Abandoned = Abandoned }, seed, ValueBytesMax);
         _steps = new BoundedSteps(_context);
     }
 
@@ -49,6 +50,8 @@ public sealed class ShardStateMachine
 
     /// <inheritdoc cref="Keyspace.Mirror"/>
     public IRecordMirror? Mirror { get => _context.Keys.Mirror; set => _context.Keys.Mirror = value; }
+
+    public AbandonedPages Abandoned { get; }
 
     /// <summary>Receives the keyspace notifications of the entries that this replica proposed.</summary>
     public IKeyEvents? Events { get; set; }
@@ -100,7 +103,10 @@ public sealed class ShardStateMachine
     {
         var kind = EntryCodec.KindOf(payload);
         if (kind == ShardEntryKind.Open)
+        {
             ClockMs = Math.Max(ClockMs, Lifecycle.Open(index, payload));
+            Abandoned.Reset();
+        }
         if (kind == ShardEntryKind.Seal)
             Lifecycle.Seal(index, payload, VersionAt(index));
         if (kind == ShardEntryKind.Open || !Lifecycle.IsServing)
@@ -117,6 +123,7 @@ public sealed class ShardStateMachine
             : ApplyCommands(ref reader, index, waiting, isOutOfTime);
         _context.Keys.Buffer.Commit();
         _ledger?.Close();
+        Abandoned.Settle();
         if (!isWhole)
             return false;
         reader.ExpectEnd();

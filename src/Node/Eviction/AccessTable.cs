@@ -45,11 +45,21 @@ public sealed class AccessTable(MemoryLimit limit)
         _entries = grown;
     }
 
+    public static uint ChecksumOf(ReadOnlySpan<byte> key) => Crc32C.Compute(key);
+
     public void Touch(ReadOnlySpan<byte> key)
     {
-        if (BucketOf(key, out var tag) is not { IsEmpty: false } bucket)
+        if (IsOn)
+            Touch(ChecksumOf(key), oncePerTick: false);
+    }
+
+    public void Touch(uint checksum, bool oncePerTick)
+    {
+        if (BucketOf(checksum, out var tag) is not { IsEmpty: false } bucket)
             return;
         var place = PlaceOf(bucket, tag);
+        if (oncePerTick && place >= 0 && IdleMsOf(bucket[place]) == 0)
+            return;
         var counter = place < 0 ? InitialCounter : Incremented(CounterOf(bucket[place]), tag);
         bucket[place < 0 ? OldestOf(bucket) : place] =
             (tag << TagShift) | ((ulong)counter << CounterShift) | ((ulong)NowMs & TimeMask);
@@ -93,12 +103,15 @@ public sealed class AccessTable(MemoryLimit limit)
         return oldest;
     }
 
-    private Span<ulong> BucketOf(ReadOnlySpan<byte> key, out ulong tag)
+    private Span<ulong> BucketOf(ReadOnlySpan<byte> key, out ulong tag) =>
+        BucketOf(IsOn ? ChecksumOf(key) : 0, out tag);
+
+    private Span<ulong> BucketOf(uint checksum, out ulong tag)
     {
         tag = 0;
         if (_entries is not { Length: > 0 } entries)
             return [];
-        var hash = Mix(Crc32C.Compute(key));
+        var hash = Mix(checksum);
         tag = Math.Max(1, hash >> TagShift);
         return entries.AsSpan((int)hash & (entries.Length - Ways), Ways);
     }

@@ -12,18 +12,6 @@ namespace ShardStore.Node.Eviction;
 /// keys loses none. Thread-safe. <code>pressure:ppm pendingBytes (coldness count)*</code></summary>
 public sealed class EvictionCoordinator
 {
-    /// <summary>Eviction starts below the limit, so that writes rarely have to wait for it. A small cache gives up
-    /// a larger share, because the writes that arrive meanwhile do not depend on its size.</summary>
-    private const double HeadroomShareMin = 0.05;
-    private const double HeadroomShareMax = 0.1;
-    private const long HeadroomBytes = 8 << 20;
-
-    /// <summary>An eviction shows in the node's size about this many ticks after it was asked for.</summary>
-    private const double LagTicks = 3;
-
-    private const double PressureMax = 0.25;
-    private const double BoostMax = 64;
-    private const double PendingKeptPerTick = 0.9;
     private const int Million = 1_000_000;
     private const long PressureLifeMicros = 250_000;
     private const long RatingsLifeMicros = 10_000_000;
@@ -32,6 +20,7 @@ public sealed class EvictionCoordinator
     private readonly IClusterView _cluster;
     private readonly PeerMessenger _messenger;
     private readonly MemoryLimit _limit;
+    private readonly NodePressure _pressure;
     private readonly LoopEviction[] _loops;
     private readonly Dictionary<int, (double Share, long AtMicros)> _pressures = [];
     private readonly Dictionary<int, int> _unsentRatings = [];
@@ -40,22 +29,22 @@ public sealed class EvictionCoordinator
     private EvictionPolicy? _policy;
     private long _nowMicros;
     private long _ratedMicros;
-    private long _storedBefore;
-    private double _boost = 1;
 
-    // The pages of evicted collections, which are deleted a little later.
-    private double _pendingBytes;
+    // The pages of evicted collections. Only nodes of release 1.2.0 need this, because they count such pages as data.
     private long _unsentPendingBytes;
 
     public EvictionCoordinator(ReplicaHosts hosts, IClusterView cluster, PeerMessenger messenger)
     {
         (_cluster, _messenger, _limit) = (cluster, messenger, hosts.First.Memory);
-        Accesses = new AccessTable(_limit);
+        (Accesses, _pressure) = (new AccessTable(_limit), new NodePressure(_limit));
+        Uses = new KeyUses(Accesses, cluster, messenger);
         _loops = [.. hosts.All.Select(host => new LoopEviction(host, this))];
         messenger.Handle(MessageTopic.Eviction, OnMessage);
     }
 
-    public AccessTable Accesses { get; }
+    public KeyUses Uses { get; }
+
+    internal AccessTable Accesses { get; }
 
     internal double Threshold { get; private set; } = double.PositiveInfinity;
 
@@ -75,7 +64,9 @@ public sealed class EvictionCoordinator
         _limit.CanEvict = IsOn && (!_limit.Policy.IsVolatile || _loops.Any(loop => loop.ExpiringCount > 0));
         if (!IsOn)
             return;
-        if (TryWriteAnnouncement(_message ??= new FrameBuffer()))
+        Uses.SendToLeaders();
+        var pressure = _pressure.Next(_limit.StoredBytes - _loops.Sum(loop => loop.OutdatedBytes), nowMicros);
+        if (TryWriteAnnouncement(_message ??= new FrameBuffer(), pressure))
         {
             foreach (var node in _cluster.Map.Nodes.Where(node => !_messenger.IsBackedUp(node.Number)))
                 _messenger.Send(node.Number, MessageTopic.Eviction, _message.Written);
@@ -102,11 +93,10 @@ public sealed class EvictionCoordinator
         }
     }
 
-    private bool TryWriteAnnouncement(FrameBuffer message)
+    private bool TryWriteAnnouncement(FrameBuffer message, double pressure)
     {
         lock (_gate)
         {
-            var pressure = OwnPressure();
             if (pressure == 0 && PressureOf(_cluster.SelfNode) == 0 && _unsentRatings.Count == 0)
                 return false;
             message.Reset();
@@ -121,19 +111,6 @@ public sealed class EvictionCoordinator
             _unsentPendingBytes = 0;
             return true;
         }
-    }
-
-    /// <summary>The boost makes up for fast writers, and for keys that cannot be evicted.</summary>
-    private double OwnPressure()
-    {
-        var stored = _limit.StoredBytes;
-        _pendingBytes = Math.Floor(_pendingBytes * PendingKeptPerTick);
-        var bytesMax = _limit.BytesMax;
-        var headroom = Math.Clamp(HeadroomBytes, HeadroomShareMin * bytesMax, HeadroomShareMax * bytesMax);
-        var excess = bytesMax > 0 && _limit.CanEvict ? stored - _pendingBytes - (bytesMax - headroom) : 0;
-        var isStuck = excess > HeadroomShareMin / 3 * bytesMax && stored >= _storedBefore;
-        (_boost, _storedBefore) = (Math.Clamp(_boost * (isStuck ? 1.15 : 0.8), 1, BoostMax), stored);
-        return excess <= 0 ? 0 : Math.Min(PressureMax, _boost * excess / stored * _limit.Samples / LagTicks);
     }
 
     private void UpdateThreshold()
@@ -155,7 +132,7 @@ public sealed class EvictionCoordinator
         {
             _scale ??= new ColdnessScale();
             _pressures[node] = ((double)message.ReadInt(Million) / Million, _nowMicros);
-            _pendingBytes += Math.Max(0, message.ReadNumber());
+            _ = message.ReadNumber();
             for (; message.HasMore; _ratedMicros = _nowMicros)
                 _scale.Add(message.ReadInt(ColdnessScale.Max), message.ReadInt());
         }

@@ -113,9 +113,12 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
     private bool Examine(KeySpace space, ReadOnlySpan<byte> key, int valueBytes, long expireAtMs, ulong sequence)
     {
         _records++;
-        _creditBytes -= key.Length + valueBytes;
         var (policy, version) = (host.Memory.Policy, RecordTag.VersionOf(sequence));
-        if (space != KeySpace.User || (policy.IsVolatile && expireAtMs == 0))
+        // Keys that cannot be evicted use no credit, or eviction would be slow when they are the majority.
+        if (space == KeySpace.User && policy.IsVolatile && expireAtMs == 0)
+            return false;
+        _creditBytes -= key.Length + valueBytes;
+        if (space != KeySpace.User)
             return false;
         _ratings.Add(ColdnessScale.Rate(
             policy.Order, coordinator.Accesses.Find(key), (long)(_now.Version - version), expireAtMs - _now.Ms));

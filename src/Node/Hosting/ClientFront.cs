@@ -27,7 +27,7 @@ internal sealed class ClientFront(NodeCore core, NodeOptions options, ILogger lo
             Users = new UserDirectory(core.Metadata, options.Access, AllCommands.Table, logger),
             Scripts = new ScriptDirectory(core.Metadata, logger),
             Gateway = core.Gateway,
-            Accesses = core.Eviction.Accesses,
+            KeyUses = core.Eviction.Uses,
         };
         return new RespServer(clients, router, core.Routing, loops, loggers.CreateLogger<RespServer>());
     }

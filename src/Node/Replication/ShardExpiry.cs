@@ -26,7 +26,8 @@ internal sealed class ShardExpiry(ReplicaHost host, ReplicaGroup group, ShardRep
     public void Poll()
     {
         // It is better to wait until nothing else is in flight, but subscribers expect their events on time.
-        if (CanPropose && (group.Proposals.Count == 0 || _postponed++ >= PostponedMax))
+        // With maxmemory, expired keys must not take the room of others.
+        if (CanPropose && (group.Proposals.Count == 0 || host.Memory.BytesMax > 0 || _postponed++ >= PostponedMax))
             Search();
     }
 
@@ -52,7 +53,7 @@ internal sealed class ShardExpiry(ReplicaHost host, ReplicaGroup group, ShardRep
     {
         try
         {
-            Propose(new ExpiredKeys(shard.Store, timeMs, host.Options.ExpiredKeysMax));
+            Propose(new ExpiredKeys(shard.Commands, timeMs, host.Options.ExpiredKeysMax));
         }
         catch (StorageCorruptException damage)
         {
@@ -63,8 +64,8 @@ internal sealed class ShardExpiry(ReplicaHost host, ReplicaGroup group, ShardRep
     private void SearchInBackground(long timeMs)
     {
         ExpiredKeys? keys = null;
-        var (store, term) = (shard.Store, group.Raft.Term);
-        group.Applier.RunInBackground(() => keys = new(store, timeMs, host.Options.ExpiredKeysMax), failure =>
+        var (machine, term) = (shard.Commands, group.Raft.Term);
+        group.Applier.RunInBackground(() => keys = new(machine, timeMs, host.Options.ExpiredKeysMax), failure =>
         {
             if (failure is StorageCorruptException damage)
                 host.Damage.Report(group, damage);

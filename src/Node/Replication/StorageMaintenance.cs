@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using ShardStore.Engine;
 using ShardStore.Storage;
 
 namespace ShardStore.Node.Replication;
@@ -9,6 +10,7 @@ internal sealed class StorageMaintenance(ReplicaHost host)
 {
     private const long SliceMicros = 5_000;
     private const int StepsPerSliceMax = 64;
+    private const int MeasuredPagesPerSlice = 4096;
     private const long CleaningMicros = 50_000;
 
     private (long Bytes, int Groups) _reported;
@@ -29,7 +31,8 @@ internal sealed class StorageMaintenance(ReplicaHost host)
         {
             var group = host.TickedGroups[i];
             // The second copy during a split or merge must not count against maxmemory.
-            Count(group, group.IsServing ? group.Machine.Store.LiveBytes : 0, group.Checkpoints.PendingBytes);
+            var liveBytes = group.Shard?.Commands.Abandoned.OtherBytes ?? group.Machine.Store.LiveBytes;
+            Count(group, group.IsServing ? liveBytes : 0, group.Checkpoints.PendingBytes);
         }
         host.Replay.Add(_pendingBytes - _reported.Bytes, host.Groups.Count - _reported.Groups);
         _reported = (_pendingBytes, host.Groups.Count);
@@ -44,6 +47,7 @@ internal sealed class StorageMaintenance(ReplicaHost host)
         for (var i = 0; i < host.TickedGroups.Count; i++)
         {
             var group = host.TickedGroups[i];
+            MeasureAbandonedPages(group);
             if (group.Applier.IsBusy || group.IsBroken || group.Machine.Store.Maintenance is not { } store)
                 continue;
             store.Tick(nowMicros / 1000);
@@ -69,6 +73,22 @@ internal sealed class StorageMaintenance(ReplicaHost host)
         _pendingBytes += pendingBytes - group.Counted.PendingBytes;
         group.Counted = (liveBytes, pendingBytes);
     }
+
+    private void MeasureAbandonedPages(ReplicaGroup group)
+    {
+        if (!group.Applier.IsBusy && group.Shard?.Commands.Abandoned is { IsMeasured: false } pages
+            && group is { IsBroken: false, IsServing: true })
+            MeasureInBackground(group, pages);
+    }
+
+    private void MeasureInBackground(ReplicaGroup group, AbandonedPages pages) =>
+        group.Applier.RunInBackground(() => pages.Measure(MeasuredPagesPerSlice), failure =>
+        {
+            if (failure is StorageCorruptException corruption)
+                host.Damage.Report(group, corruption);
+            else if (failure is not null)
+                ExceptionDispatchInfo.Throw(failure);
+        });
 
     private void RunSlice(ReplicaGroup group, IStoreMaintenance store)
     {

@@ -7,6 +7,7 @@ public sealed class MemoryLimit
     public const string Refusal = "OOM command not allowed when used memory > 'maxmemory'.";
 
     private const int LoopsMax = 64;
+    private const long UsualSlackBytes = 8 << 20;
     private readonly long[] _storedOfLoop = new long[LoopsMax];
     private long _bytesMax;
     private long _peakBytes;
@@ -46,7 +47,13 @@ public sealed class MemoryLimit
         }
     }
 
-    public bool IsReached => BytesMax > 0 && StoredBytes > BytesMax;
+    /// <summary>Eviction begins above the limit and goes through the log. Writes may exceed the limit by this much in
+    /// the meantime, so that they rarely have to wait. A small cache gets a larger share, because the writes that
+    /// arrive during that time do not depend on its size.</summary>
+    public long SlackBytes => BytesMax is > 0 and var max ? Math.Clamp(UsualSlackBytes, max / 20, max / 10) : 0;
+
+    /// <summary>Writes that may store more must wait for eviction, or fail.</summary>
+    public bool IsReached => BytesMax > 0 && StoredBytes - (CanEvict ? SlackBytes : 0) > BytesMax;
 
     /// <summary>The highest <see cref="StoredBytes"/> since startup.</summary>
     public long PeakBytes => Math.Max(StoredBytes, Volatile.Read(ref _peakBytes));

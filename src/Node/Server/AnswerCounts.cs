@@ -1,5 +1,4 @@
 using ShardStore.Engine;
-using ShardStore.Node.Eviction;
 using ShardStore.Node.Requests;
 
 namespace ShardStore.Node.Server;
@@ -25,9 +24,7 @@ internal struct AnswerCounts(ConnectionSession session)
         if (request.Reply.Written is [(byte)'-', ..])
             return;
         server.KeyTraffic.Add(request, nowMicros);
-        if (server.Options.Accesses is { CountsReads: true } accesses && request.Slot >= 0
-            && (request.KeysFound > 0 || request.IsWrite) && (!request.IsNoTouch || request.Spec.Name == "touch"))
-            ShardCommands.VisitKeys(request.Spec, request.Arguments.List, accesses, Touch);
+        server.Options.KeyUses?.OnServed(request);
     }
 
     public void Add(ClientRequest request)
@@ -54,12 +51,4 @@ internal struct AnswerCounts(ConnectionSession session)
     }
 
     public readonly void End() => _server.Traffic.AddLookups(_hits, _misses);
-
-    /// <summary>Writes are noted when they are applied. As in Redis, asking about a key does not count as using it.
-    /// </summary>
-    private static void Touch(AccessTable accesses, CommandSpec spec, ReadOnlySpan<byte> key)
-    {
-        if (!spec.IsWrite && (spec.Group != "generic" || spec.Name is "touch" or "dump" or "sort_ro"))
-            accesses.Touch(key);
-    }
 }

@@ -8,7 +8,7 @@ using ShardStore.Node.Server.Tracking;
 namespace ShardStore.Node.Server;
 
 /// <summary>Reports changed keys to blocked clients, client-side caches and eviction. Thread-safe.</summary>
-internal sealed class KeyChanges(IClusterView cluster, BlockedClients blocked, AccessTable? accesses) : IKeyWatcher
+internal sealed class KeyChanges(IClusterView cluster, BlockedClients blocked, KeyUses? uses) : IKeyWatcher
 {
     private ShardMap _seenMap = ShardMap.Empty;
     private int _seenLed;
@@ -19,14 +19,14 @@ internal sealed class KeyChanges(IClusterView cluster, BlockedClients blocked, A
     {
         blocked.OnWritten(key, type);
         Tracking.OnChanged(key, isRemote: false);
-        accesses?.Touch(key);
+        uses?.OnWritten(key);
     }
 
     public void OnDeleted(ReadOnlySpan<byte> key)
     {
         blocked.OnDeleted(key);
         Tracking.OnChanged(key, isRemote: false);
-        accesses?.Forget(key);
+        uses?.OnDeleted(key);
     }
 
     public void OnCleared()

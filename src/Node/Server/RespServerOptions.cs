@@ -29,7 +29,7 @@ public sealed record RespServerOptions
     /// <summary>This and the next two are null for a server that belongs to no cluster.</summary>
     public Gateway? Gateway { get; init; }
 
-    public AccessTable? Accesses { get; init; }
+    public KeyUses? KeyUses { get; init; }
 
     public ClusterParameters? ClusterParameters { get; init; }
 

@@ -34,7 +34,7 @@ public sealed class ServerState
         Config = new ConfigValues(options, Live, Users.Log);
         Channels = Live.Events.Channels;
         Blocked = new BlockedClients(cluster);
-        Live.Events.Watcher = KeyChanges = new KeyChanges(cluster, Blocked, options.Accesses);
+        Live.Events.Watcher = KeyChanges = new KeyChanges(cluster, Blocked, options.KeyUses);
         Live.Events.Relay = options.Relay;
         Monitors = new Monitors(this);
         options.ClusterParameters?.ApplyTo(Config);

@@ -13,6 +13,7 @@ public enum MessageTopic : byte
     Interest = 5,
     Eviction = 6,
     Monitor = 7,
+    KeysRead = 8,
 }
 
 /// <summary>Exchanges messages of any size with other nodes. They arrive in order, and are lost only together with the
@@ -31,7 +32,7 @@ public sealed class PeerMessenger(int self, IPeerTransport transport, Action<Act
     private const int BacklogBytesMax = 32 << 20;
 
     private readonly ConcurrentDictionary<int, Link> _links = new();
-    private readonly Action<int, ReadOnlySpan<byte>>?[] _handlers = new Action<int, ReadOnlySpan<byte>>?[8];
+    private readonly Action<int, ReadOnlySpan<byte>>?[] _handlers = new Action<int, ReadOnlySpan<byte>>?[16];
 
     /// <summary>Messages to or from the node may have been lost.</summary>
     public event Action<int>? Disconnected;

@@ -93,7 +93,7 @@ internal sealed class ExpiryIndex(int pageBytes)
         private int _work;
         private int _keys;
 
-        public bool IsExhausted => _work >= WorkMax || _keys >= keysMax;
+        public bool IsExhausted => keysMax < int.MaxValue && (_work >= WorkMax || _keys >= keysMax);
 
         public void Visit(Page page, long address)
         {

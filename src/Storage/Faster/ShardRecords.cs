@@ -26,6 +26,12 @@ internal sealed class ShardRecords(ShardLog log, in StoreCounters counters)
         return true;
     }
 
+    public int? LengthOf(KeySpace space, ReadOnlySpan<byte> key)
+    {
+        StoreLimits.Check(space, key.Length);
+        return TryFindHeader(space, key, out RecordHeader header) ? header.ValueBytes : null;
+    }
+
     /// <summary>Returns the key's hash.</summary>
     public long PrefetchIndex(ReadOnlySpan<byte> key) =>
         key.Length > PrefetchedKeyBytesMax ? 0 : log.Index.Prefetch(KeyOf(KeySpace.User, key));

@@ -235,6 +235,7 @@ internal sealed class BlockedCall : IRequestOwner
         _request.Reply.WriteRaw(reply);
         (_request.Failure, _request.WasForwarded) = (_attempt.Failure, _attempt.WasForwarded);
         (_request.KeysFound, _request.KeysMissed) = (_attempt.KeysFound, _attempt.KeysMissed);
+        _request.IsNoTouch = _attempt.IsNoTouch;
         // The wait makes neither the command slow nor the connection idle.
         _request.ReceivedMicros = _session.LastUsedMicros = _attempt.SubmittedMicros;
         _attempt.Release();
