@@ -38,9 +38,9 @@ internal sealed class Monitors(ServerState server)
         var (seconds, micros) = Math.DivRem(server.Options.Time(), 1_000_000);
         var line = new StringBuilder();
         line.Append(CultureInfo.InvariantCulture, $"+{seconds}.{micros:D6} [0 {session.Remote}]");
-        var isSecret = spec.Has(CommandFlags.NoAuthentication | CommandFlags.Secret);
+        var visible = Secrets.VisibleCount(arguments, server.Scripts);
         for (var i = 0; i < arguments.Count && line.Length < LineCharsMax; i++)
-            AppendQuoted(line, isSecret && i > 0 ? "(redacted)"u8 : arguments[i]);
+            AppendQuoted(line, i < visible ? arguments[i] : Secrets.Placeholder);
         line.Append(line.Length < LineCharsMax ? "\r\n" : " \"(truncated)\"\r\n");
         var bytes = Encoding.ASCII.GetBytes(line.ToString());
         Show(bytes, isRemote: false);

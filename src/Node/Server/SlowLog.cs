@@ -31,7 +31,8 @@ public sealed class SlowLog
         if (request.Called.Has(CommandFlags.NoAuthentication | CommandFlags.Secret) || !HasPlace(lengthMax))
             return;
         // What EXEC has sent is no command of the client's.
-        byte[][] arguments = request.Spec == request.Called ? Shorten(request.Arguments.List) : [[.. "exec"u8]];
+        byte[][] arguments = request.Spec == request.Called
+            ? Shorten(Secrets.Redact(request.Arguments.List, session.Server.Scripts)) : [[.. "exec"u8]];
         var atSeconds = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
         lock (_gate)
         {

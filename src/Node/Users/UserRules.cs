@@ -53,7 +53,7 @@ internal static class UserRules
                 merged.Add(whole);
         }
         if (open is not null)
-            error = $"Unmatched parenthesis in acl selector starting at '{open.Split(' ')[0]}'.";
+            error = $"Unmatched parenthesis in acl selector starting at '{Shown(open.Split(' ')[0])}'.";
         return open is null;
     }
 
@@ -152,6 +152,10 @@ internal static class UserRules
     {
         ['>' or '<' or '$', ..] => word[0] + "(password)",
         ['!', '$', ..] => "!(password)",
+        // Anything but a stray digit or two is a hash, or a password that was given in its place.
+        ['#' or '!', _, _, _, _, ..] => word[0] + "(password)",
+        ['(', ..] => "(" + string.Join(' ', word.TrimStart('(').Split(' ').Select(
+            part => part.StartsWith('(') ? "(selector)" : Shown(part))),
         _ => word,
     };
 }

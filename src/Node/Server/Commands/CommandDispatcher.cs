@@ -93,7 +93,7 @@ internal static class CommandDispatcher
         var found = AllCommands.Table.Find(arguments[0]);
         spec = found ?? CommandSpec.None;
         if (found == null || found.Has(CommandFlags.Internal))
-            return RespErrorText.UnknownCommand(arguments);
+            return RespErrorText.UnknownCommand(Secrets.Redact(arguments, session.Server.Scripts));
         if (found.Subcommands.Length > 0 && arguments.Count > 1)
         {
             var sub = CommandTable.FindSubcommand(found, arguments[1]);

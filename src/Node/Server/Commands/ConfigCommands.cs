@@ -74,9 +74,9 @@ internal static class ConfigCommands
             SetPassword(session, request, pairs);
             return;
         }
+        var last = Secrets.CountToKeyword(words) < words.Count ? Secrets.Placeholder : words[words.Count - 1];
         var error = words.Count % 2 == 0 ? session.Server.Config.Check(pairs)
-            : "ERR Unknown option or number of arguments for CONFIG SET - "
-                + $"'{RespErrorText.Show(words[words.Count - 1])}'";
+            : $"ERR Unknown option or number of arguments for CONFIG SET - '{RespErrorText.Show(last)}'";
         if (error is not null)
             request.Fail(error);
         else

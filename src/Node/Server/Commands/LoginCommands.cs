@@ -98,7 +98,9 @@ internal static class LoginCommands
             }
             else
             {
-                return $"ERR Syntax error in HELLO option '{RespErrorText.Show(arguments[i])}'";
+                // After AUTH, the word may be the rest of a password that was not quoted.
+                var option = login is null ? arguments[i] : Secrets.Placeholder;
+                return $"ERR Syntax error in HELLO option '{RespErrorText.Show(option)}'";
             }
         }
         return null;

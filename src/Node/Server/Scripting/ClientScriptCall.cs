@@ -66,7 +66,8 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
     public override void SetRunning(bool isRunning)
     {
         var (running, arguments) = (session.Server.Scripts.Running, request.Arguments);
-        var shown = Enumerable.Range(0, request.Spec.IsListed ? Math.Min(arguments.Count, ShownArgumentsMax) : 1);
+        var visible = isRunning ? Secrets.VisibleCount(arguments.List, session.Server.Scripts) : 0;
+        var shown = Enumerable.Range(0, request.Spec.IsListed ? Math.Min(visible, ShownArgumentsMax) : 1);
         if (isRunning)
             running.Add(new RunningScript(this, [.. shown.Select(i => RespErrorText.Show(arguments[i]))]));
         else
@@ -87,6 +88,8 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
     {
         var rights = _account?.Rights ?? UserRights.None;
         var refusal = rights.HasAll ? Refusal.None : AccessCheck.Check(rights, spec, arguments, isNested: true);
+        if (refusal.IsNone && !isDryRun)
+            session.Server.Options.KeyUses?.OnScriptCommand(request, spec, arguments);
         if (refusal.IsNone)
             return null;
         if (!isDryRun && DeferredBytes < LoggedBytesMax)
