@@ -14,6 +14,9 @@ public static class ShardCommands
     /// <summary>The longest element of a collection.</summary>
     public const int ElementBytesMax = Collection.ElementBytesMax;
 
+    /// <summary>The latest expiry time of a hash field. Unit: Unix milliseconds.</summary>
+    public const long FieldExpireAtMsMax = FieldExpiryCommands.ExpireAtMsMax;
+
     public static CommandTable Table { get; } = new(
         extended: null, ("string", StringCommands.All), ("string", RangeCommands.All), ("string", CounterCommands.All),
         ("string", VersionCommands.All), ("bitmap", BitCommands.All), ("generic", DumpCommands.All),

@@ -39,6 +39,14 @@ internal sealed class Replicas
         return [.. requests.Select(Text)];
     }
 
+    /// <summary>Puts a command, which may be a read, into an entry of its own at a command level.</summary>
+    public string WriteAt(int level, string line)
+    {
+        var request = Request(line);
+        (request.Level, request.IsWrite) = (level, true);
+        return Write([request])[0];
+    }
+
     public string Read(string line) => Read(line, out _);
 
     public string Read(string line, out bool stands)

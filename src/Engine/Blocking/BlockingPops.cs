@@ -30,17 +30,17 @@ internal static class BlockingPops
     private static BlockingCommand PopOne(string name, KeyType type, bool isFromBack, string summary) => Waiting(
         Write(name, -3, type == KeyType.List ? Slow : Fast, (c, a) => PopFirst(c, a, type, isFromBack), summary)
             .On(Key(1, KeyPermissions.All) with { Last = -2 }),
-        a => new WaitPlan(type, 1, a.Count - 2, TimeoutMs(a[^1])) { PopsFromBack = isFromBack });
+        (a, level) => new WaitPlan(type, 1, a.Count - 2, TimeoutMs(a[^1], level)) { PopsFromBack = isFromBack });
 
     /// <summary>timeout numkeys key ... end [COUNT count]</summary>
     private static BlockingCommand PopMany(
         string name, KeyType type, Action<ShardContext, ArgumentList> popFirst, string summary) => Waiting(
         Write(name, -5, Slow, (c, a) => popFirst(c, a.Slice(2)), summary).On(KeysCountedAt(2, KeyPermissions.All)),
-        a =>
+        (a, level) =>
         {
             var pop = type == KeyType.List
                 ? new MultiPop(a.Slice(2), "LEFT"u8, "RIGHT"u8) : new MultiPop(a.Slice(2), "MIN"u8, "MAX"u8);
-            return new WaitPlan(type, 3, pop.Keys.Count, TimeoutMs(a[1])) { PopsFromBack = pop.IsFromBack };
+            return new WaitPlan(type, 3, pop.Keys.Count, TimeoutMs(a[1], level)) { PopsFromBack = pop.IsFromBack };
         });
 
     /// <summary>source destination [from to] timeout</summary>
@@ -48,21 +48,22 @@ internal static class BlockingPops
         string name, int arity, Func<ArgumentList, (bool From, bool To)> isRight, string summary) => Waiting(
         Write(name, arity, Grows, (c, a) => QueueCommands.Move(c, a[1], a[2], isRight(a).From, isRight(a).To), summary)
             .On(Key(1, KeyPermissions.All), Key(2, KeyPermissions.Write)),
-        a =>
+        (a, level) =>
         {
             _ = isRight(a);
-            return new WaitPlan(KeyType.List, 1, 1, TimeoutMs(a[^1]));
+            return new WaitPlan(KeyType.List, 1, 1, TimeoutMs(a[^1], level));
         });
 
     /// <summary>An attempt makes the plan too, so that an invalid timeout is also an error in a transaction.</summary>
-    private static BlockingCommand Waiting(CommandSpec row, Func<ArgumentList, WaitPlan?> plan) => new(row, plan)
-    {
-        OnShard = (context, arguments) =>
+    private static BlockingCommand Waiting(CommandSpec row, Func<ArgumentList, int, WaitPlan?> plan) =>
+        new(row, arguments => plan(arguments, CommandLevel.Current))
         {
-            _ = plan(arguments);
-            row.OnShard!(context, arguments);
-        },
-    };
+            OnShard = (context, arguments) =>
+            {
+                _ = plan(arguments, context.Level);
+                row.OnShard!(context, arguments);
+            },
+        };
 
     private static void PopFirst(ShardContext context, ArgumentList arguments, KeyType type, bool isFromBack)
     {
@@ -82,9 +83,14 @@ internal static class BlockingPops
         context.Reply.WriteNullArray();
     }
 
-    private static long TimeoutMs(ReadOnlySpan<byte> seconds)
+    private static long TimeoutMs(ReadOnlySpan<byte> seconds, int level)
     {
-        var ms = Math.Ceiling(Score.Parse(seconds, "ERR timeout is not a float or out of range") * 1000);
+        var readsHexadecimal = level >= CommandLevel.Release13;
+        var isNumber = FloatText.TryParse(seconds, readsHexadecimal, out var value, out var isOutOfRange);
+        CommandException.ThrowIf(
+            !isNumber || (isOutOfRange && value != 0), "ERR timeout is not a float or out of range");
+        // A tiny timeout must not become 0, which means no limit.
+        var ms = isOutOfRange && double.IsPositive(value) ? 1 : Math.Ceiling(value * 1000);
         CommandException.ThrowIf(ms < 0, NegativeTimeout);
         CommandException.ThrowIf(ms >= long.MaxValue, "ERR timeout is out of range");
         return (long)ms;

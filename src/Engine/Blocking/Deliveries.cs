@@ -137,7 +137,7 @@ public static class Deliveries
         foreach (var pair in membersAndScores.Chunk(2))
         {
             if (members.ScoreOf(pair[0].Bytes.Span) is null)
-                members.Set(pair[0].Bytes.Span, Score.Parse(pair[1].Bytes.Span));
+                members.Set(pair[0].Bytes.Span, Score.Parse(pair[1].Bytes.Span, CommandLevel.Release12));
         }
         members.Collection.Save(key, "zadd"u8);
     }

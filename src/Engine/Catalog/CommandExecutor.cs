@@ -26,7 +26,7 @@ public static class CommandExecutor
     /// the read repeated in a log entry.</summary>
     public static bool Read(Invocation read, ReadContext context, long nowMs, long agreedMs)
     {
-        (context.Reply, context.Failure) = (read.Reply, null);
+        (context.Reply, context.Failure, context.Level) = (read.Reply, null, CommandLevel.Current);
         context.Keys.BeginRead(read, nowMs, agreedMs);
         CallGuarded(read.Spec, context, read.Arguments.List);
         read.Failure = context.Failure;

@@ -37,6 +37,24 @@ public static class Token
         ReadOnlySpan<byte> argument, long min = long.MinValue, string error = RespErrorText.NotAnInteger) =>
         TryInteger(argument, out var value) && value >= min ? value : throw new CommandException(error);
 
+    /// <summary>Parses a cursor like strtoull in C. Redis rejects a negative one only if it has no leading zeros and
+    /// fits into a signed integer.</summary>
+    public static bool TryCursor(ReadOnlySpan<byte> argument, out ulong cursor)
+    {
+        cursor = 0;
+        var text = UpToZeroByte(argument).TrimStart(FloatText.Blanks);
+        var digits = text is [(byte)'-' or (byte)'+', .. var rest] ? rest : text;
+        if ((TryInteger(argument, out var signed) && signed < 0)
+            || !Utf8Parser.TryParse(digits, out cursor, out var used) || used != digits.Length)
+            return false;
+        cursor = text[0] == '-' ? 0 - cursor : cursor;
+        return true;
+    }
+
+    /// <summary>The part of an argument that Redis sees where it treats it as a C string.</summary>
+    internal static ReadOnlySpan<byte> UpToZeroByte(ReadOnlySpan<byte> argument) =>
+        argument.IndexOf((byte)0) is >= 0 and var end ? argument[..end] : argument;
+
     /// <summary>Returns the index of the first such word at or after <paramref name="from"/>, or -1.</summary>
     public static int IndexOf(ArgumentList arguments, int from, ReadOnlySpan<byte> word)
     {

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Buffers.Text;
 using ShardStore.Resp;
 
 namespace ShardStore.Engine;
@@ -9,13 +8,15 @@ internal readonly struct MemberReplies(ReadContext context, Collection collectio
 {
     /// <summary>As in Redis, a scan returns a small collection at once, whatever its COUNT.</summary>
     private const int SmallBytesMax = 32 << 10;
+    private const int SmallHashBytesMax = 128 << 10;
 
     private HashFields Fields => new(collection, context.Keys);
     private long LiveCount => collection.Type == KeyType.Hash ? Fields.Count : collection.Count;
 
     public static void Scan(ReadContext context, ArgumentList arguments, KeyType type)
     {
-        var isCursor = Utf8Parser.TryParse(arguments[2], out ulong cursor, out var used) && used == arguments[2].Length;
+        var isCursor = Token.TryCursor(arguments[2], out var cursor)
+            && (context.Level >= CommandLevel.Release13 || !arguments[2].ContainsAnyExcept("0123456789"u8));
         CommandException.ThrowIf(!isCursor, RespErrorText.InvalidCursor);
         new MemberReplies(context, context.Open(arguments[1], type)).Scan(cursor, arguments);
     }
@@ -51,7 +52,9 @@ internal readonly struct MemberReplies(ReadContext context, Collection collectio
                 throw new CommandException();
         }
         var start = RankOf(cursor);
-        var isSmall = collection.Count <= NaturalOrder.MembersMax && collection.PageBytes <= SmallBytesMax;
+        var isSmall = collection.Type == KeyType.Hash && context.Level >= CommandLevel.Release13
+            ? collection.Count <= NaturalOrder.FieldsMax && collection.PageBytes <= SmallHashBytesMax
+            : collection.Count <= NaturalOrder.MembersMax && collection.PageBytes <= SmallBytesMax;
         var end = start + (isSmall ? collection.Count : Math.Min(count, ScanOptions.CountMax));
         // Members with the same hash must be returned together.
         var next = end < collection.Count
@@ -74,7 +77,7 @@ internal readonly struct MemberReplies(ReadContext context, Collection collectio
 
     private int WriteRange(RankRange range, ReadOnlySpan<byte> pattern, bool members, bool values)
     {
-        var room = range.Count == collection.Count ? NaturalOrder.RoomFor(collection) : 0;
+        var room = range.Count == collection.Count ? NaturalOrder.RoomFor(collection, context.Level) : 0;
         var order = new NaturalOrder(collection, stackalloc int[room]);
         var (matchesAll, written) = (pattern is [(byte)'*'], 0);
         for (long i = 0; i < range.Count; i++)

@@ -7,6 +7,7 @@ internal readonly ref struct NaturalOrder
 {
     // The default sizes up to which Redis uses its compact encodings.
     public const int MembersMax = 128;
+    public const int FieldsMax = 512;
     private const int IntegersMax = 512;
 
     private readonly Span<int> _ranks;
@@ -31,6 +32,14 @@ internal readonly ref struct NaturalOrder
     /// <summary>The rank in the first tree of the member at a position.</summary>
     public long this[long position] => _ranks.IsEmpty ? position : _ranks[(int)position];
 
-    public static int RoomFor(Collection collection) =>
-        collection.Count <= (collection.Type == KeyType.Set ? IntegersMax : MembersMax) ? (int)collection.Count : 0;
+    public static int RoomFor(Collection collection, int level)
+    {
+        var countMax = collection.Type switch
+        {
+            KeyType.Set => IntegersMax,
+            KeyType.Hash when level >= CommandLevel.Release13 => FieldsMax,
+            _ => MembersMax,
+        };
+        return collection.Count <= countMax ? (int)collection.Count : 0;
+    }
 }

@@ -35,12 +35,13 @@ internal static class GeoCommands
         }
         CommandException.ThrowIf(triples.Count == 0 || triples.Count % 3 != 0 || (onlyNew && onlyExisting));
         for (var i = 0; i < triples.Count; i += 3)
-            GeoText.ParsePoint(triples[i], triples[i + 1]);
+            GeoText.ParsePoint(triples[i], triples[i + 1], context.Level);
         var members = ScoredMembers.Open(context, arguments[1]);
         var (before, changed) = (members.Count, 0);
         for (var i = 0; i < triples.Count; i += 3)
         {
-            var (old, score) = (members.ScoreOf(triples[i + 2]), GeoText.ParsePoint(triples[i], triples[i + 1]).Score);
+            var old = members.ScoreOf(triples[i + 2]);
+            var score = GeoText.ParsePoint(triples[i], triples[i + 1], context.Level).Score;
             if (old is null ? onlyExisting : onlyNew || old == score)
                 continue;
             members.Set(triples[i + 2], score, old);

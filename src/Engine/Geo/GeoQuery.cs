@@ -8,6 +8,7 @@ namespace ShardStore.Engine;
 internal ref struct GeoQuery
 {
     private readonly ArgumentList _arguments;
+    private readonly int _level;
     private int _at;
     private bool? _isFromMember;
     private bool? _isBox;
@@ -15,6 +16,7 @@ internal ref struct GeoQuery
     public GeoQuery(ReadContext context, ArgumentList arguments, GeoSyntax syntax, bool mayStore)
     {
         _arguments = arguments;
+        _level = context.Level;
         var isSearch = syntax == GeoSyntax.Search;
         DestinationAt = isSearch && mayStore ? 1 : 0;
         _at = DestinationAt + 1;
@@ -124,7 +126,7 @@ internal ref struct GeoQuery
     private void ParseCenter(bool isFromMember)
     {
         ThrowIf((_isFromMember ??= isFromMember) != isFromMember);
-        var center = isFromMember ? Members.PositionOf(Take()) : GeoText.ParsePoint(Take(), Take());
+        var center = isFromMember ? Members.PositionOf(Take()) : GeoText.ParsePoint(Take(), Take(), _level);
         ThrowIf(center is null && Members.Count > 0, "ERR could not decode requested zset member");
         Area = Area with { Center = center ?? default };
     }
@@ -132,8 +134,8 @@ internal ref struct GeoQuery
     private void ParseShape(bool isBox)
     {
         ThrowIf((_isBox ??= isBox) != isBox);
-        var width = Score.Parse(Take(), isBox ? "ERR need numeric width" : "ERR need numeric radius");
-        var height = isBox ? Score.Parse(Take(), "ERR need numeric height") : width;
+        var width = Score.Parse(Take(), _level, isBox ? "ERR need numeric width" : "ERR need numeric radius");
+        var height = isBox ? Score.Parse(Take(), _level, "ERR need numeric height") : width;
         ThrowIf(width < 0 || height < 0,
             isBox ? "ERR height or width cannot be negative" : "ERR radius cannot be negative");
         UnitMeters = GeoText.ParseUnit(Take());

@@ -8,9 +8,9 @@ internal static class GeoText
 {
     private const int NumberBytesMax = 32;
 
-    public static GeoPoint ParsePoint(ReadOnlySpan<byte> longitude, ReadOnlySpan<byte> latitude)
+    public static GeoPoint ParsePoint(ReadOnlySpan<byte> longitude, ReadOnlySpan<byte> latitude, int level)
     {
-        var point = new GeoPoint(Score.Parse(longitude), Score.Parse(latitude));
+        var point = new GeoPoint(Score.Parse(longitude, level), Score.Parse(latitude, level));
         return point.IsValid ? point : throw new CommandException(string.Create(CultureInfo.InvariantCulture,
             $"ERR invalid longitude,latitude pair {point.Longitude:F6},{point.Latitude:F6}"));
     }

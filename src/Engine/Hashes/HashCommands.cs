@@ -81,12 +81,12 @@ internal static class HashCommands
 
     private static void IncrementFloat(ShardContext context, ArgumentList arguments)
     {
-        if (!ExtendedFloat.TryParse(arguments[3], readsHexadecimal: true, out var increment))
+        if (!ExtendedFloat.TryParse(arguments[3], context.Level, out var increment))
             throw new CommandException(RespErrorText.NotAFloat);
         CommandException.ThrowIf(!increment.IsFinite, "ERR value is NaN or Infinity");
         var (hash, old) = (HashFields.Open(context, arguments[1]), ExtendedFloat.Zero);
         var exists = hash.TryGet(arguments[2], out var field);
-        if (exists && !ExtendedFloat.TryParse(field.Value, readsHexadecimal: true, out old))
+        if (exists && !ExtendedFloat.TryParse(field.Value, context.Level, out old))
             throw new CommandException("ERR hash value is not a float");
         var sum = old.Add(increment);
         CommandException.ThrowIf(!sum.IsFinite, RespErrorText.NotFinite);

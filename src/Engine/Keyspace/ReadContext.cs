@@ -16,6 +16,11 @@ public class ReadContext(KeyReader keys, int seed = 0)
     public long NowMs => Keys.NowMs;
     public RespWriter Reply { get; internal set; } = new();
 
+    /// <summary>The <see cref="CommandLevel"/> at which the command was accepted. Entries of older releases must have
+    /// the effect that they had there, which includes the replies of their reads, because sessions store those. A read
+    /// outside the log always has the current level.</summary>
+    public int Level { get; internal set; } = CommandLevel.Current;
+
     /// <summary>The exception of the last read that failed in the current command.</summary>
     internal Exception? Failure { get; set; }
 

@@ -10,10 +10,6 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
 
     public new Keyspace Keys => (Keyspace)base.Keys;
 
-    /// <summary>The <see cref="CommandLevel"/> at which the command was accepted. Entries of older releases must have
-    /// the effect that they had there.</summary>
-    public int Level { get; internal set; } = CommandLevel.Current;
-
     /// <summary>The longest value that a command may build. It is the same on every replica. Unit: bytes.</summary>
     public int ValueBytesMax { get; } = valueBytesMax;
 

@@ -49,8 +49,8 @@ internal static class SortCommand
         for (long rank = 0; rank < source.Count; rank++)
         {
             var element = ElementAt(source, rank);
-            var score = isAlphabetic || element.IsEmpty ? 0
-                : Score.Parse(element.TrimStart((byte)' '), "ERR One or more scores can't be converted into double");
+            var score = isAlphabetic || element.IsEmpty ? 0 : Score.Parse(
+                element.TrimStart((byte)' '), context.Level, "ERR One or more scores can't be converted into double");
             sorted.Add(ScoredElement.Hold(context, score, element));
         }
         sorted.Sort();

@@ -42,7 +42,7 @@ internal readonly struct CollectionDump(ReadContext context, Collection collecti
         if (earliestMs != 0)
             _payload.WriteInt64(earliestMs);
         _payload.WriteLength((ulong)collection.Count);
-        var order = new NaturalOrder(collection, stackalloc int[NaturalOrder.RoomFor(collection)]);
+        var order = new NaturalOrder(collection, stackalloc int[NaturalOrder.RoomFor(collection, context.Level)]);
         for (long i = 0; i < collection.Count; i++)
         {
             var field = fields[order[i]];

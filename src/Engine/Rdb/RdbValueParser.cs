@@ -55,12 +55,15 @@ public readonly struct RdbValueParser(RdbType encoding, RdbVisitor visitor)
         }
     }
 
+    /// <summary>Redis stores scores as decimal numbers.</summary>
+    private static double ParseScore(ReadOnlySpan<byte> text) => Score.Parse(text, CommandLevel.Release12, BadFormat);
+
     private static double ReadTextScore(ref RdbReader reader) => reader.ReadByte() switch
     {
         253 => double.NaN,
         254 => double.PositiveInfinity,
         255 => double.NegativeInfinity,
-        var length => Score.Parse(reader.ReadRaw(length), BadFormat),
+        var length => ParseScore(reader.ReadRaw(length)),
     };
 
     private void ReadElement(ref RdbReader reader, long earliestMs)
@@ -98,7 +101,7 @@ public readonly struct RdbValueParser(RdbType encoding, RdbVisitor visitor)
             if (_type == KeyType.Hash)
                 visitor.OnField(packed.Next(), packed.Next(), HasExpiry ? packed.NextInteger() : 0);
             else if (_type == KeyType.SortedSet)
-                visitor.OnScored(packed.Next(), Score.Parse(packed.Next(), BadFormat));
+                visitor.OnScored(packed.Next(), ParseScore(packed.Next()));
             else
                 visitor.OnElement(packed.Next());
         }

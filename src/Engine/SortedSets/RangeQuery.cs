@@ -31,8 +31,8 @@ internal struct RangeQuery(RangeKind? kind, bool? isReversed)
             var all = ScoredMembers.Open(context, arguments[0]);
             return (all, new RankRange(0, all.Count, descends).ByIndexes(first, last));
         }
-        var min = new Bound(arguments[descends ? 2 : 1], kind.Value);
-        var max = new Bound(arguments[descends ? 1 : 2], kind.Value);
+        var min = new Bound(arguments[descends ? 2 : 1], kind.Value, context.Level);
+        var max = new Bound(arguments[descends ? 1 : 2], kind.Value, context.Level);
         var members = ScoredMembers.Open(context, arguments[0]);
         var (end, start) = (max.CountBelow(members, !max.IsExclusive), min.CountBelow(members, min.IsExclusive));
         return (members, new RankRange(start, end - start, descends).Limit(_offset, _count));
@@ -66,11 +66,11 @@ internal struct RangeQuery(RangeKind? kind, bool? isReversed)
         private readonly ReadOnlySpan<byte> _text;
         private readonly double? _score;
 
-        public Bound(ReadOnlySpan<byte> text, RangeKind kind)
+        public Bound(ReadOnlySpan<byte> text, RangeKind kind, int level)
         {
             _text = text;
             if (kind == RangeKind.Score)
-                _score = Score.Parse(IsExclusive ? text[1..] : text, "ERR min or max is not a float");
+                _score = Score.ParseBound(IsExclusive ? text[1..] : text, level);
             else if (text is not ([(byte)'-' or (byte)'+'] or [(byte)'(' or (byte)'[', ..]))
                 throw new CommandException("ERR min or max not valid string range item");
         }

@@ -10,26 +10,30 @@ internal static class Score
     public const int Bytes = sizeof(double);
 
     private const int TextBytesMax = 32;
-    private const NumberStyles Decimal =
-        NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
 
-    /// <summary>Rejects NaN, and numbers that are too large for a double.</summary>
-    public static bool TryParse(ReadOnlySpan<byte> text, out double score)
+    /// <summary>Rejects NaN, and numbers that are out of the range of a double. Hexadecimal numbers require level 4,
+    /// and below it a number that is too small counts as zero.</summary>
+    public static double Parse(ReadOnlySpan<byte> text, int level, string error = RespErrorText.NotAFloat)
     {
         if (Token.TryInteger(text, out var integer))
-        {
-            score = integer;
-            return true;
-        }
-        if (text is [.., (>= (byte)'0' and <= (byte)'9') or (byte)'.'])
-            return double.TryParse(text, Decimal, CultureInfo.InvariantCulture, out score) && double.IsFinite(score);
-        score = text is [(byte)'-', ..] ? double.NegativeInfinity : double.PositiveInfinity;
-        var word = text is [(byte)'-' or (byte)'+', .. var rest] ? rest : text;
-        return Token.Is(word, "inf"u8) || Token.Is(word, "infinity"u8);
+            return integer;
+        var isCurrent = level >= CommandLevel.Release13;
+        return FloatText.TryParse(text, readsHexadecimal: isCurrent, out var score, out var isOutOfRange)
+            && (!isOutOfRange || (score == 0 && !isCurrent)) ? score : throw new CommandException(error);
     }
 
-    public static double Parse(ReadOnlySpan<byte> text, string error = RespErrorText.NotAFloat) =>
-        TryParse(text, out var score) ? score : throw new CommandException(error);
+    /// <summary>Redis checks the end of a range less strictly than a score: it may be out of range, begin with white
+    /// space or be empty, and a zero byte ends it.</summary>
+    public static double ParseBound(ReadOnlySpan<byte> text, int level)
+    {
+        const string error = "ERR min or max is not a float";
+        if (level < CommandLevel.Release13)
+            return Parse(text, level, error);
+        text = Token.UpToZeroByte(text);
+        return text.IsEmpty ? 0
+            : FloatText.TryParse(text.TrimStart(FloatText.Blanks), readsHexadecimal: true, out var score, out _) ? score
+            : throw new CommandException(error);
+    }
 
     /// <summary>Writes 17 significant digits, as Redis 7.0 does.</summary>
     public static void WriteScore(this RespWriter reply, double score, bool asText = false) =>

@@ -33,7 +33,7 @@ internal static class SortedAlgebraCommands
     {
         var keys = KeysOf(arguments.Slice(1), name);
         var result = new SetAlgebra(context, keys, operation, allowsSorted: true);
-        var withScores = ParseOptions(result, operation, keys.Count, arguments.Slice(2 + keys.Count));
+        var withScores = ParseOptions(result, operation, keys.Count, arguments.Slice(2 + keys.Count), context.Level);
         List<ScoredElement> sorted = [];
         while (result.MoveNext())
             sorted.Add(ScoredElement.Hold(context, result.CombinedScore, result.Member));
@@ -48,7 +48,8 @@ internal static class SortedAlgebraCommands
     {
         var keys = KeysOf(arguments.Slice(2), name);
         var result = new SetAlgebra(context, keys, operation, allowsSorted: true);
-        CommandException.ThrowIf(ParseOptions(result, operation, keys.Count, arguments.Slice(3 + keys.Count)));
+        CommandException.ThrowIf(
+            ParseOptions(result, operation, keys.Count, arguments.Slice(3 + keys.Count), context.Level));
         var target = new ScoredMembers(context.Create(arguments[1], KeyType.SortedSet));
         while (result.MoveNext())
             target.Set(result.Member, result.CombinedScore);
@@ -73,7 +74,8 @@ internal static class SortedAlgebraCommands
     }
 
     /// <summary>Applies WEIGHTS and AGGREGATE, and returns whether WITHSCORES was given.</summary>
-    private static bool ParseOptions(SetAlgebra result, SetOperation operation, int inputs, ArgumentList options)
+    private static bool ParseOptions(
+        SetAlgebra result, SetOperation operation, int inputs, ArgumentList options, int level)
     {
         var (withScores, hasWeights) = (false, operation != SetOperation.Difference);
         for (var i = 0; i < options.Count; i++)
@@ -81,7 +83,7 @@ internal static class SortedAlgebraCommands
             if (hasWeights && i + inputs < options.Count && Token.Is(options[i], "WEIGHTS"u8))
             {
                 for (var input = 0; input < inputs; input++)
-                    result.SetWeight(input, Score.Parse(options[++i], "ERR weight value is not a float"));
+                    result.SetWeight(input, Score.Parse(options[++i], level, "ERR weight value is not a float"));
             }
             else if (hasWeights && i + 1 < options.Count && Token.Is(options[i], "AGGREGATE"u8))
             {

@@ -62,13 +62,14 @@ internal static class SortedSetCommands
 
     private static void Add(ShardContext context, ArgumentList arguments, AddOptions options)
     {
-        var pairs = options.Parse(arguments.Slice(2));
+        var pairs = options.Parse(arguments.Slice(2), context.Level);
         var members = ScoredMembers.Open(context, arguments[1]);
         var (before, changed, result) = (members.Count, 0, (double?)null);
         for (var i = 0; i < pairs.Count; i += 2)
         {
             var old = members.ScoreOf(pairs[i + 1]);
-            if ((result = options.NewScore(old, Score.Parse(pairs[i]))) is not { } score || score == old)
+            result = options.NewScore(old, Score.Parse(pairs[i], context.Level));
+            if (result is not { } score || score == old)
                 continue;
             members.Set(pairs[i + 1], score, old);
             changed++;
@@ -131,7 +132,7 @@ internal static class SortedSetCommands
         private bool _onlyLess;
 
         /// <summary>Returns the scores and members that follow the options, after checking them.</summary>
-        public ArgumentList Parse(ArgumentList arguments)
+        public ArgumentList Parse(ArgumentList arguments, int level)
         {
             while (arguments.Count > 0 && TrySet(arguments[0]))
                 arguments = arguments.Slice(1);
@@ -143,7 +144,7 @@ internal static class SortedSetCommands
             if (Increments && arguments.Count > 2)
                 throw new CommandException("ERR INCR option supports a single increment-element pair");
             for (var i = 0; i < arguments.Count; i += 2)
-                Score.Parse(arguments[i]);
+                Score.Parse(arguments[i], level);
             return arguments;
         }
 

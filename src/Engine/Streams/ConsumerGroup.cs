@@ -16,17 +16,6 @@ internal struct ConsumerGroup(StreamValue stream, long number)
     public readonly TreeSection Consumers => stream.Names(number);
     public readonly TreeSection Pending => stream.PendingOf(number);
 
-    /// <summary>The number of entries that have not been delivered yet, if it is known.</summary>
-    public readonly long? Lag
-    {
-        get
-        {
-            var read = stream.AddedCount > 0 && IsCountValidFrom(LastDeliveredId)
-                ? ReadCount : stream.AddedUpTo(LastDeliveredId);
-            return read == StreamValue.Unknown ? null : stream.AddedCount - read;
-        }
-    }
-
     public static ConsumerGroup? Find(StreamValue stream, ReadOnlySpan<byte> name) =>
         stream.Groups.Tree.Find(stream.Groups.Key(name), out var rank) ? At(stream, rank) : null;
 
@@ -56,8 +45,27 @@ internal struct ConsumerGroup(StreamValue stream, long number)
     public readonly void Store(ReadOnlySpan<byte> name) => stream.Groups.Set(
         stream.Groups.Key(name), number, (long)LastDeliveredId.Ms, (long)LastDeliveredId.Sequence, ReadCount);
 
-    public void AdvanceTo(StreamId next) =>
-        (LastDeliveredId, ReadCount) = (next, IsCountValidFrom(next) ? ReadCount + 1 : stream.AddedUpTo(next));
+    /// <summary>The number of entries that have not been delivered yet, if it is known. From level 4 on, entries that
+    /// were trimmed do not count, as in Redis 8.</summary>
+    public readonly long? Lag(int level)
+    {
+        if (level >= CommandLevel.Release13
+            && (stream.Count == 0 || (LastDeliveredId < stream.FirstId && stream.MaxDeletedId < stream.FirstId)))
+            return stream.Count;
+        var read = stream.AddedCount > 0 && IsCountValidFrom(LastDeliveredId)
+            ? ReadCount : stream.AddedUpTo(LastDeliveredId);
+        return read == StreamValue.Unknown ? null : stream.AddedCount - read;
+    }
+
+    /// <summary>From level 4 on, the count is not incremented across entries that the group has missed. A count that
+    /// is too low from before, or from an import, is corrected at the last entry of a trimmed stream.</summary>
+    public void AdvanceTo(StreamId next, int level)
+    {
+        var canIncrement = level < CommandLevel.Release13 ? IsCountValidFrom(next)
+            : LastDeliveredId >= stream.FirstId && IsCountValidFrom(LastDeliveredId)
+                && !(next == stream.LastId && stream.AddedCount > stream.Count);
+        (LastDeliveredId, ReadCount) = (next, canIncrement ? ReadCount + 1 : stream.AddedUpTo(next));
+    }
 
     public readonly void Destroy(ReadOnlySpan<byte> name)
     {

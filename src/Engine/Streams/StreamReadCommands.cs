@@ -107,7 +107,7 @@ public static class StreamReadCommands
         {
             for (var rank = first; rank < first + count; rank++)
             {
-                group.AdvanceTo(group.Stream.IdAt(rank));
+                group.AdvanceTo(group.Stream.IdAt(rank), _context.Level);
                 if (!_options.SkipsAcknowledgment)
                     group.Assign(new Delivery(group.LastDeliveredId, consumer.Number, _context.NowMs, Count: 1));
             }

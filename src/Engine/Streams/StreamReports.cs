@@ -76,7 +76,7 @@ internal static class StreamReports
         WriteNamed(context, stream.Groups, fields: 7, groupRank =>
         {
             var group = ConsumerGroup.At(stream, groupRank);
-            WritePosition(reply, group);
+            WritePosition(context, group);
             WritePending(context, group, owner: null, countMax);
             reply.WriteBulk("consumers"u8);
             WriteNamed(context, group.Consumers, fields: 4, rank =>
@@ -94,7 +94,7 @@ internal static class StreamReports
             var group = ConsumerGroup.At(stream, rank);
             context.Reply.Field("consumers"u8, group.Consumers.Count);
             context.Reply.Field("pending"u8, group.Pending.Count);
-            WritePosition(context.Reply, group);
+            WritePosition(context, group);
         });
 
     private static void Consumers(ReadContext context, ArgumentList arguments, StreamValue stream)
@@ -121,11 +121,12 @@ internal static class StreamReports
         }
     }
 
-    private static void WritePosition(RespWriter reply, ConsumerGroup group)
+    private static void WritePosition(ReadContext context, ConsumerGroup group)
     {
+        var reply = context.Reply;
         reply.Field("last-delivered-id"u8, group.LastDeliveredId);
         reply.Field("entries-read"u8, group.ReadCount == StreamValue.Unknown ? null : group.ReadCount);
-        reply.Field("lag"u8, group.Lag);
+        reply.Field("lag"u8, group.Lag(context.Level));
     }
 
     private static void WritePending(ReadContext context, ConsumerGroup group, Consumer? owner, long countMax)

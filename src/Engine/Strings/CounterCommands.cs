@@ -64,19 +64,18 @@ internal static class CounterCommands
 
     private static void IncrByFloat(ShardContext context, ArgumentList arguments)
     {
-        var readsHexadecimal = context.Level >= 1;
         var old = ExtendedFloat.Zero;
         long expireAtMs = 0;
         if (context.Keys.TryReadString(arguments[1]))
         {
             expireAtMs = context.Keys.Record.ExpireAtMs;
-            if (!ExtendedFloat.TryParse(context.Keys.Record.Value, readsHexadecimal, out old))
+            if (!ExtendedFloat.TryParse(context.Keys.Record.Value, context.Level, out old))
             {
                 context.Reply.WriteError(RespErrorText.NotAFloat);
                 return;
             }
         }
-        if (!ExtendedFloat.TryParse(arguments[2], readsHexadecimal, out var by))
+        if (!ExtendedFloat.TryParse(arguments[2], context.Level, out var by))
         {
             context.Reply.WriteError(RespErrorText.NotAFloat);
             return;

@@ -12,7 +12,9 @@ internal readonly struct ExtendedFloat
     private const int SignificandBits = 64;
     private const int ExponentMax = 16383;
     private const int ExponentMin = -16445;
-    private const int TextBytesMax = 512;
+    private const int TextBytesMax = (5 * 1024) - 1;
+    private const int OldTextBytesMax = 512;
+    private const int DecimalExponentMin = -4950;
     private const int DecimalExponentMax = 5000;
     private const int Decimals = 17;
 
@@ -32,20 +34,21 @@ internal readonly struct ExtendedFloat
     /// <summary>False for infinity and for what is too large.</summary>
     public bool IsFinite { get; }
 
-    /// <summary>Takes what strtold takes, but for NaN, which Redis refuses, too. Hexadecimal numbers only where
-    /// <paramref name="readsHexadecimal"/>: older releases did not.</summary>
-    public static bool TryParse(ReadOnlySpan<byte> text, bool readsHexadecimal, out ExtendedFloat value)
+    /// <summary>Takes what strtold takes, but for NaN, which Redis refuses, too. Hexadecimal numbers require
+    /// level 1, and very long numbers and exponents level 4.</summary>
+    public static bool TryParse(ReadOnlySpan<byte> text, int level, out ExtendedFloat value)
     {
         value = NotFinite;
-        if (text.Length is 0 or > TextBytesMax)
+        var isCurrent = level >= CommandLevel.Release13;
+        if (text.IsEmpty || text.Length > (isCurrent ? TextBytesMax : OldTextBytesMax))
             return false;
         var isNegative = text[0] == '-';
         var rest = text[0] is (byte)'-' or (byte)'+' ? text[1..] : text;
         if (Token.Is(rest, "inf"u8) || Token.Is(rest, "infinity"u8))
             return true;
-        if (readsHexadecimal && rest.Length > 2 && rest[0] == '0' && (rest[1] | 0x20) == 'x')
-            return TryHexadecimal(rest[2..], isNegative, out value);
-        if (!TryDecimal(rest, out var digits, out var power))
+        if (level >= 1 && rest.Length > 2 && rest[0] == '0' && (rest[1] | 0x20) == 'x')
+            return TryHexadecimal(rest[2..], isNegative, isCurrent, out value);
+        if (!TryDecimal(rest, isCurrent, out var digits, out var power))
             return false;
         value = FromDecimal(isNegative ? -digits : digits, power);
         return value.IsFinite;
@@ -73,7 +76,8 @@ internal readonly struct ExtendedFloat
     }
 
     /// <summary>As in "a.8p-3": the exponent is one of 2.</summary>
-    private static bool TryHexadecimal(ReadOnlySpan<byte> text, bool isNegative, out ExtendedFloat value)
+    private static bool TryHexadecimal(
+        ReadOnlySpan<byte> text, bool isNegative, bool isCurrent, out ExtendedFloat value)
     {
         value = NotFinite;
         var digits = BigInteger.Zero;
@@ -90,34 +94,30 @@ internal readonly struct ExtendedFloat
             exponent -= isFraction ? 4 : 0;
             count++;
         }
-        if (count == 0 || !TryExponent(text[at..], (byte)'p', out var power))
+        if (count == 0 || !TryExponent(text[at..], 'p', isCurrent, out var power))
             return false;
         value = Round(isNegative ? -digits : digits, exponent + power, false);
         // Redis refuses what is too near to 0 as well.
         return value.IsFinite && (digits.IsZero || digits.GetBitLength() + exponent + power > ExponentMin);
     }
 
-    /// <summary>Nothing, or a letter and a whole number.</summary>
-    private static bool TryExponent(ReadOnlySpan<byte> text, byte letter, out int exponent)
+    /// <summary>Below level 4, the exponent must fit into 32 bits.</summary>
+    private static bool TryExponent(ReadOnlySpan<byte> text, char letter, bool isCurrent, out int exponent)
     {
-        exponent = 0;
-        if (text.IsEmpty)
-            return true;
-        if ((text[0] | 0x20) != letter || !Utf8Parser.TryParse(text[1..], out exponent, out var used)
-            || used != text.Length - 1)
-            return false;
-        exponent = Math.Clamp(exponent, -DecimalExponentMax * 4, DecimalExponentMax * 4);
-        return true;
+        var isValid = FloatText.TryExponent(text, letter, out exponent)
+            && (isCurrent || text.IsEmpty || Utf8Parser.TryParse(text[1..], out int _, out _));
+        exponent = Math.Clamp(exponent, -DecimalExponentMax * 8, DecimalExponentMax * 8);
+        return isValid;
     }
 
-    private static bool TryDecimal(ReadOnlySpan<byte> text, out BigInteger digits, out int power)
+    private static bool TryDecimal(ReadOnlySpan<byte> text, bool isCurrent, out BigInteger digits, out int power)
     {
         digits = BigInteger.Zero;
         power = 0;
         var at = 0;
         var point = -1;
         var count = 0;
-        Span<char> kept = stackalloc char[TextBytesMax];
+        Span<char> kept = stackalloc char[text.Length];
         for (; at < text.Length && (char.IsAsciiDigit((char)text[at]) || (text[at] == '.' && point < 0)); at++)
         {
             if (text[at] == '.')
@@ -129,10 +129,11 @@ internal readonly struct ExtendedFloat
             return false;
         digits = BigInteger.Parse(kept[..count], NumberStyles.None, CultureInfo.InvariantCulture);
         power = point < 0 ? 0 : point - count;
-        if (!TryExponent(text[at..], (byte)'e', out var exponent))
+        if (!TryExponent(text[at..], 'e', isCurrent, out var exponent))
             return false;
-        power += exponent;
-        return Math.Abs(power) <= DecimalExponentMax;
+        power = isCurrent && digits.IsZero ? 0 : power + exponent;
+        return !isCurrent ? Math.Abs(power) <= DecimalExponentMax
+            : power <= DecimalExponentMax && power + kept[..count].TrimStart('0').Length >= DecimalExponentMin;
     }
 
     private static ExtendedFloat FromDecimal(BigInteger digits, int power)

@@ -66,9 +66,10 @@ public sealed class StreamAndGeoComparisonTests : IAsyncLifetime
     private static readonly int s_seed =
         int.TryParse(Environment.GetEnvironmentVariable("SHARDSTORE_TEST_SEED"), out var given) ? given : 1;
 
-    /// <summary>Times, and the sizes of Redis' own data structure.</summary>
-    private static readonly Regex s_varying =
-        new(@"(?<=(idle|radix-tree-\w+)""[,:] ):\d+|:\d{13}\b|(?<=\[""\d+-\d+"", ""[^""]*"", ):\d+");
+    /// <summary>Times, the sizes of Redis' own data structure, and the counts that Redis 8 has corrected.</summary>
+    private static readonly Regex s_varying = new(
+        @"(?<=(idle|radix-tree-\w+)""[,:] ):\d+|:\d{13}\b|(?<=\[""\d+-\d+"", ""[^""]*"", ):\d+"
+        + @"|(?<=""(lag|entries-read)""[,:] )[^,\]}]+");
 
     private readonly Random _random = new(s_seed);
     private readonly LocalCluster _cluster = LocalCluster.Start();
@@ -111,8 +112,8 @@ public sealed class StreamAndGeoComparisonTests : IAsyncLifetime
         static void Restore(RespClient client, string dump) => Assert.Equal("+OK", client.Call(
             [.. new[] { "restore", "copy", "0", dump[1..^1], "replace" }.Select(Encoding.Latin1.GetBytes)]));
 
-        static string Describe(RespClient client, string key) =>
-            Regex.Replace(client.Call($"xinfo stream {key} full count 0"), @"radix-tree-\w+""[,:] :\d+", "");
+        static string Describe(RespClient client, string key) => Regex.Replace(
+            client.Call($"xinfo stream {key} full count 0"), @"(radix-tree-\w+|lag)""[,:] [^,\]}]+", "");
     }
 
     [ToolFact(RedisProcess.Path)]

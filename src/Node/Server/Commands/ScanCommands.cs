@@ -1,4 +1,3 @@
-using System.Buffers.Text;
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
@@ -26,7 +25,7 @@ internal static class ScanCommands
     private static void Scan(ConnectionSession session, ClientRequest request)
     {
         var arguments = request.Arguments.List;
-        if (!TryCursor(arguments[1], out var cursor))
+        if (!Token.TryCursor(arguments[1], out var cursor))
         {
             request.Fail(RespErrorText.InvalidCursor);
             return;
@@ -56,9 +55,6 @@ internal static class ScanCommands
         Gather.FromSlot(session, request, command, (shard, Math.Max(slot, shard.FirstSlot)),
             (gather, reply) => MergePage(gather, reply, shard, own[^1].LastSlot));
     }
-
-    private static bool TryCursor(ReadOnlySpan<byte> text, out ulong cursor) =>
-        Utf8Parser.TryParse(text, out cursor, out var used) && used == text.Length && text[0] != '+';
 
     /// <summary>A shard that is led elsewhere by now gives no page, and is left to its new leader.</summary>
     private static void MergePage(Gather gather, RespWriter reply, ShardRange asked, int lastSlot)
