@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using ShardStore.Cli.Access;
 using ShardStore.Cli.Certs;
 using ShardStore.Cli.Ctl;
+using ShardStore.Client;
 using ShardStore.Node;
 using ShardStore.Node.Admin;
 
@@ -23,7 +24,7 @@ public static partial class CommandLine
     {
         var parsed = root.Parse(Array.ConvertAll(args, Spelled));
         if (parsed.Errors.Count > 0 && parsed.Action is not Examples.HelpWithExamples)
-            return BadUsage(errors, UsageText.Of(parsed));
+            return Fail(ExitCode.BadUsage, UsageText.Of(parsed));
         using var stop = new CancellationTokenSource();
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => Stop(signal, stop));
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => Stop(signal, stop));
@@ -41,11 +42,11 @@ public static partial class CommandLine
         }
         catch (UsageException e)
         {
-            return BadUsage(errors, e.Message);
+            return Fail(ExitCode.BadUsage, e.Message);
         }
         catch (AdminProblemException e)
         {
-            return Fail(errors, e.Message);
+            return Fail(ExitCode.Failed, e.Message);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -54,7 +55,13 @@ public static partial class CommandLine
         catch (IOException e)
         {
             // A port in use, a full disk, a directory that is locked: the message says which.
-            return Fail(errors, e.Message);
+            return Fail(ExitCode.Failed, e.Message);
+        }
+
+        int Fail(int exitCode, string line)
+        {
+            errors.WriteLine("shardstore: " + WithoutPasswords(line, args).ReplaceLineEndings(" "));
+            return exitCode;
         }
     }
 
@@ -84,16 +91,18 @@ public static partial class CommandLine
     [GeneratedRegex("^--[A-Za-z][A-Za-z0-9_-]*(?==|$)")]
     private static partial Regex OptionName();
 
-    private static int BadUsage(TextWriter errors, string line)
+    /// <summary>A message may repeat any argument, also a URL that was given in the wrong place.</summary>
+    private static string WithoutPasswords(string line, string[] args)
     {
-        errors.WriteLine("shardstore: " + line.ReplaceLineEndings(" "));
-        return ExitCode.BadUsage;
-    }
-
-    private static int Fail(TextWriter errors, string line)
-    {
-        errors.WriteLine("shardstore: " + line.ReplaceLineEndings(" "));
-        return ExitCode.Failed;
+        foreach (var value in args.Select(each => OptionName().IsMatch(each) ? each.Split('=', 2)[^1] : each))
+        {
+            if (Credentials.Hide(value) is var hidden && hidden == value)
+                continue;
+            // As part of a full path, the URL has lost one of its slashes.
+            line = line.Replace(value, hidden, StringComparison.Ordinal)
+                .Replace(value.Replace("//", "/", StringComparison.Ordinal), hidden, StringComparison.Ordinal);
+        }
+        return line;
     }
 
     /// <summary>The first signal drains; a second one means now, which the runtime's own handling does.</summary>

@@ -10,9 +10,12 @@ internal static class UsageText
         var command = parsed.CommandResult.Command;
         var complaint = parsed.Errors[0].Message.TrimEnd('.');
         if (parsed.UnmatchedTokens.Count > 0)
-            complaint = $"'{parsed.UnmatchedTokens[0]}' is not recognized";
+            complaint = $"'{WithoutValue(parsed.UnmatchedTokens[0])}' is not recognized";
         return $"{complaint}; {Allowed(command)} (see shardstore {PathOf(parsed)}--help)";
     }
+
+    /// <summary>The value of an unknown option may be a password.</summary>
+    private static string WithoutValue(string token) => token.StartsWith('-') ? token.Split('=')[0] : token;
 
     private static string Allowed(Command command)
     {

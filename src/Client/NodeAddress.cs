@@ -37,7 +37,8 @@ public readonly record struct NodeAddress(string Host, int Port)
         var host = rest.Trim("[]").ToString();
         if (IsHost(host))
             return new NodeAddress(host, DefaultPort);
-        throw new ArgumentException($"endpoint '{text}' is not host:port with a port from 1 to 65535", nameof(text));
+        throw new ArgumentException(
+            $"endpoint '{Credentials.Hide(text)}' is not host:port with a port from 1 to 65535", nameof(text));
     }
 
     /// <summary>As <see cref="Parse"/>, but false instead of an exception, and the host may be empty: servers say

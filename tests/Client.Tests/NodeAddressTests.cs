@@ -32,4 +32,10 @@ public class NodeAddressTests
         var refused = Assert.Throws<ArgumentException>(() => NodeAddress.Parse(text));
         Assert.StartsWith($"endpoint '{text}' is not host:port", refused.Message);
     }
+
+    [Theory]
+    [InlineData("redis://:sesame@db:7001")]
+    [InlineData("db:7001,password=sesame")]
+    public void The_refusal_does_not_repeat_a_password(string text) =>
+        Assert.DoesNotContain("sesame", Assert.Throws<ArgumentException>(() => NodeAddress.Parse(text)).Message);
 }

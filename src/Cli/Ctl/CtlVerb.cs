@@ -66,12 +66,17 @@ internal static class CtlVerb
         return command;
     }
 
-    /// <summary>Also accepts host:port, which is how a node's admin-listen setting is written.</summary>
-    private static Parsed<Uri>? ParseUrl(string text) =>
-        Uri.TryCreate(IsHostAndPort(text) ? "http://" + text : text, UriKind.Absolute, out var url)
-        && url.Scheme is "http" or "https"
+    /// <summary>Also accepts host:port, which is how a node's admin-listen setting is written. A user and password
+    /// in the URL are never sent, and are removed because messages repeat the URL.</summary>
+    private static Parsed<Uri>? ParseUrl(string text)
+    {
+        text = IsHostAndPort(text) ? "http://" + text : text;
+        if (text.Split("://", 2) is [var scheme, var rest])
+            text = $"{scheme}://{rest[(rest.LastIndexOf('@') + 1)..]}";
+        return Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
             ? new Parsed<Uri>(url)
             : null;
+    }
 
     private static bool IsHostAndPort(string text) =>
         !text.Contains('/') && text.Split(':') is [_, .., var port] && ushort.TryParse(port, out _);

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using ShardStore.Client;
 using ShardStore.Node;
 
 namespace ShardStore.Cli.Settings;
@@ -47,7 +48,7 @@ public sealed class SettingValues(
 
     /// <summary>"--name 'value' (from where)".</summary>
     public string Named(Setting setting) => Find(setting) is { } found
-        ? $"--{found.Name} '{OneLine(found.Text)}' ({found.Source})"
+        ? $"--{found.Name} '{OneLine(Credentials.Hide(found.Text))}' ({found.Source})"
         : $"--{setting.Name} (default {setting.DefaultText})";
 
     private (string Name, string Text, string Source)? Find(Setting setting)

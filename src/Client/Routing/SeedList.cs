@@ -37,7 +37,10 @@ internal sealed class SeedList
         if (AddressSource.Parse(endpoint) is not null)
             return;
         if (AddressSource.IsMeant(endpoint))
-            throw new ArgumentException($"endpoint '{endpoint}' is invalid; it must be {AddressSource.Forms}");
+        {
+            throw new ArgumentException(
+                $"endpoint '{Credentials.Hide(endpoint)}' is invalid; it must be {AddressSource.Forms}");
+        }
         NodeAddress.Parse(endpoint);
     }
 
