@@ -44,7 +44,7 @@ internal static class Examples
             "shardstore import --from redis://10.0.0.9:6379 --follow    copy, then apply changes until Ctrl-C",
             "shardstore import --from redis://10.0.0.9:6379 --verify    catch up and compare, at the cut-over",
         ],
-        ["shardstore export"] = ["shardstore export --to dump.rdb"],
+        ["shardstore export"] = ["shardstore export --to dump.rdb", "shardstore export --to dump.rdb --format valkey"],
         ["bench"] =
         [
             "shardstore bench --seconds 30 --reads 0.9 --distribution zipf",

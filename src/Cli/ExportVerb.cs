@@ -14,13 +14,16 @@ internal static class ExportVerb
         "RDB file to create. Its directory also needs room for a temporary backup.");
 
     private static readonly Setting<bool> DropFieldTtls = SettingKinds.Flag("drop-field-ttls",
-        "Leave out the TTLs of hash fields, so that Valkey and Redis before 7.4 can load the file.");
+        "Leave out the TTLs of hash fields, so that Valkey before 9.0 and Redis before 7.4 can load the file.");
+
+    private static readonly Setting<RdbFormat> Format = SettingKinds.Choice("format", RdbFormat.Redis,
+        "Server that will load the file. It matters only for the TTLs of hash fields, which each stores differently.");
 
     public static Command Build(Func<string, string?> environment)
     {
-        var verb = new Command("export", "Write the keys and functions of a running cluster to an RDB file for Redis. "
-            + "Each shard is captured at its own point in time.");
-        var options = new SettingOptions(verb, [To, CtlVerb.Admin, DropFieldTtls]);
+        var verb = new Command("export", "Write the keys and functions of a running cluster to an RDB file for Redis "
+            + "or Valkey. Each shard is captured at its own point in time.");
+        var options = new SettingOptions(verb, [To, CtlVerb.Admin, Format, DropFieldTtls]);
         verb.SetAction((parsed, stop) => LongCommand.RunAsync(parsed, asJson: false, (progress, token) =>
             RunAsync(new SettingValues(options.Given(parsed), environment, file: null), progress, token), stop));
         return verb;
@@ -28,7 +31,7 @@ internal static class ExportVerb
 
     private static async Task<int> RunAsync(SettingValues values, WorkProgress progress, CancellationToken stop)
     {
-        var path = Path.GetFullPath(values.Get(To));
+        var (path, format) = (Path.GetFullPath(values.Get(To)), values.Get(Format));
         if (Path.Exists(path))
             throw new UsageException(values.Refusal(To, "already exists; give the name of a new file"));
         var temporary = Directory.CreateDirectory($"{path}.{Guid.NewGuid():N}.tmp").FullName;
@@ -37,12 +40,14 @@ internal static class ExportVerb
             var backup = new BackupOptions { Admin = values.Get(CtlVerb.Admin), Directory = temporary };
             await new BackupRun(backup, progress).RunAsync(stop);
             await using var file = File.Create(Path.Combine(temporary, "export.rdb"), 1 << 20);
-            var export = new RdbExport(file, values.Get(DropFieldTtls), progress);
+            var export = new RdbExport(file, format, values.Get(DropFieldTtls), progress);
             await export.WriteAsync(temporary, stop);
             file.Flush(flushToDisk: true);
             File.Move(file.Name, path);
             progress.Say($"exported {export.KeyCount} keys to {path} ({Quantity.Bytes(file.Length)}); it requires "
-                + (export.HasFieldTtls ? "Redis 7.4 or later, because of field TTLs" : "Valkey or Redis 7.0 or later"));
+                + (!export.HasFieldTtls ? "Valkey or Redis 7.0 or later"
+                    : format == RdbFormat.Valkey ? "Valkey 9.0 or later, because of field TTLs"
+                    : "Redis 7.4 or later, because of field TTLs (for Valkey, use --format valkey)"));
             return ExitCode.Done;
         }
         finally

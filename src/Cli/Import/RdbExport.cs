@@ -5,11 +5,19 @@ using ShardStore.Storage;
 
 namespace ShardStore.Cli.Import;
 
+internal enum RdbFormat
+{
+    Redis,
+    Valkey,
+}
+
 /// <summary>Converts a backup into an RDB file. It has the format of Redis 7.0, which Valkey also loads, unless a hash
-/// has fields with a TTL. Those need the format of Redis 7.4.</summary>
-internal sealed class RdbExport(Stream output, bool dropsFieldTtls, WorkProgress progress) : IRecordVisitor
+/// has fields with a TTL. Those need the format of Redis 7.4 or of Valkey 9.</summary>
+internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsFieldTtls, WorkProgress progress)
+    : IRecordVisitor
 {
     private const int RecordsPerStep = 2048;
+    private const int Valkey9 = 80;
 
     private readonly List<StoredCollection> _collections = [];
     private readonly long _nowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
@@ -58,7 +66,8 @@ internal sealed class RdbExport(Stream output, bool dropsFieldTtls, WorkProgress
     private void WriteHeader()
     {
         output.Position = 0;
-        output.Write(Encoding.ASCII.GetBytes($"REDIS{(HasFieldTtls ? DumpFormat.Redis74 : DumpFormat.Redis70):D4}"));
+        output.Write(Encoding.ASCII.GetBytes(HasFieldTtls && format == RdbFormat.Valkey ? $"VALKEY{Valkey9:D3}"
+            : $"REDIS{(HasFieldTtls ? DumpFormat.Redis74 : DumpFormat.Redis70):D4}"));
     }
 
     private void Write(IKeyValueStore store, CancellationToken stop)
@@ -77,8 +86,11 @@ internal sealed class RdbExport(Stream output, bool dropsFieldTtls, WorkProgress
 
     private void Write(RdbRecord record)
     {
-        if (record.Type == RdbType.ExpiringHash && dropsFieldTtls)
-            record = record with { Type = RdbType.Hash, Value = record.Visit(new PlainHash(_nowMs)).Encode() };
+        if (record.Type == RdbType.ExpiringHash && (dropsFieldTtls || format == RdbFormat.Valkey))
+        {
+            var type = dropsFieldTtls ? RdbType.Hash : RdbType.ValkeyExpiringHash;
+            record = record with { Type = type, Value = record.Visit(new HashWriter(type, _nowMs)).Encode() };
+        }
         if (!record.ExistsAt(_nowMs))
             return;
         var head = new RdbWriter();
@@ -91,11 +103,11 @@ internal sealed class RdbExport(Stream output, bool dropsFieldTtls, WorkProgress
         head.WriteString(record.Key.Span);
         output.Write(head.Written);
         output.Write(record.Value.Span);
-        HasFieldTtls |= record.Type == RdbType.ExpiringHash;
+        HasFieldTtls |= record.Type is RdbType.ExpiringHash or RdbType.ValkeyExpiringHash;
         KeyCount++;
     }
 
-    private sealed class PlainHash(long nowMs) : RdbVisitor
+    private sealed class HashWriter(RdbType type, long nowMs) : RdbVisitor
     {
         private readonly RdbWriter _fields = new();
         private ulong _count;
@@ -106,6 +118,8 @@ internal sealed class RdbExport(Stream output, bool dropsFieldTtls, WorkProgress
                 return;
             _fields.WriteString(name);
             _fields.WriteString(value);
+            if (type == RdbType.ValkeyExpiringHash)
+                _fields.WriteInt64(expireAtMs == 0 ? -1 : expireAtMs);
             _count++;
         }
 
