@@ -118,6 +118,27 @@ public class UsageTests
         Assert.Empty(run.Errors);
     }
 
+    [Theory]
+    [InlineData("import --from redis://sesame#1@127.0.0.1:1")]
+    [InlineData("import --from redis://ann:sesame/x@127.0.0.1:1")]
+    [InlineData("import --from redis://sesame@127.0.0.1:1")]
+    [InlineData("import --from sesame@127.0.0.1:1")]
+    [InlineData("import redis://:sesame@127.0.0.1:1")]
+    [InlineData("import --source-password=sesame")]
+    [InlineData("export --to dump.rdb --format redis://:sesame@127.0.0.1:1")]
+    [InlineData("ctl status --admin http://ann:sesame@127.0.0.1:1")]
+    [InlineData("ctl status --admin=redis://ann:sesame@127.0.0.1:1")]
+    [InlineData("ctl restore --from redis://:sesame@127.0.0.1:1 --admin 127.0.0.1:1")]
+    [InlineData("bench --endpoints redis://:sesame@127.0.0.1:1")]
+    [InlineData("bench --endpoints 127.0.0.1:1,password=sesame")]
+    [InlineData("node --join redis://:sesame@127.0.0.1:1")]
+    public async Task No_error_repeats_a_password(string line)
+    {
+        var run = await CliRun.OfAsync(line.Split(' '));
+        Assert.NotEqual(0, run.ExitCode);
+        Assert.DoesNotContain("sesame", run.Output + run.Errors);
+    }
+
     [Fact]
     public async Task Version_is_printed()
     {

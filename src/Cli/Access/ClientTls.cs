@@ -26,22 +26,27 @@ internal sealed class ClientTls
     public bool HasCertificate => _own is not null;
 
     /// <exception cref="CertificateException">A file cannot be used.</exception>
-    public static ClientTls Read(SettingValues values)
+    public static ClientTls Read(SettingValues values) =>
+        new(ReadCertificate(values, TlsSettings.CertFile, TlsSettings.KeyFile, TlsSettings.KeyPasswordFile));
+
+    /// <summary>Returns null if no certificate is given.</summary>
+    /// <exception cref="CertificateException">A file cannot be used.</exception>
+    public static SslStreamCertificateContext? ReadCertificate(
+        SettingValues values, Setting<string> certificate, Setting<string> key, Setting<string> keyPassword)
     {
         var options = new TlsOptions
         {
-            CertFile = TlsSettings.FileOf(values, TlsSettings.CertFile),
-            KeyFile = TlsSettings.FileOf(values, TlsSettings.KeyFile),
-            KeyPasswordFile = TlsSettings.FileOf(values, TlsSettings.KeyPasswordFile),
+            CertFile = TlsSettings.FileOf(values, certificate),
+            KeyFile = TlsSettings.FileOf(values, key),
+            KeyPasswordFile = TlsSettings.FileOf(values, keyPassword),
         };
         if (options.CertFile is not null)
         {
             var own = CertificateReader.Read(CertificateFiles.Read(options), options);
-            return new ClientTls(own.AsClient("").ClientCertificateContext);
+            return own.AsClient("").ClientCertificateContext;
         }
-        return options.KeyFile is null
-            ? new ClientTls(own: null)
-            : throw new UsageException(values.Refusal(TlsSettings.KeyFile, "needs --tls-cert-file"));
+        return options.KeyFile is null ? null
+            : throw new UsageException(values.Refusal(key, $"needs --{certificate.Name}"));
     }
 
     /// <param name="host">What the other's certificate must bear; null: whoever connects says it.</param>

@@ -22,19 +22,23 @@ internal sealed class RestoreTarget : IAsyncDisposable
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
     private const int AttemptsMax = 100;
+    private const int ClockMarginMs = 1_000;
 
     private readonly ShardStoreClient _client;
-    private readonly long _connectedMs;
     private readonly long _connectedAt = Stopwatch.GetTimestamp();
+    private long _connectedMs;
 
-    private RestoreTarget(ShardStoreClient client, long connectedMs) =>
-        (_client, _connectedMs) = (client, connectedMs);
+    private RestoreTarget(ShardStoreClient client) => _client = client;
 
     /// <summary>The cluster's time, by which its keys end. This machine's clock may be wrong.</summary>
-    public long NowMs => _connectedMs + (long)Stopwatch.GetElapsedTime(_connectedAt).TotalMilliseconds;
+    public long NowMs => Volatile.Read(ref _connectedMs) + ElapsedMs;
 
     /// <summary>No node's clock is ahead of this, even allowing for the delay with which the time was read.</summary>
-    public long LatestMs => NowMs + 1_000;
+    public long LatestMs => NowMs + ClockMarginMs;
+
+    public int NodeCount { get; private init; }
+
+    private long ElapsedMs => (long)Stopwatch.GetElapsedTime(_connectedAt).TotalMilliseconds;
 
     /// <summary>Finds the client ports through the admin API.</summary>
     public static async Task<RestoreTarget> ConnectAsync(
@@ -69,11 +73,20 @@ internal sealed class RestoreTarget : IAsyncDisposable
                 Password = login?.Password,
             },
             stop);
-        var time = await client.ExecuteAsync(
-            new RawCommand { Name = "TIME", KeyIndex = -1, Kind = RawCommandKind.Read }, cancellationToken: stop);
-        var (seconds, micros) = (time.Items.Span[0].Text, time.Items.Span[1].Text);
-        return new RestoreTarget(client, (long.Parse(seconds, CultureInfo.InvariantCulture) * 1_000)
-            + (long.Parse(micros, CultureInfo.InvariantCulture) / 1_000));
+        var target = new RestoreTarget(client) { NodeCount = endpoints.Count };
+        await target.ReadLatestMsAsync(stop);
+        return target;
+    }
+
+    /// <summary>Reads the cluster's clock again. No command that has already returned ran later than the result.
+    /// </summary>
+    public async Task<long> ReadLatestMsAsync(CancellationToken stop)
+    {
+        var time = await ExecuteAnywhereAsync(["TIME"], stop);
+        var nowMs = (long.Parse(time.Items.Span[0].Text, CultureInfo.InvariantCulture) * 1_000)
+            + (long.Parse(time.Items.Span[1].Text, CultureInfo.InvariantCulture) / 1_000);
+        Volatile.Write(ref _connectedMs, nowMs - ElapsedMs);
+        return nowMs + ClockMarginMs;
     }
 
     public async Task<bool> HoldsKeysAsync(CancellationToken stop)

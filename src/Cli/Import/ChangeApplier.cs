@@ -6,7 +6,8 @@ namespace ShardStore.Cli.Import;
 
 /// <summary>Applies a source's writes to the cluster, in order for each key. A command is replayed if that is safe.
 /// Otherwise, or if it fails, its keys are copied from the source as they are now, and their commands up to that moment
-/// are skipped. This covers commands that span shards and those of newer Redis releases.</summary>
+/// are skipped. This covers commands that span shards, those of newer Redis releases, and those that come too late.
+/// </summary>
 /// <param name="run">The import.</param>
 /// <param name="server">The source.</param>
 /// <param name="uncertainOffset">An earlier run may have applied the commands up to here.</param>
@@ -15,6 +16,7 @@ internal sealed class ChangeApplier(ImportRun run, SourceServer server, long unc
     // The keys that are ahead of the stream, with the offset at which they were copied.
     private readonly Dictionary<KvBytes, long> _copiedAt = [];
     private readonly HashSet<string> _reported = [];
+    private readonly KnownExpiries _known = new();
 
     public async Task ApplyAsync(List<ReplicatedCommand> commands, CancellationToken stop)
     {
@@ -24,24 +26,22 @@ internal sealed class ChangeApplier(ImportRun run, SourceServer server, long unc
             await server.KeysOfAsync(commands.Where(each => each.Keys is null).Select(each => each.Words), stop));
         var due = commands.ConvertAll(each => each.Keys is null ? each with { Keys = unknown.Dequeue() } : each)
             .FindAll(each => !each.Keys!.All(key => IsAhead(key, each)));
-        var stale = new ConcurrentQueue<KvBytes>();
-        await ImportTarget.ForEachAsync(Connected(due), async (group, token) =>
-        {
-            if (group.All(IsSafe) && await TryReplayAsync(group, token))
-                return;
-            foreach (var key in group.SelectMany(each => each.Keys!).Distinct())
-                stale.Enqueue(key);
-        }, stop);
+        var groups = Connected(due).ToLookup(group => group.All(IsSafe));
+        var stale = new ConcurrentQueue<KvBytes>(
+            groups[false].SelectMany(group => group.SelectMany(each => each.Keys!).Distinct()));
+        await ReplayAsync([.. groups[true]], stale, stop);
         foreach (var keys in stale.Chunk(SourceServer.KeysPerFetch))
             await CopyAsync(keys, stop);
         foreach (var (key, _) in _copiedAt.Where(copied => copied.Value <= commands[^1].Offset))
             _copiedAt.Remove(key);
+        _known.Trim();
         commands.Clear();
     }
 
     public Task FlushAsync(CancellationToken stop)
     {
         _copiedAt.Clear();
+        _known.Clear();
         return run.Target.DeleteAsync(server.Holds, stop);
     }
 
@@ -49,7 +49,7 @@ internal sealed class ChangeApplier(ImportRun run, SourceServer server, long unc
     public void Skip(string problem)
     {
         if (!run.Options.SkipUnsupported)
-            throw new BackupException($"the source now has {problem}; use --skip-unsupported to leave them out");
+            throw new BackupException($"the source now has {problem}; use --skip-unsupported to import the rest");
         if (_reported.Add(problem))
             run.Progress.Say("cannot import " + problem);
     }
@@ -79,27 +79,35 @@ internal sealed class ChangeApplier(ImportRun run, SourceServer server, long unc
     private bool IsSafe(ReplicatedCommand command) =>
         command.CanReplay && command.Offset > uncertainOffset && !command.Keys!.Any(key => IsAhead(key, command));
 
-    private async Task<bool> TryReplayAsync(IEnumerable<ReplicatedCommand> group, CancellationToken stop)
+    /// <summary>Adds the keys for which the replay was not exact to <paramref name="stale"/>.</summary>
+    private async Task ReplayAsync(
+        IEnumerable<ReplicatedCommand>[] groups, ConcurrentQueue<KvBytes> stale, CancellationToken stop)
     {
-        var done = 0;
-        foreach (var commands in CommandScripts.Runs(group.Select(command => command.Words)))
+        if (groups.Length == 0)
+            return;
+        await LookUpExpiriesAsync(groups.SelectMany(group => group), stop);
+        var replays = Array.ConvertAll(groups, group => new CommandReplay(group, _known));
+        await ImportTarget.ForEachAsync(replays, (replay, token) => replay.RunAsync(run.Target.Cluster, token), stop);
+        var latestMs = await run.Target.Cluster.ReadLatestMsAsync(stop);
+        await ImportTarget.ForEachAsync(replays, async (replay, token) =>
         {
-            var key = group.ElementAt(done).Keys![0];
-            done += commands.Count;
-            try
-            {
-                var reply = await run.Target.Cluster.ExecuteAsync(
-                    key, CommandScripts.Join(key, commands), RawCommandKind.Write, stop);
-                var replies = commands.Count == 1 ? [reply] : reply.Items.ToArray();
-                if (commands.Zip(replies, ReplicatedCommand.MayHaveComeTooLate).Contains(true))
-                    return false;
-            }
-            catch (ClientException refused) when (refused.Kind == ClientErrorKind.Refused)
-            {
-                return false;
-            }
-        }
-        return true;
+            foreach (var key in await replay.IsExactAsync(run.Target, latestMs, token) ? [] : replay.Keys)
+                stale.Enqueue(key);
+        }, stop);
+    }
+
+    /// <summary>A key that the cluster lacks stays unknown, because it may have expired there too early.</summary>
+    private async Task LookUpExpiriesAsync(IEnumerable<ReplicatedCommand> commands, CancellationToken stop)
+    {
+        var found = new ConcurrentQueue<(KvBytes Key, long Ms)>();
+        KvBytes[] keys = [.. commands.SelectMany(each => each.Inputs).Distinct().Where(k => _known.Find(k) is null)];
+        await ImportTarget.ForEachAsync(keys, async (key, token) =>
+        {
+            if (await run.Target.ExpiryOfAsync(key, token) is { } keyMs)
+                found.Enqueue((key, keyMs));
+        }, stop);
+        foreach (var (key, keyMs) in found)
+            _known.Set(key, new Expiry(keyMs, FieldMs: server.HasFieldTtls ? 0 : Expiry.Never));
     }
 
     private async Task CopyAsync(KvBytes[] keys, CancellationToken stop)
@@ -108,8 +116,12 @@ internal sealed class ChangeApplier(ImportRun run, SourceServer server, long unc
         foreach (var (record, offset) in await server.FetchAsync(keys, stop))
         {
             _copiedAt[record.Key] = offset;
+            _known.Forget(record.Key);
             if (record.Obstacle() is not { } obstacle)
             {
+                // A replica hides an expired key, although writes to it may still arrive from its master.
+                if (!record.Value.IsEmpty || !server.IsReplica)
+                    _known.Set(record.Key, record.ReadExpiry());
                 records.Add(record);
                 continue;
             }

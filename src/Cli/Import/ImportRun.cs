@@ -1,4 +1,5 @@
 using ShardStore.Cli.Backup;
+using ShardStore.Client;
 
 namespace ShardStore.Cli.Import;
 
@@ -28,10 +29,11 @@ internal sealed record ImportRun(ImportOptions Options, ImportTarget Target, Imp
     {
         using var file = RdbFile.Open(path);
         var source = $"file {file.Verify():x16}";
-        if (!Check([file], stop))
-            return;
+        await CheckAsync([file], stop);
         if (State.Find(source) is null && !Options.Merge)
             await RequireEmptyAsync("use --merge to overwrite the keys that are in the file and keep the others", stop);
+        if (Options.DryRun)
+            return;
         await CopyAsync(file, source, State.Find(source) ?? new SourcePosition(), stop);
         await State.SaveAsync(source, position: null);
         if (!Options.Verify)
@@ -47,8 +49,8 @@ internal sealed record ImportRun(ImportOptions Options, ImportTarget Target, Imp
             throw new BackupException($"the cluster contains keys; import into an empty one, or {alternative}");
     }
 
-    /// <summary>Reads whole files and reports what cannot be imported. Returns false after a dry run.</summary>
-    public bool Check(IReadOnlyList<RdbFile> files, CancellationToken stop)
+    /// <summary>Reads whole files and reports what cannot be imported.</summary>
+    public async Task CheckAsync(IReadOnlyList<RdbFile> files, CancellationToken stop)
     {
         var (keys, obstacles) = (0L, new SortedDictionary<string, (long Count, string Example)>());
         foreach (var record in files.SelectMany(file => file.Records()))
@@ -59,12 +61,16 @@ internal sealed record ImportRun(ImportOptions Options, ImportTarget Target, Imp
             else
                 keys++;
         }
+        // All masters of a Redis Cluster usually have the same libraries.
+        var found = new ImportedLibraries(
+            files.SelectMany(file => file.Libraries).DistinctBy(source => (KvBytes)source));
         string[] problems =
         [
             .. obstacles.Select(each => $"{Keys(each.Value.Count)} {each.Key}, such as {each.Value.Example}"),
             .. files.SelectMany(file => file.Modules).Distinct().Select(name => $"the state of the module {name}"),
+            .. found.Problems,
         ];
-        var libraries = files.Max(file => file.Libraries.Count);
+        var libraries = found.Loadable.Count;
         Progress.Say($"found {Keys(keys)} and {libraries} function librar{(libraries == 1 ? "y" : "ies")} to import");
         foreach (var problem in problems)
             Progress.Say("cannot import " + problem);
@@ -73,15 +79,16 @@ internal sealed record ImportRun(ImportOptions Options, ImportTarget Target, Imp
             throw new BackupException(
                 $"nothing was written, because of {problems[0]}; use --skip-unsupported to import the rest");
         }
-        return !Options.DryRun;
+        var importable = files.SelectMany(file => file.Records()).Where(record => ObstacleOf(record) is null);
+        if (Options.DryRun)
+            await TargetCheck.RunAsync(Target.Cluster, importable, found.Loadable, stop);
     }
 
     /// <summary>Writes a file that has been checked.</summary>
     public async Task CopyAsync(RdbFile file, string source, SourcePosition position, CancellationToken stop)
     {
         await State.SaveAsync(source, position);
-        foreach (var library in file.Libraries)
-            await Target.LoadAsync(library, stop);
+        await Target.LoadAsync(new ImportedLibraries(file.Libraries), stop);
         if (position.CopiedBytes > 0)
             Progress.Say($"resuming {file.Name} after {Quantity.Bytes(position.CopiedBytes)}");
         var (written, expired) = (0L, 0L);

@@ -11,6 +11,7 @@ internal sealed class ImportTarget(RestoreTarget cluster)
 {
     private const int KeysAtOnce = 1000;
     private const int RestoreBytesMax = 8 << 20;
+    private const int RestoreExpandedBytesMax = 32 << 20;
 
     public RestoreTarget Cluster => cluster;
 
@@ -23,8 +24,20 @@ internal sealed class ImportTarget(RestoreTarget cluster)
     public Task WriteAsync(IEnumerable<RdbRecord> records, CancellationToken stop) =>
         ForEachAsync(records, WriteAsync, stop);
 
-    public async Task LoadAsync(byte[] library, CancellationToken stop) =>
-        await cluster.ExecuteAnywhereAsync(["FUNCTION", "LOAD", "REPLACE", library], stop);
+    public async Task LoadAsync(ImportedLibraries libraries, CancellationToken stop)
+    {
+        foreach (var library in libraries.Loadable)
+            await cluster.ExecuteAnywhereAsync(["FUNCTION", "LOAD", "REPLACE", library.Source], stop);
+    }
+
+    /// <summary>Returns null if the key does not exist, and <see cref="Expiry.Never"/> if it has no TTL.</summary>
+    public async ValueTask<long?> ExpiryOfAsync(KvBytes key, CancellationToken stop) =>
+        (await cluster.ExecuteAsync(key, ["PEXPIRETIME", key], RawCommandKind.Read, stop)).Integer switch
+        {
+            -2 => null,
+            -1 => Expiry.Never,
+            var expireAtMs => expireAtMs,
+        };
 
     public async Task DeleteAsync(Predicate<int> slots, CancellationToken stop)
     {
@@ -68,10 +81,13 @@ internal sealed class ImportTarget(RestoreTarget cluster)
         return [.. different];
     }
 
+    private static bool FitsIntoRestore(RdbRecord record) => record.Value.Length <= RestoreBytesMax
+        && !(record.MayExpandTo(RestoreExpandedBytesMax) && record.Size().TotalBytes > RestoreExpandedBytesMax);
+
     private async ValueTask WriteAsync(RdbRecord record, CancellationToken stop)
     {
         var commands = !record.ExistsAt(cluster.NowMs) ? [["DEL", record.Key]]
-            : record.Value.Length > RestoreBytesMax ? ValueCommands.Of(record)
+            : !FitsIntoRestore(record) ? ValueCommands.Of(record)
             : [["RESTORE", record.Key, $"{record.ExpireAtMs}", record.ToDump(), "REPLACE", "ABSTTL"]];
         try
         {

@@ -5,6 +5,8 @@ namespace ShardStore.Cli.Import;
 /// <summary>Imports a running Redis server, or all masters of a Redis Cluster.</summary>
 internal sealed class LiveImport(ImportRun run, IEnumerable<SourceServer> servers) : IAsyncDisposable
 {
+    private const string ResumeAdvice = "resume an import of the same source with its --state directory";
+
     private static readonly TimeSpan s_reportPeriod = TimeSpan.FromSeconds(2);
 
     private readonly SourceFollower[] _sources = [.. servers.Select(server => new SourceFollower(run, server))];
@@ -14,13 +16,22 @@ internal sealed class LiveImport(ImportRun run, IEnumerable<SourceServer> server
         var isResumed = _sources.All(source => run.State.Find(source.Server.Name) is not null);
         // Keys are deleted only if this import is known to have written them.
         var startsOver = run.Options.Restart && run.State.HasSources;
-        if (!isResumed && !startsOver && !run.Options.DryRun)
-            await run.RequireEmptyAsync("resume an import of the same source with its --state directory", stop);
+        var mustBeEmpty = !isResumed && !startsOver;
+        if (mustBeEmpty && !run.Options.DryRun)
+            await run.RequireEmptyAsync(ResumeAdvice, stop);
+        await TogetherAsync((source, token) => SourceScripts.CheckAsync(source.Server, token), stop);
         run.Progress.Begin("receiving", totalBytes: 0);
         await TogetherAsync((source, token) => source.ConnectAsync(token), stop);
         RdbFile[] snapshots = [.. _sources.Select(source => source.Snapshot).OfType<RdbFile>()];
-        if ((snapshots.Length > 0 && !run.Check(snapshots, stop)) || run.Options.DryRun)
+        if (snapshots.Length > 0)
+            await run.CheckAsync(snapshots, stop);
+        if (run.Options.DryRun)
+        {
+            await TogetherAsync((source, token) => source.Server.ProbeAsync(run.Options.Verify, token), stop);
+            if (mustBeEmpty)
+                await run.RequireEmptyAsync(ResumeAdvice, stop);
             return;
+        }
         if (startsOver)
             await DeleteAllAsync(stop);
         await Task.WhenAll(_sources.Select(source => source.SaveAsync()));

@@ -8,6 +8,10 @@ namespace ShardStore.Cli.Import;
 /// commands. It acknowledges what has been applied, so the source's INFO replication shows the true lag.</summary>
 internal sealed class ReplicaLink(SourceServer server, StreamSpool spool) : IDisposable
 {
+    /// <summary>Valkey sends field TTLs only to a replica that names a release which reads them. Redis rejects the
+    /// option, which does no harm.</summary>
+    private const string ValkeyVersion = "9.1.0";
+
     private const int ReconnectsMax = 30;
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
 
@@ -30,7 +34,8 @@ internal sealed class ReplicaLink(SourceServer server, StreamSpool spool) : IDis
     {
         _connection?.Dispose();
         _connection = await SourceConnection.OpenAsync(server.Address, server.Access, stop);
-        await _connection.PipelineAsync([["REPLCONF", "capa", "eof", "capa", "psync2"]], stop);
+        await _connection.PipelineAsync(
+            [["REPLCONF", "capa", "eof", "capa", "psync2"], ["REPLCONF", "version", ValkeyVersion]], stop);
         await _connection.SendAsync([["PSYNC", replicationId, replicationId == "?" ? "-1" : $"{offset + 1}"]], stop);
         var line = await _connection.ReadLineAsync(stop);
         return line.Split(' ') switch

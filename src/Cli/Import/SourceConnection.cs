@@ -20,6 +20,8 @@ internal sealed class SourceAccess
 
     /// <summary>Null means the system's trusted CAs.</summary>
     public X509ChainPolicy? Trust { get; init; }
+
+    public SslStreamCertificateContext? Certificate { get; init; }
 }
 
 /// <summary>A connection to Redis or Valkey. Replication and transactions need one of their own, which the client SDK
@@ -48,24 +50,31 @@ internal sealed class SourceConnection(NodeAddress address, Stream stream) : IDi
             if (access.IsSecure)
             {
                 var secure = new SslStream(stream);
-                await secure.AuthenticateAsClientAsync(
-                    new() { TargetHost = address.Host, CertificateChainPolicy = access.Trust }, stop)
-                    .WaitAsync(s_connectTimeout, stop);
+                var options = new SslClientAuthenticationOptions
+                {
+                    TargetHost = address.Host,
+                    CertificateChainPolicy = access.Trust,
+                    ClientCertificateContext = access.Certificate,
+                };
+                await secure.AuthenticateAsClientAsync(options, stop).WaitAsync(s_connectTimeout, stop);
                 stream = secure;
             }
             var connection = new SourceConnection(address, stream);
             if (access.Password is { } password)
-            {
-                KvBytes[] login = access.User == "" ? ["AUTH", password] : ["AUTH", access.User, password];
-                await connection.CallAsync(login, stop);
-            }
+                await connection.LogInAsync(access.User, password, stop);
+            // With TLS 1.3, a client learns only from its first read that its certificate was rejected.
+            else if (access.IsSecure)
+                await connection.PipelineAsync([["PING"]], stop);
             return connection;
         }
         catch (Exception failure) when (failure is SocketException or TimeoutException or AuthenticationException
             or IOException)
         {
             socket.Dispose();
-            throw new IOException($"could not connect to the source {address}: {failure.Message}", failure);
+            var reason = failure.GetBaseException().Message.TrimEnd('.');
+            if (access is { IsSecure: true, Certificate: null } && failure is not (SocketException or BackupException))
+                reason += "; if it requires a client certificate, use --source-cert-file and --source-key-file";
+            throw new IOException($"could not connect to the source {address}: {reason}", failure);
         }
     }
 
@@ -134,6 +143,19 @@ internal sealed class SourceConnection(NodeAddress address, Stream stream) : IDi
     }
 
     public void Dispose() => stream.Dispose();
+
+    private async Task LogInAsync(string user, string password, CancellationToken stop)
+    {
+        var reply = (await PipelineAsync([user == "" ? ["AUTH", password] : ["AUTH", user, password]], stop))[0];
+        // Like redis-cli, this continues if the source needs no password.
+        if (!reply.IsError || reply.Text.Contains("without any password configured", StringComparison.Ordinal)
+            || reply.Text.Contains("no password is set", StringComparison.Ordinal))
+            return;
+        // A server on which AUTH is renamed repeats the arguments, or the beginning of them.
+        var error = reply.Text.Split(", with args")[0];
+        throw new BackupException("it refused AUTH: "
+            + (error.Contains(password, StringComparison.Ordinal) ? error.Split(' ')[0] : error));
+    }
 
     private async Task WithinTimeoutAsync(Func<CancellationToken, ValueTask> operation, CancellationToken stop)
     {

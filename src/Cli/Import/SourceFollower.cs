@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text;
 using ShardStore.Cli.Backup;
-using ShardStore.Client;
 using ShardStore.Resp;
 
 namespace ShardStore.Cli.Import;
@@ -129,6 +128,8 @@ internal sealed class SourceFollower : IAsyncDisposable
             case "SWAPDB" or "RESTORE-ASKING" or "TRIMSLOTS" or "CLUSTER":
                 throw new BackupException($"the source {Server.Address} is swapping databases or moving slots "
                     + $"({name}), which an import cannot follow; run it again with --restart afterwards");
+            case "EVAL" or "EVALSHA":
+                throw SourceScripts.CannotFollow(Server);
             case "FLUSHALL" or "FLUSHDB" when isImported || name == "FLUSHALL":
                 _batch.Clear();
                 await _applier!.FlushAsync(stop);
@@ -152,7 +153,9 @@ internal sealed class SourceFollower : IAsyncDisposable
     private async Task CopyFunctionsAsync(CancellationToken stop)
     {
         using var source = await SourceConnection.OpenAsync(Server.Address, Server.Access, stop);
-        KvBytes libraries = (await source.CallAsync(["FUNCTION", "DUMP"], stop)).Bytes;
-        await _run.Target.Cluster.ExecuteAnywhereAsync(["FUNCTION", "RESTORE", libraries, "FLUSH"], stop);
+        var libraries = ImportedLibraries.OfDump(await source.CallAsync(["FUNCTION", "DUMP"], stop));
+        libraries.Problems.ForEach(_applier!.Skip);
+        await _run.Target.Cluster.ExecuteAnywhereAsync(["FUNCTION", "FLUSH"], stop);
+        await _run.Target.LoadAsync(libraries, stop);
     }
 }

@@ -23,6 +23,11 @@ internal sealed class SourceServer(NodeAddress address, SourceAccess access, ulo
     /// <summary>Before Redis 7.0, only the remaining time to live can be read.</summary>
     public long ExpiryToleranceMs => HasExpireTime ? 0 : 5_000;
 
+    public bool HasFieldTtls { get; private init; }
+
+    /// <summary>As of the last fetch.</summary>
+    public bool IsReplica { get; private set; }
+
     private (long First, long Last)[]? Slots { get; init; }
     private bool HasExpireTime { get; init; }
 
@@ -31,10 +36,11 @@ internal sealed class SourceServer(NodeAddress address, SourceAccess access, ulo
     {
         using var first = await SourceConnection.OpenAsync(address, access, stop);
         var report = (await first.CallAsync(["INFO"], stop)).Text;
-        var hasExpireTime = (await first.CallAsync(["COMMAND", "INFO", "PEXPIRETIME"], stop)).Items.Span
-            is [{ IsNull: false }];
+        var commands = (await first.CallAsync(["COMMAND", "INFO", "PEXPIRETIME", "HPEXPIREAT"], stop)).Items;
+        var hasExpireTime = commands.Span is [{ IsNull: false }, ..];
+        var hasFieldTtls = commands.Span is [_, { IsNull: false }];
         if (!report.Contains("cluster_enabled:1", StringComparison.Ordinal))
-            return [new(address, access, database) { HasExpireTime = hasExpireTime }];
+            return [new(address, access, database) { HasExpireTime = hasExpireTime, HasFieldTtls = hasFieldTtls }];
         var ranges = (await first.CallAsync(["CLUSTER", "SLOTS"], stop)).Items.ToArray();
         return ranges is [] ? throw new BackupException($"the cluster of the source {address} has no slots") :
         [
@@ -44,7 +50,7 @@ internal sealed class SourceServer(NodeAddress address, SourceAccess access, ulo
                     (int)range[2].Items.Span[1].Integer),
                 range => (range[0].Integer, range[1].Integer),
                 (master, slots) => new SourceServer(master, access, database)
-                    { Slots = [.. slots.Order()], HasExpireTime = hasExpireTime }),
+                    { Slots = [.. slots.Order()], HasExpireTime = hasExpireTime, HasFieldTtls = hasFieldTtls }),
         ];
     }
 
@@ -65,8 +71,20 @@ internal sealed class SourceServer(NodeAddress address, SourceAccess access, ulo
         {
             var results = Checked([.. transaction[^1].Items.Span]);
             var expireAtMs = results[1].Integer < 0 ? 0 : sinceMs + results[1].Integer;
+            IsReplica = !IsMaster(results[0]);
             return (RdbRecord.OfDump(key, results[2], expireAtMs), OffsetIn(results[0]));
         })];
+    }
+
+    /// <summary>Tries the commands that an import needs after the snapshot.</summary>
+    public async Task ProbeAsync(bool scans, CancellationToken stop)
+    {
+        var keys = Enumerable.Range(0, int.MaxValue).Select(number => (KvBytes)$"shardstore-import-{number}");
+        var key = keys.First(each => Holds(HashSlot.Of(each.Span)));
+        await FetchAsync([key], stop);
+        await KeysOfAsync([["GET", key]], stop);
+        if (scans)
+            Checked(await PipelineAsync([["SCAN", "0"]], stop));
     }
 
     /// <summary>For commands that ShardStore does not know. Returns none for a command without keys.</summary>
@@ -94,15 +112,16 @@ internal sealed class SourceServer(NodeAddress address, SourceAccess access, ulo
 
     private static KvBytes[] WordsIn(RespReply array) => [.. array.Items.ToArray().Select(item => item.Bytes)];
 
-    private static long OffsetIn(RespReply role) =>
-        role.Items.Span[role.Items.Span[0].Text == "master" ? 1 : ^1].Integer;
+    private static bool IsMaster(RespReply role) => role.Items.Span[0].Text == "master";
+
+    private static long OffsetIn(RespReply role) => role.Items.Span[IsMaster(role) ? 1 : ^1].Integer;
 
     private List<RespReply> Checked(List<RespReply> replies) =>
         replies.FindIndex(reply => reply.IsError) is >= 0 and var at
             ? throw new BackupException($"the source {address} refused a read: {replies[at].Text}") : replies;
 
     /// <summary>Tries a new connection once, because the source may have closed an idle one.</summary>
-    private async Task<List<RespReply>> PipelineAsync(KvBytes[][] commands, CancellationToken stop)
+    public async Task<List<RespReply>> PipelineAsync(KvBytes[][] commands, CancellationToken stop)
     {
         try
         {

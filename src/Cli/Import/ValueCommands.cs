@@ -75,9 +75,12 @@ internal sealed class ValueCommands(KvBytes key, KeyType type) : RdbVisitor
 
     private void Add(params ReadOnlySpan<KvBytes> words)
     {
+        var bytes = words[0].Length + (words.Length > 1 ? words[1].Length : 0);
+        // An element near the size limit needs a command of its own.
+        if (bytes >= StoredCollection.PageBytes)
+            EndCommand();
         _elements.AddRange(words);
-        foreach (var word in words)
-            _elementBytes += word.Length;
+        _elementBytes += bytes;
         if (_elementBytes >= StoredCollection.PageBytes || _elements.Count >= ElementWordsMax)
             EndCommand();
     }

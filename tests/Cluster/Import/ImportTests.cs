@@ -7,7 +7,7 @@ namespace ShardStore.Cluster.Tests.Import;
 
 /// <summary>Each RDB file beside this class was saved by the server that it is named after. The cluster is not
 /// shared with other classes, because imported multi-key commands prevent splits between their keys.</summary>
-public sealed class ImportTests(StandaloneNodes nodes) : IClassFixture<StandaloneNodes>, IDisposable
+public sealed partial class ImportTests(StandaloneNodes nodes) : IClassFixture<StandaloneNodes>, IDisposable
 {
     private const string Library = "\"#!lua name=imported\\nredis.register_function('one', function() return 1 end)\"";
 

@@ -1,0 +1,115 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using ShardStore.Cli.Access;
+using ShardStore.Cli.Settings;
+using ShardStore.Node;
+using ShardStore.Node.Tls;
+
+namespace ShardStore.Cli.Import;
+
+/// <summary>The options that name the source of an import, and how to log in to it.</summary>
+internal static class SourceSettings
+{
+    private const string UrlForm = "redis://[[user:]password@]host[:port][/database]";
+
+    public static readonly Setting<string> From = SettingKinds.Path("from",
+        $"RDB file, or a running server as {UrlForm}. Use rediss:// for TLS. For a Redis Cluster, give any node.");
+
+    private static readonly Setting<string> PasswordFile = SettingKinds.Path("source-password-file",
+        "File that contains the password for the source. With it, redis://name@host names a user.") with
+    { DefaultWords = "the password in the URL" };
+
+    private static readonly Setting<string> CaFile = SettingKinds.Path("source-ca-file",
+        "CA certificates (PEM) by which a rediss:// source is verified.") with
+    { DefaultWords = "the system's trusted CAs" };
+
+    private static readonly Setting<string> CertFile = SettingKinds.Path("source-cert-file",
+        "Client certificate for a rediss:// source, followed by any intermediate certificates (PEM), or a PFX file "
+        + "that also contains the key.") with
+    { DefaultWords = "none" };
+
+    private static readonly Setting<string> KeyFile = SettingKinds.Path("source-key-file",
+        "Private key of source-cert-file (PEM).") with
+    { DefaultWords = "the key in source-cert-file" };
+
+    private static readonly Setting<string> KeyPasswordFile = SettingKinds.Path("source-key-password-file",
+        "File that contains the password of that private key.") with
+    { DefaultWords = "none (the key is not encrypted)" };
+
+    public static IReadOnlyList<Setting> OfAccess { get; } = [PasswordFile, CaFile, CertFile, KeyFile, KeyPasswordFile];
+
+    /// <summary>Returns null for a file. The error does not repeat the value, which may contain a password.</summary>
+    public static Uri? UrlOf(SettingValues values)
+    {
+        var text = values.Get(From);
+        var lacksScheme = text.Contains('@') && text[0] is not ('/' or '.') && !File.Exists(text);
+        if (!text.Contains("://", StringComparison.Ordinal) && !lacksScheme)
+            return null;
+        return Uri.TryCreate(text, UriKind.Absolute, out var url)
+            && url is { Scheme: "redis" or "rediss" or "valkey" or "valkeys", Host.Length: > 0, Query: "" }
+            && !url.Fragment.Contains('@') && uint.TryParse("0" + url.AbsolutePath.Trim('/'), out _) ? url
+            : throw new UsageException($"--from: must be a file or a URL of the form {UrlForm}; "
+                + "percent-encode special characters in the password");
+    }
+
+    public static SourceAccess AccessTo(Uri url, SettingValues values)
+    {
+        var isSecure = url.Scheme is "rediss" or "valkeys";
+        foreach (var setting in (Setting<string>[])[CaFile, CertFile])
+        {
+            if (!isSecure && values.TryGet(setting, out _))
+                throw new UsageException(values.Refusal(setting, "requires a rediss:// URL"));
+        }
+        var login = Array.ConvertAll(url.UserInfo.Split(':', 2), Uri.UnescapeDataString);
+        var (user, password) = login switch
+        {
+            _ when values.TryGet(PasswordFile, out var file) => (login[0], ReadPassword(file)),
+            [var name, var given] => (name, given),
+            [{ Length: > 0 } alone] => ("", alone),
+            _ => ("", null),
+        };
+        return new SourceAccess
+        {
+            User = user,
+            Password = password,
+            IsSecure = isSecure,
+            Trust = values.TryGet(CaFile, out var authorities) ? TrustIn(authorities) : null,
+            Certificate = ReadCertificate(values),
+        };
+    }
+
+    private static string ReadPassword(string path) => File.ReadAllText(path).TrimEnd('\r', '\n');
+
+    private static SslStreamCertificateContext? ReadCertificate(SettingValues values)
+    {
+        try
+        {
+            return ClientTls.ReadCertificate(values, CertFile, KeyFile, KeyPasswordFile);
+        }
+        catch (CertificateException invalid)
+        {
+            // The message names the corresponding options of a node.
+            throw new CertificateException(
+                invalid.Message.Replace("--tls-", "--source-", StringComparison.Ordinal), invalid);
+        }
+    }
+
+    private static X509ChainPolicy TrustIn(string path)
+    {
+        var trust = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
+        try
+        {
+            trust.CustomTrustStore.ImportFromPemFile(path);
+            return trust;
+        }
+        catch (CryptographicException invalid)
+        {
+            throw new UsageException($"--source-ca-file '{path}': must contain PEM certificates: {invalid.Message}");
+        }
+    }
+}
