@@ -24,7 +24,9 @@ public sealed class RequestDispatcher(ReplicaHost host)
     private const int BatchesKept = 256;
     private readonly Dictionary<int, ShardRequests> _shards = [];
     private readonly List<ShardRequests> _active = [];
-    private readonly Dictionary<int, int> _heldByShard = [];
+
+    // The lowest sequence number among the held requests of each shard.
+    private readonly Dictionary<int, long> _heldByShard = [];
     private List<ClientRequest> _held = [];
     private readonly Stack<ClientBatch> _batches = new();
     private readonly LatencyCounts _latencyOfOne = new();
@@ -162,7 +164,19 @@ public sealed class RequestDispatcher(ReplicaHost host)
         _isHeldInOrder &= _held.Count == 0 || _held[^1].Sequence < request.Sequence;
         _held.Add(request);
         // Later requests of the shard queue up behind, or a pipeline would overtake itself.
-        _heldByShard[request.ShardId] = _heldByShard.GetValueOrDefault(request.ShardId) + 1;
+        _heldByShard[request.ShardId] =
+            Math.Min(request.Sequence, _heldByShard.GetValueOrDefault(request.ShardId, long.MaxValue));
+    }
+
+    /// <summary>Holds a request that its shard has already accepted, if an earlier request of its connection may have
+    /// been held since.</summary>
+    internal bool TryHoldBehind(ClientRequest request)
+    {
+        if (_held.Count == 0 || !request.FollowsAny
+            || request.Sequence < _heldByShard.GetValueOrDefault(request.ShardId, long.MaxValue))
+            return false;
+        Hold(request);
+        return true;
     }
 
     /// <summary>Some held requests can be served now, and should not wait for the next tick.</summary>

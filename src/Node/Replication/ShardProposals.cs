@@ -65,7 +65,7 @@ internal sealed class ShardProposals(
         var bytes = 0;
         foreach (var request in _waiting)
         {
-            if (slow.TryAddBehind(request))
+            if (host.Requests.TryHoldBehind(request) || slow.TryAddBehind(request))
                 continue;
             if (request.Script is not null || _scripts is { AnyWaits: true })
             {

@@ -88,7 +88,7 @@ internal sealed class ShardReads(
 
     private void Serve(ClientRequest request)
     {
-        if (slow.TryAddBehind(request))
+        if (host.Requests.TryHoldBehind(request) || slow.TryAddBehind(request))
             return;
         if (_mayFollowTimed && request.FollowsLoggedRead)
         {

@@ -74,7 +74,7 @@ public sealed class ShardRequests
             return;
         if (_group.Raft.Role != RaftRole.Leader)
             _followerReads.Add(request);
-        else if (_host.Admission.WaitsForEviction(request))
+        else if (_host.Admission.WaitsForEviction(request) || (request.FollowsAny && _followerReads.AnyWaits))
             _host.Requests.Hold(request);
         else if (_host.Admission.RefusalOf(request, _group) is { } refusal)
             request.Fail(refusal);
@@ -112,9 +112,13 @@ public sealed class ShardRequests
     /// not overtake them on the way to the leader.</summary>
     public bool TryWaitBehind(ClientRequest request)
     {
-        if (!_slow.TryAddBehind(request))
+        if (_slow.TryAddBehind(request))
+            Activate();
+        // Unlike a redirect, a request that is forwarded takes effect before the earlier replies are sent.
+        else if (request is { IsToldOfMoves: true, FollowsAny: true } && (AnyWaits || _group.Proposals.Count > 0))
+            _host.Requests.Hold(request);
+        else
             return false;
-        Activate();
         return true;
     }
 
