@@ -80,6 +80,9 @@ internal sealed class ClusterReading
     /// </summary>
     public bool IsDown(int node) => node != SelfNode && SilentMs(node) > SnapshotBuilder.DownAfterMs;
 
+    /// <inheritdoc cref="Routing.IClusterView.IsReachable"/>
+    public bool IsReachable(int node) => !IsDown(node) && _source.IsReachable(node);
+
     /// <summary>How long a node that is down has been silent.</summary>
     public long SilentMs(int node) => Known(node)?.AgeMs(NowMs) ?? NowMs - _source.StartedMs;
 }

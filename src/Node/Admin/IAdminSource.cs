@@ -42,6 +42,9 @@ public interface IAdminSource
     /// <summary>What applies while no policy has been set.</summary>
     BalancingPolicy DefaultPolicy { get; }
 
+    /// <inheritdoc cref="Routing.IClusterView.IsReachable"/>
+    bool IsReachable(int node);
+
     Task<MetaView> ViewAsync(CancellationToken cancellation);
 
     Task<NodeFigures> FiguresAsync(CancellationToken cancellation);

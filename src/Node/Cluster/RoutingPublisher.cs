@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Routing;
+using ShardStore.Node.Transport;
 using ShardStore.Raft;
 
 namespace ShardStore.Node.Cluster;
@@ -14,12 +15,13 @@ public sealed class RoutingPublisher : IClusterView
 {
     private readonly MetaGroup _meta;
     private readonly PeerObservations _peers;
+    private readonly IPeerTransport _transport;
     private readonly ShardsLeft _left;
     private Published _published;
 
     public RoutingPublisher(ReplicaHosts hosts, MetaGroup meta, PeerObservations peers)
     {
-        (_meta, _peers) = (meta, peers);
+        (_meta, _peers, _transport) = (meta, peers, hosts.First.Transport);
         _left = new ShardsLeft(hosts);
         SelfNode = hosts.First.Options.Node;
         _published = new Published(
@@ -28,6 +30,7 @@ public sealed class RoutingPublisher : IClusterView
         {
             host.LeadershipsChanged += () => Publish(host);
             host.Requests.Map = () => Map;
+            host.Requests.IsReachable = IsReachable;
         }
     }
 
@@ -40,6 +43,9 @@ public sealed class RoutingPublisher : IClusterView
     public (long Sent, long Received) PeerMessages => _peers.Messages();
 
     public bool IsDown(int node) => node != SelfNode && _peers.IsSilent(node);
+
+    public bool IsReachable(int node) => node == SelfNode || (_transport.Link(node) is { } link
+        && (link.Connected ? !_peers.IsSilent(node) : _peers.IsHeardByOthers(node, link.LastReceivedMicros)));
 
     public IEnumerable<int> LedWithin(TimeSpan time) => _left.Within(time);
 
@@ -159,6 +165,10 @@ public sealed record PeerObservations
 {
     /// <summary>Whether a node has sent no sample for so long that it counts as down.</summary>
     public Func<int, bool> IsSilent { get; init; } = _ => false;
+
+    /// <summary>Whether the controller still relays samples of a node whose last frame arrived here at the given time.
+    /// Then only the connection between the two nodes has failed.</summary>
+    public Func<int, long, bool> IsHeardByOthers { get; init; } = (_, _) => false;
 
     public Func<(long Sent, long Received)> Messages { get; init; } = () => (0, 0);
 

@@ -52,6 +52,8 @@ public sealed class NodeAdminSource : IAdminSource
     public ControllerRound? LatestRound => _node.Balancer.Latest;
     public BalancingPolicy DefaultPolicy => _node.Balancer.DefaultPolicy;
 
+    public bool IsReachable(int node) => _node.Core.Routing.IsReachable(node);
+
     public Task<MetaView> ViewAsync(CancellationToken cancellation) =>
         _node.Loops.AskFirstAsync(() => _node.Core.Meta.View(_node.Core.Routing.Map), AskTimeout, cancellation);
 

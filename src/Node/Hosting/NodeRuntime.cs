@@ -32,6 +32,10 @@ public sealed class NodeRuntime : IAsyncDisposable
     /// <summary>Longest wait of a starting node for the shard map before it answers clients all the same. An election
     /// of the meta group and the replay of its log fit in.</summary>
     private static readonly TimeSpan MapWaitMax = TimeSpan.FromSeconds(5);
+
+    /// <summary>A node takes a sample every second, and the controller relays it with its own next one.</summary>
+    private const long RelayedAgeMicrosMax = 3_500_000;
+
     private readonly NodeOptions _options;
     private readonly NodeEnvironment _environment;
     private readonly PartOptions _parts;
@@ -288,6 +292,8 @@ public sealed class NodeRuntime : IAsyncDisposable
         {
             IsSilent = node =>
                 Telemetry.SilentMs(node, Clock.MonotonicMicros / 1000, _startedMs) > SnapshotBuilder.DownAfterMs,
+            IsHeardByOthers = (node, receivedMicros) => Telemetry.Node(node) is { } known
+                && known.SampledMs > Math.Max(receivedMicros, Clock.MonotonicMicros - RelayedAgeMicrosMax) / 1000,
             Messages = () => (Transport.Counters.FramesSent, Transport.Counters.FramesReceived),
             LowDiskNodes = () => Telemetry.Nodes().Select(node => node.Utilization)
                 .Where(load => load.IsDiskLow && load.Node != Identity.Number).Select(load => load.Node).ToHashSet(),

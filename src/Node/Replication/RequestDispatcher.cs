@@ -43,6 +43,9 @@ public sealed class RequestDispatcher(ReplicaHost host)
     /// the client is redirected. Set by the part that knows who has led.</summary>
     public Func<ClientRequest, int, string, bool> PassOn { get; set; } = (_, _, _) => false;
 
+    /// <inheritdoc cref="IClusterView.IsReachable"/>
+    public Func<int, bool> IsReachable { get; set; } = _ => true;
+
     public long NowMicros => host.NowMicros;
 
     /// <summary>Where the loop's entries are encoded, one after the other.</summary>
@@ -282,10 +285,13 @@ public sealed class RequestDispatcher(ReplicaHost host)
     private bool IsFollowerRead(ClientRequest request, ReplicaGroup group) =>
         request.ReadOnlyConnection && !request.IsWrite && !group.Raft.Leader.IsNone && host.Damage.IsSound(group);
 
-    /// <summary>One MOVED to whoever leads the shard; held while that is not known.</summary>
+    /// <summary>One MOVED to whoever leads the shard; held while that node is unknown or unreachable.</summary>
     public void SendToLeader(ClientRequest request)
     {
         var leader = LeaderOf(request.ShardId);
+        // The redirect of a request for a whole shard never reaches the client.
+        if (leader != 0 && request.Slot >= 0 && !IsReachable(leader))
+            leader = ReplicaToAskInstead(request);
         if (leader == 0 || leader == host.Options.Node || Map().Node(leader) is not { } node)
         {
             Hold(request);
@@ -296,5 +302,17 @@ public sealed class RequestDispatcher(ReplicaHost host)
             return;
         RedirectedTotal++;
         request.Fail(redirection);
+    }
+
+    /// <summary>A node without a replica learns of a new leader only through the metadata, which may have lost its own
+    /// majority. Shortly before the request would fail, it names a replica of a shard that can still elect a leader.
+    /// Otherwise, it returns 0.</summary>
+    private int ReplicaToAskInstead(ClientRequest request)
+    {
+        if (_shards.ContainsKey(request.ShardId) || Map().Shard(request.ShardId) is not { } shard
+            || host.NowMicros - request.SubmittedMicros < host.Options.HoldMsMax * 800L
+            || !shard.HasMajority(IsReachable))
+            return 0;
+        return shard.Replicas.First(replica => replica.IsVoter && IsReachable(replica.Node)).Node;
     }
 }

@@ -20,6 +20,10 @@ public interface IClusterView
     /// <summary>Another node was not heard of for too long.</summary>
     bool IsDown(int node) => false;
 
+    /// <summary>Whether clients may be redirected to a node. A crash is noticed at once, long before the node counts as
+    /// down.</summary>
+    bool IsReachable(int node) => !IsDown(node);
+
     /// <summary>Frames exchanged with other nodes so far.</summary>
     (long Sent, long Received) PeerMessages => (0, 0);
 }
@@ -39,4 +43,6 @@ internal sealed class SecureClusterView(IClusterView cluster) : IClusterView
     public IEnumerable<int> LedWithin(TimeSpan time) => cluster.LedWithin(time);
 
     public bool IsDown(int node) => cluster.IsDown(node);
+
+    public bool IsReachable(int node) => cluster.IsReachable(node);
 }

@@ -29,6 +29,15 @@ public sealed record ShardEntry(
     public bool Holds(int slot) => slot >= FirstSlot && slot <= LastSlot;
 
     public ShardRange Range => new(Id, FirstSlot, LastSlot);
+
+    /// <summary>Whether more than half of the voters are on nodes that are up.</summary>
+    public bool HasMajority(Func<int, bool> isUp)
+    {
+        var lead = 0;
+        foreach (var replica in Replicas)
+            lead += !replica.IsVoter ? 0 : isUp(replica.Node) ? 1 : -1;
+        return lead > 0;
+    }
 }
 
 /// <summary>Slots → shard → replicas, immutable and versioned: replaced as a whole, read without a lock.</summary>

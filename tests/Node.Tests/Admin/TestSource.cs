@@ -69,6 +69,8 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
 
     public Task<KeyInventory> InventoryAsync() => Inventory;
 
+    public bool IsReachable(int other) => true;
+
     public Task<MetaView> ViewAsync(CancellationToken cancellation) => AnswerAsync(cluster.ViewOf(node));
 
     public Task<NodeFigures> FiguresAsync(CancellationToken cancellation) => AnswerAsync(Figures);

@@ -11,6 +11,9 @@ internal sealed class ShardConnection(SimulatedNode node, Action<string>? onComp
 {
     private readonly RequestsInFlight _inFlight = new();
 
+    /// <summary>The slot that redirects name. By default, the requests are for the shard as a whole.</summary>
+    public int Slot { get; init; } = -1;
+
     public bool IsIdle => !_inFlight.Any;
 
     public bool MustDrain => _inFlight.MustDrain;
@@ -37,7 +40,7 @@ internal sealed class ShardConnection(SimulatedNode node, Action<string>? onComp
         foreach (var word in line.Split(' '))
             request.Arguments.Add(Encoding.ASCII.GetBytes(word));
         request.Spec = ShardCommands.Table.Resolve(request.Arguments.List)!;
-        (request.ShardId, request.IsWrite) = (CalmCluster.Shard, request.Spec.IsWrite);
+        (request.ShardId, request.Slot, request.IsWrite) = (CalmCluster.Shard, Slot, request.Spec.IsWrite);
         request.Follow(_inFlight);
         return request;
     }

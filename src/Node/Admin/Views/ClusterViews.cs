@@ -55,8 +55,9 @@ internal static class ClusterViews
         };
     }
 
+    /// <summary>A leader that has lost its majority stays in the map, because nobody replaces it.</summary>
     public static bool IsUnserved(ClusterReading reading, ShardEntry shard) =>
-        shard.LeaderNode == 0 || reading.IsDown(shard.LeaderNode);
+        shard.LeaderNode == 0 || reading.IsDown(shard.LeaderNode) || !shard.HasMajority(reading.IsReachable);
 
     /// <summary>A node holds one replica of a shard. Initial nodes hold theirs before they have registered.</summary>
     private static int WantedReplicas(MetaView view) => Math.Min(

@@ -157,7 +157,8 @@ internal static class CommandDispatcher
     {
         var cluster = session.Server.Cluster;
         var leader = session.IsStandalone ? 0 : session.Map.Shard(target.ShardId)?.LeaderNode ?? 0;
-        if (leader == 0 || leader == cluster.SelfNode || cluster.Map.Node(leader) is not { } node)
+        if (leader == 0 || leader == cluster.SelfNode || !cluster.IsReachable(leader)
+            || cluster.Map.Node(leader) is not { } node)
             return null;
         return RespErrorText.Moved(target.Slot, node.Host, node.Port);
     }

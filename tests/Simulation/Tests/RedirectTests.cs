@@ -1,0 +1,56 @@
+using ShardStore.Node.Replication;
+using ShardStore.Simulation.Nodes;
+using Xunit;
+
+namespace ShardStore.Simulation.Tests;
+
+public sealed class RedirectTests
+{
+    private const int NodeWithoutReplica = 4;
+    private readonly CalmCluster _calm = new();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Without_a_majority_no_node_redirects_to_the_dead_leader(bool isAsleep)
+    {
+        if (isAsleep)
+            _calm.WaitUntil(() => _calm.Leader!.Raft.IsAsleep);
+        else
+            Assert.Equal("+OK", Call(_calm.NodeOf(_calm.Leader!), "SET k v"));
+        var (leader, follower, survivor) = Replicas();
+        leader.Crash(losesPower: false, "test");
+        follower.Crash(losesPower: false, "test");
+        foreach (var node in new[] { survivor, _calm.Cluster.Node(NodeWithoutReplica) })
+        {
+            Assert.Equal($"-{RequestDispatcher.ClusterDown}", Call(node, "GET k"));
+            Assert.Equal($"-{RequestDispatcher.ClusterDown}", Call(node, "SET k w"));
+        }
+    }
+
+    [Fact]
+    public void A_node_without_a_replica_names_a_live_one_when_it_cannot_learn_the_new_leader()
+    {
+        var (leader, follower, other) = Replicas();
+        foreach (var node in _calm.Cluster.Nodes)
+            _calm.Cluster.Network.Mute.Add((node.Number, 0));
+        leader.Crash(losesPower: false, "test");
+        var reply = Call(_calm.Cluster.Node(NodeWithoutReplica), "GET k");
+        Assert.Matches($"^-MOVED 0 sim:700[{follower.Number}{other.Number}]$", reply);
+    }
+
+    private (SimulatedNode Leader, SimulatedNode Follower, SimulatedNode Other) Replicas()
+    {
+        var leader = _calm.NodeOf(_calm.Leader!);
+        var others = _calm.Cluster.Nodes.Where(node => node != leader && node.Number != NodeWithoutReplica).ToArray();
+        return (leader, others[0], others[1]);
+    }
+
+    private string Call(SimulatedNode node, string line)
+    {
+        var client = new ShardConnection(node) { Slot = 0 };
+        var replies = client.Send(line);
+        _calm.WaitUntil(() => client.IsIdle);
+        return replies[0];
+    }
+}
