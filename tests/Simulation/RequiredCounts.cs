@@ -36,6 +36,7 @@ public static class RequiredCounts
         "repeats met at another node", "repeats met at a replica that moved in",
         "keys expired", "expiries watched on two clocks", "keys prefetched", "groups fell asleep among faults",
         "forwarded requests", "forwarded writes repeated",
+        "jobs delivered", "jobs put back", "jobs delivered again after a crash",
         "pops from h1", "pops from l1", "pops from s1", "pops from x1", "pops from z1",
     ];
 }

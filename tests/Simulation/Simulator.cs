@@ -1,4 +1,5 @@
 using ShardStore.Balancer;
+using ShardStore.Engine;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Replication;
 using ShardStore.Simulation.Checks;
@@ -30,6 +31,7 @@ public sealed class Simulator
     private readonly KeyProbe _probe;
     private readonly PlayBook _plays;
     private readonly PipelineClient _pipeline;
+    private readonly QueueClient _queue;
     private readonly List<SimulatedClient> _clients;
 
     private Simulator(SimulatedWorld world, RunPlan plan)
@@ -45,6 +47,7 @@ public sealed class Simulator
         _clients = [.. Enumerable.Range(1, Clients).Select(number =>
             new SimulatedClient(_cluster, _history, _draw, number) { UsesCollections = number <= CollectionClients })];
         _pipeline = new PipelineClient(_cluster);
+        _queue = new QueueClient(_cluster, $"jobs-{plan.Seed % 16}");
         _moves = new MovePlan(_cluster);
         _reshards = new ReshardPlan(_cluster);
         _probe = new KeyProbe(_cluster, _draw, NewProbe(Clients + 2), NewProbe(Clients + 3));
@@ -161,6 +164,7 @@ public sealed class Simulator
         foreach (var client in _clients.Where(client => !client.Stopping))
             client.Start();
         _pipeline.Start();
+        _queue.Start();
         _world.Events.RunUntil(_safetyMicros);
         _world.Note("all faults end");
         if (_withFaults)
@@ -168,10 +172,12 @@ public sealed class Simulator
         _moves.Stop();
         _reshards.Stop();
         _membership.Stop();
-        _probe.IsOver = _pipeline.Stopping = true;
+        _probe.IsOver = _pipeline.Stopping = _queue.Stopping = true;
         foreach (var client in _clients)
             client.Stopping = true;
         ComeToRest();
+        // A job can come back only after its timeout, which is too long to wait for in every run.
+        _queue.Drain(_withFaults && _world.Seed % 8 == 0 ? Deliveries.TimeoutMs * 1_500 : 0);
         ReadEverything();
         CheckExpiry();
         // Idle groups are checkpointed, so a crash point may lie in the last moments of a run.

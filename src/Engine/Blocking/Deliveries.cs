@@ -13,7 +13,7 @@ namespace ShardStore.Engine;
 /// </code></summary>
 public static class Deliveries
 {
-    /// <summary>Longer than a node tries to get a confirmation through a failover.</summary>
+    /// <summary>How long a node has to confirm a delivery. The leader extends it by the shard's outages.</summary>
     public const long TimeoutMs = 20_000;
 
     private const CommandFlags Flags = CommandFlags.Write | CommandFlags.Internal;

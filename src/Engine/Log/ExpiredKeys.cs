@@ -10,14 +10,19 @@ public sealed class ExpiredKeys : IRecordVisitor
 
     private readonly List<(KeySpace Space, byte[] Key)> _keys = [];
     private readonly long _timeMs;
+    private readonly long _deliveryDelayMs;
     private int _bytes;
+    private bool _hasPostponed;
 
-    /// <summary>Searches the store, which may have to read from disk.</summary>
-    public ExpiredKeys(IKeyValueStore store, long timeMs, int keysMax)
+    /// <summary>Searches the store, which may have to read from disk. Unconfirmed deliveries are included only
+    /// <paramref name="deliveryDelayMs"/> after they have expired.</summary>
+    public ExpiredKeys(IKeyValueStore store, long timeMs, int keysMax, long deliveryDelayMs = 0)
     {
-        _timeMs = timeMs;
+        (_timeMs, _deliveryDelayMs) = (timeMs, deliveryDelayMs);
         HasMore = store.FindExpired(timeMs, keysMax, this) || _bytes >= BytesMax
             || _keys.Exists(static key => ExpiryStep.IsIncremental(key.Space));
+        // The next search would find the same postponed deliveries.
+        HasMore &= _keys.Count > 0 || !_hasPostponed;
     }
 
     public int Count => _keys.Count;
@@ -30,7 +35,9 @@ public sealed class ExpiredKeys : IRecordVisitor
     public void Visit(
         KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
-        if (_bytes >= BytesMax)
+        var isPostponed = space == KeySpace.Delivery && _timeMs - expireAtMs < _deliveryDelayMs;
+        _hasPostponed |= isPostponed;
+        if (isPostponed || _bytes >= BytesMax)
             return;
         _bytes += key.Length;
         _keys.Add((space, key.ToArray()));

@@ -28,12 +28,14 @@ public sealed class Gateway
     private readonly ReplicaHosts _hosts;
     private readonly Forwarder[] _forwarders;
     private readonly CallServer[] _servers;
+    private readonly SettlementSender[] _settlements;
 
     public Gateway(ReplicaHosts hosts, IClusterView cluster, PeerMessenger messenger)
     {
         (_hosts, Cluster, Messenger) = (hosts, cluster, messenger);
         _forwarders = [.. hosts.All.Select(host => new Forwarder(host, this))];
         _servers = [.. hosts.All.Select(host => new CallServer(host, this))];
+        _settlements = [.. _forwarders.Select(forwarder => new SettlementSender(forwarder))];
         messenger.Handle(MessageTopic.ForwardedCalls, (node, message) => Deliver(node, message, isReply: false));
         messenger.Handle(MessageTopic.ForwardedReplies, (node, message) => Deliver(node, message, isReply: true));
     }
@@ -54,6 +56,9 @@ public sealed class Gateway
     /// <param name="loop">The loop of the connection.</param>
     /// <param name="isBackedUp">Whether the client has so many unread replies that its requests must wait.</param>
     public ForwardedClient Connect(int loop, Func<bool> isBackedUp) => new(_forwarders[loop], isBackedUp);
+
+    /// <inheritdoc cref="SettlementSender.Post"/>
+    internal void Settle(int loop, Settlement settlement) => _settlements[loop].Post(settlement);
 
     private void Deliver(int fromNode, ReadOnlySpan<byte> message, bool isReply)
     {

@@ -21,6 +21,7 @@ public sealed class RequestDispatcher(ReplicaHost host)
     /// <summary>What is taken in a turn is copied in it, into entries and frames.</summary>
     private const long BytesPerTurnMax = 4 << 20;
     private const long ExpiryMicros = 100_000;
+    private const long StallMicros = 1_000_000;
     private const int BatchesKept = 256;
     private readonly Dictionary<int, ShardRequests> _shards = [];
     private readonly List<ShardRequests> _active = [];
@@ -231,6 +232,12 @@ public sealed class RequestDispatcher(ReplicaHost host)
     {
         if (nowMicros < _nextExpiryMicros || !host.Clock.IsSettled)
             return;
+        // A node that was suspended cannot tell whether its shards had a majority meanwhile.
+        if (_nextExpiryMicros != 0 && nowMicros - _nextExpiryMicros > StallMicros)
+        {
+            foreach (var shard in _shards.Values)
+                shard.Outages.Add(_nextExpiryMicros, nowMicros);
+        }
         _nextExpiryMicros = nowMicros + ExpiryMicros;
         for (var i = 0; i < host.TickedGroups.Count; i++)
             Shard((int)host.TickedGroups[i].Id)?.ProposeExpiry();

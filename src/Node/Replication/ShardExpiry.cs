@@ -16,15 +16,20 @@ internal sealed class ShardExpiry(ReplicaHost host, ReplicaGroup group, ShardRep
     private bool _hasBacklog;
     private (LogIndex Index, Term Term) _proposed;
 
+    public ShardOutages Outages { get; } = new(host.NowMicros);
+
     /// <summary>More keys have expired, and the next entry need not wait for the next poll.</summary>
     public bool CanContinue => _hasBacklog && CanPropose;
 
     private bool CanPropose => !group.Stopped && group.IsReadyLeader && group.IsServing && !group.Raft.IsTransferring
         && !group.Applier.IsBusy && (group.Raft.Term != _proposed.Term || group.Raft.AppliedIndex >= _proposed.Index);
 
-    /// <summary>Called ten times per second.</summary>
+    /// <summary>Called ten times per second on every replica that is awake.</summary>
     public void Poll()
     {
+        // A replica notices the loss of the majority up to two election timeouts late.
+        if (group.Raft.Leader.IsNone || (group.Raft.Role == RaftRole.Leader && !group.IsReadyLeader))
+            Outages.Add(host.NowMicros - (2_000L * host.Options.Raft.ElectionTimeoutMs), host.NowMicros);
         // It is better to wait until nothing else is in flight, but subscribers expect their events on time.
         if (CanPropose && (group.Proposals.Count == 0 || _postponed++ >= PostponedMax))
             Search();
@@ -42,17 +47,18 @@ internal sealed class ShardExpiry(ReplicaHost host, ReplicaGroup group, ShardRep
         var timeMs = shard.Commands.TimeAt(host.Clock.WallMs);
         if (shard.Store.EarliestExpiryMs > timeMs)
             return;
+        var deliveryDelayMs = Outages.DeliveryDelayMs(host.NowMicros);
         if (shard.Store.IsInMemory)
-            SearchOnLoop(timeMs);
+            SearchOnLoop(timeMs, deliveryDelayMs);
         else
-            SearchInBackground(timeMs);
+            SearchInBackground(timeMs, deliveryDelayMs);
     }
 
-    private void SearchOnLoop(long timeMs)
+    private void SearchOnLoop(long timeMs, long deliveryDelayMs)
     {
         try
         {
-            Propose(new ExpiredKeys(shard.Store, timeMs, host.Options.ExpiredKeysMax));
+            Propose(new ExpiredKeys(shard.Store, timeMs, host.Options.ExpiredKeysMax, deliveryDelayMs));
         }
         catch (StorageCorruptException damage)
         {
@@ -60,11 +66,11 @@ internal sealed class ShardExpiry(ReplicaHost host, ReplicaGroup group, ShardRep
         }
     }
 
-    private void SearchInBackground(long timeMs)
+    private void SearchInBackground(long timeMs, long deliveryDelayMs)
     {
         ExpiredKeys? keys = null;
-        var (store, term) = (shard.Store, group.Raft.Term);
-        group.Applier.RunInBackground(() => keys = new(store, timeMs, host.Options.ExpiredKeysMax), failure =>
+        var (store, term, keysMax) = (shard.Store, group.Raft.Term, host.Options.ExpiredKeysMax);
+        group.Applier.RunInBackground(() => keys = new(store, timeMs, keysMax, deliveryDelayMs), failure =>
         {
             if (failure is StorageCorruptException damage)
                 host.Damage.Report(group, damage);

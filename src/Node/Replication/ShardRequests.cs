@@ -47,6 +47,8 @@ public sealed class ShardRequests
 
     internal ColdRequests Cold { get; }
 
+    internal ShardOutages Outages => _expiry.Outages;
+
     /// <summary>For the dispatcher: it will flush this shard.</summary>
     public bool IsActive { get; set; }
 

@@ -166,8 +166,7 @@ public sealed class ConnectionSession
     /// <summary>An idle connection must not keep an old map in memory.</summary>
     internal void ReleaseMap() => _map = null;
 
-    internal void TrackDeliveries() => Deliveries ??= new PendingDeliveries(
-        Server, Server.Options.Gateway?.Connect(_connection!.LoopIndex, isBackedUp: static () => false));
+    internal void TrackDeliveries() => Deliveries ??= new PendingDeliveries(Server, _connection!.LoopIndex);
 
     /// <summary>Sends a request to the shard of its keys.</summary>
     internal void Submit(ClientRequest request, ShardTarget target)

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using ShardStore.Node.Channels;
+using ShardStore.Node.Forwarding;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Server.Blocking;

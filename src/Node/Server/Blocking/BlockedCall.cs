@@ -1,4 +1,5 @@
 using ShardStore.Engine;
+using ShardStore.Node.Forwarding;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Resp;
