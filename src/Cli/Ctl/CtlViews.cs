@@ -144,7 +144,7 @@ internal static class CtlViews
     {
         "ok" or "active" => "green",
         "degraded" or "draining" or "warning" => "yellow",
-        "unavailable" or "down" or "error" => "red",
+        "unavailable" or "down" or "error" or "critical" => "red",
         _ => "",
     };
 }

@@ -60,6 +60,8 @@ internal sealed class AdminRoutes
             Open("POST", $"{Api}/session", "Log in a browser with a user and password.", session.LogInAsync),
             Open("DELETE", $"{Api}/session", "Log out a browser.", session.LogOutAsync),
             View("GET", $"{Api}/cluster", "Get a summary of the cluster.", cluster.ClusterAsync),
+            Operate("POST", $"{Api}/cluster/keep",
+                "Resume serving although an initial node belongs to an older cluster.", cluster.KeepAsync),
             View("GET", $"{Api}/nodes", "List the nodes and their utilization.", cluster.NodesAsync),
             View("GET", $"{Api}/nodes/{{name}}", "Get one node.", cluster.NodeAsync),
             Operate("POST", $"{Api}/nodes",

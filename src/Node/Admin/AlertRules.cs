@@ -15,6 +15,9 @@ internal static class AlertRules
     /// <summary>Kind of the alert about a move that stands still.</summary>
     public const string MigrationStuck = "migrationStuck";
 
+    /// <summary>The severity of an alert that only an operator's decision can end.</summary>
+    public const string Critical = "critical";
+
     private const double FsyncMsP99Max = 500;
     private const long MigrationStageSecondsMax = 300;
     private const long StallShownMs = 600_000;
@@ -23,6 +26,8 @@ internal static class AlertRules
 
     public static IEnumerable<AlertView> Of(ClusterReading reading, ControllerRound? round)
     {
+        if (OfConflict(reading) is { } conflict)
+            yield return conflict;
         if (reading.View.LeaderNode == 0)
             yield return New("noController", Error,
                 "the metadata group has no leader, so nothing can be changed or moved");
@@ -54,6 +59,9 @@ internal static class AlertRules
         foreach (var alert in round is null ? [] : OfForecast(reading, round))
             yield return alert;
     }
+
+    public static AlertView? OfConflict(ClusterReading reading) =>
+        reading.Conflict is { } conflict ? New("clusterConflict", Critical, conflict.Text) : null;
 
     /// <summary>Those of the last minutes: who is woken by one finds it still named.</summary>
     public static IEnumerable<EventRecord> Stalls(ClusterReading reading) => reading.View.Events

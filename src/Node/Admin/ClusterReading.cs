@@ -19,6 +19,7 @@ internal sealed class ClusterReading
     {
         _source = source;
         View = view;
+        Conflict = source.Conflict;
         NowMs = source.Clock.MonotonicMicros / 1000;
         UnixMs = source.Clock.WallMs;
         _known = source.Telemetry.Nodes().ToDictionary(known => known.Utilization.Node);
@@ -26,6 +27,9 @@ internal sealed class ClusterReading
     }
 
     public MetaView View { get; }
+
+    /// <inheritdoc cref="IAdminSource.Conflict"/>
+    public ClusterConflict? Conflict { get; }
 
     /// <summary>Monotonic, as the ages of samples count.</summary>
     public long NowMs { get; }

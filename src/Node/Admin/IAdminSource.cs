@@ -42,6 +42,12 @@ public interface IAdminSource
     /// <summary>What applies while no policy has been set.</summary>
     BalancingPolicy DefaultPolicy { get; }
 
+    /// <summary>Null unless another cluster has the same initial nodes.</summary>
+    ClusterConflict? Conflict { get; }
+
+    /// <summary>Ends the suspension of this cluster, for the nodes of the older one that are known now.</summary>
+    Task KeepClusterAsync();
+
     /// <inheritdoc cref="Routing.IClusterView.IsReachable"/>
     bool IsReachable(int node);
 

@@ -29,6 +29,9 @@ public sealed class ClusterBootstrap(
     /// recorded only once all nodes have registered, so the command must have the same id after a restart.</summary>
     public bool SplitsByDefault { get; init; }
 
+    /// <summary>False while an initial node may belong to an existing cluster.</summary>
+    public Func<bool> MayCreate { get; set; } = () => true;
+
     /// <summary>The initial nodes that this node has no connection to, while there is no cluster yet.</summary>
     public IEnumerable<int> Awaited => meta.State.Cluster is null
         ? Others.Where(node => host.Transport.Link(node) is not { Connected: true })
@@ -45,7 +48,7 @@ public sealed class ClusterBootstrap(
             Propose(new EnableSplits());
         else if (meta.State.Cluster is { } cluster)
             RecordReplicaCount(cluster);
-        else if (meta.IsLeader)
+        else if (meta.IsLeader && MayCreate())
             Create(nowMicros);
     }
 

@@ -34,6 +34,9 @@ internal static partial class ControllerLog
         Message = "--replicas {Asked} only applies to a new cluster; the replica count is {Count} (see ctl replicas)")]
     public static partial void ReplicaCountDiffers(ILogger logger, int asked, int count);
 
+    [LoggerMessage(EventId = 4040, Level = LogLevel.Critical, Message = "Conflicting clusters: {What}")]
+    public static partial void ClusterConflict(ILogger logger, string what);
+
     [LoggerMessage(EventId = 4017, Level = LogLevel.Warning, Message = "Stalled: {What}")]
     public static partial void Stalled(ILogger logger, string what);
 

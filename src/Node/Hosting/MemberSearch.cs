@@ -6,10 +6,17 @@ using ShardStore.Node.Transport;
 namespace ShardStore.Node.Hosting;
 
 /// <summary>Finds members that have come back under other addresses than those on record. While one of them is not
-/// connected, whoever answers at the addresses that this node was started with is asked who it is.</summary>
+/// connected, whoever answers at the addresses that this node was started with is asked who it is. The answers also
+/// go to the <see cref="ClusterGuard"/>.</summary>
 internal sealed class MemberSearch(
-    NodeOptions options, ClusterMembership self, TcpPeerTransport transport, Action<IOException> onForeign)
+    NodeOptions options, ClusterMembership self, TcpPeerTransport transport, ClusterGuard guard,
+    Action<IOException> onRejected)
 {
+    private const int MembersPerSearch = 3;
+
+    /// <summary>Limits how long a new cluster continues to serve after a node of an older one has returned.</summary>
+    private static readonly TimeSpan PauseWhileIncomplete = TimeSpan.FromMilliseconds(500);
+
     private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(1);
 
     /// <summary>Reached while a member stays away, as a dead one does.</summary>
@@ -19,23 +26,35 @@ internal sealed class MemberSearch(
     private ImmutableDictionary<int, (PeerAddress Now, PeerAddress? Before)> _found =
         ImmutableDictionary<int, (PeerAddress, PeerAddress?)>.Empty;
 
+    private int _turn;
+    private volatile bool _hasSearched;
+
+    /// <summary>The initial nodes have been asked once, if there was a reason to.</summary>
+    public bool HasSearched => _hasSearched;
+
     /// <param name="peers">As they are known, found ones included.</param>
     /// <param name="changed">One was found.</param>
     /// <param name="stop">Ends the search.</param>
     public async Task RunAsync(Func<ImmutableArray<PeerAddress>> peers, Action changed, CancellationToken stop)
     {
+        if (!guard.IsComplete)
+            await SearchAsync(peers(), changed, stop);
+        _hasSearched = true;
         var pause = PauseMin;
         while (!stop.IsCancellationRequested)
         {
-            await Task.Delay(pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(guard.IsComplete ? pause : PauseWhileIncomplete, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var known = peers();
-            if (stop.IsCancellationRequested || !(known.IsEmpty || known.Any(IsMissing)))
+            if (stop.IsCancellationRequested || (guard.IsComplete && !IsAnyMissing(known)))
             {
+                await guard.EndSearchAsync([]);
                 pause = PauseMin;
                 continue;
             }
             await SearchAsync(known, changed, stop);
-            pause = TimeSpan.FromSeconds(Math.Min(2 * pause.TotalSeconds, PauseMax.TotalSeconds));
+            pause = guard.Conflict is null && guard.IsComplete
+                ? TimeSpan.FromSeconds(Math.Min(2 * pause.TotalSeconds, PauseMax.TotalSeconds)) : PauseMin;
         }
     }
 
@@ -55,32 +74,79 @@ internal sealed class MemberSearch(
 
     private bool IsMissing(PeerAddress peer) => transport.Link(peer.Node) is not { Connected: true };
 
+    private bool IsAnyMissing(ImmutableArray<PeerAddress> known) => known.IsEmpty || known.Any(IsMissing);
+
     private async Task SearchAsync(ImmutableArray<PeerAddress> known, Action changed, CancellationToken stop)
     {
-        var foreign = new List<string>();
-        var addresses = (await AddressesAsync(stop)).Where(address => address != options.PeerAnnounce).ToArray();
-        foreach (var address in addresses)
+        HostPort[] listed = options.Enter is null || IsAnyMissing(known)
+            ? [.. (await AddressesAsync(stop)).Where(address => address != options.PeerAnnounce)] : [];
+        HostPort[] asked = [.. listed
+            .Where(address => guard.IsEmpty || !known.Any(peer => IsAt(peer, address) && !IsMissing(peer)))
+            .Union(guard.IsComplete ? [] : OthersToAsk(known))];
+        var (answers, conflicting) = (new List<PeerAnswer>(), new List<PeerAnswer>());
+        await foreach (var asking in Task.WhenEach(asked.Select(address => transport.AskAsync(address, stop))))
         {
-            if (known.Any(peer => IsAt(peer, address) && !IsMissing(peer))
-                || await transport.AskAsync(address.Host, address.Port, stop) is not var (member, clusterId))
+            if (await asking is not { } answer)
                 continue;
-            if (clusterId != self.ClusterId)
-                foreign.Add(clusterId);
-            else if (member.Node != self.Number)
-                Note(member, known.FirstOrDefault(peer => peer.Node == member.Node), changed);
+            (guard.Observe(answer) ? conflicting : answers).Add(answer);
+            await guard.SaveAsync();
         }
-        if (2 * foreign.Count > addresses.Length)
-            onForeign(new IOException($"data directory {options.Dir}: {Mismatch(foreign[0])}"));
+        await guard.EndSearchAsync(conflicting);
+        // Without a name server's answer, nothing is known about the other initial nodes.
+        if (stop.IsCancellationRequested || (guard.IsEmpty && asked.Length == 0 && self.NodeCount > 1))
+            return;
+        if (WhyNotToRun(answers, listed) is { } reason)
+        {
+            onRejected(new IOException(reason));
+            return;
+        }
+        foreach (var answer in answers.Where(answer => !IsForeign(answer) && answer.Member.Node != self.Number))
+        {
+            // During the first search, a member is missing only because it has not been dialled yet.
+            var before = known.FirstOrDefault(peer => peer.Node == answer.Member.Node);
+            if (before is null || _hasSearched)
+                Note(answer.Member, before, changed);
+        }
     }
+
+    /// <summary>The members that are missing, and a few of the others in turn. Those pass on what they know about an
+    /// older cluster, which a node that has joined later cannot find itself.</summary>
+    private IEnumerable<HostPort> OthersToAsk(ImmutableArray<PeerAddress> known)
+    {
+        var first = _turn = known.IsEmpty ? 0 : (_turn + MembersPerSearch) % known.Length;
+        return known.Where((peer, at) => IsMissing(peer) || (at + first) % known.Length < MembersPerSearch)
+            .Select(peer => new HostPort(peer.Host, peer.Port));
+    }
+
+    private string? WhyNotToRun(List<PeerAnswer> answers, HostPort[] listed)
+    {
+        var against = guard.IsEmpty ? guard.CheckBootstrap(answers) : [];
+        if (against.Length > 0)
+            return IsForeign(against[0]) ? Mismatch(against[0].Greeting.ClusterId) : Rejection(against);
+        // Empty nodes that find this node's cluster exit themselves.
+        PeerAnswer[] foreign = [.. answers.Where(answer =>
+            IsForeign(answer) && listed.Contains(answer.Address) && (answer.HasCluster || guard.IsEmpty))];
+        return 2 * foreign.Length > listed.Length ? Mismatch(foreign[0].Greeting.ClusterId) : null;
+    }
+
+    private bool IsForeign(PeerAnswer answer) => answer.Greeting.ClusterId != self.ClusterId;
+
+    private string Rejection(PeerAnswer[] against) =>
+        $"{against.DistinctBy(answer => answer.Greeting.DiskId).Count()} of {self.NodeCount - 1} members reject this "
+        + $"node: {against[0].Rejection}. No new cluster is bootstrapped while {against[0].Greeting.Name} at "
+        + $"{against[0].Address} answers for the existing one. If a majority of its nodes has lost its data for good, "
+        + "start all nodes with an empty --dir and restore a backup";
 
     private string Mismatch(string theirs)
     {
         var plane = ControlPlaneKinds.Of(theirs).ToString().ToLowerInvariant();
-        return ControlPlaneKinds.Unmarked(theirs) == ControlPlaneKinds.Unmarked(self.ClusterId)
+        var problem = ControlPlaneKinds.Unmarked(theirs) == ControlPlaneKinds.Unmarked(self.ClusterId)
             ? $"was created for another control plane than the nodes in --join, which use {plane}; start this node "
                 + $"with an empty --dir and --control-plane {plane}"
             : $"belongs to cluster id {self.ClusterId}, but the nodes in --join belong to cluster id {theirs}; start "
-                + "the node with its own --dir, or with the members of its own cluster";
+                + "the node with its own --dir, or with the members of its own cluster, or use an empty --dir and "
+                + "--join-existing to add it to theirs";
+        return $"data directory {options.Dir}: {problem}";
     }
 
     private void Note(PeerAddress member, PeerAddress? before, Action changed)

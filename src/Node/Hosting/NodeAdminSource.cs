@@ -52,6 +52,10 @@ public sealed class NodeAdminSource : IAdminSource
     public ControllerRound? LatestRound => _node.Balancer.Latest;
     public BalancingPolicy DefaultPolicy => _node.Balancer.DefaultPolicy;
 
+    public ClusterConflict? Conflict => _node.Guard.Conflict;
+
+    public Task KeepClusterAsync() => _node.Guard.KeepAsync();
+
     public bool IsReachable(int node) => _node.Core.Routing.IsReachable(node);
 
     public Task<MetaView> ViewAsync(CancellationToken cancellation) =>

@@ -77,7 +77,8 @@ public sealed class NodeRuntime : IAsyncDisposable
         var inbox = new PeerInbox(mailboxes, Telemetry, Clock) { Streams = streams };
         var peers = _parts.Transport with { Tls = options.Tls.Peers == TlsDemand.No ? null : new TlsPeers(tls!) };
         Transport = new TcpPeerTransport(peers, inbox, Feed, _logger, events);
-        _search = new MemberSearch(options, identity, Transport, OnFatal);
+        Transport.Guard = Guard = new ClusterGuard(options.Dir, identity, Transport);
+        _search = new MemberSearch(options, identity, Transport, Guard, OnFatal);
         _members = new Members(identity, Transport, _search, OnFatal);
         var reads = new ReadBoard(options.Loops, Clock);
         Space = new DiskSpaceWatch(options.Dir, options.Id, (long)options.DiskReserveMb << 20, _logger);
@@ -138,6 +139,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     public RespServer Resp { get; }
     public AdminServer? Admin { get; private set; }
     public NodeOptions Options => _options;
+    internal ClusterGuard Guard { get; }
 
     /// <summary>Opens the directory, recovers, and serves. Throws with one clear line when it cannot.</summary>
     /// <param name="options">Its settings.</param>
@@ -337,6 +339,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     {
         Core.ApplyRecovered();
         _members.Note(Core.Meta.State);
+        Guard.Note(Core.Meta.State);
         foreach (var batch in _environment.History.Concat(Core.Meta.Machine.ReadHistory()))
             Loads.TryMerge(batch, out _);
     }
@@ -344,6 +347,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     /// <summary>At the start, and then on the first loop.</summary>
     private void UpdatePeers()
     {
+        Guard.Note(Core.Meta.State);
         _members.Update(Core.Meta.State);
         Clock.HasOthers = !Peers.IsEmpty;
     }
@@ -364,7 +368,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     private async Task OpenToClientsAsync()
     {
         var deadline = Clock.MonotonicMicros + (long)MapWaitMax.TotalMicroseconds;
-        while (!(IsReady() && Resp.State.Users.IsCurrent) && Clock.MonotonicMicros < deadline)
+        while (!(IsReady() && Resp.State.Users.IsCurrent && _search.HasSearched) && Clock.MonotonicMicros < deadline)
             await Task.Delay(10, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_stopping.IsCancellationRequested)
             return;
@@ -392,7 +396,7 @@ public sealed class NodeRuntime : IAsyncDisposable
 
     private void OnMetadataChanged(MetaCommand? command)
     {
-        if (command is null or ReportNode or AdmitNode or RemoveNode)
+        if (command is null or FoundCluster or ReportNode or AdmitNode or RemoveNode)
             UpdatePeers();
     }
 }

@@ -12,12 +12,15 @@ namespace ShardStore.Node.Hosting;
 /// <param name="isWarm">Whether what happens now is news: a start elects leaders and compiles.</param>
 internal sealed class NodeWiring(NodeRuntime node, ILogger logger, Func<bool> isWarm)
 {
+    private readonly Lock _conflictGate = new();
+
     private NodeCore Core => node.Core;
 
     public void Connect()
     {
         Core.Hosts.First.Ticked += _ => node.Resp.TellMoves();
         ConnectHistory(Core.Hosts.First);
+        ConnectGuard(node.Guard);
         node.Loops.SlowTurn += (watch, cpuMicros) => ControllerLog.TurnSlow(
             logger, isWarm() ? LogLevel.Warning : LogLevel.Debug, watch.LastMicros / 1000, cpuMicros / 1000,
             watch.SlowestPartMicros / 1000, watch.SlowestPart);
@@ -35,6 +38,21 @@ internal sealed class NodeWiring(NodeRuntime node, ILogger logger, Func<bool> is
             ControllerLog.BackgroundFailed(logger, group.Id, doing, failure);
         loop.Scrub.FoundDamage += what => ControllerLog.DamageFound(logger, what);
         loop.Scrub.RepairedDamage += what => ControllerLog.DamageRepaired(logger, what);
+    }
+
+    private void ConnectGuard(ClusterGuard guard)
+    {
+        Core.Bootstrap.MayCreate = () => guard.MayBootstrap;
+        guard.Changed += () => FollowConflict(guard);
+        FollowConflict(guard);
+    }
+
+    private void FollowConflict(ClusterGuard guard)
+    {
+        lock (_conflictGate)
+            node.Resp.State.SetSuspended(guard.Conflict is { IsSuspended: true });
+        if (guard.Conflict is { } conflict)
+            ControllerLog.ClusterConflict(logger, conflict.Text);
     }
 
     private void ConnectHistory(ReplicaHost first)

@@ -25,6 +25,7 @@ public sealed class ServerState
     private long _connectionCount;
     private long _rejectedCount;
     private long _nextClientId;
+    private volatile bool _isSuspended;
 
     public ServerState(RespServerOptions options, IRequestRouter router, IClusterView cluster)
     {
@@ -86,6 +87,19 @@ public sealed class ServerState
     public long CommandCount => Interlocked.Read(ref _commandCount);
     public long ConnectionCount => Interlocked.Read(ref _connectionCount);
     public long RejectedCount => Interlocked.Read(ref _rejectedCount);
+
+    /// <summary>The cluster's data must not be used, because an older cluster may have the real data.</summary>
+    public bool IsSuspended => _isSuspended;
+
+    /// <summary>A suspension closes all connections, because clients that wait, subscribe or cache values would not
+    /// notice it otherwise.</summary>
+    internal void SetSuspended(bool isSuspended)
+    {
+        var begins = isSuspended && !_isSuspended;
+        _isSuspended = isSuspended;
+        foreach (var connection in begins ? Connections.Open : [])
+            connection.Session.Kill();
+    }
 
     /// <summary>Scans the shards that this node leads.</summary>
     public Task<KeyInventory> InventoryAsync() => Options.Inventory(Cluster.LedShards);

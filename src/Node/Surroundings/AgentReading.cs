@@ -37,6 +37,8 @@ internal sealed class AgentReading(IAdminSource source, OwnOutlook outlook)
     /// other shards with them.</summary>
     private string? WhyDown(ClusterReading reading, NodeFigures figures)
     {
+        if (reading.Conflict is { IsSuspended: true })
+            return "an initial node belongs to an older cluster";
         if (reading.View.Map.Shards.IsEmpty)
             return "the cluster has not been bootstrapped yet";
         if (reading.Find(reading.SelfNode) is null)

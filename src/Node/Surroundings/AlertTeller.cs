@@ -19,6 +19,7 @@ internal sealed class AlertTeller : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _work;
+    private readonly NoticeLedger _conflicts = new();
     private NoticeLedger? _ledger;
     private long _pauseMs;
     private long _nextTryMs;
@@ -66,6 +67,7 @@ internal sealed class AlertTeller : IAsyncDisposable
     private async Task LookAsync()
     {
         var reading = new ClusterReading(_source, await _source.ViewAsync(_stop.Token));
+        await ReportConflictAsync(reading);
         // Without a round it may lead and not have heard of the others yet, who would all seem to be down.
         if (!reading.View.IsLeader || _source.LatestRound is not { } round)
         {
@@ -77,6 +79,18 @@ internal sealed class AlertTeller : IAsyncDisposable
         var due = _ledger.Due(reading.UnixMs);
         if (due.Count > 0 && reading.NowMs >= _nextTryMs)
             await TellAsync(reading, _ledger, due);
+    }
+
+    /// <summary>The remaining nodes of a cluster that was replaced usually cannot elect a controller, so each of them
+    /// reports the conflict itself.</summary>
+    private async Task ReportConflictAsync(ClusterReading reading)
+    {
+        var alert = AlertRules.OfConflict(reading);
+        if (alert is not null && reading.View.LeaderNode != 0)
+            return;
+        _conflicts.Update(alert is null ? [] : [Notice.Of(alert)], reading.UnixMs);
+        if (_conflicts.Due(reading.UnixMs) is { Count: > 0 } due && reading.NowMs >= _nextTryMs)
+            await TellAsync(reading, _conflicts, due);
     }
 
     private static IEnumerable<Notice> NoticesOf(ClusterReading reading, ControllerRound round) =>

@@ -63,7 +63,8 @@ internal sealed class NoticeLedger
     [
         .. _entries.Values
             .Where(entry => !entry.IsTold || nowMs - entry.EndedMs >= SettleMs)
-            .OrderBy(entry => entry.Notice.Severity == "error" ? 0 : 1).ThenBy(entry => entry.Notice.SinceMs)
+            .OrderBy(entry => entry.Notice.Severity switch { "critical" => 0, "error" => 1, _ => 2 })
+            .ThenBy(entry => entry.Notice.SinceMs)
             .Take(DueMax).Select(entry => new DueNotice(entry.Notice, entry.IsTold ? entry.EndedMs : null)),
     ];
 

@@ -18,6 +18,9 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
     /// <summary>Only wants the verdict: the connection ends with it.</summary>
     public bool IsQuestion { get; init; }
 
+    /// <summary>Is not part of the greeting, but follows the verdict if the other end only asks.</summary>
+    public ClusterClaim? Claim { get; init; }
+
     private static ReadOnlySpan<byte> Magic => "SSPR"u8;
 
     public byte[] Encode()

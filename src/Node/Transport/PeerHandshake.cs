@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using ShardStore.Node.Sockets;
 using ShardStore.Node.Tls;
 
@@ -39,28 +40,23 @@ internal static class PeerHandshake
     /// <see cref="PeerTurnedAwayException"/> when we are not whom it talks to. <paramref name="judge"/> tells why a
     /// greeting is refused, or null.</summary>
     public static async Task<PeerGreeting> GreetAsync(
-        LoopSocket socket, PeerGreeting self, Func<PeerGreeting, string?> judge, TimeSpan limit,
-        CancellationToken cancel)
+        LoopSocket socket, PeerGreeting self, Func<PeerGreeting, CancellationToken, Task<string?>> judge,
+        TimeSpan limit, CancellationToken cancel)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         deadline.CancelAfter(limit);
         try
         {
-            await socket.SendAsync(self.Encode(), deadline.Token);
-            var first = await ReceiveAsync(
-                socket, PeerGreeting.PrefixBytes, PeerVerdict.ReadPrefixOr(PeerGreeting.ReadPrefix), deadline.Token);
-            if (PeerVerdict.IsOne(first))
-                throw new PeerProtocolException($"it rejects this node: {PeerVerdict.Decode(first)}");
-            var greeting = PeerGreeting.Decode(first);
-            if (judge(greeting) is { } ours)
+            var greeting = await ExchangeGreetingsAsync(socket, self, deadline.Token);
+            var ours = await judge(greeting, deadline.Token);
+            byte[] answer = [.. PeerVerdict.Encode(ours), .. (greeting.IsQuestion ? self.Claim?.Encode() : null) ?? []];
+            if (ours is not null)
             {
-                await socket.EndAsync(PeerVerdict.Encode(ours), deadline.Token)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await socket.EndAsync(answer, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 throw new PeerProtocolException(ours);
             }
-            await socket.SendAsync(PeerVerdict.Encode(null), deadline.Token);
-            var theirs = PeerVerdict.Decode(await ReceiveAsync(
-                socket, PeerVerdict.PrefixBytes, PeerVerdict.ReadPrefix, deadline.Token));
+            await socket.SendAsync(answer, deadline.Token);
+            var theirs = await ReceiveVerdictAsync(socket, deadline.Token);
             return theirs is null ? greeting : throw new PeerTurnedAwayException(greeting.Node, greeting.Name, theirs);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
@@ -68,6 +64,42 @@ internal static class PeerHandshake
             throw new PeerProtocolException($"it sent no handshake within {limit.TotalMilliseconds} ms");
         }
     }
+
+    /// <summary>Asks the other end who it is and what it thinks of this node, whichever cluster it belongs to.
+    /// </summary>
+    public static async Task<PeerAnswer> AskAsync(
+        LoopSocket socket, PeerGreeting self, HostPort address, CancellationToken cancel)
+    {
+        var greeting = await ExchangeGreetingsAsync(socket, self with { IsQuestion = true }, cancel);
+        var rejection = await ReceiveVerdictAsync(socket, cancel);
+        if (rejection is null)
+            await socket.SendAsync(PeerVerdict.Encode(null), cancel);
+        byte[] claim;
+        try
+        {
+            claim = await ReceiveAsync(socket, ClusterClaim.PrefixBytes, ClusterClaim.ReadPrefix, cancel);
+        }
+        catch (Exception closed) when (closed is PeerProtocolException or SocketException)
+        {
+            // An earlier release closes the connection after the verdicts.
+            return new PeerAnswer(address, greeting, rejection, Claim: null);
+        }
+        return new PeerAnswer(address, greeting, rejection, ClusterClaim.Decode(claim));
+    }
+
+    private static async Task<PeerGreeting> ExchangeGreetingsAsync(
+        LoopSocket socket, PeerGreeting self, CancellationToken cancel)
+    {
+        await socket.SendAsync(self.Encode(), cancel);
+        var first = await ReceiveAsync(
+            socket, PeerGreeting.PrefixBytes, PeerVerdict.ReadPrefixOr(PeerGreeting.ReadPrefix), cancel);
+        return PeerVerdict.IsOne(first)
+            ? throw new PeerProtocolException($"it rejects this node: {PeerVerdict.Decode(first)}")
+            : PeerGreeting.Decode(first);
+    }
+
+    private static async Task<string?> ReceiveVerdictAsync(LoopSocket socket, CancellationToken cancel) =>
+        PeerVerdict.Decode(await ReceiveAsync(socket, PeerVerdict.PrefixBytes, PeerVerdict.ReadPrefix, cancel));
 
     private static async Task<byte[]> ReceiveAsync(
         LoopSocket socket, int prefixBytes, Func<ReadOnlySpan<byte>, int> readPrefix, CancellationToken cancel)

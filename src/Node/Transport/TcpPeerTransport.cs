@@ -48,6 +48,8 @@ public sealed class TcpPeerTransport : IAsyncDisposable
     /// thread.</summary>
     public Func<int, PeerRecord?> RecordOf { get; set; } = _ => null;
 
+    internal IPeerGuard? Guard { get; set; }
+
     /// <summary>A peer does not take this node for a member: its number and why.</summary>
     public event Action<int, string>? TurnedAway;
 
@@ -85,35 +87,29 @@ public sealed class TcpPeerTransport : IAsyncDisposable
         }
     }
 
-    /// <summary>Who is at an address, and of which cluster; null when nobody says.</summary>
-    public async Task<(PeerAddress Member, string ClusterId)?> AskAsync(
-        string host, int port, CancellationToken cancel)
+    /// <summary>Who is at an address, and of which cluster; null if no other node answers there.</summary>
+    internal async Task<PeerAnswer?> AskAsync(HostPort at, CancellationToken cancel)
     {
-        PeerGreeting? answer = null;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         deadline.CancelAfter(_options.HandshakeMs);
         try
         {
-            var address = new PeerAddress(0, "", host, port);
+            var address = new PeerAddress(0, "", at.Host, at.Port);
             using var socket = await PeerSocket.ConnectAsync(address, _options, _loops[0], deadline.Token);
             await PeerHandshake.SecureAsync(socket, _options, address, deadline.Token);
-            await PeerHandshake.GreetAsync(
-                socket, _self with { IsQuestion = true },
-                other => Judge(answer = other, expected: null) ?? JudgeNames(socket, other, address),
-                TimeSpan.FromMilliseconds(_options.HandshakeMs), deadline.Token);
+            var answer = await PeerHandshake.AskAsync(socket, _self, at, deadline.Token);
+            var isOther = answer.Greeting is { Node: > 0 } other && other != _self;
+            return isOther && JudgeNames(socket, answer.Greeting, address) is null ? answer : null;
         }
         catch (Exception error) when (error is SocketException or OperationCanceledException)
         {
             return null;
         }
-        catch (Exception refused) when (refused is PeerProtocolException or PeerTurnedAwayException)
+        catch (PeerProtocolException)
         {
-            // It may know this node from another address, and has told who it is all the same.
             Counters.CountRefused();
+            return null;
         }
-        return answer is { Node: > 0 }
-            ? (new PeerAddress(answer.Node, answer.Name, host, port), answer.ClusterId)
-            : null;
     }
 
     /// <summary>For one loop of the node, or whoever else sends from one thread.</summary>
@@ -205,15 +201,20 @@ public sealed class TcpPeerTransport : IAsyncDisposable
     private async Task<bool> ConverseAsync(
         LoopSocket socket, string endpoint, PeerAddress? expected, CancellationToken cancel)
     {
+        var key = RefusalKey(endpoint, expected);
         try
         {
             await PeerHandshake.SecureAsync(socket, _options, expected, cancel);
             var greeting = await PeerHandshake.GreetAsync(
-                socket, _self,
-                other => Judge(other, expected)
-                    ?? JudgeNames(socket, other, expected ?? _known.GetValueOrDefault(other.Node)),
+                socket, _self with { Claim = Guard?.Claim },
+                (other, deadline) =>
+                {
+                    // Several nodes of one machine may repeat their questions, each with its own reason.
+                    key = other.IsQuestion ? $"{key}/{other.Name}" : key;
+                    return JudgeAsync(socket, other, expected, deadline);
+                },
                 TimeSpan.FromMilliseconds(_options.HandshakeMs), cancel);
-            _refusals.TryRemove(RefusalKey(endpoint, expected), out _);
+            _refusals.TryRemove(key, out _);
             if (greeting.IsQuestion)
                 return true;
             await ConverseWithAsync(greeting, socket, endpoint, cancel);
@@ -221,7 +222,7 @@ public sealed class TcpPeerTransport : IAsyncDisposable
         }
         catch (PeerTurnedAwayException verdict)
         {
-            if (IsNews(RefusalKey(endpoint, expected), verdict.Reason))
+            if (IsNews(key, verdict.Reason))
                 TransportLog.TurnedAway(_log, verdict.ByName, endpoint, verdict.Reason);
             // A peer that dialled may have been looking for the node that had this address before.
             if (expected is not null)
@@ -232,7 +233,7 @@ public sealed class TcpPeerTransport : IAsyncDisposable
         {
             // A handshake can fail in many ways, for example in TLS. None of them concerns other connections.
             if (!cancel.IsCancellationRequested)
-                Refuse(RefusalKey(endpoint, expected), endpoint, error.Message);
+                Refuse(key, endpoint, error.Message);
             return false;
         }
     }
@@ -241,8 +242,13 @@ public sealed class TcpPeerTransport : IAsyncDisposable
 
     private static string EndpointOf(PeerAddress address) => new HostPort(address.Host, address.Port).ToString();
 
-    private string? Judge(PeerGreeting other, PeerAddress? expected) =>
-        other.Refusal(_self, expected ?? _known.GetValueOrDefault(other.Node), RecordOf(other.Node));
+    private async Task<string?> JudgeAsync(
+        LoopSocket socket, PeerGreeting other, PeerAddress? expected, CancellationToken cancel)
+    {
+        var address = expected ?? _known.GetValueOrDefault(other.Node);
+        return other.Refusal(_self, address, RecordOf(other.Node)) ?? JudgeNames(socket, other, address)
+            ?? (Guard is null || other.IsQuestion ? null : await Guard.RefusalOfAsync(other, address, cancel));
+    }
 
     /// <summary>A certificate of the cluster's is not enough: it must be that of this node.</summary>
     private static string? JudgeNames(LoopSocket socket, PeerGreeting other, PeerAddress? address)
@@ -250,7 +256,8 @@ public sealed class TcpPeerTransport : IAsyncDisposable
         string[] names = [other.Name, .. address is null ? [] : new[] { address.Host }];
         return socket.Shown is not { } certificate || CertificateValidator.Bears(certificate, names)
             ? null
-            : $"certificate \"{certificate.Subject}\" is not issued for {string.Join(" or ", names)}";
+            : PeerAnswer.CertificateRejection
+                + $"\"{certificate.Subject}\" is not issued for {string.Join(" or ", names)}";
     }
 
     private async Task ConverseWithAsync(

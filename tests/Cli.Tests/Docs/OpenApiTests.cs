@@ -20,8 +20,11 @@ public sealed class OpenApiTests
     public async Task Generated_OpenAPI_document_has_every_route_with_its_real_request_and_response()
     {
         var cluster = new TestCluster();
-        await using var bench = await AdminBench.StartAsync(
-            new TestSource(cluster, 1) { Users = UserDirectory.Alone(AllCommands.Table, ApiRecorder.Password) });
+        await using var bench = await AdminBench.StartAsync(new TestSource(cluster, 1)
+        {
+            Users = UserDirectory.Alone(AllCommands.Table, ApiRecorder.Password),
+            Conflict = Node.Admin.ClusterConflict.WithOlder("n1 at 10.0.0.1:7101"),
+        });
         var recorder = new ApiRecorder(bench);
         await new ApiWalkthrough(cluster, recorder).RunAsync();
         var path = GeneratedDocs.PathOf("openapi.json");

@@ -69,6 +69,14 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
 
     public Task<KeyInventory> InventoryAsync() => Inventory;
 
+    public ClusterConflict? Conflict { get; set; }
+
+    public Task KeepClusterAsync()
+    {
+        Conflict = null;
+        return Task.CompletedTask;
+    }
+
     public bool IsReachable(int other) => true;
 
     public Task<MetaView> ViewAsync(CancellationToken cancellation) => AnswerAsync(cluster.ViewOf(node));

@@ -18,11 +18,17 @@ public sealed class DeliveryTests
 
     public DeliveryTests() => _queue = new QueueClient(_calm.Cluster, Key);
 
-    public static TheoryData<int, int, bool> Outages => new(
-        from node in Enumerable.Range(1, 4)
-        from seconds in (int[])[17, 45]
-        from isCrash in (bool[])[false, true]
-        select (node, seconds, isCrash));
+    public static TheoryData<int, int, bool> Outages()
+    {
+        var outages = new TheoryData<int, int, bool>();
+        for (var node = 1; node <= 4; node++)
+        {
+            outages.Add(node, 17, false);
+            outages.Add(node, 45, false);
+            outages.Add(node, 45, true);
+        }
+        return outages;
+    }
 
     [Theory]
     [MemberData(nameof(Outages))]

@@ -6,7 +6,7 @@ public sealed record AlertView
     /// <summary>A stable word, such as nodeDown, shardWithoutLeader, overloadForecast, fsyncSlow.</summary>
     public required string Kind { get; init; }
 
-    /// <summary>warning or error.</summary>
+    /// <summary>warning, error or critical.</summary>
     public required string Severity { get; init; }
 
     public required long SinceUnixMs { get; init; }

@@ -75,7 +75,7 @@ function showAlerts(alerts) {
     ...stalls.slice(-1).map(stall => ({ ...stall, text: stall.text + earlier })),
   ];
   show('alerts', element('ul', {}, ...shown.map(alert =>
-    element('li', { class: alert.severity === 'error' ? 'problem' : 'warning' }, alert.text))));
+    element('li', { class: alert.severity === 'warning' ? 'warning' : 'problem' }, alert.text))));
 }
 
 /** Shows the charts and the heat map, which share one time range. */

@@ -19,6 +19,18 @@ internal sealed class ClusterEndpoints(AdminContext context)
         await AdminContext.WriteAsync(http, view, AdminJson.Default.ClusterView);
     }
 
+    public async Task KeepAsync(HttpContext http)
+    {
+        if (context.Source.Conflict is not { IsSuspended: true })
+        {
+            throw AdminProblem.Refused(context.Source.Conflict is { } conflict
+                ? $"this cluster has not stopped serving: {conflict.Text}"
+                : "this cluster has not stopped serving because of an older one, so there is nothing to decide");
+        }
+        await context.Source.KeepClusterAsync();
+        http.Response.StatusCode = StatusCodes.Status204NoContent;
+    }
+
     public async Task NodesAsync(HttpContext http)
     {
         var reading = await context.ReadAsync(http.RequestAborted);
@@ -59,7 +71,7 @@ internal sealed class ClusterEndpoints(AdminContext context)
     {
         var reading = await context.ReadAsync(http.RequestAborted);
         // The controller also sees what is coming; without it, what is already wrong must still be told.
-        if (await context.TryRelayAsync(http, reading))
+        if (reading.Conflict is null && await context.TryRelayAsync(http, reading))
             return;
         await AdminContext.WriteAsync(http, context.AlertsOf(reading), AdminJson.Default.IReadOnlyListAlertView);
     }

@@ -86,6 +86,8 @@ internal sealed class HealthEndpoints(AdminContext context)
     {
         var reasons = new List<string>();
         var shards = reading.View.Map.Shards;
+        if (reading.Conflict is { IsSuspended: true } conflict)
+            reasons.Add(conflict.Text);
         if (shards.IsEmpty)
             reasons.Add("the cluster has not been bootstrapped yet");
         if (reading.Find(reading.SelfNode) is null)

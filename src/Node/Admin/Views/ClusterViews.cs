@@ -22,6 +22,7 @@ internal static class ClusterViews
         var map = view.Map;
         var unserved = map.Shards.Where(shard => IsUnserved(reading, shard)).ToArray();
         var reasons = Reasons(reading, unserved);
+        var isSuspended = reading.Conflict is { IsSuspended: true };
         var up = view.Nodes.Where(node => !reading.IsDown(node.Number)).ToArray();
         var policy = view.Policy is { } set ? PolicyDocument.Parse(set.Json) : defaults;
         return new ClusterView
@@ -29,7 +30,8 @@ internal static class ClusterViews
             ClusterId = map.ClusterId,
             Version = Version,
             Node = reading.NameOf(reading.SelfNode),
-            State = map.Shards.IsEmpty || unserved.Length > 0 ? "unavailable" : reasons.Count > 0 ? "degraded" : "ok",
+            State = map.Shards.IsEmpty || unserved.Length > 0 || isSuspended ? "unavailable"
+                : reasons.Count > 0 ? "degraded" : "ok",
             Reasons = reasons,
             MapEpoch = map.Epoch,
             MetaLeader = view.LeaderNode == 0 ? null : reading.NameOf(view.LeaderNode),
@@ -37,7 +39,7 @@ internal static class ClusterViews
             NodesUp = up.Length,
             ShardCount = map.Shards.Length,
             InitialShardCount = view.FoundingShards,
-            ShardsWithoutLeader = unserved.Length,
+            ShardsWithoutLeader = isSuspended ? map.Shards.Length : unserved.Length,
             ReplicasPerShard = WantedReplicas(view),
             MigrationsRunning = view.Active.Count(),
             Stalls = [.. AlertRules.Stalls(reading).Select(stall => EventText.Of(stall, reading.Names))],
@@ -66,6 +68,8 @@ internal static class ClusterViews
     private static List<string> Reasons(ClusterReading reading, ShardEntry[] unserved)
     {
         var reasons = new List<string>();
+        if (reading.Conflict is { } conflict)
+            reasons.Add(conflict.Text);
         if (reading.View.Map.Shards.IsEmpty)
             reasons.Add(
                 "the cluster has not been bootstrapped yet: its initial nodes must be able to reach each other");

@@ -25,7 +25,8 @@ internal static class ClusterCommands
                 Row("cluster|nodes", 2, Flags, static (session, request) =>
                     Tell(request, () => request.Reply.WriteVerbatim(ClusterText.Nodes(ViewOf(session))))),
                 Row("cluster|info", 2, Flags, static (session, request) =>
-                    Tell(request, () => request.Reply.WriteVerbatim(ClusterText.Info(session.Server.Cluster)))),
+                    Tell(request, () => request.Reply.WriteVerbatim(
+                        ClusterText.Info(session.Server.Cluster, session.Server.IsSuspended)))),
                 Row("cluster|myid", 2, Flags, MyId),
                 Row("cluster|keyslot", 3, Flags, KeySlot),
                 KeysInSlotRow("cluster|countkeysinslot", 3, listsKeys: false),

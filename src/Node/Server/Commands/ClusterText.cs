@@ -32,7 +32,7 @@ internal static class ClusterText
 
     /// <summary>The cluster goes on without the slots it has lost (cluster-require-full-coverage is "no"); it has
     /// failed when most nodes are down, as nothing can change then, or when slots are nowhere at all.</summary>
-    public static string Info(IClusterView cluster)
+    public static string Info(IClusterView cluster, bool isSuspended)
     {
         var map = cluster.Map;
         var slots = new int[3];
@@ -42,7 +42,7 @@ internal static class ClusterText
             if (map.Node(ShardAvailability.OwnerOf(cluster, shard)) is not null)
                 slots[(int)ShardAvailability.Of(cluster, shard)] += shard.LastSlot - shard.FirstSlot + 1;
         }
-        var isWhole = slots.Sum() == ShardMap.SlotCount
+        var isWhole = !isSuspended && slots.Sum() == ShardMap.SlotCount
             && map.Nodes.Count(node => !cluster.IsDown(node.Number)) * 2 > map.Nodes.Length;
         var (sent, received) = cluster.PeerMessages;
         (string Name, object Value)[] lines =

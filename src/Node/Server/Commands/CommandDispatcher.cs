@@ -18,6 +18,9 @@ internal static class CommandDispatcher
     private const CommandCategories NeedsUsers =
         CommandCategories.Admin | CommandCategories.Dangerous | CommandCategories.PubSub;
 
+    private const string Suspended = "CLUSTERDOWN This cluster has stopped serving because one of its initial nodes "
+        + "belongs to an older cluster; run `shardstore ctl alerts`";
+
     /// <summary>EXEC compares versions that WATCH may still be fetching: it must wait for all before it. So must
     /// SUBSCRIBE and MONITOR, or their first messages would come before replies that are still owed. On the standalone
     /// port, a message must not announce a write before it happens. The others could be reordered by a split or merge.
@@ -105,6 +108,8 @@ internal static class CommandDispatcher
             return RespErrorText.WrongArity(spec.Name);
         if (session.Account is not { } account)
             return spec.Has(CommandFlags.NoAuthentication) ? null : RespErrorText.NoAuthentication;
+        if (session.Server.IsSuspended && UsesData(found))
+            return Suspended;
         if ((spec.Categories & NeedsUsers) != 0 && !session.Server.Users.IsCurrent)
             return ConnectionSession.UsersUnknown;
         if (!account.Rights.HasAll && AccessCheck.Refuse(session, spec, arguments) is { } refusal)
@@ -116,6 +121,10 @@ internal static class CommandDispatcher
                 + "allowed in this context";
         return session.Server.Scripts.Running.Refuse(session, spec, arguments);
     }
+
+    /// <summary>The other commands let an operator log in and inspect the node.</summary>
+    private static bool UsesData(CommandSpec command) =>
+        command is not ServerCommand { Group: "connection" or "server" or "cluster" };
 
     private static void Execute(ConnectionSession session, ClientRequest request)
     {

@@ -31,6 +31,8 @@ internal sealed class ForwardingHooks(ServerState server) : IForwardingHooks
 
     public bool TryAccept(int fromNode, ClientRequest request, ArgumentList scripts)
     {
+        if (server.IsSuspended)
+            return false;
         if (request.WatchesKeys && fromNode != server.Cluster.SelfNode)
         {
             var watcher = (Table: server.KeyChanges.Tracking, Node: server.Interests!.ListenerFor(fromNode));

@@ -1,0 +1,169 @@
+using ShardStore.Node.Admin;
+using ShardStore.Node.Metadata;
+using ShardStore.Node.Transport;
+
+namespace ShardStore.Node.Hosting;
+
+/// <summary>Keeps initial nodes that have lost their data from silently replacing their cluster by an empty one. A
+/// node without a cluster connects to no peer until it has asked the other initial nodes. If the survivors were down
+/// at that time, the new cluster is suspended when one of them returns. Thread-safe.</summary>
+/// <param name="directory">The node's data directory.</param>
+/// <param name="self">Who this node is.</param>
+/// <param name="transport">Asks a peer before it is accepted.</param>
+internal sealed class ClusterGuard(string directory, ClusterMembership self, TcpPeerTransport transport) : IPeerGuard
+{
+    /// <summary>Leaves most of a handshake's time for the rest of it.</summary>
+    private static readonly TimeSpan s_askTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly OlderNodeFile _older = new(directory);
+    private readonly Lock _gate = new();
+    private readonly TaskCompletionSource _mayConnect = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile Membership _members = new(ClusterClaim.None, [], []);
+    private volatile ClusterConflict? _second;
+    private volatile ClusterConflict? _suspension;
+    private volatile bool _mayBootstrap;
+
+    /// <summary>Raised on any thread after <see cref="Conflict"/> has changed.</summary>
+    public event Action? Changed;
+
+    public ClusterConflict? Conflict => _suspension ?? _second;
+
+    public ClusterClaim Claim => _members.Cluster with { OlderNodes = _older.Nodes };
+
+    public bool MayBootstrap => _mayBootstrap;
+
+    /// <summary>An initial node that has not joined may still turn out to belong to an older cluster.</summary>
+    public bool IsComplete => _members.Cluster.IsComplete;
+
+    /// <summary>This is an initial node that knows no cluster yet.</summary>
+    public bool IsEmpty => self.NodeCount > 0 && !_members.Cluster.Exists && _older.Nodes.Count == 0;
+
+    /// <summary>Is called before the node talks to any peer, and whenever its members change.</summary>
+    public void Note(MetaState state)
+    {
+        var cluster = state.Cluster is not { } known ? ClusterClaim.None : new ClusterClaim(
+            known.ClusterId, known.FoundedMs, Enumerable.Range(1, known.FoundingNodes)
+                .All(node => state.Nodes.ContainsKey(node) || state.Removed.ContainsKey(node)), []);
+        _members = new Membership(
+            cluster, [.. state.Nodes.Values.Select(node => node.DiskId)],
+            [.. state.Nodes.Values.Select(node => KeyOf(new HostPort(node.PeerHost, node.PeerPort)))]);
+        if (!IsEmpty)
+            _mayConnect.TrySetResult();
+        Update();
+    }
+
+    /// <summary>Takes the answers of all initial nodes while <see cref="IsEmpty"/>. Returns those that prove that this
+    /// node must not start: they have a cluster, and this node is not welcome in it.</summary>
+    public PeerAnswer[] CheckBootstrap(IReadOnlyList<PeerAnswer> answers)
+    {
+        _mayBootstrap = !answers.Any(answer => answer.HasCluster);
+        PeerAnswer[] against = [.. answers.Where(answer => answer is { HasCluster: true, Rejection: not null })];
+        if (against.Length == 0)
+            _mayConnect.TrySetResult();
+        return against;
+    }
+
+    /// <summary>Returns whether an answer comes from a cluster that is in conflict with this one.</summary>
+    public bool Observe(PeerAnswer answer)
+    {
+        var (members, peer) = (_members, answer.Greeting);
+        if (!members.Cluster.Exists || !answer.HasCluster)
+            return false;
+        if (answer.Claim is { } claim && claim.IsSameCluster(members.Cluster))
+        {
+            Merge(claim.OlderNodes);
+            return false;
+        }
+        if (!members.Cluster.IsComplete && IsOlder(answer, members.Cluster) && !members.DiskIds.Contains(peer.DiskId)
+            && !members.Addresses.Contains(KeyOf(answer.Address)))
+        {
+            Merge([new OlderNode(peer.Name, KeyOf(answer.Address), peer.DiskId, IsAbandoned: false)]);
+            return true;
+        }
+        // A complete cluster with other initial nodes has only taken over the address.
+        return answer.Claim is { } other && (peer.ClusterId == self.ClusterId || !other.IsComplete);
+    }
+
+    /// <summary>Takes all answers of a search that <see cref="Observe"/> has found to be in conflict.</summary>
+    public Task EndSearchAsync(IEnumerable<PeerAnswer> conflicting)
+    {
+        string[] nodes = [.. conflicting.Where(answer => !IsKnownAsOlder(answer.Greeting))
+            .DistinctBy(answer => answer.Greeting.DiskId)
+            .Select(answer => $"{answer.Greeting.Name} at {answer.Address}").Order(StringComparer.Ordinal)];
+        var second = nodes.Length == 0 ? null : ClusterConflict.WithSecond(string.Join(", ", nodes));
+        if (second != _second)
+        {
+            _second = second;
+            Changed?.Invoke();
+        }
+        return SaveAsync();
+    }
+
+    /// <inheritdoc cref="OlderNodeFile.SaveAsync"/>
+    public Task SaveAsync() => _older.SaveAsync();
+
+    /// <summary>Resumes serving. The other members learn of the decision when they next ask this node.</summary>
+    public Task KeepAsync()
+    {
+        Merge([.. _older.Nodes.Select(node => node with { IsAbandoned = true })]);
+        return SaveAsync();
+    }
+
+    public async Task<string?> RefusalOfAsync(PeerGreeting peer, PeerAddress? address, CancellationToken cancel)
+    {
+        await _mayConnect.Task.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!_mayConnect.Task.IsCompleted)
+            throw new PeerProtocolException("this node has not yet ruled out that its cluster already exists");
+        var members = _members;
+        if (!members.Cluster.Exists || members.DiskIds.Contains(peer.DiskId))
+            return null;
+        // Two clusters have the same replica ids, so neither Raft would notice the messages of the other.
+        var isOfOther = IsKnownAsOlder(peer)
+            || (!members.Cluster.IsComplete && address is not null && await IsInConflictAsync(address, cancel));
+        return isOfOther ? $"{peer.Name} belongs to another cluster with the same initial nodes; see ctl alerts" : null;
+    }
+
+    private static string KeyOf(HostPort address) => address.ToString().ToLowerInvariant();
+
+    /// <summary>Clocks may be wrong, so a cluster that all the same initial nodes have joined also counts as older.
+    /// </summary>
+    private bool IsOlder(PeerAnswer answer, ClusterClaim own) => answer.Claim is not { } claim
+        || claim.BootstrappedMs <= own.BootstrappedMs
+        || (claim.IsComplete && answer.Greeting.ClusterId == self.ClusterId);
+
+    private bool IsKnownAsOlder(PeerGreeting peer) => _older.Nodes.Any(node => node.DiskId == peer.DiskId);
+
+    private async Task<bool> IsInConflictAsync(PeerAddress address, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(s_askTimeout);
+        return await transport.AskAsync(new HostPort(address.Host, address.Port), limit.Token) is { } answer
+            && Observe(answer);
+    }
+
+    private void Merge(IEnumerable<OlderNode> nodes)
+    {
+        _older.Merge(nodes);
+        Update();
+    }
+
+    /// <summary>A node that has joined at an older node's address shows that its operator has given up the older data.
+    /// </summary>
+    private void Update()
+    {
+        lock (_gate)
+        {
+            var members = _members;
+            var nodes = string.Join(", ", _older.Nodes
+                .Where(node => !node.IsAbandoned && !members.Addresses.Contains(node.Address))
+                .Select(node => $"{node.Name} at {node.Address}"));
+            var suspension = nodes.Length == 0 || members.Cluster.IsComplete ? null : ClusterConflict.WithOlder(nodes);
+            if (suspension == _suspension)
+                return;
+            _suspension = suspension;
+        }
+        Changed?.Invoke();
+    }
+
+    private sealed record Membership(ClusterClaim Cluster, HashSet<string> DiskIds, HashSet<string> Addresses);
+}

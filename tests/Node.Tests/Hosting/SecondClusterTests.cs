@@ -1,0 +1,204 @@
+using System.Net;
+using Microsoft.Extensions.Logging.Abstractions;
+using ShardStore.Node.Hosting;
+using ShardStore.Node.Tests.Transport;
+using ShardStore.Node.Transport;
+using static ShardStore.Node.Tests.Hosting.InitialNodes;
+
+namespace ShardStore.Node.Tests.Hosting;
+
+/// <summary>Two of three initial nodes start with empty disks.</summary>
+[Trait("Category", "Timing")]
+public sealed class SecondClusterTests
+{
+    private const string Suspended = "CLUSTERDOWN This cluster has stopped serving";
+
+    [Theory]
+    [InlineData(ControlPlaneKind.DotNext, false, "127.0.0.1", "has lost its data")]
+    [InlineData(ControlPlaneKind.Builtin, true, "127.0.0.1", "has lost its data")]
+    [InlineData(ControlPlaneKind.DotNext, true, "localhost", "the nodes in --join belong to cluster id")]
+    public async Task They_exit_while_the_survivor_answers(
+        ControlPlaneKind plane, bool usesFile, string newHost, string reason)
+    {
+        await using var nodes = new InitialNodes(plane, usesFile);
+        await StartOldClusterAsync(nodes);
+        await nodes.StopAsync(2, 3);
+        nodes.Host = newHost;
+        // A service manager starts them again, with the directories that the first attempt has left.
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            await nodes.StartAsync("new", 2, 3);
+            await UntilAsync(() => nodes.Exits.Count == 2, "the empty nodes still run");
+            Assert.All((int[])[2, 3], node => Assert.Contains(reason, nodes.Exits[node]));
+            Assert.All((int[])[2, 3], node => Assert.Empty(nodes[node].Core.Routing.Map.Shards));
+            await nodes.StopAsync(2, 3);
+        }
+        nodes.Host = "127.0.0.1";
+        await nodes.StartAsync("old", 2, 3);
+        await nodes.ExpectAsync(2, "get k", "\"old\"");
+        Assert.Empty(nodes.Exits);
+    }
+
+    [Fact]
+    public async Task A_survivor_that_sends_no_claim_prevents_the_bootstrap_or_suspends_the_new_cluster()
+    {
+        await using var nodes = new InitialNodes(ControlPlaneKind.DotNext, usesFile: false);
+        await using (await StartEarlierReleaseAsync(nodes))
+        {
+            await nodes.StartAsync("new", 2, 3);
+            await UntilAsync(() => nodes.Exits.Count == 2, "the empty nodes still run");
+            Assert.Contains("1 of 2 members reject this node: n2 has lost its data", nodes.Exits[2]);
+            await nodes.StopAsync(2, 3);
+        }
+        await nodes.StartAsync("new", 2, 3);
+        await nodes.UntilJoinedAsync(2, 3);
+        await using (await StartEarlierReleaseAsync(nodes))
+            await AssertSuspendedAsync(nodes, 2, 3);
+    }
+
+    [Theory]
+    [InlineData(ControlPlaneKind.DotNext, false, "127.0.0.1")]
+    [InlineData(ControlPlaneKind.Builtin, true, "localhost")]
+    public async Task A_survivor_that_returns_suspends_the_new_cluster_until_an_operator_keeps_it(
+        ControlPlaneKind plane, bool usesFile, string newHost)
+    {
+        await using var nodes = new InitialNodes(plane, usesFile);
+        await ReplaceClusterAsync(nodes, newHost);
+        await nodes.StartAsync("new", 4);
+        await nodes.UntilJoinedAsync(2, 3, 4);
+        await nodes.StartAsync("old", 1);
+        await AssertSuspendedAsync(nodes, 2, 3, 4);
+        await UntilAsync(() => nodes[1].Guard.Conflict is not null, "the survivor has noticed nothing");
+        await AssertAlertAsync(nodes, 1, "a second cluster was bootstrapped");
+        Assert.Equal(HttpStatusCode.Conflict, (await KeepAsync(nodes, 1)).Status);
+
+        await nodes.StopAsync(1, 2, 3, 4);
+        await nodes.StartAsync("new", 2, 3, 4);
+        Assert.All((int[])[2, 3, 4], node => Assert.True(nodes[node].Resp.State.IsSuspended));
+        await nodes.UntilJoinedAsync(2, 3, 4);
+        await nodes.ExpectAsync(4, "get k", Suspended);
+
+        await UntilAsync(() => nodes[4].Resp.State.Users.IsCurrent, "n4 does not know the users");
+        Assert.Equal(HttpStatusCode.NoContent, (await KeepAsync(nodes, 4)).Status);
+        await nodes.ExpectAsync(2, "get k", "\"new\"");
+        await nodes.ExpectAsync(3, "get k", "\"new\"");
+        await nodes.StopAsync(2);
+        await nodes.StartAsync("new", 2);
+        Assert.Null(nodes[2].Guard.Conflict);
+        Assert.Empty(nodes.Exits);
+    }
+
+    [Fact]
+    public async Task Emptying_the_survivor_also_keeps_the_new_cluster()
+    {
+        await using var nodes = new InitialNodes(ControlPlaneKind.Builtin, usesFile: false);
+        await ReplaceClusterAsync(nodes, "127.0.0.1");
+        using var subscriber = await nodes.ConnectAsync(2);
+        subscriber.Call("subscribe news");
+        await nodes.StartAsync("old", 1);
+        await AssertSuspendedAsync(nodes, 2, 3);
+        await UntilAsync(() => nodes[2].Resp.ConnectionCount == 0, "the subscriber is still connected");
+        await nodes.StopAsync(1);
+        await nodes.StartAsync("new", 1);
+        await nodes.ExpectAsync(1, "get k", "\"new\"");
+        await UntilAsync(() => nodes[2].Guard.Conflict is null && nodes[3].Guard.Conflict is null, "still suspended");
+    }
+
+    [Fact]
+    public async Task The_original_disks_bring_the_older_cluster_back()
+    {
+        await using var nodes = new InitialNodes(ControlPlaneKind.DotNext, usesFile: false);
+        await ReplaceClusterAsync(nodes, "127.0.0.1");
+        await nodes.StartAsync("old", 1);
+        await UntilAsync(() => nodes[1].Guard.Conflict is not null, "the survivor has noticed nothing");
+        await nodes.StopAsync(2, 3);
+        await nodes.StartAsync("old", 2, 3);
+        await nodes.ExpectAsync(2, "get k", "\"old\"");
+        await UntilAsync(() => nodes[1].Guard.Conflict is null, "the alert still fires");
+        Assert.Empty(nodes.Exits);
+    }
+
+    [Fact]
+    public async Task Two_clusters_do_not_connect_through_nodes_that_have_no_record_of_each_other()
+    {
+        await using var nodes = new InitialNodes(ControlPlaneKind.Builtin, usesFile: false);
+        await nodes.StartAsync("old", 1, 2);
+        await nodes.UntilJoinedAsync(1, 2);
+        await nodes.ExpectAsync(1, "set k old", "OK");
+        await nodes.StopAsync(1, 2);
+        await nodes.StartAsync("new", 2, 3);
+        await nodes.UntilJoinedAsync(2, 3);
+        await nodes.StartAsync("old", 1);
+        await AssertSuspendedAsync(nodes, 2, 3);
+        await UntilAsync(() => nodes[1].Guard.Conflict is not null, "the survivor has noticed nothing");
+        Assert.False(nodes[1].Guard.Conflict!.IsSuspended);
+        Assert.Equal(0, nodes[1].Transport.Counters.FramesReceived);
+    }
+
+    private static async Task StartOldClusterAsync(InitialNodes nodes)
+    {
+        await nodes.StartAsync("old", 1, 2, 3);
+        await nodes.UntilJoinedAsync(1, 2, 3);
+        await nodes.ExpectAsync(1, "set k old", "OK");
+    }
+
+    private static async Task ReplaceClusterAsync(InitialNodes nodes, string newHost)
+    {
+        await StartOldClusterAsync(nodes);
+        await nodes.StopAsync(1, 2, 3);
+        nodes.Host = newHost;
+        await nodes.StartAsync("new", 2, 3);
+        await nodes.UntilJoinedAsync(2, 3);
+        await nodes.ExpectAsync(2, "set k new", "OK");
+    }
+
+    /// <summary>A transport without a guard has the handshake of release 1.2.0.</summary>
+    private static async Task<TcpPeerTransport> StartEarlierReleaseAsync(InitialNodes nodes)
+    {
+        var logger = NullLogger.Instance;
+        var identity = await ClusterMembership.OfAsync(nodes.OptionsOf(1, "old"), null, logger, default);
+        var options = new TransportOptions
+        {
+            Node = 1,
+            Name = "n1",
+            ClusterId = identity.ClusterId,
+            DiskId = "old-1",
+            Listen = nodes.PeerEndPoint(1),
+        };
+        var transport = new TcpPeerTransport(options, new RecordingReceiver(), new QueuedUtilization(), logger)
+        {
+            RecordOf = node => new PeerRecord($"old-{node}", IsRemoved: false),
+        };
+        transport.Start();
+        return transport;
+    }
+
+    private static async Task AssertSuspendedAsync(InitialNodes nodes, params int[] members)
+    {
+        foreach (var node in members)
+        {
+            await UntilAsync(() => nodes[node].Resp.State.IsSuspended, $"n{node} still serves");
+            foreach (var command in (string[])["get k", "set k 1", "dbsize", "scan 0", "publish a b", "eval return 0"])
+            {
+                Assert.Contains(Suspended, nodes.Call(node, command, isStandalone: false));
+                Assert.Contains(Suspended, nodes.Call(node, command, isStandalone: true));
+            }
+            Assert.Contains("cluster_state:fail", nodes.Call(node, "cluster info", isStandalone: false));
+            var ready = await nodes.AdminAsync(node, HttpMethod.Get, "/readyz?scope=node");
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, ready.Status);
+            Assert.Contains("belongs to an older cluster", ready.Text);
+            await AssertAlertAsync(nodes, node, "belongs to an older cluster: n1 at ");
+        }
+    }
+
+    private static async Task AssertAlertAsync(InitialNodes nodes, int node, string text)
+    {
+        var (_, alerts) = await nodes.AdminAsync(node, HttpMethod.Get, "/api/v1/alerts");
+        Assert.Matches("\"kind\": ?\"clusterConflict\",\\s*\"severity\": ?\"critical\"", alerts);
+        Assert.Contains(text, alerts);
+        Assert.Contains("ctl keep-cluster", alerts);
+    }
+
+    private static Task<(HttpStatusCode Status, string Text)> KeepAsync(InitialNodes nodes, int node) =>
+        nodes.AdminAsync(node, HttpMethod.Post, "/api/v1/cluster/keep");
+}
