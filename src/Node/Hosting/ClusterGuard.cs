@@ -10,10 +10,13 @@ namespace ShardStore.Node.Hosting;
 /// <param name="directory">The node's data directory.</param>
 /// <param name="self">Who this node is.</param>
 /// <param name="transport">Asks a peer before it is accepted.</param>
-internal sealed class ClusterGuard(string directory, ClusterMembership self, TcpPeerTransport transport) : IPeerGuard
+/// <param name="recovered">What its log knows beyond its metadata.</param>
+internal sealed class ClusterGuard(
+    string directory, ClusterMembership self, TcpPeerTransport transport, RecoveredMembers recovered) : IPeerGuard
 {
-    /// <summary>Leaves most of a handshake's time for the rest of it.</summary>
-    private static readonly TimeSpan s_askTimeout = TimeSpan.FromSeconds(1);
+    /// <summary>Shorter than the handshake that waits for the answer.</summary>
+    private static readonly TimeSpan s_askTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_replayTime = TimeSpan.FromSeconds(1);
 
     private readonly OlderNodeFile _older = new(directory);
     private readonly Lock _gate = new();
@@ -41,12 +44,10 @@ internal sealed class ClusterGuard(string directory, ClusterMembership self, Tcp
     /// <summary>Is called before the node talks to any peer, and whenever its members change.</summary>
     public void Note(MetaState state)
     {
-        var cluster = state.Cluster is not { } known ? ClusterClaim.None : new ClusterClaim(
-            known.ClusterId, known.FoundedMs, Enumerable.Range(1, known.FoundingNodes)
-                .All(node => state.Nodes.ContainsKey(node) || state.Removed.ContainsKey(node)), []);
+        NodeRecord[] nodes = [.. recovered.NodesOf(state)];
         _members = new Membership(
-            cluster, [.. state.Nodes.Values.Select(node => node.DiskId)],
-            [.. state.Nodes.Values.Select(node => KeyOf(new HostPort(node.PeerHost, node.PeerPort)))]);
+            recovered.ClaimOf(state), [.. nodes.Select(node => node.DiskId)],
+            [.. nodes.Select(node => KeyOf(new HostPort(node.PeerHost, node.PeerPort)))]);
         if (!IsEmpty)
             _mayConnect.TrySetResult();
         Update();
@@ -69,7 +70,7 @@ internal sealed class ClusterGuard(string directory, ClusterMembership self, Tcp
         var (members, peer) = (_members, answer.Greeting);
         if (!members.Cluster.Exists || !answer.HasCluster)
             return false;
-        if (answer.Claim is { } claim && claim.IsSameCluster(members.Cluster))
+        if (answer.Claim is { } claim && claim.ClusterId == members.Cluster.ClusterId)
         {
             Merge(claim.OlderNodes);
             return false;
@@ -109,18 +110,18 @@ internal sealed class ClusterGuard(string directory, ClusterMembership self, Tcp
         return SaveAsync();
     }
 
-    public async Task<string?> RefusalOfAsync(PeerGreeting peer, PeerAddress? address, CancellationToken cancel)
+    public async Task CheckAsync(PeerGreeting peer, PeerAddress? address, CancellationToken cancel)
     {
         await _mayConnect.Task.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!_mayConnect.Task.IsCompleted)
             throw new PeerProtocolException("this node has not yet ruled out that its cluster already exists");
         var members = _members;
         if (!members.Cluster.Exists || members.DiskIds.Contains(peer.DiskId))
-            return null;
+            return;
         // Two clusters have the same replica ids, so neither Raft would notice the messages of the other.
-        var isOfOther = IsKnownAsOlder(peer)
-            || (!members.Cluster.IsComplete && address is not null && await IsInConflictAsync(address, cancel));
-        return isOfOther ? $"{peer.Name} belongs to another cluster with the same initial nodes; see ctl alerts" : null;
+        if (IsKnownAsOlder(peer)
+            || (!members.Cluster.IsComplete && address is not null && await IsInConflictAsync(address, cancel)))
+            throw new PeerProtocolException("it belongs to another cluster with the same initial nodes");
     }
 
     private static string KeyOf(HostPort address) => address.ToString().ToLowerInvariant();
@@ -137,8 +138,20 @@ internal sealed class ClusterGuard(string directory, ClusterMembership self, Tcp
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(s_askTimeout);
-        return await transport.AskAsync(new HostPort(address.Host, address.Port), limit.Token) is { } answer
-            && Observe(answer);
+        var at = new HostPort(address.Host, address.Port);
+        var answer = await transport.AskAsync(at, limit.Token);
+        if (answer is { Claim: null, HasCluster: false })
+        {
+            // An earlier release accepts every node until it has replayed its metadata.
+            await Task.Delay(s_replayTime, cancel);
+            answer = await transport.AskAsync(at, limit.Token);
+        }
+        if (answer is not null)
+            return Observe(answer);
+        // A peer that is merely slow is asked again when it next connects.
+        if (limit.IsCancellationRequested)
+            throw new PeerProtocolException($"it did not answer at {at} which cluster it belongs to");
+        return false;
     }
 
     private void Merge(IEnumerable<OlderNode> nodes)

@@ -11,6 +11,7 @@ internal sealed class Members
     private readonly ClusterMembership _self;
     private readonly TcpPeerTransport _transport;
     private readonly MemberSearch _search;
+    private readonly RecoveredMembers _recovered;
     private readonly Action<IOException> _onExpelled;
     private PeerList _peers = new([]);
     private ImmutableDictionary<int, PeerRecord> _records = ImmutableDictionary<int, PeerRecord>.Empty;
@@ -19,11 +20,13 @@ internal sealed class Members
     /// <param name="self">Who this node is.</param>
     /// <param name="transport">Talks to them.</param>
     /// <param name="search">Finds those that have moved.</param>
+    /// <param name="recovered">What its log knows beyond its metadata.</param>
     /// <param name="onExpelled">Most of them take this node for no member.</param>
     public Members(
-        ClusterMembership self, TcpPeerTransport transport, MemberSearch search, Action<IOException> onExpelled)
+        ClusterMembership self, TcpPeerTransport transport, MemberSearch search, RecoveredMembers recovered,
+        Action<IOException> onExpelled)
     {
-        (_self, _transport, _search, _onExpelled) = (self, transport, search, onExpelled);
+        (_self, _transport, _search, _recovered, _onExpelled) = (self, transport, search, recovered, onExpelled);
         transport.RecordOf = number => Volatile.Read(ref _records).GetValueOrDefault(number);
         transport.TurnedAway += OnTurnedAway;
     }
@@ -34,7 +37,7 @@ internal sealed class Members
     /// <summary>What greetings are judged by; before the first peer is talked to, and with each change.</summary>
     public void Note(MetaState state) => Volatile.Write(
         ref _records,
-        state.Nodes.Values.Select(node => (node.Number, new PeerRecord(node.DiskId, IsRemoved: false)))
+        _recovered.NodesOf(state).Select(node => (node.Number, new PeerRecord(node.DiskId, IsRemoved: false)))
             .Concat(state.Removed.Keys.Select(number => (number, new PeerRecord("", IsRemoved: true))))
             .ToImmutableDictionary(pair => pair.Item1, pair => pair.Item2));
 

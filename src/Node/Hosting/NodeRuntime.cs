@@ -44,6 +44,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     private readonly ModelsInForce _models;
     private readonly MemberSearch _search;
     private readonly Members _members;
+    private readonly RecoveredMembers _recovered = new();
     private readonly StallLookout _stalls;
     private readonly TlsStore? _tls;
     private readonly long _startedMs;
@@ -77,9 +78,9 @@ public sealed class NodeRuntime : IAsyncDisposable
         var inbox = new PeerInbox(mailboxes, Telemetry, Clock) { Streams = streams };
         var peers = _parts.Transport with { Tls = options.Tls.Peers == TlsDemand.No ? null : new TlsPeers(tls!) };
         Transport = new TcpPeerTransport(peers, inbox, Feed, _logger, events);
-        Transport.Guard = Guard = new ClusterGuard(options.Dir, identity, Transport);
+        Transport.Guard = Guard = new ClusterGuard(options.Dir, identity, Transport, _recovered);
         _search = new MemberSearch(options, identity, Transport, Guard, OnFatal);
-        _members = new Members(identity, Transport, _search, OnFatal);
+        _members = new Members(identity, Transport, _search, _recovered, OnFatal);
         var reads = new ReadBoard(options.Loops, Clock);
         Space = new DiskSpaceWatch(options.Dir, options.Id, (long)options.DiskReserveMb << 20, _logger);
         Committer = new LogCommitterThread(
@@ -338,6 +339,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     private void Learn()
     {
         Core.ApplyRecovered();
+        _recovered.Read(Core.Meta);
         _members.Note(Core.Meta.State);
         Guard.Note(Core.Meta.State);
         foreach (var batch in _environment.History.Concat(Core.Meta.Machine.ReadHistory()))

@@ -26,9 +26,6 @@ internal sealed record ClusterClaim(
 
     private static ReadOnlySpan<byte> Magic => "SSPC"u8;
 
-    public bool IsSameCluster(ClusterClaim other) =>
-        (ClusterId, BootstrappedMs) == (other.ClusterId, other.BootstrappedMs);
-
     public byte[] Encode()
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(this, ClaimJson.Default.ClusterClaim);

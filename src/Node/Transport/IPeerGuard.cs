@@ -5,10 +5,11 @@ internal interface IPeerGuard
 {
     ClusterClaim Claim { get; }
 
-    /// <summary>Returns why a peer with an acceptable greeting must be refused, or null.</summary>
+    /// <summary>Is called before a peer with an acceptable greeting gets its verdict.</summary>
     /// <param name="peer">Its greeting.</param>
     /// <param name="address">Where it can be asked, if that is known.</param>
     /// <param name="cancel">The deadline of the handshake.</param>
-    /// <exception cref="PeerProtocolException">The peer should try again later.</exception>
-    Task<string?> RefusalOfAsync(PeerGreeting peer, PeerAddress? address, CancellationToken cancel);
+    /// <exception cref="PeerProtocolException">The connection must end. It gets no verdict, because a node exits when
+    /// most of its peers reject it.</exception>
+    Task CheckAsync(PeerGreeting peer, PeerAddress? address, CancellationToken cancel);
 }

@@ -246,8 +246,10 @@ public sealed class TcpPeerTransport : IAsyncDisposable
         LoopSocket socket, PeerGreeting other, PeerAddress? expected, CancellationToken cancel)
     {
         var address = expected ?? _known.GetValueOrDefault(other.Node);
-        return other.Refusal(_self, address, RecordOf(other.Node)) ?? JudgeNames(socket, other, address)
-            ?? (Guard is null || other.IsQuestion ? null : await Guard.RefusalOfAsync(other, address, cancel));
+        var refusal = other.Refusal(_self, address, RecordOf(other.Node)) ?? JudgeNames(socket, other, address);
+        if (refusal is null && !other.IsQuestion && Guard is { } guard)
+            await guard.CheckAsync(other, address, cancel);
+        return refusal;
     }
 
     /// <summary>A certificate of the cluster's is not enough: it must be that of this node.</summary>

@@ -22,7 +22,9 @@ public sealed class SecondClusterTests
     {
         await using var nodes = new InitialNodes(plane, usesFile);
         await StartOldClusterAsync(nodes);
-        await nodes.StopAsync(2, 3);
+        // After a restart, the survivor has no leader to tell it how much of its log is committed.
+        await nodes.StopAsync(1, 2, 3);
+        await nodes.StartAsync("old", 1);
         nodes.Host = newHost;
         // A service manager starts them again, with the directories that the first attempt has left.
         for (var attempt = 0; attempt < 2; attempt++)

@@ -23,9 +23,8 @@ public sealed class DeliveryTests
         var outages = new TheoryData<int, int, bool>();
         for (var node = 1; node <= 4; node++)
         {
-            outages.Add(node, 17, false);
-            outages.Add(node, 45, false);
-            outages.Add(node, 45, true);
+            outages.Add(node, node % 2 == 0 ? 17 : 25, false);
+            outages.Add(node, 25, true);
         }
         return outages;
     }
@@ -35,6 +34,8 @@ public sealed class DeliveryTests
     public void A_job_is_not_delivered_again_after_an_outage_that_its_node_survives(
         int node, int seconds, bool isCrash)
     {
+        // Otherwise, the replicas would still be within the timeout that follows their start.
+        _calm.Run(TimeoutMicros);
         var own = _calm.Cluster.Node(node);
         Deliver(own, confirmAfterMicros: Second);
         foreach (var other in _calm.Cluster.Nodes.Where(other => other != own))
@@ -47,7 +48,7 @@ public sealed class DeliveryTests
         _calm.Run(seconds * Second);
         foreach (var other in _calm.Cluster.Nodes)
             other.Start();
-        _queue.Drain(2 * TimeoutMicros);
+        _queue.Drain(TimeoutMicros + (5 * Second));
         Assert.Equal(1, _queue.DeliveryCount);
     }
 
@@ -62,9 +63,9 @@ public sealed class DeliveryTests
         _calm.Cluster.Node(1).Pause(30 * Second);
         _calm.Cluster.Node(2).Pause(30 * Second);
         _calm.Run(30 * Second);
-        _queue.Drain(8 * Second);
+        _queue.Drain(5 * Second);
         Assert.Equal(1, _queue.DeliveryCount);
-        _queue.Drain(8 * Second);
+        _queue.Drain(10 * Second);
         Assert.Equal(2, _queue.DeliveryCount);
     }
 

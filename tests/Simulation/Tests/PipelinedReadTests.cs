@@ -46,17 +46,19 @@ public sealed class PipelinedReadTests
     [InlineData("SET k old", "GET k", "SET k new", "$3\r\nold")]
     [InlineData("RPUSH k old", "LLEN k", "RPUSH k new", ":1")]
     [InlineData("SET k old", "DBSIZE", "DEL k", ":1")]
-    public void A_read_that_waits_in_vain_for_the_lease_does_not_see_the_write_behind_it(
+    public void A_read_whose_lease_ends_while_it_waits_does_not_see_the_write_behind_it(
         string setUp, string read, string write, string expected)
     {
         var client = Connect();
         client.Send(setUp);
-        _calm.WaitUntil(() => client.IsIdle && _calm.Leader!.Raft.IsAsleep);
-        var leader = _calm.NodeOf(_calm.Leader!);
-        _calm.Run(1_000_000);
-        // The followers' answers arrive after the read has stopped waiting for them, and before an election.
-        foreach (var node in _calm.Cluster.Nodes.Where(node => node != leader))
-            _calm.Cluster.Network.Clog(node.Number, leader.Number, 150_000);
+        _calm.World.Events.RunUntil(_calm.World.NowMicros + 1_000_000, () => client.IsIdle);
+        var (group, leader) = (_calm.Leader!, _calm.NodeOf(_calm.Leader!));
+        // The shard is busy in the turn that accepts the pipeline, and for longer than its lease.
+        leader.OnLoopOf(CalmCluster.Shard, _ =>
+        {
+            group.Applier.RunInBackground(() => { }, _ => { });
+            leader.Pause(250_000);
+        });
         var replies = client.Send(read, write);
         _calm.WaitUntil(() => client.IsIdle);
         Assert.True(leader.Core!.Hosts.Of(CalmCluster.Shard).Requests.HeldTotal > 0);

@@ -108,7 +108,7 @@ internal static class CommandDispatcher
             return RespErrorText.WrongArity(spec.Name);
         if (session.Account is not { } account)
             return spec.Has(CommandFlags.NoAuthentication) ? null : RespErrorText.NoAuthentication;
-        if (session.Server.IsSuspended && UsesData(found))
+        if (session.Server.IsSuspended && UsesData(spec))
             return Suspended;
         if ((spec.Categories & NeedsUsers) != 0 && !session.Server.Users.IsCurrent)
             return ConnectionSession.UsersUnknown;
