@@ -26,6 +26,10 @@ internal sealed class ClusterGuard(
     private volatile ClusterConflict? _suspension;
     private volatile bool _mayBootstrap;
 
+    // Voters of an earlier release, which may have a cluster in their log without knowing it. An empty node connects
+    // only to them, so that every majority includes one, and it votes for no shorter log than its own.
+    private volatile string[] _unprovenDisks = [];
+
     /// <summary>Raised on any thread after <see cref="Conflict"/> has changed.</summary>
     public event Action? Changed;
 
@@ -58,6 +62,10 @@ internal sealed class ClusterGuard(
     public PeerAnswer[] CheckBootstrap(IReadOnlyList<PeerAnswer> answers)
     {
         _mayBootstrap = !answers.Any(answer => answer.HasCluster);
+        _unprovenDisks = _mayBootstrap && self.ControlPlane == ControlPlaneKind.Builtin
+            ? [.. answers.Where(answer => answer is { Claim: null, Greeting.Node: <= BootstrapLayout.MetaVotersMax })
+                .Select(answer => answer.Greeting.DiskId)]
+            : [];
         PeerAnswer[] against = [.. answers.Where(answer => answer is { HasCluster: true, Rejection: not null })];
         if (against.Length == 0)
             _mayConnect.TrySetResult();
@@ -115,6 +123,8 @@ internal sealed class ClusterGuard(
         await _mayConnect.Task.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!_mayConnect.Task.IsCompleted)
             throw new PeerProtocolException("this node has not yet ruled out that its cluster already exists");
+        if (IsEmpty && _unprovenDisks is { Length: > 0 } unproven && !unproven.Contains(peer.DiskId))
+            throw new PeerProtocolException("an initial node of an earlier release must take part in the bootstrap");
         var members = _members;
         if (!members.Cluster.Exists || members.DiskIds.Contains(peer.DiskId))
             return;
@@ -142,7 +152,12 @@ internal sealed class ClusterGuard(
         var answer = await transport.AskAsync(at, limit.Token);
         if (answer is { Claim: null, HasCluster: false })
         {
-            // An earlier release accepts every node until it has replayed its metadata.
+            // An earlier release accepts every node until it has replayed its metadata, which may need a leader.
+            if (self.ControlPlane == ControlPlaneKind.Builtin)
+            {
+                throw new PeerProtocolException("it has not joined this cluster yet, and its release cannot show "
+                    + "that it belongs to no other one; upgrade it to 1.3.0 or later");
+            }
             await Task.Delay(s_replayTime, cancel);
             answer = await transport.AskAsync(at, limit.Token);
         }
