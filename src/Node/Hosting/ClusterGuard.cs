@@ -1,5 +1,6 @@
 using ShardStore.Node.Admin;
 using ShardStore.Node.Metadata;
+using ShardStore.Node.Ordering;
 using ShardStore.Node.Transport;
 
 namespace ShardStore.Node.Hosting;
@@ -16,7 +17,6 @@ internal sealed class ClusterGuard(
 {
     /// <summary>Shorter than the handshake that waits for the answer.</summary>
     private static readonly TimeSpan s_askTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_replayTime = TimeSpan.FromSeconds(1);
 
     private readonly OlderNodeFile _older = new(directory);
     private readonly Lock _gate = new();
@@ -62,10 +62,11 @@ internal sealed class ClusterGuard(
     public PeerAnswer[] CheckBootstrap(IReadOnlyList<PeerAnswer> answers)
     {
         _mayBootstrap = !answers.Any(answer => answer.HasCluster);
-        _unprovenDisks = _mayBootstrap && self.ControlPlane == ControlPlaneKind.Builtin
-            ? [.. answers.Where(answer => answer is { Claim: null, Greeting.Node: <= BootstrapLayout.MetaVotersMax })
-                .Select(answer => answer.Greeting.DiskId)]
-            : [];
+        var voters = self.ControlPlane == ControlPlaneKind.Builtin
+            ? BootstrapLayout.MetaVotersMax : OrderGroup.InitialVotersMax;
+        _unprovenDisks = [.. answers
+            .Where(answer => _mayBootstrap && answer.Claim is null && answer.Greeting.Node <= voters)
+            .Select(answer => answer.Greeting.DiskId)];
         PeerAnswer[] against = [.. answers.Where(answer => answer is { HasCluster: true, Rejection: not null })];
         if (against.Length == 0)
             _mayConnect.TrySetResult();
@@ -150,16 +151,11 @@ internal sealed class ClusterGuard(
         limit.CancelAfter(s_askTimeout);
         var at = new HostPort(address.Host, address.Port);
         var answer = await transport.AskAsync(at, limit.Token);
+        // After a restart, an earlier release accepts every node until its metadata has a leader.
         if (answer is { Claim: null, HasCluster: false })
         {
-            // An earlier release accepts every node until it has replayed its metadata, which may need a leader.
-            if (self.ControlPlane == ControlPlaneKind.Builtin)
-            {
-                throw new PeerProtocolException("it has not joined this cluster yet, and its release cannot show "
-                    + "that it belongs to no other one; upgrade it to 1.3.0 or later");
-            }
-            await Task.Delay(s_replayTime, cancel);
-            answer = await transport.AskAsync(at, limit.Token);
+            throw new PeerProtocolException("it has not joined this cluster yet, and its release cannot show that it "
+                + "belongs to no other one; upgrade it to 1.3.0 or later");
         }
         if (answer is not null)
             return Observe(answer);

@@ -352,6 +352,10 @@ public sealed class NodeRuntime : IAsyncDisposable
         Guard.Note(Core.Meta.State);
         _members.Update(Core.Meta.State);
         Clock.HasOthers = !Peers.IsEmpty;
+        // A peer of an earlier release may have accepted this node before it had recovered its own records.
+        var self = new PeerGreeting(Identity.Number, _options.Id, Identity.ClusterId, Directory.Identity!.DiskId);
+        if (self.LostDataRefusal(Transport.RecordOf(self.Node)) is { } refusal)
+            OnFatal(new IOException(refusal));
     }
 
     private Task ControlAsync()

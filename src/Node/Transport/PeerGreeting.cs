@@ -101,12 +101,15 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
         if (record is { IsRemoved: true })
             return $"{Name} was removed from this cluster; to rejoin, start it with an empty --dir and "
                 + "--join-existing";
-        if (record is { DiskId.Length: > 0 } && record.DiskId != DiskId)
-            return $"{Name} has lost its data (disk {DiskId}, expected {record.DiskId}) and with it "
-                + "its Raft votes; start it with its original --dir or, if that is gone, add another "
-                + $"node (--join-existing), then run ctl drain {Name} and ctl remove {Name}";
-        return null;
+        return LostDataRefusal(record);
     }
+
+    /// <summary>Null unless the cluster has registered this node with another disk.</summary>
+    public string? LostDataRefusal(PeerRecord? record) => record is { DiskId.Length: > 0 } && record.DiskId != DiskId
+        ? $"{Name} has lost its data (disk {DiskId}, expected {record.DiskId}) and with it "
+            + "its Raft votes; start it with its original --dir or, if that is gone, add another "
+            + $"node (--join-existing), then run ctl drain {Name} and ctl remove {Name}"
+        : null;
 
     private static string ReadText(ref ReadOnlySpan<byte> rest)
     {

@@ -58,6 +58,19 @@ public sealed class SecondClusterTests
             await AssertSuspendedAsync(nodes, 2, 3);
     }
 
+    [Fact]
+    public async Task A_new_cluster_does_not_connect_to_an_earlier_release_that_may_not_have_recovered_yet()
+    {
+        await using var nodes = new InitialNodes(ControlPlaneKind.Builtin, usesFile: false);
+        await nodes.StartAsync("new", 2, 3);
+        await nodes.UntilJoinedAsync(2, 3);
+        await using var survivor = await StartEarlierReleaseAsync(nodes);
+        survivor.RecordOf = _ => null;
+        survivor.SetPeers([new PeerAddress(2, "n2", "127.0.0.1", nodes.PeerEndPoint(2).Port)]);
+        await UntilAsync(() => nodes[2].Transport.Counters.ConnectionsRefused >= 3, "the survivor is accepted");
+        Assert.False(nodes[2].Transport.Link(1) is { Connected: true });
+    }
+
     [Theory]
     [InlineData(ControlPlaneKind.DotNext, false, "127.0.0.1")]
     [InlineData(ControlPlaneKind.Builtin, true, "localhost")]
