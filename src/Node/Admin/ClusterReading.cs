@@ -20,6 +20,7 @@ internal sealed class ClusterReading
     {
         _source = source;
         View = view;
+        Conflict = source.Conflict;
         NowMs = source.Clock.MonotonicMicros / 1000;
         UnixMs = source.Clock.WallMs;
         _known = source.Telemetry.Nodes().ToDictionary(known => known.Utilization.Node);
@@ -27,6 +28,9 @@ internal sealed class ClusterReading
     }
 
     public MetaView View { get; }
+
+    /// <inheritdoc cref="IAdminSource.Conflict"/>
+    public ClusterConflict? Conflict { get; }
 
     /// <summary>Monotonic, as the ages of samples count.</summary>
     public long NowMs { get; }
@@ -82,6 +86,9 @@ internal sealed class ClusterReading
     /// <summary>No sample for too long. A node that has just started itself gives the others time to be heard.
     /// </summary>
     public bool IsDown(int node) => node != SelfNode && SilentMs(node) > SnapshotBuilder.DownAfterMs;
+
+    /// <inheritdoc cref="Routing.IClusterView.IsReachable"/>
+    public bool IsReachable(int node) => !IsDown(node) && _source.IsReachable(node);
 
     /// <summary>How long a node that is down has been silent.</summary>
     public long SilentMs(int node) => Known(node)?.AgeMs(NowMs) ?? NowMs - _source.StartedMs;

@@ -32,6 +32,10 @@ public sealed class NodeRuntime : IAsyncDisposable
     /// <summary>Longest wait of a starting node for the shard map before it answers clients all the same. An election
     /// of the meta group and the replay of its log fit in.</summary>
     private static readonly TimeSpan MapWaitMax = TimeSpan.FromSeconds(5);
+
+    /// <summary>A node takes a sample every second, and the controller relays it with its own next one.</summary>
+    private const long RelayedAgeMicrosMax = 3_500_000;
+
     private readonly NodeOptions _options;
     private readonly NodeEnvironment _environment;
     private readonly PartOptions _parts;
@@ -40,6 +44,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     private readonly ModelsInForce _models;
     private readonly MemberSearch _search;
     private readonly Members _members;
+    private readonly RecoveredMembers _recovered = new();
     private readonly StallLookout _stalls;
     private readonly TlsStore? _tls;
     private readonly long _startedMs;
@@ -77,8 +82,9 @@ public sealed class NodeRuntime : IAsyncDisposable
             FinalizedLevel = () => directory.Identity?.FinalizedLevel ?? 0,
         };
         Transport = new TcpPeerTransport(peers, inbox, Feed, _logger, events);
-        _search = new MemberSearch(options, identity, Transport, OnFatal);
-        _members = new Members(identity, Transport, _search, OnFatal);
+        Transport.Guard = Guard = new ClusterGuard(options.Dir, identity, Transport, _recovered);
+        _search = new MemberSearch(options, identity, Transport, Guard, OnFatal);
+        _members = new Members(identity, Transport, _search, _recovered, OnFatal);
         var reads = new ReadBoard(options.Loops, Clock);
         Space = new DiskSpaceWatch(options.Dir, options.Id, (long)options.DiskReserveMb << 20, _logger);
         Committer = new LogCommitterThread(
@@ -138,6 +144,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     public RespServer Resp { get; }
     public AdminServer? Admin { get; private set; }
     public NodeOptions Options => _options;
+    internal ClusterGuard Guard { get; }
 
     /// <summary>Opens the directory, recovers, and serves. Throws with one clear line when it cannot.</summary>
     /// <param name="options">Its settings.</param>
@@ -297,6 +304,8 @@ public sealed class NodeRuntime : IAsyncDisposable
         {
             IsSilent = node =>
                 Telemetry.SilentMs(node, Clock.MonotonicMicros / 1000, _startedMs) > SnapshotBuilder.DownAfterMs,
+            IsHeardByOthers = (node, receivedMicros) => Telemetry.Node(node) is { } known
+                && known.SampledMs > Math.Max(receivedMicros, Clock.MonotonicMicros - RelayedAgeMicrosMax) / 1000,
             Messages = () => (Transport.Counters.FramesSent, Transport.Counters.FramesReceived),
             LowDiskNodes = () => Telemetry.Nodes().Select(node => node.Utilization)
                 .Where(load => load.IsDiskLow && load.Node != Identity.Number).Select(load => load.Node).ToHashSet(),
@@ -339,7 +348,9 @@ public sealed class NodeRuntime : IAsyncDisposable
     private void Learn()
     {
         Core.ApplyRecovered();
+        _recovered.Read(Core.Meta);
         _members.Note(Core.Meta.State);
+        Guard.Note(Core.Meta.State);
         foreach (var batch in _environment.History.Concat(Core.Meta.Machine.ReadHistory()))
             Loads.TryMerge(batch, out _);
     }
@@ -347,8 +358,13 @@ public sealed class NodeRuntime : IAsyncDisposable
     /// <summary>At the start, and then on the first loop.</summary>
     private void UpdatePeers()
     {
+        Guard.Note(Core.Meta.State);
         _members.Update(Core.Meta.State);
         Clock.HasOthers = !Peers.IsEmpty;
+        // A peer of an earlier release may have accepted this node before it had recovered its own records.
+        var self = new PeerGreeting(Identity.Number, _options.Id, Identity.ClusterId, Directory.Identity!.DiskId);
+        if (self.LostDataRefusal(Transport.RecordOf(self.Node)) is { } refusal)
+            OnFatal(new IOException(refusal));
     }
 
     private Task ControlAsync()
@@ -367,7 +383,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     private async Task OpenToClientsAsync()
     {
         var deadline = Clock.MonotonicMicros + (long)MapWaitMax.TotalMicroseconds;
-        while (!(IsReady() && Resp.State.Users.IsCurrent) && Clock.MonotonicMicros < deadline)
+        while (!(IsReady() && Resp.State.Users.IsCurrent && _search.HasSearched) && Clock.MonotonicMicros < deadline)
             await Task.Delay(10, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_stopping.IsCancellationRequested)
             return;
@@ -395,7 +411,7 @@ public sealed class NodeRuntime : IAsyncDisposable
 
     private void OnMetadataChanged(MetaCommand? command)
     {
-        if (command is null or ReportNode or AdmitNode or RemoveNode)
+        if (command is null or FoundCluster or ReportNode or AdmitNode or RemoveNode)
             UpdatePeers();
     }
 }

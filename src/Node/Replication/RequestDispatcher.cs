@@ -21,10 +21,13 @@ public sealed class RequestDispatcher(ReplicaHost host)
     /// <summary>What is taken in a turn is copied in it, into entries and frames.</summary>
     private const long BytesPerTurnMax = 4 << 20;
     private const long ExpiryMicros = 100_000;
+    private const long StallMicros = 1_000_000;
     private const int BatchesKept = 256;
     private readonly Dictionary<int, ShardRequests> _shards = [];
     private readonly List<ShardRequests> _active = [];
-    private readonly Dictionary<int, int> _heldByShard = [];
+
+    // The lowest sequence number among the held requests of each shard.
+    private readonly Dictionary<int, long> _heldByShard = [];
     private List<ClientRequest> _held = [];
     private readonly Stack<ClientBatch> _batches = new();
     private readonly LatencyCounts _latencyOfOne = new();
@@ -40,6 +43,9 @@ public sealed class RequestDispatcher(ReplicaHost host)
     /// <summary>Takes a request that another node leads the shard of, with that node and the redirection to it; false:
     /// the client is redirected. Set by the part that knows who has led.</summary>
     public Func<ClientRequest, int, string, bool> PassOn { get; set; } = (_, _, _) => false;
+
+    /// <inheritdoc cref="IClusterView.IsReachable"/>
+    public Func<int, bool> IsReachable { get; set; } = _ => true;
 
     public long NowMicros => host.NowMicros;
 
@@ -162,7 +168,19 @@ public sealed class RequestDispatcher(ReplicaHost host)
         _isHeldInOrder &= _held.Count == 0 || _held[^1].Sequence < request.Sequence;
         _held.Add(request);
         // Later requests of the shard queue up behind, or a pipeline would overtake itself.
-        _heldByShard[request.ShardId] = _heldByShard.GetValueOrDefault(request.ShardId) + 1;
+        _heldByShard[request.ShardId] =
+            Math.Min(request.Sequence, _heldByShard.GetValueOrDefault(request.ShardId, long.MaxValue));
+    }
+
+    /// <summary>Holds a request that its shard has already accepted, if an earlier request of its connection may have
+    /// been held since.</summary>
+    internal bool TryHoldBehind(ClientRequest request)
+    {
+        if (_held.Count == 0 || !request.FollowsAny
+            || request.Sequence < _heldByShard.GetValueOrDefault(request.ShardId, long.MaxValue))
+            return false;
+        Hold(request);
+        return true;
     }
 
     /// <summary>Some held requests can be served now, and should not wait for the next tick.</summary>
@@ -214,6 +232,12 @@ public sealed class RequestDispatcher(ReplicaHost host)
     {
         if (nowMicros < _nextExpiryMicros || !host.Clock.IsSettled)
             return;
+        // A node that was suspended cannot tell whether its shards had a majority meanwhile.
+        if (_nextExpiryMicros != 0 && nowMicros - _nextExpiryMicros > StallMicros)
+        {
+            foreach (var shard in _shards.Values)
+                shard.Outages.Add(_nextExpiryMicros, nowMicros);
+        }
         _nextExpiryMicros = nowMicros + ExpiryMicros;
         for (var i = 0; i < host.TickedGroups.Count; i++)
             Shard((int)host.TickedGroups[i].Id)?.ProposeExpiry();
@@ -268,10 +292,13 @@ public sealed class RequestDispatcher(ReplicaHost host)
     private bool IsFollowerRead(ClientRequest request, ReplicaGroup group) =>
         request.ReadOnlyConnection && !request.IsWrite && !group.Raft.Leader.IsNone && host.Damage.IsSound(group);
 
-    /// <summary>One MOVED to whoever leads the shard; held while that is not known.</summary>
+    /// <summary>One MOVED to whoever leads the shard; held while that node is unknown or unreachable.</summary>
     public void SendToLeader(ClientRequest request)
     {
         var leader = LeaderOf(request.ShardId);
+        // The redirect of a request for a whole shard never reaches the client.
+        if (leader != 0 && request.Slot >= 0 && !IsReachable(leader))
+            leader = ReplicaToAskInstead(request);
         if (leader == 0 || leader == host.Options.Node || Map().Node(leader) is not { } node)
         {
             Hold(request);
@@ -282,5 +309,17 @@ public sealed class RequestDispatcher(ReplicaHost host)
             return;
         RedirectedTotal++;
         request.Fail(redirection);
+    }
+
+    /// <summary>A node without a replica learns of a new leader only through the metadata, which may have lost its own
+    /// majority. Shortly before the request would fail, it names a replica of a shard that can still elect a leader.
+    /// Otherwise, it returns 0.</summary>
+    private int ReplicaToAskInstead(ClientRequest request)
+    {
+        if (_shards.ContainsKey(request.ShardId) || Map().Shard(request.ShardId) is not { } shard
+            || host.NowMicros - request.SubmittedMicros < host.Options.HoldMsMax * 800L
+            || !shard.HasMajority(IsReachable))
+            return 0;
+        return shard.Replicas.First(replica => replica.IsVoter && IsReachable(replica.Node)).Node;
     }
 }

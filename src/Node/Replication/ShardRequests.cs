@@ -47,6 +47,8 @@ public sealed class ShardRequests
 
     internal ColdRequests Cold { get; }
 
+    internal ShardOutages Outages => _expiry.Outages;
+
     /// <summary>For the dispatcher: it will flush this shard.</summary>
     public bool IsActive { get; set; }
 
@@ -74,7 +76,7 @@ public sealed class ShardRequests
             return;
         if (_group.Raft.Role != RaftRole.Leader)
             _followerReads.Add(request);
-        else if (_host.Admission.WaitsForEviction(request))
+        else if (_host.Admission.WaitsForEviction(request) || (request.FollowsAny && _followerReads.AnyWaits))
             _host.Requests.Hold(request);
         else if (_host.Admission.RefusalOf(request, _group) is { } refusal)
             request.Fail(refusal);
@@ -112,9 +114,13 @@ public sealed class ShardRequests
     /// not overtake them on the way to the leader.</summary>
     public bool TryWaitBehind(ClientRequest request)
     {
-        if (!_slow.TryAddBehind(request))
+        if (_slow.TryAddBehind(request))
+            Activate();
+        // Unlike a redirect, a request that is forwarded takes effect before the earlier replies are sent.
+        else if (request is { IsToldOfMoves: true, FollowsAny: true } && (AnyWaits || _group.Proposals.Count > 0))
+            _host.Requests.Hold(request);
+        else
             return false;
-        Activate();
         return true;
     }
 
