@@ -70,6 +70,7 @@ public static class CommandExecutor
         {
             context.Reply.Truncate(start);
             context.Reply.WriteError(error.Message);
+            context.Restriction = error.IsRestriction ? error.Message : null;
         }
         catch (BudgetExceededException)
         {

@@ -42,7 +42,8 @@ internal static class CollectionRows
         if (bytes > Collection.ElementBytesMax)
         {
             throw new CommandException(
-                $"ERR the elements have {bytes} bytes; at most {Collection.ElementBytesMax} can be added at once");
+                $"ERR the elements have {bytes} bytes; at most {Collection.ElementBytesMax} can be added at once")
+            { IsRestriction = true };
         }
     }
 

@@ -30,6 +30,7 @@ public static class ExecCommand
             context.Reply.WriteNullArray();
             return;
         }
+        using var coalescing = context.Keys.Buffer.Coalesce();
         var commandCount = TakeNumber(arguments, ref at);
         context.Reply.WriteArrayHeader((int)commandCount);
         var reply = context.Reply;

@@ -99,7 +99,7 @@ public sealed class Keyspace : KeyReader
     {
         if (Events?.Wants(KeyEventKinds.Expired | KeyEventKinds.New) != true)
             return;
-        var exists = Buffer.TryRead(KeySpace.User, key, _before);
+        var exists = Buffer.TryReadHead(key, _before);
         var isExpired = exists && IsExpired(_before.ExpireAtMs);
         if (isExpired)
             Events.Notify(KeyEventKinds.Expired, "expired"u8, key);

@@ -19,6 +19,9 @@ public class ReadContext(KeyReader keys, int seed = 0)
     /// <summary>The exception of the last read that failed in the current command.</summary>
     internal Exception? Failure { get; set; }
 
+    /// <summary>The last error, if it was a <see cref="CommandException.IsRestriction">restriction</see>.</summary>
+    internal string? Restriction { get; set; }
+
     /// <summary>It differs between replicas, so only reads may use it.</summary>
     internal Random Random
     {
@@ -68,7 +71,7 @@ public class ReadContext(KeyReader keys, int seed = 0)
         if ((_elementBytes += bytes + WorkBudget.Element) > ElementsBytesMax)
         {
             throw new CommandException($"ERR the result exceeds {ElementsBytesMax >> 20} MiB; "
-                + "request a smaller range or count, or use a SCAN command");
+                + "request a smaller range or count, or use a SCAN command") { IsRestriction = true };
         }
     }
 

@@ -25,7 +25,11 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
     internal ScriptRun? ScriptRun { get; set; }
 
     /// <summary>Room to build a value in; valid until the next call.</summary>
-    public Span<byte> Scratch(int length) => _scratch.Reset(length, expireAtMs: 0, sequence: 0);
+    public Span<byte> Scratch(int length)
+    {
+        ScriptRun?.Writes.CheckValue(length);
+        return _scratch.Reset(length, expireAtMs: 0, sequence: 0);
+    }
 
     /// <summary>Gives up the memory of a large value, which an idle shard would otherwise keep.</summary>
     internal void ReleaseBuffers()
@@ -44,25 +48,31 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
     public void NotifyGeneric(ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) =>
         Notify(KeyEventKinds.Generic, name, key);
 
-    /// <summary>Copies what a key holds to where it can be changed, with zeros behind it up to
-    /// <paramref name="bytesMin"/>. False, with the error written, when that would be too long.</summary>
-    public bool TryCopyValue(ReadOnlySpan<byte> key, long bytesMin, out ValueCopy copy)
+    /// <summary>Returns a key's string for a change, which the caller must then store. It is extended with zeros to
+    /// <paramref name="bytesMin"/>, and then by <paramref name="addedBytes"/>. Writes the error and returns false if
+    /// that would be too long. A string that the same script or transaction has already written is not copied again.
+    /// </summary>
+    public bool TryCopyValue(ReadOnlySpan<byte> key, long bytesMin, out ValueCopy copy, int addedBytes = 0)
     {
         copy = default;
-        var exists = Keys.TryReadString(key);
-        if (bytesMin > ValueBytesMax)
+        var isPending = Keys.Buffer.TryFindEditable(key, out var pending) && !Keys.IsExpired(pending.Change.ExpireAtMs);
+        var isStored = !isPending && Keys.TryReadString(key);
+        var old = isPending ? pending.Value : isStored ? Keys.Record.Value : [];
+        var length = Math.Max(old.Length, bytesMin) + addedBytes;
+        if (length > ValueBytesMax)
         {
             Reply.WriteError(RespErrorText.StringTooLong);
             return false;
         }
-        var old = exists ? Keys.Record.Value : [];
+        var isInPlace = isPending && length <= pending.Room.Length;
         copy = new ValueCopy
         {
-            Bytes = Scratch(Math.Max(old.Length, (int)bytesMin)),
-            ExpireAtMs = exists ? Keys.Record.ExpireAtMs : 0,
-            HasGrown = bytesMin > old.Length,
+            Bytes = isInPlace ? pending.Room[..(int)length] : Scratch((int)length),
+            ExpireAtMs = isPending ? pending.Change.ExpireAtMs : isStored ? Keys.Record.ExpireAtMs : 0,
+            HasGrown = length > old.Length,
         };
-        old.CopyTo(copy.Bytes);
+        if (!isInPlace)
+            old.CopyTo(copy.Bytes);
         copy.Bytes[old.Length..].Clear();
         return true;
     }

@@ -76,6 +76,7 @@ internal static class VersionCommands
         // Only the store has the hash, so a transaction that asks for it is repeated without the write buffer.
         if (context.Keys.Buffer.IsBuffering && context.Keys.Budget.IsLimited)
             WorkBudget.Exceed();
+        context.Keys.Buffer.StoreCoalesced();
         Span<byte> hex = stackalloc byte[16];
         Utf8Formatter.TryFormat(context.Keys.Store.ContentHash, hex, out _, new System.Buffers.StandardFormat('x', 16));
         context.Reply.WriteArrayHeader(2);

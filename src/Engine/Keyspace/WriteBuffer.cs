@@ -7,6 +7,9 @@ namespace ShardStore.Engine;
 /// calls go straight to the store.</summary>
 internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRecordReader
 {
+    /// <summary>The memory that <see cref="Coalesce"/> may use.</summary>
+    public const int CoalescedBytesMax = 64 << 20;
+
     /// <summary>The work of storing a record, apart from its bytes.</summary>
     private const int RecordWork = 256;
 
@@ -22,6 +25,7 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
 
     private PendingWrites _pending = s_none;
     private int _clearedAt = -1;
+    private bool _isCoalescing;
     private IStoreReader? _probe;
 
     public IKeyValueStore Store => store;
@@ -29,20 +33,52 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
     public IRecordMirror? Mirror { get; set; }
     public IKeyWatcher? Watcher { get; set; }
     public bool IsBuffering { get; private set; }
-    public int PendingBytes => _pending.Bytes;
+    public long PendingBytes => _pending.Bytes;
+    public long HeldBytes => _pending.HeldBytes;
+
+    /// <summary>Receives the size of each write that has been buffered. It may end the command with an exception.
+    /// </summary>
+    public Action<int>? OnBuffered { get; set; }
 
     /// <summary>Starts buffering if necessary, and returns a savepoint for <see cref="RollBack"/>.</summary>
     public int Begin()
     {
         if (!IsBuffering)
             (IsBuffering, _pending, t_free) = (true, t_free ?? new PendingWrites(), null);
-        return _pending.Count;
+        return _pending.AddSavepoint();
+    }
+
+    /// <summary>Buffers a sequence of commands that will not be rolled back, so that a record which many of them change
+    /// is stored once. Whenever the buffer is full, its writes are stored.</summary>
+    public Coalescing Coalesce()
+    {
+        if (IsBuffering || budget.IsLimited)
+            return default;
+        Begin();
+        _isCoalescing = true;
+        return new Coalescing(this);
+    }
+
+    /// <summary>Brings the store up to date, unless the pending writes may still be rolled back.</summary>
+    public void StoreCoalesced()
+    {
+        if (!_isCoalescing)
+            return;
+        Commit();
+        Begin();
     }
 
     public void RollBack(int savepoint)
     {
         _pending.Truncate(savepoint);
         _clearedAt = _pending.Find(Cleared, []);
+    }
+
+    /// <summary>Drops the pending writes and stops buffering.</summary>
+    public void Discard()
+    {
+        RollBack(0);
+        Commit();
     }
 
     /// <summary>Stores the pending writes and stops buffering.</summary>
@@ -56,31 +92,32 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
             ref readonly var write = ref _pending[i];
             if (!_pending.IsNewest(i))
                 continue;
-            if (write.Space == Cleared)
-                Clear(write.Sequence);
-            else if (write.IsDeletion)
-                Delete(write.Space, _pending.KeyOf(write), write.Sequence);
+            var (space, isDeletion, expireAtMs, sequence) = write.Change;
+            if (space == Cleared)
+                Clear(sequence);
+            else if (isDeletion)
+                Delete(space, write.Key, sequence);
             else
-                Put(write.Space, _pending.KeyOf(write), _pending.ValueOf(write), write.ExpireAtMs, write.Sequence);
+                Put(space, write.Key, write.Value, expireAtMs, sequence);
         }
         RollBack(0);
         (t_free, _pending) = (_pending, s_none);
     }
 
-    public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)
+    public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into) =>
+        TryRead(space, key, into, needsString: true);
+
+    /// <summary>Reads a client's key, but may leave out the value if it is a string.</summary>
+    public bool TryReadHead(ReadOnlySpan<byte> key, RecordBuffer into) =>
+        TryRead(KeySpace.User, key, into, needsString: false);
+
+    /// <summary>Finds a pending string that may be changed in place, because no savepoint needs its value.</summary>
+    public bool TryFindEditable(ReadOnlySpan<byte> key, out PendingWrites.Write write)
     {
-        var index = _pending.Find(space, key);
-        if (index < _clearedAt && space != KeySpace.Session)
-            return false;
-        if (index < 0)
-        {
-            AvoidDisk(space, key);
-            return store.TryRead(space, key, into);
-        }
-        ref readonly var write = ref _pending[index];
-        if (!write.IsDeletion)
-            _pending.ValueOf(write).CopyTo(into.Reset(write.ValueBytes, write.ExpireAtMs, write.Sequence));
-        return !write.IsDeletion;
+        var index = _pending.Find(KeySpace.User, key);
+        var isFound = _pending.IsReplaceable(index);
+        write = isFound ? _pending[index] : default;
+        return isFound && !write.Change.IsDeletion && KeyTypes.Of(write.Change.Sequence) == KeyType.String;
     }
 
     public void Put(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
@@ -107,7 +144,7 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
             Watcher?.OnWritten(key, KeyTypes.Of(sequence));
             return hadTag;
         }
-        var wasTagged = TryRead(KeySpace.User, key, tagged) && tagged.Type != KeyType.String;
+        var wasTagged = TryReadHead(key, tagged) && tagged.Type != KeyType.String;
         Put(KeySpace.User, key, value, expireAtMs, sequence);
         return wasTagged;
     }
@@ -130,8 +167,9 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
     {
         if (IsBuffering)
         {
+            // Later writes must not take the place of earlier ones, which this one hides.
+            _clearedAt = _pending.AddSavepoint();
             Add(new(Cleared, IsDeletion: true, ExpireAtMs: 0, sequence), [], []);
-            _clearedAt = _pending.Count - 1;
             return;
         }
         store.Clear(sequence);
@@ -145,8 +183,8 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
         var count = _clearedAt < 0 ? store.KeyCount : 0;
         foreach (var write in ChangedKeys())
         {
-            var wasStored = _clearedAt < 0 && store.TryRead(KeySpace.User, _pending.KeyOf(write), scratch);
-            count += (write.IsDeletion ? 0 : 1) - (wasStored ? 1 : 0);
+            var wasStored = _clearedAt < 0 && store.TryRead(KeySpace.User, write.Key, scratch);
+            count += (write.Change.IsDeletion ? 0 : 1) - (wasStored ? 1 : 0);
         }
         return count;
     }
@@ -157,18 +195,46 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
     /// <summary>Visits the clients' keys that have been written but not committed.</summary>
     public void VisitPending(Action<ReadOnlySpan<byte>, long, ulong> visit)
     {
-        foreach (var write in ChangedKeys().Where(static write => !write.IsDeletion))
-            visit(_pending.KeyOf(write), write.ExpireAtMs, write.Sequence);
+        foreach (var write in ChangedKeys().Where(static write => !write.Change.IsDeletion))
+            visit(write.Key, write.Change.ExpireAtMs, write.Change.Sequence);
+    }
+
+    private bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into, bool needsString)
+    {
+        var index = _pending.Find(space, key);
+        if (index < _clearedAt && space != KeySpace.Session)
+            return false;
+        if (index < 0)
+        {
+            AvoidDisk(space, key);
+            return store.TryRead(space, key, into);
+        }
+        ref readonly var write = ref _pending[index];
+        var (_, isDeletion, expireAtMs, sequence) = write.Change;
+        var value = needsString || KeyTypes.Of(sequence) != KeyType.String ? write.Value : [];
+        if (!isDeletion)
+            value.CopyTo(into.Reset(value.Length, expireAtMs, sequence));
+        return !isDeletion;
     }
 
     private IEnumerable<PendingWrites.Write> ChangedKeys() =>
         Enumerable.Range(_clearedAt + 1, _pending.Count - _clearedAt - 1)
             .Where(i => _pending[i].Space == KeySpace.User && _pending.IsNewest(i)).Select(i => _pending[i]);
 
-    private void Add(PendingWrites.Write write, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    private void Add(PendingWrites.Change change, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         budget.Charge(RecordWork + key.Length + value.Length);
-        _pending.Add(write, key, value);
+        if (_isCoalescing && value.Length > CoalescedBytesMax)
+        {
+            Commit();
+            Put(change.Space, key, value, change.ExpireAtMs, change.Sequence);
+            Begin();
+            return;
+        }
+        _pending.Add(change, key, value);
+        OnBuffered?.Invoke(key.Length + value.Length);
+        if (HeldBytes > CoalescedBytesMax)
+            StoreCoalesced();
     }
 
     /// <summary>The keys that a command names are prefetched, but the pages and keys that it finds are not.</summary>
@@ -180,5 +246,14 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
             _probe = store.OpenReader();
         if (_probe.IsOnDisk(space, key))
             WorkBudget.Exceed();
+    }
+
+    public readonly ref struct Coalescing(WriteBuffer? buffer)
+    {
+        public void Dispose()
+        {
+            buffer?._isCoalescing = false;
+            buffer?.Commit();
+        }
     }
 }

@@ -80,9 +80,9 @@ internal static class SortCommand
             else if (following >= 1 && Token.Is(word, "BY"u8) && !arguments[++i].Contains((byte)'*'))
                 options.KeepsOrder = true;
             else if (following >= 1 && Token.Is(word, "BY"u8))
-                throw new CommandException("ERR BY option of SORT denied in Cluster mode.");
+                throw new CommandException("ERR BY option of SORT denied in Cluster mode.") { IsRestriction = true };
             else if (following >= 1 && Token.Is(word, "GET"u8))
-                throw new CommandException("ERR GET option of SORT denied in Cluster mode.");
+                throw new CommandException("ERR GET option of SORT denied in Cluster mode.") { IsRestriction = true };
             // Only the key that routing and access control have seen may be written.
             else if (mayStore && s_destination.Find(arguments).Start == i + 1)
                 options.Destination = ++i;

@@ -24,7 +24,8 @@ public readonly struct RdbValueParser(RdbType encoding, RdbVisitor visitor)
             or RdbType.ExpiringHashListpack or RdbType.ValkeyExpiringHash or RdbType.HashZipmap => KeyType.Hash,
         RdbType.Stream or RdbType.CountedStream or RdbType.StreamWithActivity or RdbType.StreamWithProducers
             or RdbType.StreamWithReleased => KeyType.Stream,
-        _ => throw new CommandException($"{BadFormat}: values of RDB type {(byte)encoding} are not supported"),
+        _ => throw new CommandException($"{BadFormat}: values of RDB type {(byte)encoding} are not supported")
+        { IsRestriction = true },
     };
 
     public void Read(ref RdbReader reader)

@@ -56,11 +56,17 @@ internal static class EffectsCommand
         effects.Add(reply[..Math.Min(reply.Length, RoundLedger.KeptBytesMax + 1)]);
     }
 
+    /// <summary>What <see cref="AddReply"/> and <see cref="EndWithReply"/> will log of a request's reply.</summary>
+    public static long LoggedReplyBytes(Invocation request) =>
+        (request.Spec.InnerAt > 0 ? Math.Min(request.Reply.Length, OnceCommand.KeptElementsBytesMax + 1) : 0)
+        + (request.Ticket.IsNone ? 0 : Math.Min(request.Reply.Length, RoundLedger.KeptBytesMax + 1));
+
     /// <summary>On the leader, the reply already holds the script's result.</summary>
     private static void Apply(ShardContext context, ArgumentList arguments)
     {
         var replyBytes = context.Reply.Length;
         context.Keys.Version = (ulong)Token.Integer(arguments[1]);
+        using var coalescing = context.Keys.Buffer.Coalesce();
         for (var at = FirstCommand; at < arguments.Count;)
         {
             var command = arguments.Slice(at + 1, (int)Token.Integer(arguments[at]));

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using ShardStore.Lua;
@@ -9,9 +8,6 @@ namespace ShardStore.Engine;
 /// script is long.</summary>
 public sealed class EvalScript : LuaProgram
 {
-    /// <summary>Scripts cannot change their globals, so they can all use the same states.</summary>
-    private static readonly ConcurrentBag<LuaInstance> s_instances = [];
-
     private readonly string _code;
     private volatile LuaChunk? _chunk;
 
@@ -42,14 +38,6 @@ public sealed class EvalScript : LuaProgram
 
     /// <exception cref="CommandException">The script has a syntax error.</exception>
     public void Compile() => Compile(new LuaState(RedisLibrary.FunctionGlobals).Meter);
-
-    internal override LuaInstance Rent(ScriptRun run)
-    {
-        if (!s_instances.TryTake(out var instance))
-            instance = new LuaInstance(s_instances, RedisLibrary.CreateGlobals());
-        run.Start(instance.State);
-        return instance;
-    }
 
     internal override LuaValue Call(LuaInstance instance, LuaTable keys, LuaTable arguments)
     {

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using ShardStore.Lua;
 
@@ -15,28 +14,41 @@ public sealed class FunctionLibrary(string name, byte[] source, ImmutableArray<F
 
     private const int DeclarationBytes = 64;
 
-    private readonly ConcurrentBag<LuaInstance> _instances = [];
-    private volatile LuaChunk? _chunk;
-
     public string Name => name;
     public byte[] Source => source;
     public ImmutableArray<FunctionDeclaration> Functions => functions;
 
+    internal bool IsRetired { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Loads a library outside a node, where no other scripts compete for memory.</summary>
+    /// <exception cref="CommandException">The library is invalid.</exception>
+    public static FunctionLibrary Load(byte[] source) => Load(source, new ScriptMemory(long.MaxValue));
+
     /// <summary>Compiles and runs a library to find its functions. This takes too long for an event loop.</summary>
     /// <exception cref="CommandException">The library is invalid.</exception>
-    public static FunctionLibrary Load(byte[] source)
+    public static FunctionLibrary Load(byte[] source, ScriptMemory memory)
     {
         var draft = new FunctionLibrary(ParseName(source), source, []);
+        var instance = new LuaInstance(memory, draft);
         try
         {
-            var found = draft.Instantiate(state => state.Start(LuaProgram.LoadLimits, randomSeed: 0)).Functions.Values;
+            instance.Start(LuaProgram.LoadLimits, randomSeed: 0);
+            var found = instance.Functions.Values;
             CommandException.ThrowIf(found.Count == 0, "ERR No functions registered");
             return new FunctionLibrary(draft.Name, source, [.. found.Select(function => function.Declaration)]);
         }
         catch (LuaLimitException exceeded)
         {
             throw new CommandException("ERR Error registering functions: " + (exceeded.Limit == LuaLimit.Steps
-                ? "FUNCTION LOAD timeout" : ScriptBudget.Describe(exceeded.Limit)));
+                ? "FUNCTION LOAD timeout" : ScriptBudget.Describe(exceeded.Limit, memory)));
+        }
+        catch (LuaUnsupportedException unsupported)
+        {
+            throw new CommandException($"ERR Error registering functions: {unsupported.Message}");
+        }
+        finally
+        {
+            instance.Drop();
         }
     }
 
@@ -67,30 +79,29 @@ public sealed class FunctionLibrary(string name, byte[] source, ImmutableArray<F
             : throw new CommandException($"ERR Engine '{engine}' not found");
     }
 
+    /// <summary>Each state compiles the code itself, so that its memory is counted and freed with the state.</summary>
+    internal void RunTopLevel(LuaInstance instance)
+    {
+        var state = instance.State;
+        LuaChunk? chunk = null;
+        state.Host = instance;
+        try
+        {
+            chunk = new LuaChunk("user_function", Split(source).Code, state.Meter);
+            state.Invoke(chunk.Main);
+        }
+        catch (LuaException error)
+        {
+            throw new CommandException(chunk is null ? $"ERR Error compiling function: {error.Message}"
+                : $"ERR Error registering functions: {RedisLibrary.MessageOf(error)}");
+        }
+        state.Globals = RedisLibrary.FunctionGlobals;
+    }
+
     private static (string Engine, string[] Options, string Code) Split(ReadOnlySpan<byte> source) =>
         source.StartsWith("#!"u8)
             ? LuaProgram.SplitShebang(LuaProgram.DecodeSource(source), "ERR Invalid library metadata")
             : throw new CommandException("ERR Missing library metadata");
-
-    private LuaInstance Instantiate(Action<LuaState> start)
-    {
-        var instance = new LuaInstance(_instances, RedisLibrary.LoadGlobals);
-        var state = instance.State;
-        start(state);
-        state.Host = instance;
-        try
-        {
-            _chunk ??= new LuaChunk("user_function", Split(source).Code, state.Meter);
-            state.Invoke(_chunk.Main);
-        }
-        catch (LuaException error)
-        {
-            throw new CommandException(_chunk is null ? $"ERR Error compiling function: {error.Message}"
-                : $"ERR Error registering functions: {RedisLibrary.MessageOf(error)}");
-        }
-        state.Globals = RedisLibrary.FunctionGlobals;
-        return instance;
-    }
 
     private sealed class Function(FunctionLibrary library, FunctionDeclaration declaration) : LuaProgram
     {
@@ -98,13 +109,7 @@ public sealed class FunctionLibrary(string name, byte[] source, ImmutableArray<F
 
         internal override ScriptFlags? Flags => declaration.Flags;
 
-        internal override LuaInstance Rent(ScriptRun run)
-        {
-            if (!library._instances.TryTake(out var instance))
-                instance = library.Instantiate(run.Start);
-            run.Start(instance.State);
-            return instance;
-        }
+        internal override FunctionLibrary Library => library;
 
         internal override LuaValue Call(LuaInstance instance, LuaTable keys, LuaTable arguments) =>
             instance.State.Invoke(instance.Functions[Name].Callback, keys, arguments);

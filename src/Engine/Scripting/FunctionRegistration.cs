@@ -26,6 +26,7 @@ internal static class FunctionRegistration
         call.Meter.Charge(1_000L + declaration.Name.Length + (declaration.Description?.Length ?? 0));
         if (!IsValidName(declaration.Name))
             throw call.Failure(InvalidName);
+        call.State.Keep(callback);
         return instance.Functions.TryAdd(declaration.Name, (declaration, callback)) ? call.Return()
             : throw call.Failure("Function already exists in the library");
     }

@@ -35,6 +35,9 @@ public abstract class LuaProgram
     /// <summary>Null for a script without a shebang line, which is checked only when it calls a command.</summary>
     internal abstract ScriptFlags? Flags { get; }
 
+    /// <summary>Null for a script.</summary>
+    internal virtual FunctionLibrary? Library => null;
+
     public static string[] NamesOf(ScriptFlags flags) => [.. s_flagNames.Where(name => (flags & FlagNamed(name)) != 0)];
 
     /// <summary>Returns <see cref="ScriptFlags.None"/> for an unknown name.</summary>
@@ -55,9 +58,6 @@ public abstract class LuaProgram
             .Split([' ', '\t', '\r'], StringSplitOptions.RemoveEmptyEntries);
         return (words[0][2..], words[1..], source[end..]);
     }
-
-    /// <summary>Returns a state for one run, which has been started through <see cref="ScriptRun.Start"/>.</summary>
-    internal abstract LuaInstance Rent(ScriptRun run);
 
     internal abstract LuaValue Call(LuaInstance instance, LuaTable keys, LuaTable arguments);
 }

@@ -2,12 +2,17 @@ using ShardStore.Lua;
 
 namespace ShardStore.Engine;
 
-/// <summary>The global variables of scripts and functions, including the "redis" table.</summary>
+/// <summary>The global variables of scripts and functions, including the "redis" table, which Valkey also
+/// calls "server".</summary>
 internal static class RedisLibrary
 {
     private const int ReplicateAll = 3;
     private const int LogLevelMax = 3;
     private const int LoggedLengthMax = 1024;
+
+    /// <summary>The first stable release of Valkey, so that a script does not expect the commands of later ones.
+    /// </summary>
+    private const string ValkeyVersion = "7.2.5";
 
     /// <summary>The metatable that makes reading an undefined name an error.</summary>
     private static readonly LuaTable s_strict = LuaTable.Library(("__index", call =>
@@ -23,7 +28,13 @@ internal static class RedisLibrary
     public static LuaTable CreateGlobals()
     {
         var globals = BaseLibrary.CreateGlobals();
-        globals["redis"] = s_redis;
+        globals["redis"] = globals["server"] = s_redis;
+        globals["os"] = LuaTable.Library(("clock", call => RunOf(call).Attempt.NowMicros() / 1e6));
+        globals["coroutine"] = new LuaTable
+        {
+            IsReadOnly = true,
+            Metatable = LuaTable.Library(("__index", _ => throw new LuaUnsupportedException("coroutine"))),
+        };
         globals.Metatable = s_strict;
         return globals;
     }
@@ -56,16 +67,22 @@ internal static class RedisLibrary
     {
         var redis = WithConstants(LuaTable.Library(("register_function", FunctionRegistration.Register), ("log", Log)));
         redis.Metatable = s_strict;
-        return new LuaTable { IsReadOnly = true, Metatable = s_strict, ["redis"] = redis };
+        return new LuaTable { IsReadOnly = true, Metatable = s_strict, ["redis"] = redis, ["server"] = redis };
     }
 
     private static LuaTable WithConstants(LuaTable redis)
     {
         (redis["LOG_DEBUG"], redis["LOG_VERBOSE"], redis["LOG_NOTICE"], redis["LOG_WARNING"]) = (0, 1, 2, LogLevelMax);
-        var version = Version.Parse(ShardCommands.RedisVersion);
-        redis["REDIS_VERSION"] = ShardCommands.RedisVersion;
-        redis["REDIS_VERSION_NUM"] = (version.Major << 16) | (version.Minor << 8) | version.Build;
+        (redis["REDIS_VERSION"], redis["REDIS_VERSION_NUM"]) = WithNumber(ShardCommands.RedisVersion);
+        (redis["VALKEY_VERSION"], redis["VALKEY_VERSION_NUM"]) = WithNumber(ValkeyVersion);
+        redis["SERVER_NAME"] = "valkey";
         return redis;
+    }
+
+    private static (string Text, int Number) WithNumber(string text)
+    {
+        var version = Version.Parse(text);
+        return (text, (version.Major << 16) | (version.Minor << 8) | version.Build);
     }
 
     private static ScriptRun RunOf(LuaCall call) => (ScriptRun)call.State.Host!;
@@ -130,6 +147,10 @@ internal static class RedisLibrary
         return call.Return();
     }
 
-    private static LuaValue SetReplication(LuaCall call) => call.Integer(1) == ReplicateAll ? call.Return()
-        : throw call.Failure("Invalid replication flags. Only REPL_ALL is supported, since every write is replicated.");
+    private static LuaValue SetReplication(LuaCall call) => call.Integer(1) switch
+    {
+        ReplicateAll => call.Return(),
+        >= 0 and < ReplicateAll => throw new LuaUnsupportedException("redis.set_repl without REPL_ALL"),
+        _ => throw call.Failure("Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE."),
+    };
 }

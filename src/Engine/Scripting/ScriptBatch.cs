@@ -40,7 +40,7 @@ public sealed class ScriptBatch
         }
         finally
         {
-            Keys.Buffer.RollBack(0);
+            Keys.Buffer.Discard();
             _context.ReleaseBuffers();
             _run.Release();
             _ledger.Discard();
@@ -59,7 +59,9 @@ public sealed class ScriptBatch
         for (; count < requests.Count; count++)
         {
             var request = requests[count];
-            if (count > 0 && attempt.NowMicros() - startMicros > attempt.Budget.MicrosMax / 2)
+            // Only an entry with a single request is split into parts, so not even a read may join a large one.
+            if (bytes >= attempt.EntryBytesMax
+                || (count > 0 && attempt.NowMicros() - startMicros > attempt.Budget.MicrosMax / 2))
                 break;
             _needsEntry |= request.Script is null || !request.Ticket.IsNone;
             if (!request.IsWrite)
@@ -103,7 +105,7 @@ public sealed class ScriptBatch
     {
         _unseen.Clear();
         _unseen.Protocol = request.Reply.Protocol;
-        (_context.Reply, _context.ScriptRun) = (_unseen, null);
+        _context.Reply = _unseen;
         return TryExecute(request);
     }
 
@@ -111,12 +113,14 @@ public sealed class ScriptBatch
     {
         var (call, savepoint) = (_run.Call, Keys.Buffer.Begin());
         request.Reply.Clear();
-        (_context.Reply, _context.ScriptRun) = (request.Reply, _run);
+        (_context.Reply, _context.ScriptRun, Keys.Buffer.OnBuffered) = (request.Reply, _run, _run.Writes.OnBuffered);
         Keys.BeginRead(request, Keys.NowMs, Machine.ClockMs);
         var isComplete = TryExecute(request);
         _needsEntry |= !Keys.EndRead(request);
         request.Failure = _context.Failure;
-        if ((request.Failure is null ? _run.Error : CommandExecutor.ErrorFor(request.Failure)) is { } error)
+        var error = request.Failure is { } failure ? CommandExecutor.ErrorFor(failure)
+            : _run.Error ?? _run.Writes.CheckEntry(EffectsCommand.LoggedReplyBytes(request));
+        if (error is not null)
         {
             Keys.Buffer.RollBack(savepoint);
             call.BeginRun(Keys.Version);
@@ -143,6 +147,10 @@ public sealed class ScriptBatch
         catch (BudgetExceededException)
         {
             return false;
+        }
+        finally
+        {
+            (_context.ScriptRun, Keys.Buffer.OnBuffered) = (null, null);
         }
     }
 }

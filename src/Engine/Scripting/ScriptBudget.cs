@@ -8,9 +8,6 @@ namespace ShardStore.Engine;
 /// <param name="MicrosMax">For the batch. No further request is started after half of it.</param>
 public sealed record ScriptBudget(long StepsMax, long MicrosMax)
 {
-    /// <summary>The writes and messages of one request must fit where a single command does.</summary>
-    internal const int EffectsBytesMax = 30 << 20;
-
     /// <summary>For an event loop. Commands also have a <see cref="WorkBudget"/> and cannot read the disk.</summary>
     public static ScriptBudget Short { get; } = new(500_000, 4_000);
 
@@ -18,13 +15,17 @@ public sealed record ScriptBudget(long StepsMax, long MicrosMax)
 
     public static ScriptBudget Full { get; } = new(1_000_000_000, 5_000_000);
 
-    internal static string Describe(LuaLimit limit) => "the script exceeded the limit of " + limit switch
+    internal static string Describe(LuaLimit limit, ScriptMemory memory) => limit switch
     {
-        LuaLimit.Steps => $"{Full.StepsMax} steps",
-        LuaLimit.Memory => $"{LuaProgram.MemoryBytesMax >> 20} MiB of memory",
-        LuaLimit.Depth => $"{LuaState.CallDepthMax} nested calls or values (stack overflow)",
-        _ => $"{Full.MicrosMax / 1_000_000} seconds",
+        LuaLimit.Steps => Exceeded($"{Full.StepsMax} steps"),
+        LuaLimit.Memory => Exceeded($"{LuaProgram.MemoryBytesMax >> 20} MiB of memory"),
+        LuaLimit.Depth => Exceeded($"{LuaState.CallDepthMax} nested calls or values (stack overflow)"),
+        LuaLimit.SharedMemory => $"the scripts running on this node need more than their {memory.BytesMax >> 20} MiB "
+            + "of memory; retry later, process less data at once or give the node more memory",
+        _ => Exceeded($"{Full.MicrosMax / 1_000_000} seconds"),
     };
+
+    internal static string Exceeded(string limit) => $"the script exceeded the limit of {limit}";
 }
 
 /// <summary>The conditions under which a batch runs.</summary>

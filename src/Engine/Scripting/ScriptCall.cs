@@ -36,6 +36,8 @@ public abstract class ScriptCall
 
     protected internal abstract CommandTable Commands { get; }
 
+    protected internal abstract ScriptMemory Memory { get; }
+
     /// <summary>Is called before and after a run that is expected to take long.</summary>
     public abstract void SetRunning(bool isRunning);
 
@@ -53,7 +55,8 @@ public abstract class ScriptCall
     /// <summary>Returns null if the user may call the command, and otherwise the error.</summary>
     protected internal abstract string? Authorize(CommandSpec spec, ArgumentList arguments, bool isDryRun);
 
-    /// <summary>Executes a command that does not run on a shard. Returns false if scripts may not call it.</summary>
+    /// <summary>Executes a command that does not run on a shard. Returns false if that is not supported.</summary>
+    /// <exception cref="CommandException">The command fails for a reason that Redis does not have.</exception>
     protected internal abstract bool TryExecute(CommandSpec spec, ArgumentList arguments, RespWriter reply);
 
     /// <summary>The level ranges from 0 (debug) to 3 (warning).</summary>

@@ -48,10 +48,11 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
         if ((ReadArguments(call) ?? TryExecute(_arguments.List)) is { } error)
             _reply.WriteError(error);
         isError = _reply.Written[0] == '-';
-        call.Meter.Charge(context.Keys.Record.Value.Length / 8);
-        run.CheckSize(addedBytes: 0);
+        run.Writes.CheckEffects(addedBytes: 0);
         // Steps do not reflect how long a command takes without a work budget.
-        if (!context.Keys.Budget.IsLimited)
+        if (context.Keys.Budget.IsLimited)
+            call.Meter.Charge(context.Keys.Record.Value.Length / 8);
+        else
             run.CheckTime();
         return new LuaReplyReader(call.State, _reply.Written).Read();
     }
@@ -65,16 +66,8 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
             : throw call.Failure("Wrong number of args for redis.acl_check_cmd()");
     }
 
-    private static bool HasBlockOption(ArgumentList arguments)
-    {
-        for (var i = 1; i < arguments.Count && !Token.Is(arguments[i], "STREAMS"u8); i++)
-        {
-            if (Token.Is(arguments[i], "BLOCK"u8))
-                return true;
-            i += Token.Is(arguments[i], "GROUP"u8) ? 2 : 0;
-        }
-        return false;
-    }
+    private static string NotSupported(string command) =>
+        $"{NotAllowed}: '{command.Replace('|', ' ')}' is not supported";
 
     /// <summary>Numbers get 17 digits, so that no precision is lost.</summary>
     private string? ReadArguments(LuaCall call)
@@ -86,7 +79,7 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
             if ((call[i].IsNumber ? LuaNumber.Format(call[i].Number, precision: 17) : call[i].String) is not { } text)
                 return "ERR Lua redis lib command arguments must be strings or integers";
             call.Meter.Charge(10 + text.Length);
-            run.CheckSize(addedBytes: _arguments.ByteCount + text.Length);
+            run.Writes.CheckEffects(addedBytes: _arguments.ByteCount + text.Length);
             var bytes = context.Scratch(text.Length);
             Encoding.Latin1.GetBytes(text, bytes);
             _arguments.Add(bytes);
@@ -97,25 +90,35 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
     private CommandSpec? Resolve(ArgumentList arguments) =>
         run.Call.Commands.Resolve(arguments) is { } spec && !spec.Has(CommandFlags.Internal) ? spec : null;
 
-    /// <summary>Returns null if the command has written its reply, and otherwise why it was rejected.</summary>
+    /// <summary>Returns null if the command has written its reply, and otherwise the error that Redis would give. Any
+    /// other failure rejects the whole request.</summary>
     private string? TryExecute(ArgumentList arguments)
     {
-        if (Resolve(arguments) is not { } spec)
+        var spec = Resolve(arguments);
+        if (spec is null && RedisScriptCommands.FindCommand(arguments) is { } missing)
+            run.Reject(NotSupported(missing));
+        if (spec is null)
             return "ERR Unknown Redis command called from script";
         if (!spec.TakesCount(arguments.Count))
             return "ERR Wrong number of args calling Redis command from script";
-        var readsStreams = spec.Name is "xread" or "xreadgroup";
-        if (spec.Has(CommandFlags.NoScript) || spec.InnerAt > 0 || (spec.Has(CommandFlags.Blocking) && !readsStreams))
+        if (RedisScriptCommands.IsForbidden(spec))
             return NotAllowed;
-        if (readsStreams && HasBlockOption(arguments))
-            return $"ERR {spec.Name} command is not allowed with BLOCK option from scripts";
         if (run.Call.Authorize(spec, arguments, isDryRun: false) is { } denial)
             return denial;
         if (_isReadOnly && (spec.IsWrite || spec.Name is "publish" or "spublish"))
             return "ERR Write commands are not allowed from read-only scripts.";
+        if (spec.Has(CommandFlags.Unsupported))
+            run.Reject(NotSupported(spec.Name));
         if (!spec.RunsOnShard)
-            return run.Call.TryExecute(spec, arguments, _reply) ? null : NotAllowed;
-        if ((CheckKeys(spec, arguments) ?? CheckRoom(spec)) is { } refusal)
+        {
+            ExecuteOnNode(spec, arguments);
+            return null;
+        }
+        if (spec.Level > context.Level)
+            run.Reject($"ERR '{spec.Name}' requires all nodes to be upgraded first");
+        if (CheckKeys(spec, arguments) is { } outside)
+            run.Reject(outside);
+        if (CheckRoom(spec) is { } refusal)
             return refusal;
         ExecuteOnShard(spec, arguments);
         return null;
@@ -157,10 +160,23 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
         return null;
     }
 
+    private void ExecuteOnNode(CommandSpec spec, ArgumentList arguments)
+    {
+        try
+        {
+            if (!run.Call.TryExecute(spec, arguments, _reply))
+                run.Reject(NotSupported(spec.Name));
+        }
+        catch (CommandException error)
+        {
+            run.Reject(error.Message);
+        }
+    }
+
     private void ExecuteOnShard(CommandSpec spec, ArgumentList arguments)
     {
         var outer = context.Reply;
-        context.Reply = _reply;
+        (context.Reply, context.Restriction) = (_reply, null);
         try
         {
             CommandExecutor.Execute(spec, context, arguments);
@@ -169,5 +185,9 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
         {
             context.Reply = outer;
         }
+        if (context.Restriction is { } restriction)
+            run.Reject(restriction);
+        if (_reply.Written.StartsWith("-ERR"u8) && RedisScriptCommands.FindOption(spec, arguments) is { } option)
+            run.Reject(NotSupported(option));
     }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using ShardStore.Lua;
 using ShardStore.Resp;
 
@@ -17,6 +18,7 @@ internal sealed class ScriptRun
         _context = context;
         _shouldStop = () => Call.IsKilled || Attempt.NowMicros() > _deadlineMicros;
         Commands = new ScriptCommands(this, context);
+        Writes = new ScriptWrites(this, context);
     }
 
     // Both are set while a request runs.
@@ -24,16 +26,22 @@ internal sealed class ScriptRun
     public ScriptAttempt Attempt { get; private set; } = null!;
 
     public ScriptCommands Commands { get; }
+    public ScriptWrites Writes { get; }
 
     /// <summary>The reply of a request that has failed. If this is null after a <see cref="BudgetExceededException"/>,
     /// the request needs a larger budget.</summary>
     public string? Error { get; private set; }
+
+    private bool IsOnLoop => Attempt.Budget == ScriptBudget.Short;
+
+    public static string Rejection(string error) => $"{error.TrimEnd('.')}; no changes were made";
 
     public void Begin(ScriptCall call, ScriptAttempt attempt, long startMicros)
     {
         (Call, Attempt, Error, _programsUsed) = (call, attempt, null, 0);
         _deadlineMicros = startMicros + attempt.Budget.MicrosMax;
         call.BeginRun(_context.Keys.Version);
+        Writes.Begin();
     }
 
     /// <summary>An idle shard must not keep a client or a large buffer alive.</summary>
@@ -41,6 +49,7 @@ internal sealed class ScriptRun
     {
         Call = null!;
         Commands.Release();
+        Writes.Release();
     }
 
     public (LuaProgram? Program, string? Error) NextProgram() => Call.Programs[_programsUsed++];
@@ -50,57 +59,65 @@ internal sealed class ScriptRun
     {
         if (spec.InnerAt == 0 && spec.Name != ExecCommand.Name)
             EffectsCommand.Add(Call.Effects, arguments);
-        CheckSize(addedBytes: 0);
-    }
-
-    public void Start(LuaState state)
-    {
-        state.Start(new(Attempt.Budget.StepsMax, LuaProgram.MemoryBytesMax, _shouldStop), _context.Random.Next());
-        state.Host = this;
+        Writes.CheckEffects(addedBytes: 0);
     }
 
     public void Execute(LuaProgram program, ArgumentList keys, ArgumentList arguments, bool isReadOnly)
     {
         Call.Current = program;
         Commands.Begin(program.Flags, isReadOnly);
+        var (instance, wasStopped) = (Call.Memory.Rent(program.Library), true);
         try
         {
             if (_programsUsed > 1)
                 CheckTime();
-            var instance = program.Rent(this);
+            if (IsOnLoop && instance.NeedsLongMeasurement)
+                WorkBudget.Exceed();
+            var limits = new LuaLimits(Attempt.Budget.StepsMax, LuaProgram.MemoryBytesMax, _shouldStop);
+            instance.Start(limits, _context.Random.Next());
+            instance.State.Host = this;
             WriteResult(program, instance, PushList(instance.State, keys), PushList(instance.State, arguments));
-            instance.Return();
+            wasStopped = false;
         }
         catch (LuaLimitException exceeded)
         {
-            var isFinal = Attempt.Budget == ScriptBudget.Full || exceeded.Limit is LuaLimit.Memory or LuaLimit.Depth;
-            Abort(Call.IsKilled ? $"Script killed by user with {(program is EvalScript ? "SCRIPT" : "FUNCTION")} KILL"
-                : isFinal ? ScriptBudget.Describe(exceeded.Limit) : null);
+            // The library's own variables may have filled the state, and would then fail every later call.
+            if (exceeded.Limit == LuaLimit.Memory)
+                instance.Drop();
+            OnLimit(exceeded.Limit);
+        }
+        catch (LuaUnsupportedException unsupported)
+        {
+            Reject($"ERR {unsupported.Message}");
+        }
+        finally
+        {
+            if (instance.TryFinish(wasStopped, IsOnLoop))
+                Call.Memory.Return(instance, _deadlineMicros - Attempt.Budget.MicrosMax);
         }
     }
 
-    /// <summary>Ends the request and discards its writes.</summary>
+    /// <summary>Ends the request and discards its writes and messages. Lua code cannot catch this.</summary>
+    [DoesNotReturn]
     public void Fail(string? error)
     {
         Error = error;
-        WorkBudget.Exceed();
+        throw new BudgetExceededException();
     }
+
+    /// <summary>Fails the request for a reason that Redis does not have. No script is written to expect such an error
+    /// between two of its writes.</summary>
+    [DoesNotReturn]
+    public void Reject(string error) => Fail(Rejection(error));
+
+    /// <summary>Only with the last budget does a request run alone, and beside few other scripts on its node.</summary>
+    [DoesNotReturn]
+    public void RetryOrReject(string error) => Fail(Attempt.Budget == ScriptBudget.Full ? Rejection(error) : null);
 
     public void CheckTime()
     {
         if (_shouldStop())
             throw new LuaLimitException(LuaLimit.Stopped);
-    }
-
-    public void CheckSize(long addedBytes)
-    {
-        if (ScriptBatch.EncodedBytes(Call.Effects) + Call.DeferredBytes + addedBytes > ScriptBudget.EffectsBytesMax)
-            Abort($"the script exceeded the limit of {ScriptBudget.EffectsBytesMax >> 20} MiB of writes and messages");
-        if (_context.Keys.Buffer.PendingBytes > LuaProgram.MemoryBytesMax)
-        {
-            Abort(Attempt.Budget != ScriptBudget.Full ? null
-                : $"the script exceeded the limit of {LuaProgram.MemoryBytesMax >> 20} MiB of changed data");
-        }
     }
 
     /// <summary>The list stays on the stack, so whatever the script adds to it counts toward the limit.</summary>
@@ -129,5 +146,13 @@ internal sealed class ScriptRun
         new LuaReplyWriter(instance.State.Meter, _context.Reply, Commands.Protocol).Write(result);
     }
 
-    private void Abort(string? reason) => Fail(reason is null ? null : $"ERR {reason}; no changes were made");
+    private void OnLimit(LuaLimit limit)
+    {
+        if (Call.IsKilled)
+            Reject($"ERR Script killed by user with {(Call.Current is EvalScript ? "SCRIPT" : "FUNCTION")} KILL");
+        var error = "ERR " + ScriptBudget.Describe(limit, Call.Memory);
+        if (limit is LuaLimit.Memory or LuaLimit.Depth)
+            Reject(error);
+        RetryOrReject(error);
+    }
 }

@@ -24,9 +24,9 @@ internal static class CommonSubsequence
         var width = second.Length + 1;
         if ((first.Length + 1L) * width * sizeof(int) > TableBytesMax)
         {
-            context.Reply.WriteError(
-                $"ERR Insufficient memory, transient memory for LCS exceeds {TableBytesMax >> 20} MiB");
-            return;
+            throw new CommandException(
+                $"ERR Insufficient memory, transient memory for LCS exceeds {TableBytesMax >> 20} MiB")
+            { IsRestriction = true };
         }
         var lengths = Fill(first, second);
         var length = lengths[^1];

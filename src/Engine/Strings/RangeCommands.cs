@@ -27,22 +27,13 @@ internal static class RangeCommands
 
     private static void Append(ShardContext context, ArgumentList arguments)
     {
-        var exists = context.Keys.TryReadString(arguments[1]);
-        var record = context.Keys.Record;
-        var oldLength = exists ? record.Length : 0;
-        var length = (long)oldLength + arguments[2].Length;
-        if (length > context.ValueBytesMax)
-        {
-            context.Reply.WriteError(RespErrorText.StringTooLong);
+        var part = arguments[2];
+        if (!context.TryCopyValue(arguments[1], bytesMin: 0, out var copy, addedBytes: part.Length))
             return;
-        }
-        var value = context.Scratch((int)length);
-        if (exists)
-            record.Value.CopyTo(value);
-        arguments[2].CopyTo(value[oldLength..]);
-        context.Keys.Put(arguments[1], value, exists ? record.ExpireAtMs : 0);
+        part.CopyTo(copy.Bytes[^part.Length..]);
+        context.Keys.Put(arguments[1], copy.Bytes, copy.ExpireAtMs);
         context.NotifyString("append"u8, arguments[1]);
-        context.Reply.WriteInteger(length);
+        context.Reply.WriteInteger(copy.Bytes.Length);
     }
 
     private static void SetRange(ShardContext context, ArgumentList arguments)
@@ -55,27 +46,17 @@ internal static class RangeCommands
             return;
         }
         var part = arguments[3];
-        var exists = context.Keys.TryReadString(arguments[1]);
-        var record = context.Keys.Record;
-        var oldLength = exists ? record.Length : 0;
         if (part.Length == 0)
         {
-            context.Reply.WriteInteger(oldLength);
+            StrLen(context, arguments);
             return;
         }
-        if (offset > context.ValueBytesMax - part.Length)
-        {
-            context.Reply.WriteError(RespErrorText.StringTooLong);
+        if (!context.TryCopyValue(arguments[1], Math.Min(offset, int.MaxValue) + part.Length, out var copy))
             return;
-        }
-        var value = context.Scratch(Math.Max(oldLength, (int)offset + part.Length));
-        value.Clear();
-        if (exists)
-            record.Value.CopyTo(value);
-        part.CopyTo(value[(int)offset..]);
-        context.Keys.Put(arguments[1], value, exists ? record.ExpireAtMs : 0);
+        part.CopyTo(copy.Bytes[(int)offset..]);
+        context.Keys.Put(arguments[1], copy.Bytes, copy.ExpireAtMs);
         context.NotifyString("setrange"u8, arguments[1]);
-        context.Reply.WriteInteger(value.Length);
+        context.Reply.WriteInteger(copy.Bytes.Length);
     }
 
     private static void GetRange(ReadContext context, ArgumentList arguments)

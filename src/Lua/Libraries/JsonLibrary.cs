@@ -17,6 +17,8 @@ internal static class JsonLibrary
             ("encode_keep_buffer", call => Switch(call, ref Settings(call).KeepsBuffer)),
             ("encode_invalid_numbers", call => Switch(call, ref Settings(call).EncodesInvalid, allowsNull: true)),
             ("decode_invalid_numbers", call => Switch(call, ref Settings(call).DecodesInvalid)),
+            ("new", _ => throw new LuaUnsupportedException("cjson.new")),
+            ("decode_array_with_array_mt", _ => throw new LuaUnsupportedException("cjson.decode_array_with_array_mt")),
             ("encode_sparse_array", ConfigureSparseArrays));
         json["null"] = LuaValue.Null;
         json["_NAME"] = "cjson";

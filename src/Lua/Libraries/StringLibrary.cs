@@ -6,6 +6,7 @@ internal static class StringLibrary
         ("byte", Byte), ("char", Char), ("rep", Repeat), ("reverse", Reverse), ("format", StringFormat.Format),
         ("gmatch", StringSearch.Iterate), ("gfind", StringSearch.Iterate), ("gsub", StringSearch.Substitute),
         ("find", StringSearch.Find), ("match", StringSearch.Match),
+        ("dump", _ => throw new LuaUnsupportedException("string.dump")),
         ("len", call => call.String(1).Length),
         ("sub", call => call.State.NewString(Slice(call.String(1), call.Integer(2), call.Integer(3, -1)))),
         ("lower", call => FlipCase(call, 'A')),

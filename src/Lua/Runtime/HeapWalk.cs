@@ -12,8 +12,9 @@ internal sealed class HeapWalk(LuaMeter meter)
     private readonly Stack<object> _pending = new();
     private long _bytes;
 
-    public long Measure(ReadOnlySpan<LuaValue> roots)
+    public long Measure(ReadOnlySpan<LuaValue> roots, List<LuaFunction> kept)
     {
+        kept.ForEach(Add);
         foreach (var root in roots)
             Add(root.Reference);
         while (_pending.TryPop(out var next))

@@ -18,6 +18,9 @@ public enum LuaLimit
     Memory,
     Depth,
 
+    /// <summary>The host has refused more memory through <see cref="LuaLimits.TryReserve"/>.</summary>
+    SharedMemory,
+
     /// <summary>The host has stopped the script through <see cref="LuaLimits.ShouldStop"/>.</summary>
     Stopped,
 }
@@ -27,3 +30,6 @@ public sealed class LuaLimitException(LuaLimit limit) : Exception($"The script h
 {
     public LuaLimit Limit => limit;
 }
+
+/// <summary>Ends a script that uses a feature which only Redis has. Lua code cannot catch it.</summary>
+public sealed class LuaUnsupportedException(string feature) : Exception($"{feature} is not supported in scripts");

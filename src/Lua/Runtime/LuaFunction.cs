@@ -28,9 +28,16 @@ internal sealed class Closure(FunctionCode code, Cell[] upvalues) : LuaFunction
 }
 
 /// <summary>Holds a local variable that a closure has captured.</summary>
-internal sealed class Cell(LuaValue value)
+internal sealed class Cell(LuaValue value, long run)
 {
     public LuaValue Value = value;
+
+    public void Assign(LuaValue assigned, LuaJournal journal)
+    {
+        if (run != journal.Run)
+            journal.Add(this, LuaValue.Nil, Value);
+        Value = assigned;
+    }
 }
 
 internal sealed record FunctionCode(LuaChunk Chunk, Local[] Parameters, bool IsVariadic, int SlotCount, Block Body);

@@ -10,6 +10,7 @@ public sealed class LuaState
     public const int CallDepthMax = 2_000;
 
     private const int InitialSlots = 256;
+    private const int InitialCallers = 16;
     private const int StepsPerCall = 10;
 
     // .NET needs microseconds to throw an exception, and about as long for each call that it unwinds.
@@ -23,7 +24,7 @@ public sealed class LuaState
     /// <summary>Where the values of the last return statement begin on the stack.</summary>
     internal int ResultsAt;
 
-    private Frame[] _callers = new Frame[16];
+    private Frame[] _callers = new Frame[InitialCallers];
     private int _depth;
     private int _depthReached;
 
@@ -47,6 +48,8 @@ public sealed class LuaState
 
     internal JsonSettings? Json { get; set; }
 
+    internal List<LuaFunction> Kept { get; } = [];
+
     /// <summary>Prepares the next run. Nothing that an earlier run has configured stays in effect.</summary>
     public void Start(LuaLimits limits, int randomSeed)
     {
@@ -56,6 +59,35 @@ public sealed class LuaState
         Json = null;
         MathLibrary.Seed(this, randomSeed);
         Meter.Start(limits);
+    }
+
+    /// <summary>Declares that the host will call a function in later runs. Its variables then count toward the state's
+    /// memory.</summary>
+    public void Keep(LuaFunction function)
+    {
+        Kept.Add(function);
+        Meter.Journal.AddIrreversible();
+    }
+
+    /// <summary>Restores the variables of the kept functions after a run has been stopped. If this fails because the
+    /// run has changed too much, the state must not be used again.</summary>
+    public bool TryUndo()
+    {
+        Meter.LiftLimits();
+        return Meter.Journal.TryUndo();
+    }
+
+    /// <summary>Ends a run, and releases all values that only the run has used.</summary>
+    public void Finish()
+    {
+        if (Stack.Length > InitialSlots)
+            Stack = new LuaValue[InitialSlots];
+        if (_callers.Length > InitialCallers)
+            _callers = new Frame[InitialCallers];
+        Array.Clear(Stack);
+        Array.Clear(_callers);
+        (Top, Frame, Json, Host) = (0, default, null, null);
+        Meter.Finish();
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -14,6 +14,7 @@ public sealed class LuaTable
     private const int ShortKeyLengthMax = 64;
 
     private readonly LuaMeter? _meter;
+    private readonly long _run;
     private LuaValue[] _array;
     private int _arrayCount;
     private Entry[] _entries = [];
@@ -26,13 +27,21 @@ public sealed class LuaTable
     /// <param name="length">The number of elements of the array, which are initially nil.</param>
     public LuaTable(LuaMeter? meter = null, int length = 0)
     {
-        _meter = meter;
+        (_meter, _run) = (meter, meter?.Journal.Run ?? 0);
         meter?.Allocate(LuaMeter.ObjectBytes + ((long)length * LuaMeter.ValueBytes));
         _array = length == 0 ? [] : new LuaValue[length];
         _arrayCount = length;
     }
 
-    public LuaTable? Metatable { get; set; }
+    public LuaTable? Metatable
+    {
+        get;
+        set
+        {
+            Journal?.Add(this, LuaValue.Nil, field);
+            field = value;
+        }
+    }
 
     /// <summary>Lua code cannot change the table. The host still can.</summary>
     public bool IsReadOnly { get; init; }
@@ -56,6 +65,9 @@ public sealed class LuaTable
 
     internal long Bytes => ((long)_array.Length * LuaMeter.ValueBytes) + ((long)_entries.Length * EntryBytes);
 
+    /// <summary>Null unless an earlier run has created the table.</summary>
+    private LuaJournal? Journal => _meter?.Journal is { } journal && journal.Run != _run ? journal : null;
+
     /// <summary>Reads or writes without metamethods. A key that is written must not be nil or NaN.</summary>
     public LuaValue this[LuaValue key]
     {
@@ -63,6 +75,7 @@ public sealed class LuaTable
             : _entryCount == 0 ? default : Get(key, HashOf(key));
         set
         {
+            Journal?.Add(this, key, this[key]);
             var index = ArrayIndex(key);
             if ((uint)index < (uint)_arrayCount)
                 _array[index] = value;
@@ -181,6 +194,7 @@ public sealed class LuaTable
             _array[_arrayCount++] = value;
             if (_entryCount == 0 || (value = this[_arrayCount + 1]).IsNil)
                 return;
+            Journal?.AddIrreversible();
             SetEntry(_arrayCount + 1, default);
         }
     }

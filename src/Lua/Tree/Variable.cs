@@ -32,7 +32,7 @@ internal sealed class Local(string name, int slot) : LexicalVariable(name)
 
     /// <summary>Creates a new instance of the variable, so closures from earlier iterations keep their own.</summary>
     public void Declare(LuaState state, LuaValue value) =>
-        Slot(state) = IsCaptured ? new LuaValue(new Cell(value)) : value;
+        Slot(state) = IsCaptured ? new LuaValue(new Cell(value, state.Meter.Journal.Run)) : value;
 
     public void Assign(LuaState state, LuaValue value) =>
         (IsCaptured ? ref CellIn(state).Value : ref Slot(state)) = value;
@@ -53,7 +53,8 @@ internal sealed class Upvalue(string name, int index) : LexicalVariable(name)
 
     public override LuaValue Evaluate(LuaState state) => CellIn(state).Value;
 
-    public override void Assign(LuaState state, LuaValue value, ref int operandsEnd) => CellIn(state).Value = value;
+    public override void Assign(LuaState state, LuaValue value, ref int operandsEnd) =>
+        CellIn(state).Assign(value, state.Meter.Journal);
 
     public override Cell CellIn(LuaState state) => state.Frame.Closure!.Upvalues[index];
 }

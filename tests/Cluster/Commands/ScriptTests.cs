@@ -22,7 +22,7 @@ public sealed class ScriptTests(ScriptTests.OneNode node) : IClassFixture<Script
     [InlineData("return redis.pcall('set', '{a}' .. ('k'):rep(70000), 1)", "-ERR key is too long")]
     [InlineData("return redis.pcall('shardstore.effects', 1)", "-ERR Unknown Redis command")]
     [InlineData("return redis.pcall('eval', 'return 1', 0)", "-ERR This Redis command is not allowed")]
-    [InlineData("return os", "-ERR user_script:1: Script attempted to access nonexistent global variable 'os' script")]
+    [InlineData("return io", "-ERR user_script:1: Script attempted to access nonexistent global variable 'io' script")]
     [InlineData("return +", "-ERR Error compiling script")]
     [InlineData("redis.call('incr', '{a}long') " + ManySteps + " return redis.call('incr', '{a}long')", ":2")]
     public async Task A_script_gets_its_reply(string code, string reply)
@@ -34,7 +34,7 @@ public sealed class ScriptTests(ScriptTests.OneNode node) : IClassFixture<Script
     [Theory]
     [InlineData("string.rep('x', 1e9)", "128 MiB of memory")]
     [InlineData("local function f() f() end f()", "2000 nested calls")]
-    [InlineData("local s = ('x'):rep(2^20) redis.call('set', KEYS[1], s:rep(31))", "30 MiB of writes")]
+    [InlineData("local s = ('x'):rep(2^20) redis.call('set', KEYS[1], s:rep(61))", "60 MiB of writes")]
     public async Task A_script_that_exceeds_a_limit_leaves_no_write_and_no_message(string code, string limit)
     {
         using var client = await node.ConnectAsync();
@@ -50,6 +50,26 @@ public sealed class ScriptTests(ScriptTests.OneNode node) : IClassFixture<Script
         client.Call($"eval \"redis.call('publish', 'news', 'kept') {ManySteps}\" 0");
         client.Call("publish news last");
         Assert.Contains("kept", subscriber.Read());
+        Assert.Contains("last", subscriber.Read());
+    }
+
+    [Theory]
+    [InlineData("'rpush', '{b}', 1", "-ERR Script attempted to access a non local key")]
+    [InlineData("'scan', 0", "-ERR This Redis command is not allowed from script: 'scan' is not supported")]
+    [InlineData("'slowlog', 'len'", "-ERR This Redis command is not allowed from script: 'slowlog len' is not")]
+    public async Task A_call_that_only_Redis_would_execute_leaves_no_write_and_no_message(string call, string error)
+    {
+        using var client = await node.ConnectAsync();
+        using var subscriber = await node.ConnectAsync();
+        subscriber.Call("subscribe jobs");
+        var script = "eval \"redis.call('set', KEYS[1], 1) redis.call('publish', 'jobs', 'discarded') "
+            + $"redis.pcall({call})\" 1 {{a}}undone";
+
+        Assert.StartsWith(error, client.Call(script));
+        Assert.StartsWith("-EXECABORT", Transaction(client, "set {a}undone 1", "publish jobs discarded", script));
+
+        Assert.Equal(":0", client.Call("exists {a}undone"));
+        client.Call("publish jobs last");
         Assert.Contains("last", subscriber.Read());
     }
 

@@ -9,6 +9,8 @@ internal sealed class SimulatedScriptCall(SimulatedWorld world) : ScriptCall
 {
     protected override CommandTable Commands => ShardCommands.Table;
 
+    protected override ScriptMemory Memory { get; } = new(256 << 20);
+
     public override void SetRunning(bool isRunning) => world.Trace.Add($"long script running: {isRunning}");
 
     protected override string? Authorize(CommandSpec spec, ArgumentList arguments, bool isDryRun) => null;

@@ -25,6 +25,8 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
 
     protected override CommandTable Commands => AllCommands.Table;
 
+    protected override ScriptMemory Memory => ScriptDirectory.Memory;
+
     protected override string OtherShardError =>
         session.IsStandalone ? ScatteredCommand.CrossShard : base.OtherShardError;
 
@@ -106,8 +108,10 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
         {
             var message = new RespArguments();
             message.AddAll(arguments);
-            if (PubSubCommands.PreparePublish(session, new QueuedCommand(spec, message), reply) is { } send)
-                Defer(send, message.ByteCount);
+            var send = PubSubCommands.PreparePublish(session, new QueuedCommand(spec, message), reply)
+                ?? throw new CommandException(reply.Written.StartsWith("-MOVED"u8) ? OtherShardError
+                    : Encoding.UTF8.GetString(reply.Written[1..^2]));
+            Defer(send, message.ByteCount);
             return true;
         }
         if (spec.Name is not ("ping" or "echo" or "time" or "select" or "cluster|keyslot" or "pubsub|numsub"

@@ -35,6 +35,10 @@ public sealed class ScriptDirectory
 
     public ScriptState State => _state;
 
+    /// <summary>A quarter of the heap. The nodes of a development cluster share it, as they share the process.
+    /// </summary>
+    internal static ScriptMemory Memory { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4);
+
     internal ILogger Log { get; } = NullLogger.Instance;
 
     internal RunningScripts Running { get; } = new();
@@ -82,7 +86,7 @@ public sealed class ScriptDirectory
     {
         var (libraries, bytes) = (new List<FunctionLibrary>(), 0L);
         var started = Stopwatch.GetTimestamp();
-        foreach (var library in sources().Select(FunctionLibrary.Load))
+        foreach (var library in sources().Select(source => FunctionLibrary.Load(source, Memory)))
         {
             libraries.Add(library);
             CommandException.ThrowIf(Stopwatch.GetElapsedTime(started) > s_timeout, "ERR FUNCTION LOAD timeout");
@@ -134,8 +138,13 @@ public sealed class ScriptDirectory
     private void Follow(ScriptState next)
     {
         var isFlushed = next.Versions.Flushed != _state.Versions.Flushed;
+        var libraries = _state.Libraries;
         _state = next;
         if (isFlushed)
             _cache = new ScriptCache();
+        if (libraries == next.Libraries)
+            return;
+        foreach (var library in libraries.Values.Except(next.Libraries.Values))
+            Memory.Retire(library);
     }
 }
