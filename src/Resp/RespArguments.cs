@@ -18,13 +18,16 @@ public sealed class RespArguments
 
     public int Count { get; private set; }
     public int ByteCount => _used;
+    /// <summary>The size of the arguments that were left empty because the request is too large.</summary>
+    public long SkippedBytes { get; internal set; }
+
     public ArgumentList List => new(_bytes, _ends.AsSpan(0, Count));
     public ReadOnlySpan<byte> this[int index] => List[index];
 
     public void Clear()
     {
         Count = 0;
-        _used = 0;
+        (_used, SkippedBytes) = (0, 0);
         if (_bytes.Length > KeptBytesMax)
         {
             ArrayPool<byte>.Shared.Return(_bytes);

@@ -42,6 +42,13 @@ public static class RespErrorText
     public static string ExecAbortedBy(string error) =>
         "EXECABORT Transaction discarded because of: " + error[(error.IndexOf(' ', StringComparison.Ordinal) + 1)..];
 
+    /// <summary>The error for a reply, or for the data that a command sorts, when its budget has no room.</summary>
+    public static string NoReplyMemory(RespBuffer reply, long bytes) => bytes > reply.BytesMax - 64
+        ? $"ERR the reply exceeds {reply.BytesMax >> 20} MiB, the limit for the memory of this node; "
+            + "request less data at a time, or use a SCAN command"
+        : $"SHARDSTORE.OVERLOADED the {reply.Budget?.BytesMax >> 20} MiB that this node has for replies are in use; "
+            + "retry later, or request less data at a time";
+
     public static string WrongArity(string name) => $"ERR wrong number of arguments for '{name}' command";
 
     public static string InvalidExpire(string name) => $"ERR invalid expire time in '{name}' command";

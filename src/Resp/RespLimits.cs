@@ -22,6 +22,10 @@ public sealed record RespLimits
     /// </summary>
     public long RequestBytesMax { get; init; } = 1024L * 1024 * 1024;
 
+    /// <summary>Arguments that would take a request beyond this are skipped instead of stored, and the connection stays
+    /// open. Unit: bytes.</summary>
+    public long KeptBytesMax { get; init; } = long.MaxValue;
+
     /// <summary>Arguments of one request before AUTH. Default 10, as in Redis.</summary>
     public int UnauthenticatedArgumentsMax { get; } = 10;
 

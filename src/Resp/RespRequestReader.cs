@@ -102,8 +102,10 @@ public sealed class RespRequestReader
             return Fail("invalid bulk length");
         if (!IsAuthenticated && into.ByteCount + length > _limits.UnauthenticatedBulkBytesMax)
             return Fail("unauthenticated bulk length");
-        if (into.ByteCount + length > _limits.RequestBytesMax)
+        if (into.ByteCount + into.SkippedBytes + length > _limits.RequestBytesMax)
             return Fail("too big request");
+        if (into.SkippedBytes > 0 || into.ByteCount + length > _limits.KeptBytesMax)
+            into.SkippedBytes += length;
         _bulkLeft = length;
         _terminatorLeft = 2;
         return null;
@@ -112,7 +114,8 @@ public sealed class RespRequestReader
     private void CopyBulk(ref ReadOnlySpan<byte> input, RespArguments into)
     {
         var count = (int)Math.Min(_bulkLeft, input.Length);
-        into.Append(input[..count], _bulkLeft - count);
+        if (into.SkippedBytes == 0)
+            into.Append(input[..count], _bulkLeft - count);
         input = input[count..];
         _bulkLeft -= count;
     }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Text;
 using System.Text;
 
@@ -6,42 +5,12 @@ namespace ShardStore.Resp;
 
 /// <summary>Writes RESP2 or RESP3 into a buffer of its own that is kept for the next use. Requests are arrays of
 /// bulk strings, so clients may use it too. Not thread-safe.</summary>
-public sealed class RespWriter : IBufferWriter<byte>
+public sealed class RespWriter(int capacityBytes = 128) : RespBuffer(capacityBytes)
 {
-    /// <summary>A buffer larger than this is given back on <see cref="Clear"/>, so that one large reply does not
-    /// hold its memory for the life of a connection. Unit: bytes.</summary>
-    public const int KeptBytesMax = 64 * 1024;
-
-    private byte[] _buffer;
-    private int _length;
-
-    public RespWriter(int capacityBytes = 128) => _buffer = new byte[capacityBytes];
+    private const int HeaderBytesMax = 24;
 
     /// <summary>2 or 3. Decides how nulls, maps, sets, pushes and verbatim text look.</summary>
     public int Protocol { get; set; } = 2;
-
-    public int Length => _length;
-    public ReadOnlySpan<byte> Written => _buffer.AsSpan(0, _length);
-    public ReadOnlyMemory<byte> WrittenMemory => _buffer.AsMemory(0, _length);
-
-    public void Clear()
-    {
-        _length = 0;
-        if (_buffer.Length > KeptBytesMax)
-            _buffer = new byte[256];
-    }
-
-    /// <summary>Gives the buffer with what was written away, and goes on in another one.</summary>
-    public ReadOnlyMemory<byte> Detach()
-    {
-        var written = WrittenMemory;
-        _buffer = new byte[256];
-        _length = 0;
-        return written;
-    }
-
-    /// <summary>Drops what was written after the first <paramref name="length"/> bytes.</summary>
-    public void Truncate(int length) => _length = Math.Min(_length, length);
 
     public void WriteOk() => WriteRaw("+OK\r\n"u8);
 
@@ -59,6 +28,9 @@ public sealed class RespWriter : IBufferWriter<byte>
         WriteRaw(value);
         WriteRaw("\r\n"u8);
     }
+
+    /// <summary>The caller adds the bytes and the line end.</summary>
+    public void WriteBulkHeader(int length) => WriteHeader((byte)'$', length);
 
     public void WriteBulk(string text)
     {
@@ -95,18 +67,9 @@ public sealed class RespWriter : IBufferWriter<byte>
     /// <summary>Puts a header in front of the elements that were written from <paramref name="start"/> on.</summary>
     public void InsertArrayHeader(int start, int count, bool isSet = false)
     {
-        var end = _length;
+        var end = Length;
         WriteHeader(isSet && Protocol >= 3 ? (byte)'~' : (byte)'*', count);
         MoveTail(end, start);
-    }
-
-    /// <summary>Moves the few bytes that were written from <paramref name="from"/> on to an earlier position.</summary>
-    public void MoveTail(int from, int to)
-    {
-        Span<byte> tail = stackalloc byte[_length - from];
-        Written[from..].CopyTo(tail);
-        Written[to..from].CopyTo(_buffer.AsSpan(to + tail.Length));
-        tail.CopyTo(_buffer.AsSpan(to));
     }
 
     public void WritePushHeader(int count) => WriteHeader(Protocol >= 3 ? (byte)'>' : (byte)'*', count);
@@ -125,68 +88,41 @@ public sealed class RespWriter : IBufferWriter<byte>
         WriteRaw("\r\n"u8);
     }
 
-    /// <summary>Bytes that are RESP already.</summary>
-    public void WriteRaw(ReadOnlySpan<byte> bytes)
+    private static int FormatHeader(byte type, long number, Span<byte> room)
     {
-        bytes.CopyTo(Room(bytes.Length));
-        _length += bytes.Length;
-    }
-
-    public void Advance(int count)
-    {
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, _buffer.Length - _length);
-        _length += count;
-    }
-
-    public Memory<byte> GetMemory(int sizeHint = 0)
-    {
-        Room(Math.Max(sizeHint, 1));
-        return _buffer.AsMemory(_length);
-    }
-
-    public Span<byte> GetSpan(int sizeHint = 0)
-    {
-        Room(Math.Max(sizeHint, 1));
-        return _buffer.AsSpan(_length);
-    }
-
-    private void WriteHeader(byte type, long number)
-    {
-        var room = Room(24);
         room[0] = type;
         Utf8Formatter.TryFormat(number, room[1..], out var count);
         room[count + 1] = (byte)'\r';
         room[count + 2] = (byte)'\n';
-        _length += count + 3;
+        return count + 3;
     }
+
+    private void WriteHeader(byte type, long number)
+    {
+        if (HasRoom(HeaderBytesMax))
+            Advance(FormatHeader(type, number, GetSpan(HeaderBytesMax)));
+        else
+            CountHeader(number);
+    }
+
+    private void CountHeader(long number) => Advance(FormatHeader(0, number, stackalloc byte[HeaderBytesMax]));
 
     private void WriteLine(byte type, string text)
     {
-        Room(1)[0] = type;
-        _length++;
-        var start = _length;
-        WriteText(text);
-        var line = _buffer.AsSpan(start, _length - start);
+        WriteRaw([type]);
+        var line = WriteText(text);
         line.Replace((byte)'\r', (byte)' ');
         line.Replace((byte)'\n', (byte)' ');
         WriteRaw("\r\n"u8);
     }
 
-    private void WriteText(string text)
+    private Span<byte> WriteText(string text)
     {
         var count = Encoding.UTF8.GetByteCount(text);
-        Encoding.UTF8.GetBytes(text, Room(count));
-        _length += count;
-    }
-
-    private Span<byte> Room(int count)
-    {
-        var needed = (long)_length + count;
-        if (needed > _buffer.Length)
-        {
-            var size = Math.Min(Math.Max(needed, _buffer.Length * 2L), Array.MaxLength);
-            Array.Resize(ref _buffer, checked((int)Math.Max(size, needed)));
-        }
-        return _buffer.AsSpan(_length, count);
+        var room = count > 0 && HasRoom(count) ? GetSpan(count)[..count] : [];
+        if (!room.IsEmpty)
+            Encoding.UTF8.GetBytes(text, room);
+        Advance(count);
+        return room;
     }
 }

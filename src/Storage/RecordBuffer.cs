@@ -62,8 +62,8 @@ public sealed class RecordBuffer
                 return spare;
             }
         }
-        // The room to grow is not resident until it is used.
-        return GC.AllocateUninitializedArray<byte>((int)Math.Min(length + (length / 2L), Array.MaxLength));
+        // The room to grow is not resident until it is used, but it counts against the limit of the heap.
+        return GC.AllocateUninitializedArray<byte>(length + Math.Min(length / 2, 4 * OwnBytesMax));
     }
 
     private static void Return(byte[] bytes)

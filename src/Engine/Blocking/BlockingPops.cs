@@ -68,6 +68,7 @@ internal static class BlockingPops
     {
         for (var i = 1; i < arguments.Count - 1; i++)
         {
+            context.CloseCollections();
             if (context.Open(arguments[i], type) is not { Exists: true } collection)
                 continue;
             context.Reply.WriteArrayHeader(type == KeyType.List ? 2 : 3);

@@ -85,7 +85,10 @@ public static class Deliveries
         var plan = command.Plan(pop)!.Value;
         var expireAtMs = ExpiryOfFirst(context, pop.Slice(plan.FirstKey, plan.KeyCount));
         var start = context.Reply.Length;
+        context.KeepReply(OnceCommand.KeptElementsBytesMax);
         CommandExecutor.Execute(command, context, pop);
+        if (context.Reply.IsDropped)
+            return;
         var reply = context.Reply.Written[start..];
         if (reply[0] == '-' || BlockingCommand.IsEmpty(reply) || reply.Length > OnceCommand.KeptElementsBytesMax)
             return;

@@ -28,7 +28,15 @@ public static class CommandExecutor
     {
         (context.Reply, context.Failure) = (read.Reply, null);
         context.Keys.BeginRead(read, nowMs, agreedMs);
-        CallGuarded(read.Spec, context, read.Arguments.List);
+        context.IsRead = true;
+        try
+        {
+            CallGuarded(read.Spec, context, read.Arguments.List);
+        }
+        finally
+        {
+            context.IsRead = false;
+        }
         read.Failure = context.Failure;
         context.Keys.Record.Release();
         return context.Keys.EndRead(read);
@@ -59,12 +67,14 @@ public static class CommandExecutor
     private static void Call(CommandSpec spec, ReadContext context, ArgumentList arguments)
     {
         var start = context.Reply.Length;
+        context.IsWriting = spec.IsWrite;
         try
         {
             if (spec.OnKeys is { } read)
                 read(context, arguments);
             else
                 spec.OnShard!((ShardContext)context, arguments);
+            context.CheckReply();
         }
         catch (CommandException error)
         {

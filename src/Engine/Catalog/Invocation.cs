@@ -19,6 +19,14 @@ public class Invocation
     /// <summary>The cluster's <see cref="CommandLevel"/> when the call arrived.</summary>
     public int Level { get; set; }
 
+    /// <summary>How much a command of a write may pop, sort or build: a power of two, or 0 for no limit. The leader
+    /// chooses it. From <see cref="CommandLevel.Release13"/> on it is part of the log entry, so that all replicas apply
+    /// the same limit whatever their own memory is.</summary>
+    public int MemoryBytesMax { get; set; }
+
+    /// <summary>The limit that the replicas will apply.</summary>
+    internal int LoggedMemoryBytesMax => Level >= CommandLevel.Release13 ? MemoryBytesMax : 0;
+
     /// <summary>Only forwarded writes have one. Their reply stays empty if it is not their turn.</summary>
     public WriteTicket Ticket { get; set; }
 

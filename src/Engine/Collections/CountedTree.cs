@@ -17,6 +17,9 @@ internal sealed class CountedTree
     public long Count { get; private set; }
     public TreePage Root => _path.Root;
 
+    /// <summary>The size of the leaf that was visited last.</summary>
+    public int LeafBytes => _path.Leaf.Bytes;
+
     private TreeRebalancer Rebalancer => field ??= new TreeRebalancer(_path, _pages);
 
     public TreeEntry this[long rank]

@@ -28,6 +28,7 @@ internal readonly ref struct MultiPop
     {
         for (var i = 0; i < Keys.Count; i++)
         {
+            context.CloseCollections();
             if (context.Open(key = Keys[i], type) is not { Exists: true } collection)
                 continue;
             context.Reply.WriteArrayHeader(2);

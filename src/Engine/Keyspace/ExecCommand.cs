@@ -9,8 +9,8 @@ public static class ExecCommand
 {
     public const string Name = "shardstore.exec";
 
-    /// <summary>Every replica builds the reply. Without a bound, a transaction that returns a large value many times
-    /// would overflow the buffer and stop all of them.</summary>
+    /// <summary>Without a bound, a transaction that returns a large value many times would overflow the buffer.
+    /// </summary>
     private const int ReplyBytesMax = 512 << 20;
 
     /// <summary>Replies such as OK or a counter are kept beyond the bound.</summary>
@@ -39,6 +39,8 @@ public static class ExecCommand
             RunNext(context, arguments, ref at);
             if (start <= replyBytesMax || reply.Length - start <= ShortReplyBytesMax)
                 continue;
+            if (context.IsTentative)
+                context.Refuse($"ERR the replies of this transaction exceed {replyBytesMax} bytes");
             reply.Truncate(start);
             reply.WriteError("ERR the command was executed, but its reply was dropped because the replies of this "
                 + $"transaction exceed {replyBytesMax} bytes");
@@ -55,7 +57,9 @@ public static class ExecCommand
         }
         var command = arguments.Slice(at, count);
         at += count;
-        CommandExecutor.Execute(ShardCommands.Table.Resolve(command)!, context, command);
+        var spec = ShardCommands.Table.Resolve(command)!;
+        if (spec.IsWrite || !context.Reply.IsUnread)
+            CommandExecutor.Execute(spec, context, command);
     }
 
     /// <summary>Whether any command of the transaction matches.</summary>

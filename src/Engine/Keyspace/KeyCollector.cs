@@ -23,6 +23,8 @@ internal sealed class KeyCollector : IRecordVisitor
 
     public int Count => _starts.Count;
 
+    public int Bytes => _found.Length;
+
     /// <summary>Only keys of this slot; -1 = all.</summary>
     public int Slot { get; init; } = -1;
 

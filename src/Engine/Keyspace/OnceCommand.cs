@@ -77,12 +77,14 @@ public static class OnceCommand
         if (last > 0 && !IsNew(context, number))
             return;
         var start = context.Reply.Length;
-        CommandExecutor.Execute(spec, context, inner);
-        var reply = context.Reply.Written[start..];
         var bytesMax = spec.Level >= CommandLevel.Release12 ? KeptElementsBytesMax : KeptReplyBytesMax;
+        context.KeepReply(bytesMax);
+        CommandExecutor.Execute(spec, context, inner);
+        var isKept = context.Reply.Length - start <= bytesMax;
+        var reply = isKept ? context.Reply.Written[start..] : [];
         if (!isAttempt || !BlockingCommand.IsEmpty(reply))
         {
-            Keep(context, key, number, reply, isKept: reply.Length <= bytesMax);
+            Keep(context, key, number, reply, isKept);
             return;
         }
         context.Reply.Truncate(start);

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using ShardStore.Resp;
 
 namespace ShardStore.Engine;
@@ -9,8 +10,16 @@ public class ReadContext(KeyReader keys, int seed = 0)
     /// <summary>A collection may be larger than any buffer. Unit: bytes.</summary>
     private const int ElementsBytesMax = 512 << 20;
 
+    /// <summary>Held memory is taken from the reply's budget in steps of this size.</summary>
+    private const int HeldStepBytes = 64 << 10;
+
     private CollectionPool? _collections;
+
+    // What the current command has counted against ElementsBytesMax, MemoryBytesMax and the reply's budget.
     private long _elementBytes;
+    private long _limitedBytes;
+    private long _heldBytes;
+    private long _chargedBytes;
 
     public KeyReader Keys { get; } = keys;
     public long NowMs => Keys.NowMs;
@@ -31,6 +40,18 @@ public class ReadContext(KeyReader keys, int seed = 0)
 
     /// <summary>Is set by a read whose reply may differ between replicas, and therefore must not be stored.</summary>
     internal bool IsReplyLocal { get; set; }
+
+    /// <summary>The request is a read, whose result no other replica has to agree with.</summary>
+    internal bool IsRead { get; set; }
+
+    /// <summary>The current command is a write.</summary>
+    internal bool IsWriting { get; set; }
+
+    /// <inheritdoc cref="Invocation.MemoryBytesMax"/>
+    internal int MemoryBytesMax { get; set; }
+
+    /// <summary>The memory of this node may decide the outcome. That is never so while an entry is applied.</summary>
+    private protected virtual bool MayRefuse => true;
 
     private CollectionPool Collections => _collections ??= new CollectionPool(Keys);
 
@@ -53,30 +74,75 @@ public class ReadContext(KeyReader keys, int seed = 0)
     /// <summary>An empty collection, which replaces whatever the key holds when it is saved.</summary>
     internal Collection Create(ReadOnlySpan<byte> key, KeyType type) => Collections.Take().Create(key, type);
 
+    /// <summary>Returns the open collections, so that a command which visits many keys holds one at a time.</summary>
+    internal void CloseCollections() => _collections?.ReturnAll();
+
     /// <summary>Adds an element to the reply. This fails if the reply grows too large, so a command that removes
     /// several elements must write them all first.</summary>
     internal void WriteElement(ReadOnlySpan<byte> element)
     {
-        Hold(element.Length);
+        CountElement(element.Length);
+        if (IsWriting)
+            CheckMemory(_limitedBytes += element.Length + WorkBudget.Element);
         Reply.WriteBulk(element);
+    }
+
+    /// <summary>Accounts for an element that the command writes to the reply itself.</summary>
+    internal void CountElement(long bytes)
+    {
+        Keys.Budget.Charge(bytes);
+        if ((_elementBytes += bytes + WorkBudget.Element) > ElementsBytesMax)
+        {
+            Refuse($"ERR the result exceeds {ElementsBytesMax >> 20} MiB; "
+                + "request a smaller range or count, or use a SCAN command");
+        }
+        CheckReply();
     }
 
     /// <summary>Accounts for an element that the command keeps in memory.</summary>
     internal void Hold(long bytes)
     {
-        Keys.Budget.Charge(bytes);
-        if ((_elementBytes += bytes + WorkBudget.Element) > ElementsBytesMax)
+        CountElement(bytes);
+        HoldBuffer(bytes + WorkBudget.Element);
+    }
+
+    /// <summary>Accounts for other memory that the command keeps until it ends.</summary>
+    internal void HoldBuffer(long bytes)
+    {
+        CheckMemory(_limitedBytes += bytes);
+        if ((_heldBytes += bytes) <= _chargedBytes + HeldStepBytes || !MayRefuse || Reply.Budget is not { } budget)
+            return;
+        if (_heldBytes > Reply.BytesMax || !budget.TryTake(_heldBytes - _chargedBytes, _heldBytes))
+            Refuse(RespErrorText.NoReplyMemory(Reply, _heldBytes));
+        _chargedBytes = _heldBytes;
+    }
+
+    /// <summary>Fails a command that is about to use this much memory, if its request may not.</summary>
+    internal void CheckMemory(long bytes)
+    {
+        if (bytes > MemoryBytesMax && MemoryBytesMax > 0 && !IsRead)
         {
-            throw new CommandException($"ERR the result exceeds {ElementsBytesMax >> 20} MiB; "
-                + "request a smaller range or count, or use a SCAN command");
+            Refuse($"ERR the command needs more than {MemoryBytesMax >> 20} MiB, the limit for the memory of the "
+                + "smallest node; use a smaller count, range or value");
         }
     }
 
+    /// <summary>Fails the command if the node has no memory for its reply, unless it is too late for that.</summary>
+    internal void CheckReply()
+    {
+        if (Reply.IsDropped && MayRefuse)
+            Refuse(RespErrorText.NoReplyMemory(Reply, Reply.Length));
+    }
+
+    /// <summary>Fails the command because it exceeds a limit that Redis does not have.</summary>
+    [DoesNotReturn]
+    internal virtual void Refuse(string error) => throw new CommandException(error);
+
     internal void EndCommand()
     {
-        if (_collections is null)
-            return;
-        _elementBytes = 0;
-        _collections.ReturnAll();
+        if (_chargedBytes > 0)
+            Reply.Budget!.Return(_chargedBytes);
+        (_elementBytes, _limitedBytes, _heldBytes, _chargedBytes) = (0, 0, 0, 0);
+        CloseCollections();
     }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using ShardStore.Resp;
 using ShardStore.Storage;
 
@@ -23,6 +24,35 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
 
     /// <summary>Is set only while a <see cref="ScriptBatch"/> runs a request with scripts.</summary>
     internal ScriptRun? ScriptRun { get; set; }
+
+    /// <summary>The context belongs to a <see cref="WriteTrial"/>.</summary>
+    internal bool IsTrial { get; init; }
+
+    /// <summary>Why the trial has failed.</summary>
+    internal string? Refusal { get; private set; }
+
+    /// <summary>The request has not been logged yet, and all its changes can still be discarded.</summary>
+    internal bool IsTentative => IsTrial || ScriptRun is not null;
+
+    private protected override bool MayRefuse => IsRead || IsTentative;
+
+    /// <summary>Before a request is logged, this fails all of it and not only the current command.</summary>
+    [DoesNotReturn]
+    internal override void Refuse(string error)
+    {
+        ScriptRun?.Fail(error);
+        if (!IsTrial)
+            throw new CommandException(error);
+        Refusal = error;
+        throw new BudgetExceededException();
+    }
+
+    /// <summary>Makes every replica build the next bytes of the reply, because they will be stored.</summary>
+    internal void KeepReply(int bytes)
+    {
+        if (!IsTentative)
+            Reply.Require(bytes);
+    }
 
     /// <summary>Room to build a value in; valid until the next call.</summary>
     public Span<byte> Scratch(int length) => _scratch.Reset(length, expireAtMs: 0, sequence: 0);
@@ -56,6 +86,8 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
             return false;
         }
         var old = exists ? Keys.Record.Value : [];
+        if (bytesMin > old.Length)
+            CheckMemory(bytesMin);
         copy = new ValueCopy
         {
             Bytes = Scratch(Math.Max(old.Length, (int)bytesMin)),

@@ -69,10 +69,18 @@ internal static class WholeShardCommands
         ulong cursor = 0;
         do
         {
-            cursor = collector.Scan(cursor, ScanSliceRecords);
+            cursor = Collect(context, collector, cursor);
         }
         while (cursor != 0);
         collector.WriteTo(context.Reply);
+    }
+
+    private static ulong Collect(ShardContext context, KeyCollector collector, ulong cursor)
+    {
+        var before = collector.Bytes;
+        cursor = collector.Scan(cursor, ScanSliceRecords);
+        context.HoldBuffer(collector.Bytes - before);
+        return cursor;
     }
 
     /// <summary>One of some records from where the last call stopped: cheap, and every key gets its turn. If that
@@ -97,7 +105,7 @@ internal static class WholeShardCommands
         ulong cursor = 0;
         do
         {
-            cursor = collector.Scan(cursor, ScanOptions.CountMax);
+            cursor = Collect(context, collector, cursor);
         }
         while (cursor != 0 && collector.Count < countMax);
         collector.WriteTo(context.Reply, (int)Math.Min(countMax, int.MaxValue));

@@ -15,13 +15,20 @@ public sealed class WorkBudget
 
     public bool IsLimited { get; private set; }
 
+    /// <summary>Without a limit, this is called after each budget's worth of work.</summary>
+    internal Action? OnProgress { get; set; }
+
     /// <summary>Starts a new budget, or lifts the limit.</summary>
     public void Reset(bool isLimited) => (IsLimited, _left) = (isLimited, PerCommand);
 
     public void Charge(long work)
     {
-        if ((_left -= work) < 0 && IsLimited)
+        if ((_left -= work) >= 0)
+            return;
+        if (IsLimited)
             Exceed();
+        _left = PerCommand;
+        OnProgress?.Invoke();
     }
 
     internal static void Exceed() => throw new BudgetExceededException();

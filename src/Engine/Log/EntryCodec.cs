@@ -24,8 +24,8 @@ public enum ShardEntryKind : byte
 }
 
 /// <summary>Encodes the entries of a shard's log: the format version, the kind, the leader's time and a count, followed
-/// by the expired keys or by the commands (flags, an optional ticket, argument lengths and argument bytes). A marker is
-/// its kind alone.</summary>
+/// by the expired keys or by the commands (flags, the optional logarithm of a memory limit, an optional ticket,
+/// argument lengths and argument bytes). A marker is its kind alone.</summary>
 public static class EntryCodec
 {
     public const byte FormatVersion = 1;
@@ -34,6 +34,7 @@ public static class EntryCodec
     internal const int FlagResp3 = 1;
     internal const int FlagLevel1 = 2;
     internal const int LevelShift = 2;
+    internal const int FlagMemoryLimit = 0x40;
     internal const int FlagTicket = 0x80;
 
     public static ReadOnlyMemory<byte> Marker { get; } = new[] { (byte)ShardEntryKind.Marker };
@@ -88,7 +89,11 @@ public static class EntryCodec
         var arguments = request.Logged.List;
         var level = (request.Level << LevelShift) | (request.Level >= 1 ? FlagLevel1 : 0);
         var hasTicket = !request.Ticket.IsNone;
-        WriteByte((byte)((request.Reply.Protocol >= 3 ? FlagResp3 : 0) | level | (hasTicket ? FlagTicket : 0)), into);
+        var limit = request.LoggedMemoryBytesMax;
+        var optional = (hasTicket ? FlagTicket : 0) | (limit > 0 ? FlagMemoryLimit : 0);
+        WriteByte((byte)((request.Reply.Protocol >= 3 ? FlagResp3 : 0) | level | optional), into);
+        if (limit > 0)
+            WriteByte((byte)int.Log2(limit), into);
         if (hasTicket)
             WriteTicket(request.Ticket, into);
         Varint.Write(into, arguments.Count);

@@ -34,6 +34,9 @@ public ref struct EntryReader
     /// <summary>The <see cref="CommandLevel"/> by which the last command is to be understood.</summary>
     public int Level { get; private set; }
 
+    /// <summary>The <see cref="Invocation.MemoryBytesMax"/> of the last command.</summary>
+    public int MemoryBytesMax { get; private set; }
+
     /// <summary>The ticket of the last command.</summary>
     public WriteTicket Ticket { get; private set; }
 
@@ -41,10 +44,11 @@ public ref struct EntryReader
     public ArgumentList ReadCommand(ref int[] ends, out int protocol)
     {
         int flags = ReadByte();
+        MemoryBytesMax = (flags & EntryCodec.FlagMemoryLimit) == 0 ? 0 : 1 << ReadByte();
         Ticket = (flags & EntryCodec.FlagTicket) == 0 ? default : new WriteTicket(
             BinaryPrimitives.ReadUInt64LittleEndian(Take(8)), BinaryPrimitives.ReadInt64LittleEndian(Take(8)),
             ReadNumber(), ReadNumber());
-        flags &= ~EntryCodec.FlagTicket;
+        flags &= ~(EntryCodec.FlagTicket | EntryCodec.FlagMemoryLimit);
         protocol = (flags & EntryCodec.FlagResp3) != 0 ? 3 : 2;
         Level = Math.Max(flags >> EntryCodec.LevelShift, (flags & EntryCodec.FlagLevel1) != 0 ? 1 : 0);
         var count = ReadNumber();

@@ -20,7 +20,7 @@ public sealed class ShardStateMachine
 
     private readonly ShardContext _context;
     private readonly BoundedSteps _steps;
-    private readonly RespWriter _unseen = new();
+    private readonly RespWriter _unseen = new() { Budget = ReplyBudget.None };
     private readonly EntryTime _time = new();
     private RoundLedger? _ledger;
     private int[] _ends = new int[16];
@@ -121,6 +121,7 @@ public sealed class ShardStateMachine
             return false;
         reader.ExpectEnd();
         _context.ReleaseBuffers();
+        _unseen.Clear();
         return true;
     }
 
@@ -152,7 +153,7 @@ public sealed class ShardStateMachine
             if (spec is not { RunsOnShard: true } || !spec.TakesCount(arguments.Count))
                 reader.Throw($"contains a command that this node does not know: {RespErrorText.Show(arguments[0])}");
             _context.Keys.Version = VersionAt(index) + (uint)i;
-            _context.Level = reader.Level;
+            (_context.Level, _context.MemoryBytesMax) = (reader.Level, reader.MemoryBytesMax);
             _context.Reply = ReplyFor(waiting, next++, protocol);
             _context.Failure = null;
             if (!TryExecute(new CommandStep(spec, arguments), reader.Ticket, isOnLoop: isOutOfTime is not null))
@@ -161,6 +162,7 @@ public sealed class ShardStateMachine
                 return false;
             }
             waiting?[next - 1].Failure = _context.Failure;
+            _context.Reply.DropIfOverdrawn();
             if (isOutOfTime?.Invoke() != true || i == reader.Count - 1)
                 continue;
             _doneOfEntry = i + 1;
@@ -181,9 +183,10 @@ public sealed class ShardStateMachine
             return _steps.TryRun(step, isOnLoop);
         if (!(_ledger ??= new RoundLedger(_context)).Admit(ticket, _context.Reply))
             return true;
+        _context.KeepReply(RoundLedger.KeptBytesMax);
         if (!_steps.TryRun(step, isOnLoop))
             return false;
-        _ledger.Record(ticket, _context.Reply.Written);
+        _ledger.Record(ticket, _context.Reply.IsDropped ? [] : _context.Reply.Written);
         return true;
     }
 
@@ -206,7 +209,10 @@ public sealed class ShardStateMachine
     private RespWriter ReplyFor(IReadOnlyList<Invocation>? waiting, int place, int protocol)
     {
         if (waiting != null)
+        {
+            waiting[place].Reply.MayOverdraw = true;
             return waiting[place].Reply;
+        }
         _unseen.Clear();
         _unseen.Protocol = protocol;
         return _unseen;

@@ -50,7 +50,7 @@ internal static class DumpCommands
             error = RespErrorText.InvalidExpire("restore");
         if (error is not null)
             throw new CommandException(error);
-        var reader = DumpFormat.Open(arguments[3], context.ValueBytesMax, context.Keys.Budget);
+        var reader = DumpFormat.Open(arguments[3], context.ValueBytesMax, context);
         RdbReader.Require(reader.Rest.Length >= 2);
         if ((RdbType)reader.ReadByte() is var encoding and not RdbType.String)
             RestoreCollection(context, arguments[1], encoding, reader, expireAtMs);

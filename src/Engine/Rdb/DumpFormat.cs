@@ -30,12 +30,12 @@ public static class DumpFormat
     }
 
     /// <summary>Verifies the checksum, and returns a reader for the type and the value.</summary>
-    public static RdbReader Open(ReadOnlySpan<byte> payload, int stringBytesMax, WorkBudget? budget = null)
+    public static RdbReader Open(ReadOnlySpan<byte> payload, int stringBytesMax, ReadContext? context = null)
     {
         if (payload.Length < TailBytes
             || Checksum(payload[..^8]) != BinaryPrimitives.ReadUInt64LittleEndian(payload[^8..]))
             throw new CommandException("ERR DUMP payload version or checksum are wrong");
-        return new RdbReader(payload[..^TailBytes], stringBytesMax, budget);
+        return new RdbReader(payload[..^TailBytes], stringBytesMax, context);
     }
 
     /// <summary>CRC-64 of the Jones polynomial, reflected. It continues from the given sum.</summary>

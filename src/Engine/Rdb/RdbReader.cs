@@ -4,7 +4,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace ShardStore.Engine;
 
 /// <summary>Reads the lengths, integers and strings of the RDB format. Malformed input fails the command.</summary>
-public ref struct RdbReader(ReadOnlySpan<byte> bytes, int stringBytesMax = 0, WorkBudget? budget = null)
+public ref struct RdbReader(ReadOnlySpan<byte> bytes, int stringBytesMax = 0, ReadContext? context = null)
 {
     public const string BadFormat = "ERR Bad data format";
 
@@ -63,7 +63,8 @@ public ref struct RdbReader(ReadOnlySpan<byte> bytes, int stringBytesMax = 0, Wo
         var (packedLength, length) = (ReadLength(), ReadLength());
         var packed = ReadRaw(packedLength);
         Require(length <= (ulong)stringBytesMax && length <= packedLength * ExpansionMax);
-        budget?.Charge((long)length);
+        context?.CheckMemory((long)length);
+        context?.Keys.Budget.Charge((long)length);
         var unpacked = new byte[length];
         Require(Lzf.TryUnpack(packed, unpacked));
         return unpacked;

@@ -66,6 +66,7 @@ public sealed class ScriptBatch
                 continue;
             (Keys.Version, Keys.NowMs) = (version++, attempt.TimeMs);
             (_context.Level, _context.Failure) = (request.Level, null);
+            _context.MemoryBytesMax = request.Script is null ? request.LoggedMemoryBytesMax : request.MemoryBytesMax;
             if (request.Script is { } call)
                 _run.Begin(call, attempt, startMicros);
             if (IsAdmitted(request.Ticket) && !TryRun(request, attempt.Budget))

@@ -45,6 +45,7 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
     public LuaValue Execute(LuaCall call, out bool isError)
     {
         _reply.Clear();
+        _reply.Budget = null;
         if ((ReadArguments(call) ?? TryExecute(_arguments.List)) is { } error)
             _reply.WriteError(error);
         isError = _reply.Written[0] == '-';
@@ -160,7 +161,7 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
     private void ExecuteOnShard(CommandSpec spec, ArgumentList arguments)
     {
         var outer = context.Reply;
-        context.Reply = _reply;
+        (context.Reply, _reply.Budget) = (_reply, outer.Budget);
         try
         {
             CommandExecutor.Execute(spec, context, arguments);

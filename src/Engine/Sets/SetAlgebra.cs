@@ -28,7 +28,7 @@ internal sealed class SetAlgebra
         {
             context.Hold(TreePage.RootBytesMax);
             var set = context.Open(keys[i], KeyType.Set, allowsSorted ? KeyType.SortedSet : KeyType.Set);
-            _given[i] = new Input(set.Elements);
+            _given[i] = new Input(context, set.Elements);
         }
         // The smallest set drives an intersection. Redis also adds scores in this order, which affects the rounding.
         _inputs = operation == SetOperation.Difference ? _given : [.. _given.OrderBy(static input => input.Tree.Count)];
@@ -69,6 +69,21 @@ internal sealed class SetAlgebra
         return count;
     }
 
+    /// <summary>Like <see cref="MoveNext"/>, for a result that is being stored. If the command fails, this releases the
+    /// pages that the result already has.</summary>
+    public bool MoveNextInto(Collection target, ReadOnlySpan<byte> key)
+    {
+        try
+        {
+            return MoveNext();
+        }
+        catch (CommandException)
+        {
+            target.Abandon(key);
+            throw;
+        }
+    }
+
     public bool MoveNext()
     {
         if (_operation == SetOperation.Union)
@@ -86,9 +101,11 @@ internal sealed class SetAlgebra
     private bool PassesOtherInputs()
     {
         CombinedScore = ZeroIfNaN(_inputs[0].WeightedScore);
+        _inputs[0].HoldLeaf();
         foreach (var other in _inputs.AsSpan(1))
         {
             var isFound = other.Tree.Find(Key, out other.Rank);
+            other.HoldLeaf();
             if (isFound != (_operation == SetOperation.Intersection))
                 return false;
             if (isFound)
@@ -113,17 +130,31 @@ internal sealed class SetAlgebra
 
     private void Advance(int input)
     {
-        if (++_inputs[input].Rank < _inputs[input].Tree.Count)
-            _queue.Enqueue(input, input);
+        if (++_inputs[input].Rank >= _inputs[input].Tree.Count)
+            return;
+        _ = _inputs[input].Key;
+        _inputs[input].HoldLeaf();
+        _queue.Enqueue(input, input);
     }
 
-    private sealed class Input(CountedTree tree)
+    private sealed class Input(ReadContext context, CountedTree tree)
     {
+        private int _heldBytes = TreePage.RootBytesMax;
+
         public long Rank = -1;
 
         public CountedTree Tree => tree;
         public double Weight { get; set; } = 1;
         public ReadOnlySpan<byte> Key => tree[Rank].Key;
         public double WeightedScore => Weight * (tree[Rank].Value is { Length: > 0 } score ? Score.Decode(score) : 1);
+
+        /// <summary>A leaf is as large as its member, and each input keeps one in memory.</summary>
+        public void HoldLeaf()
+        {
+            if (tree.LeafBytes <= _heldBytes)
+                return;
+            context.HoldBuffer(tree.LeafBytes - _heldBytes);
+            _heldBytes = tree.LeafBytes;
+        }
     }
 }

@@ -122,7 +122,8 @@ internal static class SetCommands
     private static void Store(ShardContext context, ArgumentList arguments, SetOperation operation, byte[] eventName)
     {
         var target = context.Create(arguments[1], KeyType.Set);
-        for (var result = new SetAlgebra(context, arguments.Slice(2), operation); result.MoveNext();)
+        var result = new SetAlgebra(context, arguments.Slice(2), operation);
+        while (result.MoveNextInto(target, arguments[1]))
             target.Elements.Set(result.Key, []);
         target.Save(arguments[1], eventName);
         context.Reply.WriteInteger(target.Count);

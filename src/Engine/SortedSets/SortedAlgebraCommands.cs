@@ -50,7 +50,7 @@ internal static class SortedAlgebraCommands
         var result = new SetAlgebra(context, keys, operation, allowsSorted: true);
         CommandException.ThrowIf(ParseOptions(result, operation, keys.Count, arguments.Slice(3 + keys.Count)));
         var target = new ScoredMembers(context.Create(arguments[1], KeyType.SortedSet));
-        while (result.MoveNext())
+        while (result.MoveNextInto(target.Collection, arguments[1]))
             target.Set(result.Member, result.CombinedScore);
         target.Collection.Save(arguments[1], Encoding.ASCII.GetBytes(name));
         context.Reply.WriteInteger(target.Count);

@@ -41,7 +41,7 @@ internal struct StreamEntryWriter(ReadContext context)
     {
         CountId();
         _bytes += bytes;
-        context.Hold(StreamId.Bytes + bytes);
+        context.CountElement(StreamId.Bytes + bytes);
         context.Reply.WriteArrayHeader(2);
         id.WriteTo(context.Reply);
     }

@@ -32,7 +32,10 @@ public static class StreamReadCommands
     {
         context.Reply.WriteArrayHeader(arguments.Count - 1);
         for (var i = 1; i < arguments.Count; i++)
+        {
             StreamValue.Open(context, arguments[i]).LastId.WriteTo(context.Reply);
+            context.CloseCollections();
+        }
     }
 
     private ref struct Reading(ReadContext context, ArgumentList arguments, bool isGroup)
@@ -52,6 +55,7 @@ public static class StreamReadCommands
         {
             for (var i = 0; i < Keys.Count; i++)
             {
+                _context.CloseCollections();
                 var stream = StreamValue.Open(_context, Keys[i]);
                 ThrowIf(Ids[i] is [(byte)'>'], "ERR The > ID can be specified only when calling XREADGROUP using the "
                     + "GROUP <group> <consumer> option.");
@@ -86,6 +90,7 @@ public static class StreamReadCommands
         /// <summary>The highest ID stands for the entries that the group has not received yet.</summary>
         private readonly ConsumerGroup OpenGroup(int index, out StreamId after)
         {
+            _context.CloseCollections();
             var group = ConsumerGroup.Open(
                 _context, Keys[index], _arguments[_options.GroupAt], " in XREADGROUP with GROUP option");
             ThrowIf(Ids[index] is [(byte)'$'], "ERR The $ ID is meaningless in the context of XREADGROUP: "

@@ -36,6 +36,7 @@ internal static class RangeCommands
             context.Reply.WriteError(RespErrorText.StringTooLong);
             return;
         }
+        context.CheckMemory(length);
         var value = context.Scratch((int)length);
         if (exists)
             record.Value.CopyTo(value);
@@ -68,6 +69,8 @@ internal static class RangeCommands
             context.Reply.WriteError(RespErrorText.StringTooLong);
             return;
         }
+        if (offset + part.Length > oldLength)
+            context.CheckMemory(offset + part.Length);
         var value = context.Scratch(Math.Max(oldLength, (int)offset + part.Length));
         value.Clear();
         if (exists)

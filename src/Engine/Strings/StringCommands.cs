@@ -166,6 +166,7 @@ internal static class StringCommands
                 context.Reply.WriteBulk(context.Keys.Record.Value);
             else
                 context.Reply.WriteNull();
+            context.CheckReply();
         }
     }
 

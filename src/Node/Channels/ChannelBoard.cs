@@ -11,6 +11,9 @@ namespace ShardStore.Node.Channels;
 public sealed class ChannelBoard
 {
     private const int NameOnStackMax = 512;
+
+    /// <summary>A larger message is encoded once, and not for each protocol and each pattern that matches.</summary>
+    private const int CopiedBytesMax = 16 << 10;
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<string, ImmutableArray<ISubscriber>> _plain = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, ImmutableArray<ISubscriber>> _sharded = new(StringComparer.Ordinal);
@@ -94,10 +97,11 @@ public sealed class ChannelBoard
         var text = channel.Length <= NameOnStackMax ? stackalloc char[channel.Length] : new char[channel.Length];
         Encoding.Latin1.GetChars(channel, text);
         var count = 0;
+        byte[]? shared = null;
         if (ListenersOf(kind).GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(text, out var listeners))
         {
             var word = kind == ChannelKind.Sharded ? "smessage"u8 : "message"u8;
-            Send(kind, listeners, new Words(word, [], channel, message));
+            Send(kind, listeners, new Words(word, [], channel, message), ref shared);
             count += listeners.Length;
         }
         if (kind == ChannelKind.Sharded)
@@ -106,7 +110,7 @@ public sealed class ChannelBoard
         {
             if (!Glob.IsMatch(pattern.Text, channel))
                 continue;
-            Send(kind, pattern.Listeners, new Words("pmessage"u8, pattern.Text, channel, message));
+            Send(kind, pattern.Listeners, new Words("pmessage"u8, pattern.Text, channel, message), ref shared);
             count += pattern.Listeners.Length;
         }
         return count;
@@ -130,14 +134,20 @@ public sealed class ChannelBoard
         .SelectMany(listeners => listeners).Count(listener => listener.TryDisconnect());
 
     /// <summary>Written once for each version of the protocol, however many listen.</summary>
-    private static void Send(ChannelKind kind, ImmutableArray<ISubscriber> listeners, in Words words)
+    private static void Send(
+        ChannelKind kind, ImmutableArray<ISubscriber> listeners, in Words words, ref byte[]? shared)
     {
         byte[]? resp2 = null;
         byte[]? resp3 = null;
         foreach (var listener in listeners)
         {
-            if (Receives(listener, kind))
-                listener.Push(listener.Protocol >= 3 ? resp3 ??= words.Write(3) : resp2 ??= words.Write(2));
+            if (!Receives(listener, kind))
+                continue;
+            var head = listener.Protocol >= 3 ? resp3 ??= words.Write(3) : resp2 ??= words.Write(2);
+            if (words.IsLarge)
+                listener.Push(head, shared ??= words.WriteTail());
+            else
+                listener.Push(head);
         }
     }
 
@@ -157,10 +167,16 @@ public sealed class ChannelBoard
         private readonly ReadOnlySpan<byte> _channel = channel;
         private readonly ReadOnlySpan<byte> _message = message;
 
+        /// <summary>The bytes of the message are not part of <see cref="Write"/>, but of <see cref="WriteTail"/>.
+        /// </summary>
+        public bool IsLarge => _message.Length > CopiedBytesMax;
+
+        public byte[] WriteTail() => [.. _message, (byte)'\r', (byte)'\n'];
+
         public byte[] Write(int protocol)
         {
             var isOfPattern = _kind[0] == (byte)'p';
-            var writer = new RespWriter(_pattern.Length + _channel.Length + _message.Length + 96)
+            var writer = new RespWriter(_pattern.Length + _channel.Length + (IsLarge ? 0 : _message.Length) + 96)
             {
                 Protocol = protocol,
             };
@@ -169,7 +185,10 @@ public sealed class ChannelBoard
             if (isOfPattern)
                 writer.WriteBulk(_pattern);
             writer.WriteBulk(_channel);
-            writer.WriteBulk(_message);
+            if (IsLarge)
+                writer.WriteBulkHeader(_message.Length);
+            else
+                writer.WriteBulk(_message);
             return writer.Written.ToArray();
         }
     }
@@ -186,6 +205,9 @@ public interface ISubscriber
     /// <summary>Any thread; never blocks. The bytes are shared and never change. Who does not keep up is closed.
     /// </summary>
     void Push(byte[] message);
+
+    /// <summary>The same for a message in two pieces.</summary>
+    void Push(byte[] head, byte[] tail) => Push([.. head, .. tail]);
 
     /// <summary>Closes the connection. False if it was already closing. Any thread.</summary>
     bool TryDisconnect();

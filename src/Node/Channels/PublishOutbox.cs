@@ -11,8 +11,9 @@ internal sealed class PublishOutbox(int node, IPeerTransport transport)
     /// <summary>Above this, publishers are paused, or messages are dropped if the node does not respond.</summary>
     public const int BytesTarget = 8 << 20;
 
-    /// <summary>Paused publishers add one message each, and new connections keep coming.</summary>
-    public const int BytesMax = 64 << 20;
+    /// <summary>Paused publishers add one message each, and new connections keep coming. Above this, large messages
+    /// are refused, and others cause a loss only at twice as much.</summary>
+    public const int BytesMax = 96 << 20;
 
     /// <summary>How long a silent node may pause publishers; below the usual timeouts of client libraries.</summary>
     public const long PauseMsMax = 2_000;
@@ -35,9 +36,14 @@ internal sealed class PublishOutbox(int node, IPeerTransport transport)
     private long _droppedMs;
     private bool _isPositionSent;
 
+    // How much of the first unsent record has been sent in fragments.
+    private int _fragmentOffset;
+
     private bool IsEmpty => _sent.Count + _unsent.Count == 0;
 
     public bool PausesPublishers(long nowMs) => _bytes > BytesTarget && nowMs - _progressMs < PauseMsMax;
+
+    public bool HasRoomFor(int bytes, long nowMs) => _bytes + bytes <= BytesMax || !PausesPublishers(nowMs);
 
     public bool HasExpired(long nowMs) => !IsEmpty && nowMs - _progressMs >= RetentionMs;
 
@@ -46,7 +52,7 @@ internal sealed class PublishOutbox(int node, IPeerTransport transport)
     {
         if (IsEmpty)
             _progressMs = nowMs;
-        var isFull = _bytes > BytesMax || (_bytes > BytesTarget && !PausesPublishers(nowMs));
+        var isFull = _bytes > 2 * BytesMax || (_bytes > BytesTarget && !PausesPublishers(nowMs));
         var dropped = isFull ? DropAll(nowMs) : 0;
         Enqueue(record);
         return dropped;
@@ -65,7 +71,8 @@ internal sealed class PublishOutbox(int node, IPeerTransport transport)
             if (!(_isPositionSent = transport.SendBulk(node, PublishedCodec.BulkChannel, marker)))
                 return;
         }
-        while (_unsent.Count > 0 && TrySendChunk(withLosses: isAcknowledged))
+        while (_unsent.Count > 0 && (_unsent.Peek().Length > TransportLimits.BulkChunkBytesMax
+            ? TrySendFragment() : TrySendChunk(withLosses: isAcknowledged)))
         {
             if (!isAcknowledged)
                 OnAcknowledged(_stream, _firstSequence + _sent.Count, nowMs);
@@ -88,13 +95,28 @@ internal sealed class PublishOutbox(int node, IPeerTransport transport)
     {
         _unsent = new Queue<byte[]>(_sent.Concat(_unsent));
         _sent.Clear();
-        _isPositionSent = false;
+        (_isPositionSent, _fragmentOffset) = (false, 0);
     }
 
     private void Enqueue(byte[] record)
     {
         _unsent.Enqueue(record);
         _bytes += record.Length;
+    }
+
+    private bool TrySendFragment()
+    {
+        var chunk = ArrayPool<byte>.Shared.Rent(TransportLimits.BulkChunkBytesMax);
+        var (record, end) = (_unsent.Peek(), _fragmentOffset);
+        var length = PublishedCodec.WriteFragment(record, ref end, chunk.AsSpan(0, TransportLimits.BulkChunkBytesMax));
+        var isSent = transport.SendBulk(node, PublishedCodec.BulkChannel, chunk.AsMemory(0, length));
+        ArrayPool<byte>.Shared.Return(chunk);
+        if (!isSent)
+            return false;
+        _fragmentOffset = end < record.Length ? end : 0;
+        if (end == record.Length)
+            _sent.Enqueue(_unsent.Dequeue());
+        return true;
     }
 
     private bool TrySendChunk(bool withLosses)
@@ -124,7 +146,7 @@ internal sealed class PublishOutbox(int node, IPeerTransport transport)
     {
         byte[][] records = [.. _sent, .. _unsent];
         _firstSequence += records.Length;
-        (_bytes, _droppedMs, _isPositionSent) = (0, nowMs, false);
+        (_bytes, _droppedMs, _isPositionSent, _fragmentOffset) = (0, nowMs, false, 0);
         _sent.Clear();
         _unsent = new Queue<byte[]>();
         foreach (var loss in records.Select(PublishedCodec.LossOf).DistinctBy(loss => Encoding.Latin1.GetString(loss)))

@@ -65,6 +65,13 @@ public sealed partial class PublishRelay(IPeerTransport transport, ChannelBoard 
         return hasRoom;
     }
 
+    /// <summary>Whether a large message can be queued without the risk that a responsive node loses messages.</summary>
+    public bool HasRoomFor(int bytes)
+    {
+        lock (_gate)
+            return _outboxes.Values.All(outbox => outbox.HasRoomFor(bytes, _nowMs));
+    }
+
     /// <summary>Calls <paramref name="resume"/> on a later tick, once no responsive node is behind.</summary>
     public void WhenReady(Action resume)
     {

@@ -6,20 +6,23 @@ namespace ShardStore.Node.Channels;
 /// <summary>What is published, on its way to another node: one behind the other, little-endian, as
 /// <code>version:1 kind:1 channelBytes:4 messageBytes:4 channel message</code>
 /// The top bit of the kind marks a loss record, which has no message; that bit alone stands for all channels. A chunk
-/// may instead hold one marker: <code>marker:1 stream:8 sequence:8</code></summary>
+/// may instead hold one marker: <code>marker:1 stream:8 sequence:8</code>
+/// or one fragment of a record that is larger than a chunk: <code>marker:1 recordBytes:4 offset:4 bytes</code>
+/// </summary>
 internal static class PublishedCodec
 {
     /// <summary>Of the bulk frames that carry it. An older release takes them for answers that it cannot read, and
     /// drops them.</summary>
     public const ulong BulkChannel = 4;
 
-    /// <summary>Longest channel and message together. Unit: bytes.</summary>
-    public const int BytesMax = TransportLimits.BulkChunkBytesMax - HeadBytes;
+    /// <summary>The longest channel and message together that need no fragments. Unit: bytes.</summary>
+    public const int WholeBytesMax = TransportLimits.BulkChunkBytesMax - HeadBytes;
 
     private const byte Version = 1;
     private const int HeadBytes = 10;
     private const byte LossBit = 0x80;
     private const int MarkerBytes = 17;
+    private const int FragmentHeadBytes = 9;
 
     public static byte[] Write(ChannelKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
     {
@@ -69,6 +72,33 @@ internal static class PublishedCodec
         return true;
     }
 
+    /// <summary>Fills a chunk with the part of a record that begins at the offset. Returns the length of the chunk.
+    /// </summary>
+    public static int WriteFragment(ReadOnlySpan<byte> record, ref int offset, Span<byte> chunk)
+    {
+        var count = Math.Min(record.Length - offset, chunk.Length - FragmentHeadBytes);
+        chunk[0] = (byte)PublishMarker.Fragment;
+        BinaryPrimitives.WriteInt32LittleEndian(chunk[1..], record.Length);
+        BinaryPrimitives.WriteInt32LittleEndian(chunk[5..], offset);
+        record.Slice(offset, count).CopyTo(chunk[FragmentHeadBytes..]);
+        offset += count;
+        return FragmentHeadBytes + count;
+    }
+
+    /// <summary>Narrows the chunk to the fragment's bytes.</summary>
+    public static bool TryReadFragment(scoped ref ReadOnlySpan<byte> chunk, out int recordBytes, out int offset)
+    {
+        (recordBytes, offset) = (0, 0);
+        if (chunk.Length <= FragmentHeadBytes || chunk[0] != (byte)PublishMarker.Fragment)
+            return false;
+        recordBytes = BinaryPrimitives.ReadInt32LittleEndian(chunk[1..]);
+        offset = BinaryPrimitives.ReadInt32LittleEndian(chunk[5..]);
+        chunk = chunk[FragmentHeadBytes..];
+        if (offset < 0 || recordBytes > TransportLimits.MessageBytesMax || (long)offset + chunk.Length > recordBytes)
+            throw new PeerProtocolException($"a published message of {recordBytes} bytes has a fragment at {offset}");
+        return true;
+    }
+
     public static byte[] WriteMarker(PublishMarker marker, long stream, long sequence)
     {
         var bytes = new byte[MarkerBytes];
@@ -95,6 +125,9 @@ internal enum PublishMarker : byte
 
     /// <summary>All records before this sequence number were delivered.</summary>
     Acknowledged = 3,
+
+    /// <summary>A part of a large record. Releases before 1.3.0 must not be sent any.</summary>
+    Fragment = 4,
 }
 
 /// <summary>A published message, or the notice that messages of a channel were lost.</summary>

@@ -1,6 +1,7 @@
 using ShardStore.Engine;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
+using ShardStore.Resp;
 
 namespace ShardStore.Node.Cluster;
 
@@ -12,6 +13,8 @@ internal sealed class ControlExecution(ReplicaHost host, ControlRequest question
     private const int ReplyBytesMax = 700_000;
 
     public bool IsGone => false;
+
+    public ReplyBudget ReplyBudget => host.Options.Heap.Replies;
 
     public void Start()
     {
@@ -41,6 +44,7 @@ internal sealed class ControlExecution(ReplicaHost host, ControlRequest question
         if (request.Failure is { } failure)
             host.Failures.Report(request.Spec.Name, failure);
         var reply = AnswerOf(request);
+        request.Reply.Clear();
         host.Post(() => done(reply));
     }
 

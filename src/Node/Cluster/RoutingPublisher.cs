@@ -164,4 +164,7 @@ public sealed record PeerObservations
 
     /// <summary>The other nodes whose disks are nearly full.</summary>
     public Func<IReadOnlySet<int>> LowDiskNodes { get; init; } = () => new HashSet<int>();
+
+    /// <summary>The memory of the smallest other node.</summary>
+    public Func<long> SmallestHeapBytes { get; init; } = () => long.MaxValue;
 }

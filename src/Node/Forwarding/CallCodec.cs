@@ -95,6 +95,7 @@ internal static class CallCodec
         if (request is not null)
         {
             (request.KeysFound, request.KeysMissed) = (found, missed);
+            request.Reply.MayOverdraw = request.IsWrite;
             request.Reply.WriteRaw(reply);
         }
         return (Outcome)outcome;

@@ -17,12 +17,14 @@ internal sealed class CallServer(ReplicaHost host, Gateway gateway)
     /// <summary>The assumed size of a value that is too large, or too far away, to be read at once.</summary>
     private const int SlowReplyBytes = 1 << 20;
 
+    private const int ReplyHeadBytesMax = 16;
     private const int SpareRequestsMax = 2048;
 
     private readonly CallOutbox _outbox = new(gateway.Messenger, MessageTopic.ForwardedReplies);
     private readonly ConcurrentQueue<ServedCall> _finished = new();
     private readonly Stack<ServedCall> _spare = new();
     private readonly RespArguments _scripts = new();
+    private List<ServedCall>? _delayed;
     private Action? _answerFinished;
     private int _spareRequests;
     private int _isPosted;
@@ -31,7 +33,7 @@ internal sealed class CallServer(ReplicaHost host, Gateway gateway)
     {
         for (var loop = message.ReadInt(); message.HasMore;)
         {
-            var call = _spare.TryPop(out var spare) ? spare : new ServedCall(this);
+            var call = _spare.TryPop(out var spare) ? spare : new ServedCall(this, host.Options.Heap.Replies);
             _spareRequests -= call.Requests.Count;
             (call.Node, call.Loop, call.Id) = (fromNode, loop, message.ReadNumber());
             // The additional count keeps completions from finishing the call while it is being read.
@@ -54,6 +56,7 @@ internal sealed class CallServer(ReplicaHost host, Gateway gateway)
             var request = call.Requests[i];
             CallCodec.ReadRequest(ref message, request, _scripts);
             (request.SubmittedMicros, request.Level) = (nowMicros, level);
+            request.Reply.BytesMax = host.Admission.SmallestHeap.Replies.ReplyBytesMax;
             if (room > 0 && TryAccept(call, request))
             {
                 room -= Submit(call, request);
@@ -106,9 +109,37 @@ internal sealed class CallServer(ReplicaHost host, Gateway gateway)
         _outbox.Flush();
     }
 
+    /// <summary>Replies count against the node's budget only as long as they stay here, so large ones wait until the
+    /// connection can take them.</summary>
+    private void Delay(ServedCall call)
+    {
+        if (_delayed is null)
+            host.Ticked += _ => AnswerDelayed();
+        (_delayed ??= []).Add(call);
+    }
+
+    private void AnswerDelayed()
+    {
+        if (_delayed!.Count == 0)
+            return;
+        var calls = _delayed.ToArray();
+        _delayed.Clear();
+        Array.ForEach(calls, Answer);
+        _outbox.Flush();
+    }
+
     private void Answer(ServedCall call)
     {
+        long bytes = 0;
+        for (var i = 0; i < call.Count; i++)
+            bytes += call.Requests[i].Reply.Length + ReplyHeadBytesMax;
+        if (bytes > SlowReplyBytes && gateway.Messenger.IsBackedUp(call.Node))
+        {
+            Delay(call);
+            return;
+        }
         var (message, nowMicros) = (_outbox.Begin(call.Node, call.Loop, call.Id, call.Count), host.NowMicros);
+        message.GetSpan((int)Math.Min(bytes, Array.MaxLength / 2));
         for (var i = 0; i < call.Count; i++)
         {
             var request = call.Requests[i];
@@ -117,6 +148,8 @@ internal sealed class CallServer(ReplicaHost host, Gateway gateway)
             CallCodec.WriteReply(message, request);
             request.Release();
         }
+        if (bytes > SlowReplyBytes)
+            _outbox.Flush();
         call.BusyShards.Clear();
         if (_spareRequests >= SpareRequestsMax)
             return;
@@ -124,7 +157,7 @@ internal sealed class CallServer(ReplicaHost host, Gateway gateway)
         _spare.Push(call);
     }
 
-    private sealed class ServedCall(CallServer server) : IRequestOwner
+    private sealed class ServedCall(CallServer server, ReplyBudget budget) : IRequestOwner
     {
         public int Open;
 
@@ -139,6 +172,8 @@ internal sealed class CallServer(ReplicaHost host, Gateway gateway)
         public HashSet<int> BusyShards { get; } = [];
 
         public bool IsGone => false;
+
+        public ReplyBudget ReplyBudget => budget;
 
         public void OnCompleted(ClientRequest request, int replyBytes)
         {

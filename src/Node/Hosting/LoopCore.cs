@@ -35,7 +35,7 @@ public sealed class LoopCore
         _children = new ChildKeeper(meta, Handover.Give);
         _leaders = new LeaderReporter(host, meta);
         _members = new MembershipKeeper(host, meta, node.Pace);
-        _relief = new DiskRelief(host, Handover, node.Peers.LowDiskNodes);
+        _relief = new DiskRelief(host, Handover, node.Peers);
         meta.Changed += () => host.Hibernation.IsAllowed = meta.Record.Level >= CommandLevel.Release12;
     }
 
@@ -60,7 +60,7 @@ public sealed class LoopCore
 /// <summary>A node whose disk is nearly full, or hangs, gives its leaderships to nodes that can write. A leader with a
 /// disk that hangs would keep its followers by its heartbeats, and every write waiting. One a loop, owned by it.
 /// </summary>
-internal sealed class DiskRelief(ReplicaHost host, Handover handover, Func<IReadOnlySet<int>> lowDiskNodes)
+internal sealed class DiskRelief(ReplicaHost host, Handover handover, PeerObservations peers)
 {
     /// <summary>A commit that takes longer is a disk that hangs. Far above what a busy disk takes.</summary>
     private const long StallMicros = 1_500_000;
@@ -72,7 +72,8 @@ internal sealed class DiskRelief(ReplicaHost host, Handover handover, Func<IRead
         if (nowMicros < _nextMicros)
             return;
         _nextMicros = nowMicros + PeriodMicros;
-        var low = lowDiskNodes();
+        host.Admission.SetSmallestOtherHeap(peers.SmallestHeapBytes());
+        var low = peers.LowDiskNodes();
         host.Admission.LowNodes = low;
         var isStalled = host.Pump.BusyMicros(nowMicros) > StallMicros;
         if (isStalled)

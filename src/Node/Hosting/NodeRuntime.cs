@@ -291,6 +291,7 @@ public sealed class NodeRuntime : IAsyncDisposable
             Messages = () => (Transport.Counters.FramesSent, Transport.Counters.FramesReceived),
             LowDiskNodes = () => Telemetry.Nodes().Select(node => node.Utilization)
                 .Where(load => load.IsDiskLow && load.Node != Identity.Number).Select(load => load.Node).ToHashSet(),
+            SmallestHeapBytes = () => Telemetry.SmallestMemoryBytes(exceptNode: Identity.Number),
         },
         Clients = new ClientLoad
         {

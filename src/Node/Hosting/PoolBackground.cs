@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ShardStore.Node.Replication;
+using ShardStore.Node.Requests;
 using ShardStore.Storage;
 
 namespace ShardStore.Node.Hosting;
@@ -18,6 +19,9 @@ public sealed class PoolBackground(Mailbox mailbox) : IBackground
     private static readonly Lazy<WorkerThreads> s_bulkWork =
         new(() => new("bulk-work", count: 3, ThreadPriorities.MakePreemptible));
 
+    private static readonly TaskFactory s_largeWrites = NewLimitedFactory();
+    private static readonly TaskFactory s_largeReads = NewLimitedFactory();
+
     public void Run(Action work, Action<Exception?> done) =>
         ThreadPool.UnsafeQueueUserWorkItem(_ => RunAndTell(work, done), null);
 
@@ -32,6 +36,17 @@ public sealed class PoolBackground(Mailbox mailbox) : IBackground
 
     public void RunDiskRead(Action work, Action<Exception?> done) =>
         DiskReadPool.Shared.Queue(() => RunAndTell(work, done));
+
+    public void RunLargeWrite(Action work, Action<Exception?> done) =>
+        _ = s_largeWrites.StartNew(() => RunAndTell(work, done));
+
+    public void RunLargeRead(Action work, Action<Exception?> done) =>
+        _ = s_largeReads.StartNew(() => RunAndTell(work, done));
+
+    private static TaskFactory NewLimitedFactory() => new(
+        CancellationToken.None, TaskCreationOptions.HideScheduler, TaskContinuationOptions.None,
+        new ConcurrentExclusiveSchedulerPair(TaskScheduler.Default, HeapLimits.OfThisProcess.LargeTasksMax)
+            .ConcurrentScheduler);
 
     [SuppressMessage("Design", "CA1031", Justification = "Whatever ended the work is handed to its owner.")]
     private void RunAndTell(Action work, Action<Exception?> done)

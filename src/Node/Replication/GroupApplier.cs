@@ -206,7 +206,7 @@ public sealed class GroupApplier
             var payload = pieces is null ? entry.Payload.Span : EntryParts.Join(pieces);
             _group.Machine.Apply(entry.Index.Value, payload, waiting);
             _wasSlow = _isSlow();
-        }, failure => End(entry, waiting, failure));
+        }, failure => End(entry, waiting, failure), _host.Background.RunLargeWrite);
 
     /// <summary>False when it takes long: a part of it is done.</summary>
     private bool TryRun(in LogEntry entry, IProposal? waiting)

@@ -21,6 +21,13 @@ public interface IBackground
     /// requests run first.</summary>
     void RunBulk(Action work, Action<Exception?> done) => Run(work, done);
 
+    /// <summary>The same for a write that may hold large values, of which only a few may run at the same time.
+    /// </summary>
+    void RunLargeWrite(Action work, Action<Exception?> done) => Run(work, done);
+
+    /// <summary>The same for a read. Reads have a limit of their own, so that they cannot hold up the log.</summary>
+    void RunLargeRead(Action work, Action<Exception?> done) => Run(work, done);
+
     /// <summary>The same for work that mostly waits for the disk, much of which may run at the same time.</summary>
     void RunDiskRead(Action work, Action<Exception?> done) => Run(work, done);
 }

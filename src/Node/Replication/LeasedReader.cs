@@ -60,6 +60,14 @@ internal sealed class LeasedReader : IRecordReader
 
     public bool HoldsSlow(ReadOnlySpan<byte> key) => _store.IsSlow(KeySpace.User, key);
 
+    public WriteSize SizeOf(ClientRequest write)
+    {
+        (_mayWait, _last) = (false, StoreRead.Missing);
+        _context.Keys.Budget.Reset(isLimited: false);
+        var size = WriteSize.Of(write, _context);
+        return IsSure ? size : WriteSize.Unknown;
+    }
+
     public void Count(ClientRequest request, long nowMicros)
     {
         Meter.AddRead(request.PayloadBytes, request.Reply.Length);

@@ -1,3 +1,4 @@
+using ShardStore.Engine;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Telemetry;
@@ -122,6 +123,13 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
     {
         OpenIfNew(store);
         return _readers[loop]!.HoldsSlow(key);
+    }
+
+    /// <summary>Estimates a write from the records in memory. On the shard's loop.</summary>
+    public WriteSize SizeOf(IKeyValueStore store, int loop, ClientRequest write)
+    {
+        OpenIfNew(store);
+        return _readers[loop]!.SizeOf(write);
     }
 
     private static void Discard(ClientRequest request)

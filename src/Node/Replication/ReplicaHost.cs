@@ -69,7 +69,7 @@ public sealed class ReplicaHost
         Pump = new LogPump(seams.Committer, seams.Mailbox.Post);
         Snapshots = new SnapshotTraffic(this);
         Requests = new RequestDispatcher(this);
-        Admission = new WriteAdmission(seams.Space, seams.Memory, seams.Clock);
+        Admission = new WriteAdmission(seams.Space, seams.Memory, seams.Clock, options.Heap);
         Watch = new TurnWatch(seams.Clock);
         // Nobody is to read on: see ReplicaGroup.PublishLease.
         Damage.Found += (group, _) => MarkDirty(group);

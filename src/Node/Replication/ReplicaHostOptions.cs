@@ -1,3 +1,4 @@
+using ShardStore.Node.Requests;
 using ShardStore.Raft;
 
 namespace ShardStore.Node.Replication;
@@ -75,6 +76,8 @@ public sealed record ReplicaHostOptions
 
     /// <summary>Largest command that is taken. Default 30 MiB: it must fit into one peer message.</summary>
     public const int CommandBytesMax = 30 << 20;
+
+    public HeapLimits Heap { get; init; } = HeapLimits.OfThisProcess;
 
     /// <summary>Client writes that share one entry. Defaults 2,048 and 1 MiB.</summary>
     public int EntryCommandsMax { get; } = 2_048;

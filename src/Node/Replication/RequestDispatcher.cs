@@ -119,8 +119,10 @@ public sealed class RequestDispatcher(ReplicaHost host)
             Dispatch(request);
     }
 
-    internal static void RefuseSize(ClientRequest request) => request.Fail(
-        $"ERR command of {request.PayloadBytes} bytes exceeds the limit of {ReplicaHostOptions.CommandBytesMax}");
+    internal static void RefuseSize(ClientRequest request) => request.Fail(SizeRefusal(request));
+
+    internal static string SizeRefusal(ClientRequest request) =>
+        $"ERR command of {request.PayloadBytes} bytes exceeds the limit of {ReplicaHostOptions.CommandBytesMax}";
 
     /// <summary>Some requests wait for the next turn's time.</summary>
     public bool HasWorkLeft => _active.Count > 0 || _isRetryDue;

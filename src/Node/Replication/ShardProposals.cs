@@ -18,6 +18,7 @@ internal sealed class ShardProposals(
     private const int PartsPerSlowEntry = 4;
 
     private readonly List<ClientRequest> _waiting = [];
+    private readonly LargeWrites _large = new(host, group, shard);
     private ShardScripts? _scripts;
     private bool _isInOrder = true;
 
@@ -28,6 +29,7 @@ internal sealed class ShardProposals(
     public void Add(ClientRequest request)
     {
         _isInOrder &= _waiting.Count == 0 || _waiting[^1].Sequence < request.Sequence;
+        request.MemoryBytesMax = host.Admission.SmallestHeap.WriteBytesMax;
         _waiting.Add(request);
     }
 
@@ -72,8 +74,10 @@ internal sealed class ShardProposals(
                 (_scripts ??= new ShardScripts(host, group, this, slow, activate)).Add(request);
                 continue;
             }
-            var isSlow = IsSlow(request);
-            if (isSlow && slow.Writes.IsUnderWay)
+            var needsTrial = _large.NeedsTrial(request);
+            var isSlow = needsTrial || HasLargeValue(request);
+            // The estimate does not hold if the write in progress is the same client's, and enlarges the key.
+            if (slow.Writes.IsUnderWay && (isSlow || (request.FollowsWrite && LargeWrites.Concerns(request))))
             {
                 slow.Writes.Add(request);
                 continue;
@@ -86,7 +90,7 @@ internal sealed class ShardProposals(
             }
             if (isSlow)
             {
-                ProposeAlone(request);
+                StartAlone(request, needsTrial);
                 continue;
             }
             if (batch is null)
@@ -99,8 +103,11 @@ internal sealed class ShardProposals(
         _waiting.Clear();
     }
 
+    /// <summary>The request needs an entry of its own.</summary>
+    internal bool IsSlow(ClientRequest request) => HasLargeValue(request) || _large.NeedsTrial(request);
+
     /// <summary>Writes a large value, or reads one where there is no lease.</summary>
-    internal bool IsSlow(ClientRequest request) => request.PayloadBytes >= host.Options.SlowEntryBytes
+    private bool HasLargeValue(ClientRequest request) => request.PayloadBytes >= host.Options.SlowEntryBytes
         || (request.ValueKey is { Length: > 0 } key
             && group.Leased?.HoldsSlow(shard.Store, host.Options.Loop, key) == true);
 
@@ -113,20 +120,45 @@ internal sealed class ShardProposals(
         Propose(batch, EntryMemory.Copy(payload.WrittenSpan));
     }
 
+    private void StartAlone(ClientRequest request, bool needsTrial)
+    {
+        if (needsTrial && _large.DependsOnLog(request))
+        {
+            request.HasAwaitedLog = true;
+            slow.Writes.AddAfter(group.Raft.LastIndex, request);
+            return;
+        }
+        var timeMs = shard.Commands.TimeAt(host.Clock.WallMs);
+        slow.Writes.Begin(request);
+        if (!needsTrial)
+        {
+            ProposeAlone(request, timeMs);
+            return;
+        }
+        _large.Try(request, timeMs, mayPropose =>
+        {
+            if (mayPropose)
+                ProposeAlone(request, timeMs);
+            else
+                slow.Writes.End();
+            activate();
+        });
+    }
+
     /// <summary>Proposes a request in an entry of its own, whose bytes are copied in the background.</summary>
-    private void ProposeAlone(ClientRequest request)
+    private void ProposeAlone(ClientRequest request, long timeMs)
     {
         var batch = host.Requests.NewBatch();
         batch.Requests.Add(request);
         batch.IsSlow = true;
         ReadOnlyMemory<byte>[] parts = [];
-        var timeMs = shard.Commands.TimeAt(host.Clock.WallMs);
-        slow.Writes.Begin(request);
+        var holdsUpOthers = HasLargeValue(request) || WriteSize.MayEnlargeKeys(request);
         host.Background.Run(() => parts = Encode(batch.Requests, timeMs), failure =>
         {
             if (failure is not null)
                 ExceptionDispatchInfo.Throw(failure);
-            slow.Writes.End(Propose(batch, parts));
+            var index = Propose(batch, parts);
+            slow.Writes.End(holdsUpOthers ? index : default);
             activate();
         });
     }

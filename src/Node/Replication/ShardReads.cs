@@ -132,7 +132,7 @@ internal sealed class ShardReads(
             return;
         }
         var isAnswered = false;
-        host.Background.Run(() => isAnswered = leased.TryReadSlow(request), failure =>
+        host.Background.RunLargeRead(() => isAnswered = leased.TryReadSlow(request), failure =>
         {
             if (failure is not null)
                 ExceptionDispatchInfo.Throw(failure);
@@ -167,7 +167,7 @@ internal sealed class ShardReads(
             var found = failure is StorageCorruptException damage ? Report(request, damage) : stands;
             End(request, found, !group.Stopped);
             activate();
-        });
+        }, host.Background.RunLargeRead);
     }
 
     /// <summary>A read that was made, whether it stands, and whether this was the place to make it.</summary>

@@ -56,6 +56,13 @@ internal sealed class SlowRequests(ReplicaGroup group)
             _owners.Add(request.Origin);
     }
 
+    /// <summary>Keeps a request until the log is applied up to <paramref name="index"/>.</summary>
+    public void AddAfter(LogIndex index, ClientRequest request)
+    {
+        End(index);
+        Add(request);
+    }
+
     /// <summary>All that wait, in their order.</summary>
     public ClientRequest[] TakeAll()
     {

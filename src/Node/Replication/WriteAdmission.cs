@@ -7,7 +7,7 @@ namespace ShardStore.Node.Replication;
 
 /// <summary>Refuses writes above maxmemory, and before a disk is full: those that this node's disk has no room for, and
 /// those that most of the shard's copies have no room for, which would only wait. Owned by the loop.</summary>
-public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock clock)
+public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock clock, HeapLimits heap)
 {
     private const string ByOthers = "MISCONF the disks of most replicas of this shard are nearly full; writes are "
         + "rejected until space is freed, but reads and deletes still work";
@@ -15,11 +15,22 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock 
     /// <summary>Is shorter than the time for which a request may be held.</summary>
     private const long EvictionWaitMicros = 2_000_000;
 
+    private readonly long _heapBytes = heap.HeapBytes;
+
     /// <summary>Other nodes that said that their disk is nearly full.</summary>
     public IReadOnlySet<int> LowNodes { get; set; } = new HashSet<int>();
 
+    /// <summary>The limits of the node with the least memory, which must be able to apply every write.</summary>
+    public HeapLimits SmallestHeap { get; private set; } = heap;
+
     /// <summary>The error for a script that wants to store more. It has already waited for eviction.</summary>
     public string? MemoryRefusal => memory.IsReached && !memory.CanEvict ? MemoryLimit.Refusal : null;
+
+    public void SetSmallestOtherHeap(long bytes)
+    {
+        if (Math.Min(bytes, _heapBytes) is var smallest && smallest != SmallestHeap.HeapBytes)
+            SmallestHeap = new HeapLimits(smallest);
+    }
 
     /// <summary>Writers that are faster than eviction are slowed down instead of being refused.</summary>
     public bool WaitsForEviction(ClientRequest request) => memory.CanEvict && memory.IsReached

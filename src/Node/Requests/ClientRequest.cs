@@ -1,4 +1,5 @@
 using ShardStore.Engine;
+using ShardStore.Resp;
 
 namespace ShardStore.Node.Requests;
 
@@ -18,7 +19,7 @@ public sealed class ClientRequest : Invocation
     private RequestsInFlight? _inFlight;
     private bool _isLoggedRead;
 
-    public ClientRequest(IRequestOwner owner) => _owner = owner;
+    public ClientRequest(IRequestOwner owner) => (_owner, Reply.Budget) = (owner, owner.ReplyBudget);
 
     /// <summary>What the client has called, for the counts; another one may carry it out.</summary>
     internal CommandSpec Called { get; set; } = CommandSpec.None;
@@ -66,6 +67,9 @@ public sealed class ClientRequest : Invocation
     /// <summary>The reply may be large: a value was too large, or too far away, to be read at once.</summary>
     public bool IsSlow { get; internal set; }
 
+    /// <summary>The write has waited for the entries before it, so that its trial sees them.</summary>
+    internal bool HasAwaitedLog { get; set; }
+
     /// <summary>Latency and deadlines count from here. For a client's command, it includes the wait behind the others
     /// that its loop found at the same time. Unit: microseconds of the monotonic clock.</summary>
     public long SubmittedMicros { get; internal set; }
@@ -83,7 +87,8 @@ public sealed class ClientRequest : Invocation
     internal List<Action>? Afterwards { get; set; }
 
     /// <summary>About what the command adds to a log entry. Unit: bytes.</summary>
-    public int PayloadBytes => Arguments.ByteCount + (Arguments.Count * 2) + EncodedOverheadBytes;
+    public int PayloadBytes =>
+        Arguments.ByteCount + (int)Arguments.SkippedBytes + (Arguments.Count * 2) + EncodedOverheadBytes;
 
     /// <summary>Nobody waits for the reply any more.</summary>
     public bool IsAbandoned => _owner.IsGone;
@@ -102,6 +107,9 @@ public sealed class ClientRequest : Invocation
     /// <summary>The reply is written: hands the request back.</summary>
     public void Complete()
     {
+        if (Reply.IsDropped)
+            ReportDroppedReply();
+        Reply.Trim();
         // Before the owner may reuse this request: its later reads need not wait for it any more.
         _inFlight?.Leave(IsWrite, _isLoggedRead);
         (_inFlight, _isLoggedRead) = (null, false);
@@ -145,8 +153,8 @@ public sealed class ClientRequest : Invocation
         Ticket = default;
         FollowsWrite = false;
         FollowsAny = false;
-        IsSlow = false;
-        Level = 0;
+        IsSlow = HasAwaitedLog = Reply.MayOverdraw = false;
+        Level = MemoryBytesMax = 0;
         SubmittedMicros = ReceivedMicros = CpuTicks = 0;
         KeysFound = KeysMissed = 0;
         MissedKeys = null;
@@ -184,6 +192,16 @@ public sealed class ClientRequest : Invocation
         Volatile.Write(ref _state, Idle);
     }
 
+    private void ReportDroppedReply()
+    {
+        var error = Reply.MayOverdraw
+            ? $"SHARDSTORE.APPLIED this write was applied, but the node has no memory for its {Reply.Length} bytes "
+                + "of reply; request less data at a time"
+            : RespErrorText.NoReplyMemory(Reply, Reply.Length);
+        Reply.Clear();
+        Reply.WriteError(error);
+    }
+
     [System.Diagnostics.CodeAnalysis.DoesNotReturn]
     private static void ThrowTwice() =>
         throw new InvalidOperationException("A request was completed twice: its reply would reach another client.");
@@ -198,6 +216,10 @@ public interface IRequestOwner
 
     /// <summary>True once nobody waits any more; a request not yet executed may then be failed unseen.</summary>
     bool IsGone { get; }
+
+    /// <summary>What the replies count against. An owner that has a budget must clear each reply after its use.
+    /// </summary>
+    ReplyBudget? ReplyBudget => null;
 }
 
 /// <summary>Owner of requests that are complete when their handler returns.</summary>

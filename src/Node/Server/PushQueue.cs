@@ -7,7 +7,7 @@ namespace ShardStore.Node.Server;
 /// client-output-buffer-limit. Any thread may add, and everything else belongs to the connection's loop.</summary>
 internal sealed class PushQueue(ConnectionSession session)
 {
-    private readonly ConcurrentQueue<byte[]> _messages = new();
+    private readonly ConcurrentQueue<(byte[] Head, byte[] Tail)> _messages = new();
     private long _bytes;
 
     // Since when the client has been above the soft limit, or 0.
@@ -17,12 +17,12 @@ internal sealed class PushQueue(ConnectionSession session)
     public long UnsentBytes { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>Returns false if the client has exceeded the hard limit.</summary>
-    public bool TryAdd(byte[] message)
+    public bool TryAdd(byte[] head, byte[] tail)
     {
-        var waiting = Interlocked.Add(ref _bytes, message.Length) + UnsentBytes;
+        var waiting = Interlocked.Add(ref _bytes, head.Length + tail.Length) + UnsentBytes;
         if (session.IsObserver && session.Server.Live.Subscribers.HardBytes is > 0 and var limit && waiting > limit)
             return false;
-        _messages.Enqueue(message);
+        _messages.Enqueue((head, tail));
         return true;
     }
 
@@ -30,10 +30,12 @@ internal sealed class PushQueue(ConnectionSession session)
     {
         while (_messages.TryDequeue(out var message))
         {
-            Interlocked.Add(ref _bytes, -message.Length);
+            Interlocked.Add(ref _bytes, -(message.Head.Length + message.Tail.Length));
             // A RESP2 client that has unsubscribed would mistake it for a reply.
-            if (session.Protocol >= 3 || session.IsObserver)
-                replies.Add(message);
+            if (session.Protocol < 3 && !session.IsObserver)
+                continue;
+            replies.Add(message.Head);
+            replies.Add(message.Tail);
         }
     }
 

@@ -39,6 +39,16 @@ internal sealed class RequestRing(int size, IRequestOwner owner)
         return request.IsDone ? request : null;
     }
 
+    /// <summary>Frees the complete replies after the client has left.</summary>
+    public void DiscardReplies()
+    {
+        for (var i = _head; i != _tail; i++)
+        {
+            if (_slots[i & _mask] is { IsDone: true } request)
+                request.Reply.Clear();
+        }
+    }
+
     /// <summary>Gives the head back for reuse.</summary>
     public void ReleaseHead()
     {

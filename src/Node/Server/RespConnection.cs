@@ -33,7 +33,7 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
     private readonly Action<RespConnection, Exception?> _onEnd;
     private readonly RequestRing _ring;
     private readonly RespRequestReader _parser;
-    private readonly SendQueue _replies = new();
+    private readonly SendQueue _replies;
     private readonly PushQueue _pushes;
     private byte[] _rest = [];
     private int _restBytes;
@@ -44,6 +44,9 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
     private long _visitBytes;
     // Since when the client has taken nothing of what it is owed; 0 while it is owed nothing.
     private long _stuckSinceMs;
+
+    // When a large request last made progress; 0 unless the connection has or awaits a turn for one.
+    private long _largeSinceMs;
     private int _isPosted;
     private bool _hasSpoken;
     private bool _isWatched;
@@ -70,6 +73,7 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
         _onEnd = onEnd;
         _limits = server.Options.Limits;
         _memory = server.Memory;
+        _replies = new SendQueue(_limits.Replies);
         _server = server;
         _ring = new RequestRing(_limits.RequestsInFlightMax, this);
         _parser = new RespRequestReader(_limits.Request);
@@ -86,6 +90,7 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
     public ConnectionSession Session { get; }
 
     public bool IsGone => _isGone;
+    public ReplyBudget ReplyBudget => _limits.Replies;
 
     /// <summary>The connection is closed or about to be.</summary>
     public bool IsAborted => _isAborted || _isGone;
@@ -142,11 +147,13 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
     public bool IsSecure => _wire.IsSecure;
 
     /// <summary>Sends a message between two replies; who is too far behind is closed. Any thread.</summary>
-    public void Push(byte[] message)
+    public void Push(byte[] message) => Push(message, []);
+
+    public void Push(byte[] head, byte[] tail)
     {
         if (_isAborted || _isGone)
             return;
-        if (!_pushes.TryAdd(message))
+        if (!_pushes.TryAdd(head, tail))
         {
             _memory.CountEvicted();
             _isAborted = true;
@@ -188,7 +195,10 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
         var now = Environment.TickCount64;
         var secondsMax = _memory.IsFull && !Session.IsNoEvict ? _limits.CrowdedSendSecondsMax : _limits.SendSecondsMax;
         var isStuck = _stuckSinceMs != 0 && now - _stuckSinceMs > secondsMax * 1000L;
-        if (isStuck || _pushes.IsBehind(now))
+        // A client that stops in the middle of a large request must not keep the others from sending theirs.
+        var holdsUpOthers = _largeSinceMs != 0 && now - _largeSinceMs > _limits.StalledRequestSecondsMax * 1000L
+            && !_isPaused && IsReceivingLarge && _memory.LargeRequests.AnyWaits;
+        if (isStuck || holdsUpOthers || _pushes.IsBehind(now))
         {
             _memory.CountEvicted();
             Abort();
@@ -223,7 +233,10 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
     private void Visit()
     {
         if (_isGone)
+        {
+            _ring.DiscardReplies();
             return;
+        }
         Exception? failure = null;
         _isVisited = true;
         try
@@ -360,6 +373,8 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
         }
         request.SubmittedMicros = _loop.RoundStartMicros;
         CommandDispatcher.Dispatch(Session, request);
+        if (Session.Blocked is not null)
+            EndTurn();
         if (request.IsSlow)
             _replyBytes = Math.Max(_replyBytes, SlowReplyBytes);
         return !Session.IsClosing;
@@ -374,7 +389,28 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
         || (!_ring.IsFull && !_memory.IsFull && HeldBytes + (_ring.Count * _replyBytes) <= Session.HeldBytesMax);
 
     /// <summary>What comes next depends on what is under way; behind a login even its limits do.</summary>
-    private bool MustWait => _isThrottled || ((_waitsForIdle || Session.IsHeld) && !_ring.IsEmpty);
+    private bool MustWait => _isThrottled || ((_waitsForIdle || Session.IsHeld) && !_ring.IsEmpty)
+        || (IsReceivingLarge && !TryTakeTurn());
+
+    private bool IsReceivingLarge => !_ring.IsFull && _ring.Next.Arguments.ByteCount > LargeRequests.LargeBytes;
+
+    /// <summary>Each large request needs a turn of its own, so the requests before it must have been answered.
+    /// </summary>
+    private bool TryTakeTurn()
+    {
+        if (!_ring.IsEmpty)
+            return false;
+        _largeSinceMs = Environment.TickCount64;
+        return _memory.LargeRequests.TryEnter(this);
+    }
+
+    private void EndTurn()
+    {
+        if (_largeSinceMs == 0)
+            return;
+        _largeSinceMs = 0;
+        _memory.LargeRequests.Leave(this);
+    }
 
     private void Claim(long bytes)
     {
@@ -400,6 +436,7 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
             if (!request.IsSilent)
                 _replies.Add(_wire.IsSecure ? SecurePorts.In(request.Reply, _server.Cluster.Map) : request.Reply);
             _isInputOver |= request.ClosesConnection;
+            EndTurn();
             _ring.ReleaseHead();
         }
         counts.End();
@@ -444,6 +481,9 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
         Session.Subscriptions?.Clear();
         Session.Leave();
         Claim(0);
+        EndTurn();
+        _ring.DiscardReplies();
+        _replies.Discard();
         if (_isWatched)
             _loop.Forget(_wire.Socket);
         _wire.Dispose();

@@ -1,3 +1,4 @@
+using ShardStore.Node.Requests;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Server;
@@ -30,6 +31,10 @@ public sealed record ServerLimits
     /// time, and who takes nothing for <see cref="CrowdedSendSecondsMax"/> is closed.</summary>
     public long AllHeldBytesMax { get; init; } = 1024L * 1024 * 1024;
 
+    /// <summary>The memory for replies, from when they are built until they are sent. Default: a quarter of the heap.
+    /// Beyond: the command gets an error.</summary>
+    public ReplyBudget Replies { get; init; } = HeapLimits.OfThisProcess.Replies;
+
     /// <summary>Longest wait for a client to take a piece of its reply. Unit: seconds. Default 60 (Redis' soft limit
     /// time for slow readers). Range 1–3600. Beyond: the connection is closed.</summary>
     public int SendSecondsMax { get; } = 60;
@@ -37,6 +42,10 @@ public sealed record ServerLimits
     /// <summary>As <see cref="SendSecondsMax"/> while all clients together hold too much. Default 2: longer than a
     /// packet that is lost twice takes.</summary>
     public int CrowdedSendSecondsMax { get; init; } = 2;
+
+    /// <summary>Longest pause within a large request while other clients wait to send theirs. Unit: seconds. Beyond:
+    /// the connection is closed.</summary>
+    public int StalledRequestSecondsMax { get; } = 10;
 
     /// <summary>Unaccepted connections in the kernel's queue. Default 511 (Redis' tcp-backlog).</summary>
     public int Backlog { get; } = 511;
@@ -59,7 +68,7 @@ public sealed record ServerLimits
     public int SubscriptionsMax { get; } = 65_536;
 
     /// <summary>Sizes within one request.</summary>
-    public RespLimits Request { get; } = RespLimits.Default;
+    public RespLimits Request { get; } = RespLimits.Default with { KeptBytesMax = LargeRequests.KeptBytesMax };
 
     /// <summary>Throws naming the limit, the value and what is allowed.</summary>
     public void Validate()

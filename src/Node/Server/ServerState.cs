@@ -175,14 +175,17 @@ public sealed class ErrorCounts
 /// taken. Any thread.</summary>
 public sealed class ClientMemory(long bytesMax)
 {
+    private readonly long _bytesMax = bytesMax;
     private long _bytes;
     private long _evictedCount;
 
-    public long BytesMax => bytesMax;
+    internal LargeRequests LargeRequests { get; } = new(bytesMax);
+
+    public long BytesMax => _bytesMax;
     public long Bytes => Interlocked.Read(ref _bytes);
 
     /// <summary>No client may add to what it holds.</summary>
-    public bool IsFull => Bytes > bytesMax;
+    public bool IsFull => Bytes > _bytesMax;
 
     /// <summary>Clients closed because they did not take their replies.</summary>
     public long EvictedCount => Interlocked.Read(ref _evictedCount);

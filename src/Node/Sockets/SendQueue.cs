@@ -5,12 +5,12 @@ namespace ShardStore.Node.Sockets;
 
 /// <summary>What a client is yet to be sent, in order. Small replies share one buffer, which is kept; a large one goes
 /// out from its own. Loop of the connection only.</summary>
-internal sealed class SendQueue
+internal sealed class SendQueue(ReplyBudget budget)
 {
     private const int SharedBytesMax = 16 * 1024;
     private const int SealBytes = 64 * 1024;
 
-    private readonly Queue<ReadOnlyMemory<byte>> _full = new();
+    private readonly Queue<(ReadOnlyMemory<byte> Bytes, long Charged)> _full = new();
     private long _fullBytes;
     // Of the first buffer: of the queue, or of the writer when the queue is empty.
     private int _sent;
@@ -29,7 +29,7 @@ internal sealed class SendQueue
             return;
         }
         Seal();
-        Enqueue(reply.Detach());
+        Enqueue(reply.Detach(out var charged), charged);
     }
 
     /// <summary>Takes bytes that never change and may be in the queues of many.</summary>
@@ -41,7 +41,7 @@ internal sealed class SendQueue
             return;
         }
         Seal();
-        Enqueue(message);
+        Enqueue(message, charged: 0);
     }
 
     /// <summary>Sends until all is gone or the wire takes no more (WouldBlock); any other error is the connection's
@@ -51,7 +51,7 @@ internal sealed class SendQueue
         progress = 0;
         while (Length > 0)
         {
-            var first = _full.TryPeek(out var full) ? full : Writer.WrittenMemory;
+            var first = _full.TryPeek(out var full) ? full.Bytes : Writer.WrittenMemory;
             var count = wire.Send(first[_sent..], out var error);
             if (error != SocketError.Success)
             {
@@ -68,24 +68,36 @@ internal sealed class SendQueue
         return SocketError.Success;
     }
 
+    /// <summary>Frees what will never be sent.</summary>
+    public void Discard()
+    {
+        while (_full.Count > 0)
+            DropFirst();
+    }
+
     private void DropFirst()
     {
         if (_full.TryDequeue(out var sent))
-            _fullBytes -= sent.Length;
+        {
+            _fullBytes -= sent.Bytes.Length;
+            budget.Return(sent.Charged);
+        }
         else
+        {
             Writer.Clear();
+        }
         _sent = 0;
     }
 
     private void Seal()
     {
         if (Writer.Length > 0)
-            Enqueue(Writer.Detach());
+            Enqueue(Writer.Detach(out var charged), charged);
     }
 
-    private void Enqueue(ReadOnlyMemory<byte> bytes)
+    private void Enqueue(ReadOnlyMemory<byte> bytes, long charged)
     {
-        _full.Enqueue(bytes);
+        _full.Enqueue((bytes, charged));
         _fullBytes += bytes.Length;
     }
 }

@@ -96,6 +96,11 @@ public sealed class ClusterTelemetry
         }
     }
 
+    /// <summary>Nodes report how much memory they use and what share that is, which gives their limit.</summary>
+    public long SmallestMemoryBytes(int exceptNode) => Nodes().Select(node => node.Utilization)
+        .Where(load => load is { MemoryBytes: > 0, MemoryShare: > 0 } && load.Node != exceptNode)
+        .Select(load => (long)(load.MemoryBytes / (double)load.MemoryShare)).DefaultIfEmpty(long.MaxValue).Min();
+
     /// <summary>A node that left for good.</summary>
     public void Forget(int node)
     {

@@ -94,7 +94,7 @@ public sealed class PeerMessenger(int self, IPeerTransport transport, Action<Act
             var message = reader.ReadBytes();
             if (left > 0 || link.Arriving is not null)
             {
-                (link.Arriving ??= new ArrayBufferWriter<byte>()).Write(message);
+                (link.Arriving ??= new ArrayBufferWriter<byte>(message.Length + left)).Write(message);
                 if (left > 0)
                     continue;
                 message = link.Arriving.WrittenSpan;

@@ -116,7 +116,7 @@ internal sealed class ClusterProcess : IAsyncDisposable
         .. node == 0 ? _shape.OfFirst.Behind : [],
     ];
 
-    public void Start(int node) => StartUnder(node, node == 0 ? _shape.OfFirst.Before : []);
+    public void Start(int node) => StartUnder(node, [.. _shape.Wrapper, .. node == 0 ? _shape.OfFirst.Before : []]);
 
     /// <summary>Under another program, such as strace.</summary>
     public NodeProcess StartUnder(int node, IEnumerable<string> wrapper) =>

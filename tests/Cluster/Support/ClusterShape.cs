@@ -31,6 +31,9 @@ internal sealed record ClusterShape
     /// <summary>Another shardstore.dll for the first start of every node; null is the program under test.</summary>
     public string? FirstProgram { get; init; }
 
+    /// <summary>Words before the command line of every node.</summary>
+    public string[] Wrapper { get; init; } = [];
+
     /// <summary>Words before and behind the command line of the first node alone.</summary>
     public (string[] Before, string[] Behind) OfFirst { get; init; } = ([], []);
 }

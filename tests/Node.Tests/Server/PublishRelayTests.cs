@@ -103,6 +103,41 @@ public sealed class PublishRelayTests
         Assert.Equal(0, _sender.Relay.DroppedCount);
     }
 
+    [Fact]
+    public void A_message_larger_than_a_chunk_arrives_once_and_in_order_although_the_connection_breaks_within_it()
+    {
+        Publish("news", 0);
+        Publish("news", 1, bytes: 5 << 20);
+        Publish("news", 2);
+        Advance(10);
+        Assert.All(_sender.InFlight, chunk => Assert.InRange(chunk.Length, 1, TransportLimits.BulkChunkBytesMax));
+        for (var i = 0; i < 4; i++)
+            _receiver.Relay.OnBulk(1, _sender.InFlight.Dequeue());
+        Assert.Equal([0], _news.Numbers);
+        SetConnected(false);
+        SetConnected(true);
+        Exchange();
+        Assert.Equal([0, 1, 2], _news.Numbers);
+        Assert.Equal((0, false), (_sender.Relay.DroppedCount, _news.IsClosed));
+    }
+
+    [Fact]
+    public void There_is_no_room_for_more_large_messages_until_the_other_node_has_received_the_earlier_ones()
+    {
+        const int bytes = 30 << 20;
+        for (var i = 0; i < 3; i++)
+        {
+            Assert.True(_sender.Relay.HasRoomFor(bytes));
+            _sender.Relay.Publish([2], ChannelKind.Plain, "other"u8, new byte[bytes]);
+        }
+        Assert.False(_sender.Relay.HasRoomFor(bytes));
+        Publish("news", 7);
+        Exchange();
+        Assert.True(_sender.Relay.HasRoomFor(bytes));
+        Assert.Equal([7], _news.Numbers);
+        Assert.Equal(0, _sender.Relay.DroppedCount);
+    }
+
     private bool Publish(string channel, int number, int bytes = 0) => _sender.Relay.Publish(
         [2], ChannelKind.Plain, Encoding.ASCII.GetBytes(channel), Encoding.ASCII.GetBytes($"{number}".PadLeft(bytes)));
 

@@ -49,6 +49,8 @@ internal sealed class BlockedCall : IRequestOwner
     /// <summary>The outcome of an attempt matters even after the client has left.</summary>
     public bool IsGone => false;
 
+    public ReplyBudget? ReplyBudget => _request.Reply.Budget;
+
     public bool IsForwarded => _session.IsStandalone;
 
     private BlockedClients Clients => _session.Server.Blocked;
@@ -232,7 +234,10 @@ internal sealed class BlockedCall : IRequestOwner
     {
         _timer?.Dispose();
         Clients.Remove(this);
-        _request.Reply.WriteRaw(reply);
+        if (reply == _attempt.Reply.Written)
+            _request.Reply.MoveFrom(_attempt.Reply);
+        else
+            _request.Reply.WriteRaw(reply);
         (_request.Failure, _request.WasForwarded) = (_attempt.Failure, _attempt.WasForwarded);
         (_request.KeysFound, _request.KeysMissed) = (_attempt.KeysFound, _attempt.KeysMissed);
         // The wait makes neither the command slow nor the connection idle.

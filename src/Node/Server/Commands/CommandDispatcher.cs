@@ -1,5 +1,6 @@
 using System.Text;
 using ShardStore.Engine;
+using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Server.Blocking;
@@ -39,6 +40,8 @@ internal static class CommandDispatcher
         ApplyReplyMode(session, request);
         var arguments = request.Arguments.List;
         var error = FindSpec(session, arguments, out var spec);
+        if (request.Arguments.SkippedBytes > 0)
+            error = RequestDispatcher.SizeRefusal(request);
         if (error != null)
         {
             session.Server.Calls.CountRefused(spec);

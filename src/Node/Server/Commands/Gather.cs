@@ -40,6 +40,8 @@ internal sealed class Gather : IRequestOwner
 
     public bool IsGone => _parent.IsAbandoned;
 
+    public ReplyBudget? ReplyBudget => _parent.Reply.Budget;
+
     /// <summary>Shards that this node answers for, by slot: those it leads, and those that the map gives it while their
     /// leader is still being found. The latter wait for it; left out, FLUSHALL would say OK and keep their keys.
     /// </summary>
@@ -199,6 +201,7 @@ internal sealed class Gather : IRequestOwner
 
     private void Finish()
     {
+        var answered = Children.ToArray();
         // Where a node of the release before is asked too, a shard that was handed over is left to its new leader.
         Children.RemoveAll(child => HasMoved(child) || IsSuperseded(child));
         if (OmitsUnavailable)
@@ -217,6 +220,11 @@ internal sealed class Gather : IRequestOwner
             // This runs on a shard's loop, where an exception would stop the node.
             _parent.Fail(failure);
             return;
+        }
+        finally
+        {
+            foreach (var child in answered)
+                child.Reply.Clear();
         }
         _parent.Complete();
     }
@@ -259,8 +267,7 @@ internal static class KeyLists
             kept.WriteRaw(reply.AsSpan(start..at));
             count++;
         }
-        child.Reply.Clear();
-        child.Reply.WriteRaw(reply.AsSpan(0, head));
+        child.Reply.Truncate(head);
         child.Reply.WriteArrayHeader(count);
         child.Reply.WriteRaw(kept.Written);
     }

@@ -1,6 +1,7 @@
 using System.Text;
 using ShardStore.Engine;
 using ShardStore.Node.Channels;
+using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Resp;
@@ -63,8 +64,8 @@ internal static class PubSubCommands
     public static string? WhyNotSent(ConnectionSession session, CommandSpec spec, ArgumentList arguments)
     {
         var bytes = arguments[1].Length + arguments[2].Length;
-        if (bytes > PublishedCodec.BytesMax)
-            return $"ERR channel and message have {bytes} bytes; the limit is {PublishedCodec.BytesMax}";
+        if (bytes > PublishedCodec.WholeBytesMax && WhyTooLarge(session.Server, bytes) is { } error)
+            return error;
         return KindOf(arguments) == ChannelKind.Plain ? null : WhyNotHere(session, spec, arguments);
     }
 
@@ -87,6 +88,21 @@ internal static class PubSubCommands
             Acknowledge(notice, "sunsubscribe", name, subscriptions.CountOf(SubscriptionKind.Sharded));
         }
         return notice.Written.ToArray();
+    }
+
+    private static string? WhyTooLarge(ServerState server, int bytes)
+    {
+        if (bytes > ReplicaHostOptions.CommandBytesMax)
+            return $"ERR channel and message have {bytes} bytes; the limit is {ReplicaHostOptions.CommandBytesMax}";
+        if (server.Options.Relay is not { } relay || server.Cluster.Map.Nodes.Length <= 1)
+            return null;
+        if (server.Cluster.Map.Level < CommandLevel.Release13)
+        {
+            return $"ERR channel and message have {bytes} bytes; the limit is {PublishedCodec.WholeBytesMax} until the "
+                + "upgrade to 1.3.0 has been finalized";
+        }
+        return relay.HasRoomFor(bytes) ? null
+            : "SHARDSTORE.OVERLOADED other nodes are still receiving the large messages before this one; retry later";
     }
 
     private static ChannelKind KindOf(ArgumentList arguments) =>

@@ -70,6 +70,8 @@ internal static class StatusReport
         "client_bytes_max:" + Number(server.Options.Limits.HeldBytesMax),
         "clients_bytes:" + Number(server.Memory.Bytes),
         "clients_bytes_max:" + Number(server.Memory.BytesMax),
+        "reply_bytes:" + Number(server.Options.Limits.Replies.Bytes),
+        "reply_bytes_max:" + Number(server.Options.Limits.Replies.BytesMax),
     ];
 
     private static IEnumerable<string> MemoryLines(ServerState server)

@@ -1,4 +1,5 @@
 using ShardStore.Engine;
+using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Server.Scripting;
@@ -65,7 +66,8 @@ internal static class TransactionExec
             arguments.Add((long)watch.Version);
         }
         arguments.Add(queue.Count);
-        foreach (var command in queue)
+        // A transaction that the replies of its local commands have made too large is refused when it is submitted.
+        foreach (var command in queue.TakeWhile(_ => arguments.ByteCount <= ReplicaHostOptions.CommandBytesMax))
             AddCommand(session, request, command);
         request.Spec = ShardCommands.Table.Resolve(arguments.List)!;
         request.IsWrite = queue.Exists(command => command.Spec.IsWrite);

@@ -23,6 +23,8 @@ internal sealed class ScatteredCommand(ConnectionSession session, ClientRequest 
 
     public bool IsGone => parent.IsAbandoned;
 
+    public ReplyBudget? ReplyBudget => parent.Reply.Budget;
+
     /// <summary>Invalid arguments are left to the ordinary path, which reports them.</summary>
     public static bool Covers(ShardMap map, CommandSpec spec, ArgumentList arguments)
     {
@@ -102,18 +104,14 @@ internal sealed class ScatteredCommand(ConnectionSession session, ClientRequest 
             parent.Reply.WriteOk();
         else
             parent.Reply.WriteInteger(_sum);
+        foreach (var part in _partOf)
+            part?.Request.Reply.Clear();
         parent.WasForwarded = true;
         parent.Complete();
     }
 
     private void WriteValues()
     {
-        const long replyBytesMax = 1L << 30;
-        if (_partOf.Distinct().Sum(part => (long?)part?.Request.Reply.Length) > replyBytesMax)
-        {
-            parent.Reply.WriteError($"ERR the reply exceeds {replyBytesMax >> 20} MiB; request fewer keys");
-            return;
-        }
         parent.Reply.WriteArrayHeader(_partOf.Length - 1);
         foreach (var part in _partOf.AsSpan(1))
             parent.Reply.WriteRaw(part!.NextValue());

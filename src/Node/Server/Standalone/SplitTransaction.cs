@@ -1,6 +1,7 @@
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Server.Commands;
+using ShardStore.Resp;
 
 namespace ShardStore.Node.Server.Standalone;
 
@@ -14,6 +15,8 @@ internal sealed class SplitTransaction(ConnectionSession session, ClientRequest 
     private int _open = 1;
 
     public bool IsGone => exec.IsAbandoned;
+
+    public ReplyBudget? ReplyBudget => exec.Reply.Budget;
 
     /// <summary>A client that uses WATCH certainly relies on atomicity.</summary>
     public static bool IsAllowed(ConnectionSession session) =>
@@ -53,6 +56,7 @@ internal sealed class SplitTransaction(ConnectionSession session, ClientRequest 
     {
         if (--_open > 0)
             return;
+        exec.Reply.MayOverdraw = _commands.Exists(command => command.Spec.IsWrite);
         exec.Reply.WriteArrayHeader(_commands.Count);
         foreach (var command in _commands)
         {
@@ -60,6 +64,7 @@ internal sealed class SplitTransaction(ConnectionSession session, ClientRequest 
                 exec.Reply.WriteRaw(command.Reply.Written);
             else
                 exec.Reply.WriteError($"ERR the command was executed, but the replies exceed {ReplyBytesMax} bytes");
+            command.Reply.Clear();
         }
         exec.Complete();
     }
