@@ -12,6 +12,10 @@ public sealed class RespArguments
     private const int KeptArgumentsMax = 1024;
     private const int AnnouncedFactor = 16;
 
+    /// <summary>Room for more is taken only once this much has arrived, so that a server can pause a large request
+    /// while it still holds little.</summary>
+    private const int EarlyBytesMax = 2 << 20;
+
     private byte[] _bytes = new byte[128];
     private int[] _ends = new int[8];
     private int _used;
@@ -63,7 +67,10 @@ public sealed class RespArguments
         var needed = (long)_used + part.Length;
         // Room for all that was announced once a part of it is here: copying it again and again takes long.
         if (needed > _bytes.Length)
-            Grow(needed + Math.Min(left, AnnouncedFactor * needed));
+        {
+            var wanted = needed + Math.Min(left, AnnouncedFactor * needed);
+            Grow(needed <= EarlyBytesMax ? Math.Min(wanted, EarlyBytesMax) : wanted);
+        }
         part.CopyTo(_bytes.AsSpan(_used));
         _used += part.Length;
     }

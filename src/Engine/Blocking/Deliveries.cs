@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using ShardStore.Resp;
 using ShardStore.Storage;
@@ -63,12 +62,11 @@ public static class Deliveries
         var collection = context.Open(key, type);
         if (!collection.Exists)
             collection.ExpireAtMs = expireAtMs;
-        var bytes = new ReadOnlySequence<byte>(record.AsMemory(HeadBytes));
-        new RespReplyReader().TryRead(ref bytes, out var reply);
+        var elements = ElementsIn(record);
         if (type == KeyType.List)
-            Push(collection, key, Leaves(reply).Skip(1), isRight: record[2] != 0);
+            Push(collection, key, record, elements, isRight: record[2] != 0);
         else
-            Add(new ScoredMembers(collection), key, Leaves(reply).Skip(1));
+            Add(new ScoredMembers(collection), key, record, elements);
     }
 
     private static CommandSpec Settlement(string name, bool isDelivered) => new(name, 3, Flags | CommandFlags.Metered)
@@ -127,24 +125,43 @@ public static class Deliveries
         return into;
     }
 
-    private static void Push(Collection list, ReadOnlySpan<byte> key, IEnumerable<RespReply> elements, bool isRight)
+    private static void Push(Collection list, ReadOnlySpan<byte> key, byte[] record, List<Range> elements, bool isRight)
     {
-        foreach (var element in elements.Reverse())
-            list.Elements.InsertAt(isRight ? list.Count : 0, element.Bytes.Span);
+        for (var i = elements.Count - 1; i >= 0; i--)
+            list.Elements.InsertAt(isRight ? list.Count : 0, record.AsSpan(elements[i]));
         list.Save(key, QueueCommands.PushEvent(isRight));
     }
 
     /// <summary>A member that has been added again keeps its newer score.</summary>
-    private static void Add(ScoredMembers members, ReadOnlySpan<byte> key, IEnumerable<RespReply> membersAndScores)
+    private static void Add(ScoredMembers members, ReadOnlySpan<byte> key, byte[] record, List<Range> membersAndScores)
     {
-        foreach (var pair in membersAndScores.Chunk(2))
+        for (var i = 0; i < membersAndScores.Count; i += 2)
         {
-            if (members.ScoreOf(pair[0].Bytes.Span) is null)
-                members.Set(pair[0].Bytes.Span, Score.Parse(pair[1].Bytes.Span));
+            var member = record.AsSpan(membersAndScores[i]);
+            if (members.ScoreOf(member) is null)
+                members.Set(member, Score.Parse(record.AsSpan(membersAndScores[i + 1])));
         }
         members.Collection.Save(key, "zadd"u8);
     }
 
-    private static IEnumerable<RespReply> Leaves(RespReply reply) =>
-        reply.Items.IsEmpty ? [reply] : reply.Items.ToArray().SelectMany(Leaves);
+    /// <summary>Finds the strings and scores that follow the key in a record's reply. Parsing it into objects would
+    /// take many times its size.</summary>
+    private static List<Range> ElementsIn(ReadOnlySpan<byte> record)
+    {
+        List<Range> elements = [];
+        for (var at = HeadBytes; at < record.Length;)
+        {
+            var (type, line) = (record[at], (at + 1)..(at + record[at..].IndexOf((byte)'\r')));
+            at = line.End.Value + 2;
+            if (type == ',')
+                elements.Add(line);
+            if (type != '$')
+                continue;
+            var end = at + (int)Token.Integer(record[line]);
+            elements.Add(at..end);
+            at = end + 2;
+        }
+        elements.RemoveAt(0);
+        return elements;
+    }
 }

@@ -15,8 +15,11 @@ public sealed class CopyScan(IKeyValueStore store, ShardRange range) : IRecordMi
 
     public bool IsScanned { get; private set; }
 
-    /// <summary>The store was cleared. In a merge that affects only a part of the child, so the copy starts again.
-    /// </summary>
+    /// <summary>A single entry can store any amount, and the copy cannot pause it.</summary>
+    public long PendingBytesMax { get; init; } = long.MaxValue;
+
+    /// <summary>The copy must start again. Either the store was cleared, which in a merge affects only a part of the
+    /// child, or the changes have exceeded <see cref="PendingBytesMax"/>.</summary>
     public bool IsOutdated { get; private set; }
 
     public int PendingBytes => _batch.Bytes;
@@ -43,13 +46,13 @@ public sealed class CopyScan(IKeyValueStore store, ShardRange range) : IRecordMi
 
     public void Put(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
-        if (Wants(space, key))
+        if (Wants(space, key) && HasRoom())
             _batch.Put(space, key, value, expireAtMs, sequence);
     }
 
     public void Delete(KeySpace space, ReadOnlySpan<byte> key)
     {
-        if (Wants(space, key))
+        if (Wants(space, key) && HasRoom())
             _batch.Delete(space, key);
     }
 
@@ -65,6 +68,8 @@ public sealed class CopyScan(IKeyValueStore store, ShardRange range) : IRecordMi
         if (Wants(space, key))
             _unread.Add((space, key.ToArray()));
     }
+
+    private bool HasRoom() => !(IsOutdated |= PendingBytes > PendingBytesMax);
 
     private bool Wants(KeySpace space, ReadOnlySpan<byte> key) =>
         RecordSlots.Of(space, key) is var slot && (slot == RecordSlots.Every || range.Holds(slot));

@@ -99,10 +99,12 @@ internal sealed class CopySource : IRecordMirror
         var lacksRoom = stream.MayBeRefused && !host.Space.HasRoomFor(2 * store.LiveBytes);
         if (lacksRoom)
             host.Tell(stream.Target.Host, stream.Target.NoteNoRoom);
+        var bytesMax = BacklogBytesMax + (long)host.Options.Heap.WriteBytesMax;
+        var scan = new CopyScan(store, stream.Range) { PendingBytesMax = bytesMax };
         if (lacksRoom || group.Stopped || group.IsClosed || !host.Damage.IsSound(group))
             stream.Close();
         else
-            (group.CopyOut ??= new CopySource(host, group))._feeds.Add(new Feed(stream, new(store, stream.Range)));
+            (group.CopyOut ??= new CopySource(host, group))._feeds.Add(new Feed(stream, scan));
     }
 
     private void Continue(bool mayScan)

@@ -325,7 +325,10 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
             var next = _ring.Next;
             var outcome = _parser.Read(ref input, next.Arguments);
             if (outcome == RespReadResult.NeedMore)
+            {
+                _isPaused = IsReceivingLarge && !TryTakeTurn();
                 break;
+            }
             _waitsForIdle = outcome == RespReadResult.Request && CommandDispatcher.NeedsIdle(Session, next);
             if (!_waitsForIdle)
                 _isInputOver = !TakeRequest(outcome);

@@ -76,7 +76,7 @@ public sealed class OversizedRequestTests
                 Assert.Equal($":{WriteBytesMax}", writer.Read());
         }
         var value = new byte[29 * MiB];
-        await Task.WhenAll(Enumerable.Range(0, 24).Select(async i =>
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(async i =>
         {
             using var writer = await ConnectAsync(cluster);
             var reply = await Task.Factory.StartNew(

@@ -83,7 +83,7 @@ public sealed class ReplyMemoryTests
         await using var node = LocalCluster.Start(limits: new ServerLimits { AllHeldBytesMax = 64 << 20 });
         var clients = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => node.ConnectAsync()));
         var turns = node.Server.State.Memory.LargeRequests;
-        var part = new byte[LargeRequests.LargeBytes + 1];
+        var part = new byte[LargeRequests.LargeBytes];
         foreach (var client in clients[..3])
         {
             client.SendRaw($"*3\r\n$3\r\nset\r\n$1\r\nk\r\n${part.Length + 1}\r\n");
