@@ -8,7 +8,7 @@ using static ShardStore.Cluster.Tests.Memory.SmallHeapNodes;
 namespace ShardStore.Cluster.Tests.Memory;
 
 /// <summary>Sends each write command of the command table, in the form that <see cref="CommandSamples"/> gives it, with
-/// the largest arguments and then to the largest keys.</summary>
+/// the largest arguments. Those that use what their keys hold are then sent to the largest keys.</summary>
 [Collection(MeasuringCollection.Name)]
 public sealed class LargestWritesTests
 {
@@ -32,7 +32,8 @@ public sealed class LargestWritesTests
             Assert.InRange(writes.Count, 100, CommandTable.OrdinalMax);
             var enlarged = writes.Count(spec => SendLargestArguments(CommandSamples.ValidCall(spec)));
             Assert.InRange(enlarged, 30, writes.Count);
-            var longReplies = writes.Count(spec => SendToLargestKeys(CommandSamples.ValidCall(spec)) > Elements * MiB);
+            var longReplies = writes.Where(UsesStoredData)
+                .Count(spec => SendToLargestKeys(CommandSamples.ValidCall(spec)) > Elements * MiB);
             Assert.InRange(longReplies, 15, writes.Count);
             SendExpandingWrites();
             Assert.Equal("+OK", _client.Call("set {t}last 1"));
@@ -42,6 +43,9 @@ public sealed class LargestWritesTests
         using var client = await ConnectAsync(cluster, node: 1);
         Assert.Equal("\"1\"", client.Call("get {t}last"));
     }
+
+    private static bool UsesStoredData(CommandSpec spec) => spec.Has(CommandFlags.Rewrites) || spec.Group == "stream"
+        || spec.Keys.Any(key => key.Needs.HasFlag(KeyPermissions.Read) || key.NeedsOf is not null);
 
     /// <summary>A payload of less than 1 MiB that unpacks to a string of about that many bytes.</summary>
     private static string Compressed(int bytes)
@@ -103,8 +107,7 @@ public sealed class LargestWritesTests
             "xclaim" => [.. sample[..4], "0", .. Enumerable.Range(1, Elements).Select(id => $"1-{id}")],
             _ => [.. sample.Select((word, i) => i > 0 && sample[i - 1] == "count" ? "1000000" : word)],
         };
-        return Send(words.Select(word => word == "PAYLOAD" ? Compressed(WriteBytesMax - 1)
-            : word == "CLIENT" ? $"{++_calls}" : CommandSamples.IsKey(word) ? "{t}" + word : word)).Length;
+        return Send(words.Select(word => CommandSamples.IsKey(word) ? "{t}" + word : word)).Length;
     }
 
     /// <summary>Copies the key from its template, unless the earlier commands have left it about as it was.</summary>
@@ -149,6 +152,7 @@ public sealed class LargestWritesTests
         Assert.StartsWith(TooLarge, Send(["bitfield", "{t}new", "set", "i64", "#60000000", "1"]));
         Assert.StartsWith(TooLarge, Send(["setrange", "{t}new", $"{500 * MiB}", "x"]));
         Assert.StartsWith(TooLarge, Send(["append", "{t}bits", "x"]));
+        Assert.Equal("+OK", Send(["restore", "{t}unpacked", "0", Compressed(WriteBytesMax - 1)]));
         Assert.StartsWith(TooLarge, Send(["restore", "{t}new", "0", Compressed(500 * MiB)]));
         var keys = Enumerable.Repeat("{t}new", 1_000_000).ToArray();
         Assert.Equal("nil", Send(["lmpop", $"{keys.Length}", .. keys, "left"]));
