@@ -79,7 +79,7 @@ internal static class CertsVerb
         output.WriteLine($"""
             Create a password, then start each node with its own id, address and certificate, and the same --join:
 
-              head -c 24 /dev/urandom | base64 > {password}
+              (umask 077; head -c 24 /dev/urandom | base64 > {password})
               {ThisProgram.Name} node --id {node.Id} --dir data/{node.Id} --password-file {password} \
                 --listen {At(7001)} --peer-listen {At(7101)} --admin-listen {At(8001)} \
                 --tls-listen {At(7001)} --tls-peers yes --tls-admin --tls-auth-clients no \

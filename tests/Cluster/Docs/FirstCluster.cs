@@ -17,7 +17,13 @@ public sealed class FirstCluster : IAsyncLifetime
     public FirstCluster()
     {
         Folder = Directory.CreateTempSubdirectory("shardstore-test-").FullName;
-        _shell = new DocShell(Folder, [], [("./shardstore", "shardstore"), ("10.0.0.", Network)]);
+        _shell = new DocShell(
+            Folder, [],
+            [
+                ("./shardstore", "shardstore"), ("10.0.0.", Network),
+                // The test's own user stands in for root and for the node's user.
+                ("sudo install", "install"), ("-o shardstore ", ""),
+            ]);
     }
 
     public string Folder { get; }
@@ -25,6 +31,9 @@ public sealed class FirstCluster : IAsyncLifetime
     /// <summary>What the page asks a cluster with a login.</summary>
     public static IReadOnlyList<string> Questions =>
         [.. DocPages.Blocks(Page, "sh").SelectMany(block => block.Split('\n')).Where(line => line.Contains(" ctl --"))];
+
+    /// <summary>The directory that stands for /etc/shardstore on a node's machine.</summary>
+    public string ConfigurationOf(int node) => Path.Combine(Folder, $"etc{node}");
 
     /// <summary>Replaces the guide's addresses with those of this cluster.</summary>
     public static string Localize(string text) => text.Replace("10.0.0.", Network, StringComparison.Ordinal);
@@ -38,8 +47,7 @@ public sealed class FirstCluster : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var commands = DocPages.Blocks(Page, "sh").First();
-        (await RunAsync(commands)).Checked();
+        await RunBlockAsync(BlockWith("shardstore certs"));
         for (var node = 1; node <= Nodes; node++)
             _nodes.Add(NodeProcess.Start("node", "--config", await ConfigureAsync(node), "--memory-mb", "128"));
         await Waiting.UntilAsync(
@@ -63,12 +71,20 @@ public sealed class FirstCluster : IAsyncLifetime
 
     public string Errors() => string.Join('\n', _nodes.Select(node => node.Errors + node.Output));
 
+    private static string BlockWith(string command) =>
+        DocPages.Blocks(Page, "sh").First(block => block.Contains(command, StringComparison.Ordinal));
+
+    /// <summary>Uses the common umask, which makes new files readable by everyone.</summary>
+    private async Task RunBlockAsync(string block) => (await RunAsync($"set -e; umask 022\n{block}")).Checked();
+
     /// <summary>The page shows the first node's file and says what differs on the others.</summary>
     private async Task<string> ConfigureAsync(int node)
     {
+        await RunBlockAsync(BlockWith("-t /etc/shardstore")
+            .Replace("n1.", $"n{node}.").Replace("/etc/shardstore", ConfigurationOf(node)));
         var json = DocPages.Blocks(Page, "json").First()
             .Replace("\"n1\"", $"\"n{node}\"").Replace("/n1.", $"/n{node}.")
-            .Replace("/etc/shardstore", Path.Combine(Folder, "certs"))
+            .Replace("/etc/shardstore", ConfigurationOf(node))
             .Replace("/var/lib/shardstore", Path.Combine(Folder, $"n{node}"));
         // The list of founding nodes is the same everywhere.
         var lines = json.Split('\n').Select(line =>

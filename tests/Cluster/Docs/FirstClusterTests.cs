@@ -24,6 +24,25 @@ public sealed class FirstClusterTests(FirstCluster cluster) : IClassFixture<Firs
             Assert.Contains("3 of 3 up", (await cluster.RunAsync(line)).Checked());
     }
 
+    [Fact]
+    public async Task Only_the_owner_can_read_the_keys_and_the_password()
+    {
+        string[] created = ["ca.key", "n1.key", "n2.key", "n3.key", "client.key", "password"];
+        var installed = Enumerable.Range(1, 3).SelectMany(
+            node => new[] { $"n{node}.key", "password" }, (node, file) => $"{cluster.ConfigurationOf(node)}/{file}");
+        foreach (var file in created.Select(name => $"certs/{name}").Concat(installed))
+            Assert.Equal($"600 {file}", (await cluster.RunAsync($"stat -c '%a %n' {file}")).Checked().Trim());
+    }
+
+    [Fact]
+    public async Task The_password_command_that_certs_prints_creates_a_private_file()
+    {
+        var hint = (await cluster.RunAsync("shardstore certs --to hinted")).Checked();
+        var command = hint.Split('\n').Single(line => line.Contains("/dev/urandom", StringComparison.Ordinal));
+        var mode = await cluster.RunAsync($"umask 022; {command}; stat -c %a hinted/password");
+        Assert.Equal("600", mode.Checked().Trim());
+    }
+
     [ToolFact("/usr/bin/redis-cli", RedisPy, NodePackages.Node, NodePackages.Npm)]
     public async Task Each_client_sample_writes_and_reads_over_TLS()
     {
