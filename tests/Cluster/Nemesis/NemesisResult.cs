@@ -24,13 +24,13 @@ internal sealed record NemesisResult(string Name, int Runs, int Fired, HistoryVe
 
     public static string Head =>
         $"{"nemesis",-16}{"runs",5}{"fired",6}{"operations",11}{"redis-py",9}{"acked",8}{"keys",6}{"lost",5}"
-        + $"{"dupl.",6}{"stale",6}{"gave up",8}{"unknown",8}{"moves",6}{"p50 s",7}{"p99 s",7}{"max s",7}";
+        + $"{"dupl.",6}{"stale",6}{"gave up",8}{"unknown",8}{"moves",6}{"p50 s",7}{"max s",7}";
 
     public override string ToString() => FormattableString.Invariant(
         $"{Name,-16}{Runs,5}{Fired,6}{Operations,11}{Independent,9}{Acknowledged,8}{Verdict.Keys,6}{Verdict.Lost,5}")
         + FormattableString.Invariant(
             $"{Verdict.Duplicated,6}{Verdict.Stale,6}{Verdict.TimedOut,8}{Unknown,8}{Moves,6}{Gap(50),7:0.00}")
-        + FormattableString.Invariant($"{Gap(99),7:0.00}{Gap(100),7:0.00}");
+        + FormattableString.Invariant($"{Gap(100),7:0.00}");
 
     /// <summary>One line with all that is needed to believe it later.</summary>
     public string ToJson(int seed, int nodes) => JsonSerializer.Serialize(new
@@ -56,7 +56,6 @@ internal sealed record NemesisResult(string Name, int Runs, int Fired, HistoryVe
         unknown = Unknown,
         moves = Moves,
         gapSecondsP50 = Gap(50),
-        gapSecondsP99 = Gap(99),
         gapSecondsMax = Gap(100),
     });
 

@@ -66,7 +66,6 @@ internal sealed class NemesisSession(SessionArguments asked, TextWriter output) 
             busyThreads = asked.Busy,
             trials = gaps.Count,
             secondsP50 = Percentiles.Of(gaps, 50),
-            secondsP99 = Percentiles.Of(gaps, 99),
             secondsMax = Percentiles.Of(gaps, 100),
         });
         output.WriteLine(line);
