@@ -25,9 +25,11 @@ class Shape:
     # Newest steps of the window that are looked at.
     window: int = WINDOW
     cell: str = "lstm"
-    # False: what a season ago says is hidden from it.
+    # False hides the seasonal inputs. The median is then slightly better, but the 0.9 quantile is worse, and alarms
+    # depend on that quantile.
     season: bool = True
-    # False: the median is its own, not a mix of plain forecasts.
+    # False predicts the median directly instead of mixing simple forecasts. That is as good on aws and azure2017, but
+    # has not been compared on the other sources.
     gates: bool = True
 
 

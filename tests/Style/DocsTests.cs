@@ -6,7 +6,7 @@ namespace ShardStore.Style.Tests;
 /// <summary>What the pages name is there: files, headings, types and tests.</summary>
 public partial class DocsTests
 {
-    /// <summary>Of the list in docs/testing.md, which planted bugs name by number.</summary>
+    /// <summary>The length of the list in PlantedBugs/cases.txt, which planted bugs refer to by number.</summary>
     private const int Cases = 70;
 
     [GeneratedRegex(@"\]\(([^)\s]+)\)")]
@@ -77,7 +77,7 @@ public partial class DocsTests
             .Where(path => !path.Contains("/obj/")).Select(File.ReadAllText).ToArray();
         var scripts = Directory.EnumerateFiles(At("tests"), "*.txt", SearchOption.AllDirectories)
             .Select(Path.GetFileName).ToHashSet();
-        var cases = Case().Matches(File.ReadAllText(At("docs/testing.md")));
+        var cases = Case().Matches(File.ReadAllText(At("tests/Simulation/PlantedBugs/cases.txt")));
         Assert.Equal(Enumerable.Range(1, Cases), cases.Select(match => int.Parse(match.Groups[1].Value)));
         foreach (Match match in cases)
         {

@@ -26,7 +26,6 @@ public sealed class DocumentedCommandRunTests : IAsyncLifetime
         ("--out load.csv", "--out load.csv --force"),
         ("replicas 5 --watch", "replicas 3 --watch"),
         ("--seeds 10", "--seeds 1"),
-        ("--seeds 5 --policy", "--seeds 1 --policy"),
         ("--scenario all", "--scenario day"),
         ("--data traces/", "--data traces/ --stride 20"),
     ];
@@ -42,8 +41,6 @@ public sealed class DocumentedCommandRunTests : IAsyncLifetime
         Directory.CreateDirectory(Path.Combine(_folder, "model"));
         await File.WriteAllTextAsync(Path.Combine(_folder, "load.csv"), Trace(new ClusterShape().Shards));
         await File.WriteAllTextAsync(Path.Combine(_folder, "traces", "web.csv"), Trace(shards: 2));
-        await File.WriteAllTextAsync(
-            Path.Combine(_folder, "splits.json"), """{ "format": 1, "splits": "automatic" }""");
         foreach (var model in Directory.EnumerateFiles(Path.Combine(DocPages.Root, "models"), "demand-lstm.onnx*"))
         {
             File.Copy(model, Path.Combine(_folder, Path.GetFileName(model)));

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace ShardStore.Simulation.Mutation;
 
 /// <summary>A known bug as a patch against src/: a line "Cases:" with the numbers that it has in
-/// docs/testing.md#failures-of-other-stores, what breaks, and the diff. The name is that of the file.</summary>
+/// PlantedBugs/cases.txt, what breaks, and the diff. The name is that of the file.</summary>
 public sealed partial record PlantedBug(string Name, string Path, IReadOnlyList<int> Cases, string Story)
 {
     private const string CasesWord = "Cases:";
