@@ -86,7 +86,7 @@ internal static class BlockingPops
 
     private static long TimeoutMs(ReadOnlySpan<byte> seconds, int level)
     {
-        var readsHexadecimal = level >= CommandLevel.Release13;
+        var readsHexadecimal = Features.NumberSyntax.IsEnabledAt(level);
         var isNumber = FloatText.TryParse(seconds, readsHexadecimal, out var value, out var isOutOfRange);
         CommandException.ThrowIf(
             !isNumber || (isOutOfRange && value != 0), "ERR timeout is not a float or out of range");

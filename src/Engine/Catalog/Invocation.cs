@@ -20,12 +20,12 @@ public class Invocation
     public int Level { get; set; }
 
     /// <summary>How much a command of a write may pop, sort or build: a power of two, or 0 for no limit. The leader
-    /// chooses it. From <see cref="CommandLevel.Release13"/> on it is part of the log entry, so that all replicas apply
-    /// the same limit whatever their own memory is.</summary>
+    /// chooses it. With <see cref="Features.LoggedWriteLimit"/> it is part of the log entry, so that all replicas
+    /// apply the same limit whatever their own memory is.</summary>
     public int MemoryBytesMax { get; set; }
 
     /// <summary>The limit that the replicas will apply.</summary>
-    internal int LoggedMemoryBytesMax => Level >= CommandLevel.Release13 ? MemoryBytesMax : 0;
+    internal int LoggedMemoryBytesMax => Features.LoggedWriteLimit.IsEnabledAt(Level) ? MemoryBytesMax : 0;
 
     /// <summary>Only forwarded writes have one. Their reply stays empty if it is not their turn.</summary>
     public WriteTicket Ticket { get; set; }

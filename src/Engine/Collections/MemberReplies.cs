@@ -16,7 +16,7 @@ internal readonly struct MemberReplies(ReadContext context, Collection collectio
     public static void Scan(ReadContext context, ArgumentList arguments, KeyType type)
     {
         var isCursor = Token.TryCursor(arguments[2], out var cursor)
-            && (context.Level >= CommandLevel.Release13 || !arguments[2].ContainsAnyExcept("0123456789"u8));
+            && (Features.NumberSyntax.IsEnabledAt(context.Level) || !arguments[2].ContainsAnyExcept("0123456789"u8));
         CommandException.ThrowIf(!isCursor, RespErrorText.InvalidCursor);
         new MemberReplies(context, context.Open(arguments[1], type)).Scan(cursor, arguments);
     }
@@ -52,7 +52,7 @@ internal readonly struct MemberReplies(ReadContext context, Collection collectio
                 throw new CommandException();
         }
         var start = RankOf(cursor);
-        var isSmall = collection.Type == KeyType.Hash && context.Level >= CommandLevel.Release13
+        var isSmall = collection.Type == KeyType.Hash && Features.OrderedHashes.IsEnabledAt(context.Level)
             ? collection.Count <= NaturalOrder.FieldsMax && collection.PageBytes <= SmallHashBytesMax
             : collection.Count <= NaturalOrder.MembersMax && collection.PageBytes <= SmallBytesMax;
         var end = start + (isSmall ? collection.Count : Math.Min(count, ScanOptions.CountMax));

@@ -37,7 +37,7 @@ internal readonly ref struct NaturalOrder
         var countMax = collection.Type switch
         {
             KeyType.Set => IntegersMax,
-            KeyType.Hash when level >= CommandLevel.Release13 => FieldsMax,
+            KeyType.Hash when Features.OrderedHashes.IsEnabledAt(level) => FieldsMax,
             _ => MembersMax,
         };
         return collection.Count <= countMax ? (int)collection.Count : 0;

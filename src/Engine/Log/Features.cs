@@ -19,6 +19,28 @@ public static class Features
     public static Feature ReleaseCheck { get; } = new(
         CommandLevel.Release13, "Nodes of older releases are rejected when they connect or open a data directory.");
 
+    public static Feature LoggedWriteLimit { get; } = new(
+        CommandLevel.Release13,
+        "Replicas enforce the memory limit of a write also if the leader underestimated it.");
+
+    public static Feature LargeMessages { get; } = new(
+        CommandLevel.Release13, "Published messages may be larger than 1 MiB.");
+
+    public static Feature CoalescedScriptWrites { get; } = new(
+        CommandLevel.Release13, "A script may rewrite more than 2 GiB by changing the same values repeatedly.");
+
+    public static Feature FollowerKeyUses { get; } = new(
+        CommandLevel.Release13, "Reads from followers count as a use of the key for eviction.");
+
+    public static Feature StreamLag { get; } = new(
+        CommandLevel.Release13, "The lag of a consumer group returns to zero after unread entries were trimmed.");
+
+    public static Feature OrderedHashes { get; } = new(
+        CommandLevel.Release13, "Hashes of up to 512 fields keep their order also in transactions and scripts.");
+
+    public static Feature NumberSyntax { get; } = new(
+        CommandLevel.Release13, "Writes, transactions and scripts accept every number that Redis 8 accepts.");
+
     public static ImmutableArray<Feature> All { get; } =
     [
         .. typeof(Features).GetProperties(BindingFlags.Public | BindingFlags.Static)

@@ -75,11 +75,12 @@ internal sealed class ScriptWrites
         _overflowsReplicaBuffer |= buffer.HeldBytes > WriteBuffer.CoalescedBytesMax;
         if (buffer.PendingBytes > ChangedBytesMax)
             _run.RetryOrReject(Exceeded($"{ChangedBytesMax >> 20} MiB of changed data"));
-        if (_writtenBytes > WrittenBytesMax && (_overflowsReplicaBuffer || _context.Level < CommandLevel.Release13))
+        if (_writtenBytes > WrittenBytesMax
+            && (_overflowsReplicaBuffer || !Features.CoalescedScriptWrites.IsEnabledAt(_context.Level)))
         {
             _run.RetryOrReject(Exceeded($"{WrittenBytesMax >> 30} GiB of rewritten values, which applies ")
                 + (_overflowsReplicaBuffer ? $"when it changes more than {WriteBuffer.CoalescedBytesMax >> 20} MiB"
-                    : "until the cluster's upgrade is finalized"));
+                    : "until you run 'ctl upgrade finalize'"));
         }
         Reserve(addedBytes: 0);
     }

@@ -17,7 +17,7 @@ internal static class Score
     {
         if (Token.TryInteger(text, out var integer))
             return integer;
-        var isCurrent = level >= CommandLevel.Release13;
+        var isCurrent = Features.NumberSyntax.IsEnabledAt(level);
         return FloatText.TryParse(text, readsHexadecimal: isCurrent, out var score, out var isOutOfRange)
             && (!isOutOfRange || (score == 0 && !isCurrent)) ? score : throw new CommandException(error);
     }
@@ -27,7 +27,7 @@ internal static class Score
     public static double ParseBound(ReadOnlySpan<byte> text, int level)
     {
         const string error = "ERR min or max is not a float";
-        if (level < CommandLevel.Release13)
+        if (!Features.NumberSyntax.IsEnabledAt(level))
             return Parse(text, level, error);
         text = Token.UpToZeroByte(text);
         return text.IsEmpty ? 0

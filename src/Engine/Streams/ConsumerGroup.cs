@@ -49,7 +49,7 @@ internal struct ConsumerGroup(StreamValue stream, long number)
     /// were trimmed do not count, as in Redis 8.</summary>
     public readonly long? Lag(int level)
     {
-        if (level >= CommandLevel.Release13
+        if (Features.StreamLag.IsEnabledAt(level)
             && (stream.Count == 0 || (LastDeliveredId < stream.FirstId && stream.MaxDeletedId < stream.FirstId)))
             return stream.Count;
         var read = stream.AddedCount > 0 && IsCountValidFrom(LastDeliveredId)
@@ -61,7 +61,7 @@ internal struct ConsumerGroup(StreamValue stream, long number)
     /// is too low from before, or from an import, is corrected at the last entry of a trimmed stream.</summary>
     public void AdvanceTo(StreamId next, int level)
     {
-        var canIncrement = level < CommandLevel.Release13 ? IsCountValidFrom(next)
+        var canIncrement = !Features.StreamLag.IsEnabledAt(level) ? IsCountValidFrom(next)
             : LastDeliveredId >= stream.FirstId && IsCountValidFrom(LastDeliveredId)
                 && !(next == stream.LastId && stream.AddedCount > stream.Count);
         (LastDeliveredId, ReadCount) = (next, canIncrement ? ReadCount + 1 : stream.AddedUpTo(next));

@@ -39,7 +39,7 @@ internal readonly struct ExtendedFloat
     public static bool TryParse(ReadOnlySpan<byte> text, int level, out ExtendedFloat value)
     {
         value = NotFinite;
-        var isCurrent = level >= CommandLevel.Release13;
+        var isCurrent = Features.NumberSyntax.IsEnabledAt(level);
         if (text.IsEmpty || text.Length > (isCurrent ? TextBytesMax : OldTextBytesMax))
             return false;
         var isNegative = text[0] == '-';

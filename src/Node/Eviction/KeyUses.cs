@@ -81,8 +81,8 @@ public sealed class KeyUses
         if (request.IsWrite || !(request.ReadOnlyConnection || request.IsToldOfMoves))
             return;
         var map = _cluster.Map;
-        if (map.Level < CommandLevel.Release13 || map.ShardOfSlot(request.Slot)?.LeaderNode is not (> 0 and var leader)
-            || leader == _cluster.SelfNode)
+        if (!Features.FollowerKeyUses.IsEnabledAt(map.Level)
+            || map.ShardOfSlot(request.Slot)?.LeaderNode is not (> 0 and var leader) || leader == _cluster.SelfNode)
             return;
         lock (_gate)
         {
