@@ -16,7 +16,8 @@ internal readonly struct MemberReplies(ReadContext context, Collection collectio
     public static void Scan(ReadContext context, ArgumentList arguments, KeyType type)
     {
         var isCursor = Token.TryCursor(arguments[2], out var cursor)
-            && (Features.NumberSyntax.IsEnabledAt(context.Level) || !arguments[2].ContainsAnyExcept("0123456789"u8));
+            && (Features.NumberSyntax.IsEnabledAt(context.Level)
+                || !arguments[2].ContainsAnyExceptInRange((byte)'0', (byte)'9'));
         CommandException.ThrowIf(!isCursor, RespErrorText.InvalidCursor);
         new MemberReplies(context, context.Open(arguments[1], type)).Scan(cursor, arguments);
     }
