@@ -57,7 +57,7 @@ public sealed class PipelinedReadTests
         leader.OnLoopOf(CalmCluster.Shard, _ =>
         {
             group.Applier.RunInBackground(() => { }, _ => { });
-            leader.Pause(250_000);
+            _calm.World.Events.After(0, () => leader.Pause(250_000));
         });
         var replies = client.Send(read, write);
         _calm.WaitUntil(() => client.IsIdle);
