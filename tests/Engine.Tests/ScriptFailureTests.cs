@@ -14,6 +14,7 @@ public class ScriptFailureTests
     [InlineData("redis.pcall('dbsize')", "covers several shards")]
     [InlineData("redis.pcall('set', '{b}' .. ('k'):rep(70000), 1)", "key is too long")]
     [InlineData("redis.pcall('rpush', '{b}', ('x'):rep(30 * 2^20))", "can be added at once")]
+    [InlineData("redis.pcall('set', '{b}', ('x'):rep(61 * 2^20))", "60 MiB of writes")]
     [InlineData("redis.pcall('setrange', '{b}', 2^28, 'x')", "128 MiB of changed data")]
     [InlineData("redis.pcall('sort', '{b}jobs', 'by', '{b}*')", "BY option")]
     [InlineData("redis.call('setrange', '{b}', 9999, 'x') redis.pcall('lcs', '{b}', '{b}')", "memory for LCS")]

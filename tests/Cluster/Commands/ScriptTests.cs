@@ -34,7 +34,7 @@ public sealed class ScriptTests(ScriptTests.OneNode node) : IClassFixture<Script
     [Theory]
     [InlineData("string.rep('x', 1e9)", "128 MiB of memory")]
     [InlineData("local function f() f() end f()", "2000 nested calls")]
-    [InlineData("local s = ('x'):rep(2^20) redis.call('set', KEYS[1], s:rep(61))", "60 MiB of writes")]
+    [InlineData("redis.call('setrange', KEYS[1], 2^28, 'x')", "128 MiB of changed data")]
     public async Task A_script_that_exceeds_a_limit_leaves_no_write_and_no_message(string code, string limit)
     {
         using var client = await node.ConnectAsync();
