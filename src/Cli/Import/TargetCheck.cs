@@ -16,14 +16,7 @@ internal static class TargetCheck
             KvBytes[] restore = ["RESTORE", key, "-1", "", "REPLACE"];
             await ProbeAsync("RESTORE", cluster.ExecuteAsync(key, restore, RawCommandKind.Write, stop));
         }
-        try
-        {
-            await CheckRoomAsync(cluster, records, stop);
-        }
-        catch (ClientException refused) when (refused.ErrorCode == "NOPERM")
-        {
-            // The import itself does not need INFO.
-        }
+        await CheckRoomAsync(cluster, records, stop);
         await CheckFunctionsAsync(cluster, libraries, stop);
     }
 
@@ -31,7 +24,7 @@ internal static class TargetCheck
     private static async Task CheckRoomAsync(
         RestoreTarget cluster, IEnumerable<RdbRecord> records, CancellationToken stop)
     {
-        var report = (await cluster.ExecuteAnywhereAsync(["INFO", "memory"], stop)).Text.Split("\r\n");
+        var report = (await AskIfPermittedAsync(cluster, ["INFO", "memory"], stop))?.Text.Split("\r\n") ?? [];
         var limit = report.Select(line => line.Split(':')).FirstOrDefault(field => field[0] == "maxmemory");
         if (!report.Contains("maxmemory_policy:noeviction") || !long.TryParse(limit?[1], out var bytesMax)
             || bytesMax == 0)
@@ -53,16 +46,8 @@ internal static class TargetCheck
         if (libraries.Count == 0)
             return;
         await ProbeAsync("FUNCTION LOAD", cluster.ExecuteAnywhereAsync(["FUNCTION", "LOAD", ""], stop));
-        RespReply dump;
-        try
-        {
-            dump = await cluster.ExecuteAnywhereAsync(["FUNCTION", "DUMP"], stop);
-        }
-        catch (ClientException refused) when (refused.ErrorCode == "NOPERM")
-        {
-            // The import itself does not need this permission.
+        if (await AskIfPermittedAsync(cluster, ["FUNCTION", "DUMP"], stop) is not { } dump)
             return;
-        }
         var names = libraries.SelectMany(library => library.Functions).Select(function => function.Name).ToHashSet();
         foreach (var kept in ImportedLibraries.OfDump(dump).Loadable.ExceptBy(libraries.Select(NameOf), NameOf))
         {
@@ -74,6 +59,20 @@ internal static class TargetCheck
         }
 
         static string NameOf(FunctionLibrary library) => library.Name;
+    }
+
+    /// <summary>Returns null if the user lacks the permission, which the import itself does not need.</summary>
+    private static async Task<RespReply?> AskIfPermittedAsync(
+        RestoreTarget cluster, KvBytes[] command, CancellationToken stop)
+    {
+        try
+        {
+            return await cluster.ExecuteAnywhereAsync(command, stop);
+        }
+        catch (ClientException refused) when (refused.ErrorCode == "NOPERM")
+        {
+            return null;
+        }
     }
 
     /// <summary>The call is an invalid write. It gets the code ERR only if it has passed the checks of permissions and

@@ -16,7 +16,7 @@ public readonly record struct WriteSize(long ReplyBytes, long WorkBytes)
     private static readonly Rule[] s_rules =
         [Rule.None, .. ShardCommands.Table.WithSubcommands.Select(RuleOf)];
 
-    private enum Rule : byte
+    private enum Rule
     {
         None,
         ReturnsOne,

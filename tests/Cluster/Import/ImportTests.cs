@@ -5,12 +5,9 @@ using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 
 namespace ShardStore.Cluster.Tests.Import;
 
-/// <summary>Each RDB file beside this class was saved by the server that it is named after. The cluster is not
-/// shared with other classes, because imported multi-key commands prevent splits between their keys.</summary>
-public sealed partial class ImportTests(StandaloneNodes nodes) : IClassFixture<StandaloneNodes>, IDisposable
+/// <summary>Each RDB file beside this class was saved by the server that it is named after.</summary>
+public sealed class ImportTests(StandaloneNodes nodes) : ImportTestBase(nodes)
 {
-    private const string Library = "\"#!lua name=imported\\nredis.register_function('one', function() return 1 end)\"";
-
     /// <summary>The last ones span shards, or extend a TTL that has almost expired.</summary>
     private static readonly string[] s_writes =
     [
@@ -21,19 +18,14 @@ public sealed partial class ImportTests(StandaloneNodes nodes) : IClassFixture<S
         "persist t{0}",
     ];
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("shardstore-test-").FullName;
     private readonly Random _random = new(1);
-
-    private string Admin => $"http://127.0.0.1:{nodes.Cluster.AdminPorts[0]}";
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Theory]
     [InlineData("redis-8.8.rdb")]
     [InlineData("valkey-9.1.rdb")]
     public async Task Files_of_newer_servers_are_imported(string name)
     {
-        using var client = await nodes.ConnectToEmptyAsync();
+        using var client = await Nodes.ConnectToEmptyAsync();
 
         var output = (await ImportAsync(Path.Combine(AppContext.BaseDirectory, "Import", name), "--verify")).Checked();
 
@@ -56,7 +48,7 @@ public sealed partial class ImportTests(StandaloneNodes nodes) : IClassFixture<S
     [ToolFact(RedisProcess.Path)]
     public async Task A_server_is_followed_across_a_crash_of_the_import_and_the_export_has_the_same_content()
     {
-        using var client = await nodes.ConnectToEmptyAsync();
+        using var client = await Nodes.ConnectToEmptyAsync();
         using var redis = await StartRedisAsync();
         using var source = await RespClient.ConnectAsync(redis.Port);
         var url = $"redis://127.0.0.1:{redis.Port}";
@@ -73,7 +65,7 @@ public sealed partial class ImportTests(StandaloneNodes nodes) : IClassFixture<S
         source.Pipeline([.. Writes(50), "select 3", "flushdb", "select 0"]);
         Assert.Contains("values and TTLs are equal", (await ImportAsync(url, "--verify")).Checked());
 
-        var export = await NodeProcess.RunAsync("export", "--admin", Admin, "--to", Path.Combine(_folder, "out.rdb"));
+        var export = await NodeProcess.RunAsync("export", "--admin", Admin, "--to", Path.Combine(Folder, "out.rdb"));
         Assert.True(export.ExitCode == 0, export.Errors);
         using var loaded = await StartRedisAsync("--dbfilename", "out.rdb");
         using var copy = await RespClient.ConnectAsync(loaded.Port);
@@ -92,16 +84,4 @@ public sealed partial class ImportTests(StandaloneNodes nodes) : IClassFixture<S
 
     private IEnumerable<string> Writes(int count) => Enumerable.Range(0, count).Select(
         _ => string.Format(null, s_writes[_random.Next(s_writes.Length)], _random.Next(50), _random.Next(50)));
-
-    private Task<RedisProcess> StartRedisAsync(params string[] options) => RedisProcess.StartAsync(
-    [
-        "--dir", _folder, "--repl-diskless-sync-delay", "0", "--repl-backlog-size", "64mb", "--enable-debug-command",
-        "yes", .. options,
-    ]);
-
-    private string[] Arguments(string from, params string[] options) =>
-        ["import", "--admin", Admin, "--state", Path.Combine(_folder, "state"), "--from", from, .. options];
-
-    private Task<ToolResult> ImportAsync(string from, params string[] options) =>
-        ToolProcess.RunAsync("dotnet", [NodeProcess.Program, .. Arguments(from, options)]);
 }

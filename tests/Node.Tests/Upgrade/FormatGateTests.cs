@@ -18,6 +18,8 @@ public sealed class FormatGateTests
         ["json ClusterRecord.FinalizedLevel"] = Features.ReleaseCheck,
         ["json FinalizeUpgrade"] = Features.ReleaseCheck,
         ["tag ControlKind 19"] = Features.ReleaseCheck,
+        ["tag MessageTopic 8"] = Features.FollowerKeyUses,
+        ["tag PublishMarker 4"] = Features.LargeMessages,
         ["version NodeDirectory 3"] = Features.ReleaseCheck,
         ["version PeerGreeting 3"] = Features.ReleaseCheck,
     };
@@ -40,7 +42,8 @@ public sealed class FormatGateTests
 
     [Fact]
     public void New_shard_commands_are_rejected_until_the_upgrade_is_finalized() => Assert.All(
-        ShardCommands.Table.WithSubcommands.Where(spec => spec.RunsOnShard && !s_released.Contains($"command {spec.Name}")),
+        ShardCommands.Table.WithSubcommands
+            .Where(spec => spec.RunsOnShard && !s_released.Contains($"command {spec.Name}")),
         spec => Assert.True(spec.Level > CommandLevel.Automatic, $"{spec.Name} needs the level of its feature"));
 
     [Fact]

@@ -1,4 +1,5 @@
 using ShardStore.Cli.Import;
+using ShardStore.Cluster.Tests.Standalone;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Engine;
 using ShardStore.Node.Tests.Commands;
@@ -7,7 +8,7 @@ using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 namespace ShardStore.Cluster.Tests.Import;
 
 /// <summary>The TTLs of keys and of hash fields.</summary>
-public sealed partial class ImportTests
+public sealed class ImportExpiryTests(StandaloneNodes nodes) : ImportTestBase(nodes)
 {
     /// <summary>Valkey's DUMP of the hash a=1, b=7, whose fields expire at 9999999999 and 9999999998.</summary>
     private const string ValkeyDump = "16020161c001189c724e180900000162c0073098724e180900005000e276e54dc4f80983";
@@ -15,7 +16,7 @@ public sealed partial class ImportTests
     [ToolFact(RedisProcess.Path)]
     public async Task Writes_that_arrive_after_their_key_has_expired_leave_the_values_and_ttls_of_the_source()
     {
-        using var client = await nodes.ConnectToEmptyAsync();
+        using var client = await Nodes.ConnectToEmptyAsync();
         using var redis = await StartRedisAsync();
         using var source = await RespClient.ConnectAsync(redis.Port);
         var url = $"redis://127.0.0.1:{redis.Port}";
@@ -79,7 +80,7 @@ public sealed partial class ImportTests
     [InlineData("HSETEX expiring PXAT 9999999998000 FIELDS 1 b 7")]
     public async Task A_hash_of_valkey_is_copied_again_if_a_write_cannot_be_replayed(params string[] writes)
     {
-        using var client = await nodes.ConnectToEmptyAsync();
+        using var client = await Nodes.ConnectToEmptyAsync();
         using var valkey = new ScriptedSource(writes) { Dump = ValkeyDump };
 
         (await ImportAsync(valkey.Url)).Checked();
@@ -94,9 +95,9 @@ public sealed partial class ImportTests
     [Fact]
     public async Task An_export_for_valkey_stores_field_ttls_as_valkey_does()
     {
-        using var client = await nodes.ConnectToEmptyAsync();
+        using var client = await Nodes.ConnectToEmptyAsync();
         client.Pipeline("function flush", "hset h a 1 b 7", "hexpireat h 9999999999 fields 1 a");
-        var path = Path.Combine(_folder, "out.rdb");
+        var path = Path.Combine(Folder, "out.rdb");
 
         var export = await NodeProcess.RunAsync("export", "--admin", Admin, "--to", path, "--format", "valkey");
 

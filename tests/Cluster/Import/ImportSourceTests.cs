@@ -1,4 +1,5 @@
 using System.Text;
+using ShardStore.Cluster.Tests.Standalone;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Tests.Commands;
 using ShardStore.Node.Tls;
@@ -7,13 +8,13 @@ using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 namespace ShardStore.Cluster.Tests.Import;
 
 /// <summary>Logging in to a source, and finding out what would stop its import.</summary>
-public sealed partial class ImportTests
+public sealed class ImportSourceTests(StandaloneNodes nodes) : ImportTestBase(nodes)
 {
     [ToolFact(RedisProcess.Path)]
     public async Task A_source_may_require_a_client_certificate_and_a_password_without_a_user()
     {
-        using var client = await nodes.ConnectToEmptyAsync();
-        var (files, port) = (CertificateFolder.Open(_folder, TimeSpan.FromDays(1)), Ports.Free(1)[0]);
+        using var client = await Nodes.ConnectToEmptyAsync();
+        var (files, port) = (CertificateFolder.Open(Folder, TimeSpan.FromDays(1)), Ports.Free(1)[0]);
         files.Issue("own", ["127.0.0.1"]);
         var (ca, certificate, key) = (files.At("ca.crt"), files.At("own.crt"), files.At("own.key"));
         using var redis = await StartRedisAsync("--requirepass", "sesame", "--tls-port", $"{port}",
@@ -43,7 +44,7 @@ public sealed partial class ImportTests
     [ToolFact(RedisProcess.Path)]
     public async Task A_dry_run_finds_what_would_stop_the_import()
     {
-        using var client = await nodes.ConnectToEmptyAsync();
+        using var client = await Nodes.ConnectToEmptyAsync();
         using var redis = await StartRedisAsync();
         using var source = await RespClient.ConnectAsync(redis.Port);
         var url = $"redis://127.0.0.1:{redis.Port}";
@@ -78,7 +79,7 @@ public sealed partial class ImportTests
     [Fact]
     public async Task A_source_that_replicates_scripts_as_text_is_refused()
     {
-        using var client = await nodes.ConnectToEmptyAsync();
+        using var client = await Nodes.ConnectToEmptyAsync();
         using var known = new ScriptedSource { Info = "redis_version:4.0.14\r\ncmdstat_evalsha:calls=1" };
         using var unexpected = new ScriptedSource("EVAL redis.call('incr','undeclared') 0");
 
