@@ -21,6 +21,8 @@ internal sealed class ShardExpiry(ReplicaHost host, ReplicaGroup group, ShardRep
     /// <summary>More keys have expired, and the next entry need not wait for the next poll.</summary>
     public bool CanContinue => _hasBacklog && CanPropose;
 
+    private bool HasMajority => group.IsReadyLeader && (group.Raft.IsAsleep || group.Raft.HoldsLease(host.NowMicros));
+
     private bool CanPropose => !group.Stopped && group.IsReadyLeader && group.IsServing && !group.Raft.IsTransferring
         && !group.Applier.IsBusy && (group.Raft.Term != _proposed.Term || group.Raft.AppliedIndex >= _proposed.Index);
 
@@ -28,7 +30,7 @@ internal sealed class ShardExpiry(ReplicaHost host, ReplicaGroup group, ShardRep
     public void Poll()
     {
         // A replica notices the loss of the majority up to two election timeouts late.
-        if (group.Raft.Leader.IsNone || (group.Raft.Role == RaftRole.Leader && !group.IsReadyLeader))
+        if (group.Raft.Role == RaftRole.Leader ? !HasMajority : group.Raft.Leader.IsNone)
             Outages.Add(host.NowMicros - (2_000L * host.Options.Raft.ElectionTimeoutMs), host.NowMicros);
         // It is better to wait until nothing else is in flight, but subscribers expect their events on time.
         if (CanPropose && (group.Proposals.Count == 0 || _postponed++ >= PostponedMax))

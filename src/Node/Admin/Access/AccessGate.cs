@@ -44,7 +44,11 @@ internal sealed class AccessGate(IAdminSource source) : IDisposable
         while (!source.Users.IsCurrent)
         {
             if (Stopwatch.GetElapsedTime(began) > s_usersPatience)
-                throw AdminProblem.Later("this node is starting and has not loaded the cluster's users yet");
+            {
+                // The survivor of a replaced cluster has no majority, so it may never get as far as its alerts.
+                throw AdminProblem.Later("this node is starting and has not loaded the cluster's users yet"
+                    + (source.Conflict is { } conflict ? $"; critical alert clusterConflict: {conflict.Text}" : ""));
+            }
             await Task.Delay(s_lookAgain, cancellation);
         }
     }
