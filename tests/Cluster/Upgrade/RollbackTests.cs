@@ -40,6 +40,7 @@ public sealed class RollbackTests(ITestOutputHelper output)
         await SwitchAsync(cluster, load, NodeProcess.Program, 2, 3);
         Assert.Contains("A rollback to 1.2.0 is possible", await CtlAsync(cluster, "upgrade", "status"));
         Assert.Contains("run ctl upgrade finalize", await CtlAsync(cluster, "status"));
+        Assert.EndsWith("run 'ctl upgrade finalize'", await PublishLargeAsync(cluster));
         await api.ReshardAsync(new ReshardRequest("split", [2], [12288]), s_patience);
         await MoveAsync(cluster, api, shard: 3);
 
@@ -53,6 +54,7 @@ public sealed class RollbackTests(ITestOutputHelper output)
         await Waiting.UntilAsync(async () => (await api.ClusterAsync()).State == "ok", s_patience, cluster.Errors);
         Assert.Contains("The upgrade to 1.3.0 is finalized", (await FinalizeAsync(cluster)).Checked());
         Assert.Null((await api.ClusterAsync()).UpgradeReminder);
+        Assert.Equal(":0", await PublishLargeAsync(cluster));
 
         await cluster.KillAsync(3);
         await AssertRefusesDirectoryAsync(cluster, previous, 3);
@@ -99,6 +101,13 @@ public sealed class RollbackTests(ITestOutputHelper output)
         var (code, text, errors) = await NodeProcess.RunAsync(
             "ctl", "upgrade", "finalize", "--admin", $"127.0.0.1:{cluster.AdminPorts[0]}");
         return new ToolResult(code, text, errors);
+    }
+
+    /// <summary>Release 1.2.0 could not receive such a message.</summary>
+    private static async Task<string> PublishLargeAsync(ClusterProcess cluster)
+    {
+        using var client = await cluster.ConnectAsync(1);
+        return client.Call([.. "publish"u8], [.. "results"u8], new byte[2 << 20]);
     }
 
     private static async Task StopAsync(ClusterProcess cluster, int node)
