@@ -66,8 +66,9 @@ public sealed class ClusterBootstrap(
         if (!awaitsZones && !awaitsReleases)
         {
             // With a node of an older release, the cluster starts like one that is being upgraded.
-            var layout = command with { Zones = KnownZones() };
-            Propose(_hasOlderNode ? layout : new BootstrapAtLevel(layout, CommandLevel.Current));
+            var bootstrap = _hasOlderNode ? command : new BootstrapAtLevel(
+                command.ClusterId, command.NodeCount, command.Shards, command.Replicas, CommandLevel.Current);
+            Propose(bootstrap with { Zones = KnownZones() });
             return;
         }
         _nextMicros = nowMicros + AskMicros;

@@ -57,7 +57,7 @@ public sealed record SetParameters(ImmutableSortedDictionary<string, string> Val
 
 /// <summary>The first command of a cluster: shards spread evenly over the slots and the nodes 1 to
 /// <paramref name="NodeCount"/>, which report their addresses themselves.</summary>
-public sealed record FoundCluster(string ClusterId, int NodeCount, int Shards, int Replicas) : MetaCommand
+public record FoundCluster(string ClusterId, int NodeCount, int Shards, int Replicas) : MetaCommand
 {
     /// <summary>The zone of each of these nodes, in the order of their numbers. Null places replicas without regard to
     /// zones, as releases before 1.2.0 do.</summary>

@@ -79,9 +79,7 @@ public sealed class MetaStateMachine : IGroupMachine
     private MetaResult ApplyCommand(MetaCommand command)
     {
         if (command is FoundCluster found)
-            return Found(found, level: 0);
-        if (command is BootstrapAtLevel bootstrap)
-            return Found(bootstrap.Layout, bootstrap.Level);
+            return Found(found);
         if (State.Cluster is null)
             return MetaResult.Refused("the cluster has not been bootstrapped yet");
         return command switch
@@ -121,14 +119,14 @@ public sealed class MetaStateMachine : IGroupMachine
         };
     }
 
-    private MetaResult Found(FoundCluster found, int level)
+    private MetaResult Found(FoundCluster found)
     {
         if (State.Cluster is not null)
             return MetaResult.Refused("the cluster has already been bootstrapped");
         Set(new ClusterRecord(found.ClusterId, _nowMs, 1, FirstFreeIncarnation, 1, 1)
         {
             FoundingNodes = found.NodeCount,
-            FinalizedLevel = level,
+            FinalizedLevel = (found as BootstrapAtLevel)?.Level ?? 0,
         });
         foreach (var shard in BootstrapLayout.Shards(found))
             State.Set(Store, _index, shard);

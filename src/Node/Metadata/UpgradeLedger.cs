@@ -9,7 +9,8 @@ public sealed record FinalizeUpgrade(int Level, IReadOnlyList<int> Members) : Me
 
 /// <summary>Creates a cluster that starts at <paramref name="Level"/>. This is a command of its own because an older
 /// release would ignore a new field of <see cref="FoundCluster"/>, and must stop instead.</summary>
-public sealed record BootstrapAtLevel(FoundCluster Layout, int Level) : MetaCommand;
+public sealed record BootstrapAtLevel(string ClusterId, int NodeCount, int Shards, int Replicas, int Level)
+    : FoundCluster(ClusterId, NodeCount, Shards, Replicas);
 
 /// <summary>Applies <see cref="FinalizeUpgrade"/>.</summary>
 internal static class UpgradeLedger
