@@ -8,7 +8,7 @@ namespace ShardStore.Balancer.Tests.Placement;
 [Trait("Category", "Slow")]
 public class RandomPlacementTests(ITestOutputHelper output)
 {
-    private static readonly bool s_isLong = Environment.GetEnvironmentVariable("SHARDSTORE_LONG_TESTS") is not null;
+    private static readonly bool s_isLong = Environment.GetEnvironmentVariable("SHARDSTORE_SOAK_TESTS") is not null;
 
     [Fact]
     public void Every_random_placement_becomes_valid_with_few_bytes_and_then_rests_for_a_day()

@@ -25,7 +25,7 @@ public class DemoRunTests
 
     /// <summary>Everything for real, only short: four nodes, a second a step. Who wins is not asked, since so short a
     /// run on a machine that runs other tests too shows nothing of it.</summary>
-    [LongFact]
+    [SoakFact]
     public async Task A_short_demo_asks_both_runs_the_same_and_reports_both()
     {
         var port = FreePorts();

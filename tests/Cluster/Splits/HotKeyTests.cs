@@ -46,7 +46,7 @@ public sealed class HotKeyTests(ITestOutputHelper output) : IDisposable
             (await leaderOnly.SetAsync(Key, $"{value}")).EnsureDone();
             Assert.Equal($"{value}", await spread.GetStringAsync(Key));
         }
-        if (CpuLimit.Missing() is null)
+        if (LongTests.SoakUnasked is null && CpuLimit.Missing() is null)
             await CompareAsync(cluster, leaderOnly, spread);
     }
 

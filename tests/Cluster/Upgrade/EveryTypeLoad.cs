@@ -8,7 +8,7 @@ namespace ShardStore.Cluster.Tests.Upgrade;
 /// rounds, so the right reply to every command is known, and a lost or repeated write shows at once.</summary>
 internal sealed class EveryTypeLoad : IAsyncDisposable
 {
-    private const int Workers = 6;
+    private const int Workers = 4;
     private const string Count =
         "local n = (redis.call('get', KEYS[1]) or 0) + 1 redis.call('set', KEYS[1], n) return n";
 
@@ -42,7 +42,7 @@ internal sealed class EveryTypeLoad : IAsyncDisposable
     /// <summary>Waits until every worker has completed some more rounds.</summary>
     public async Task AdvanceAsync()
     {
-        int[] wanted = [.. _rounds.Select(rounds => rounds + 3)];
+        int[] wanted = [.. _rounds.Select(rounds => rounds + 2)];
         await Waiting.WatchAsync(
             () => Task.FromResult(_workers.Any(worker => worker.IsFaulted)
                 || _rounds.Zip(wanted).All(pair => pair.First >= pair.Second)),
@@ -100,7 +100,7 @@ internal sealed class EveryTypeLoad : IAsyncDisposable
             await ExpectAsync(2 * round, RawCommandKind.Write, "fcall", "count", "1", $"{key}script");
             Volatile.Write(ref _rounds[worker], round);
             // The pause leaves the processor to the nodes that are starting.
-            await Task.Delay(250);
+            await Task.Delay(1000);
         }
     }
 

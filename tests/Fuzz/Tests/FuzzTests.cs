@@ -11,7 +11,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
     /// docs/testing.md#fuzzers.</summary>
     [Theory]
     [InlineData(20_000)]
-    [LongRow(50_000)]
+    [SoakRow(50_000)]
     public void No_reader_breaks_hangs_or_swallows_memory_on_damaged_bytes(int inputs)
     {
         var results = FuzzTargets.All()

@@ -42,6 +42,17 @@ internal sealed class SoakTheoryAttribute : Xunit.TheoryAttribute
     public SoakTheoryAttribute() => Skip = LongTests.SoakUnasked;
 }
 
+/// <summary>A row with a larger sample than the others of its theory. It runs only with the soak runs.</summary>
+[AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
+internal sealed class SoakRowAttribute : DataAttribute
+{
+    private readonly object[] _row;
+
+    public SoakRowAttribute(params object[] row) => (_row, Skip) = (row, LongTests.SoakUnasked);
+
+    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => [_row];
+}
+
 internal static class LongTests
 {
     public static string? Unasked { get; } = SkipUnless("SHARDSTORE_LONG_TESTS");

@@ -10,8 +10,8 @@ public sealed class CrashPointTests(ITestOutputHelper output)
     [Theory]
     [InlineData(false, 59)]
     [InlineData(true, 227)]
-    [LongRow(false, 29)]
-    [LongRow(true, 113)]
+    [SoakRow(false, 29)]
+    [SoakRow(true, 113)]
     public void A_process_may_die_in_any_disk_operation(bool withReshards, int share)
     {
         var points = CrashPoints.From(1, withReshards);
