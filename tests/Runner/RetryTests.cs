@@ -42,7 +42,8 @@ public sealed class HangTests
     public async Task Only_a_test_that_depends_on_timing_runs_again_after_a_hang(
         string test, int exitCode, string lastLine, string reason)
     {
-        using var repository = new ScratchRepository { SilenceSeconds = 10 };
+        // The silence includes the start of the test process, which is slow beside the cluster tests.
+        using var repository = new ScratchRepository { SilenceSeconds = 45 };
         (await repository.TestAsync(test)).AssertOutcome(exitCode, lastLine, reason);
         Assert.Equal(2 - exitCode, repository.Runs.Length);
     }

@@ -5,7 +5,9 @@ using ShardStore.Perf;
 namespace ShardStore.Cluster.Tests.Forecasts;
 
 /// <summary>A cluster's own history makes a model that the cluster takes: export, training, trial, as
-/// docs/forecasting.md#training-a-model says. How good a model becomes in so few steps is not asked.</summary>
+/// docs/forecasting.md#training-a-model says. How good a model becomes in so few steps is not asked. The
+/// training lowers its own priority, so it would starve beside other tests.</summary>
+[Collection(MeasuringCollection.Name)]
 public sealed class RetrainingTests : IDisposable
 {
     private const string Torch = "/usr/lib/python3/dist-packages/torch/__init__.py";
