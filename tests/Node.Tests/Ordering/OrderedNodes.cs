@@ -70,16 +70,13 @@ internal sealed class OrderedNodes : IAsyncDisposable
     /// <summary>Makes many changes, a few at a time.</summary>
     public async Task ChangeAsync(int changes, Func<int, MetaCommand> command)
     {
-        var leader = Leader;
         var next = -1;
         await Task.WhenAll(Enumerable.Range(0, UnderWay).Select(async _ =>
         {
             for (int number; (number = Interlocked.Increment(ref next)) < changes;)
             {
-                var done = new TaskCompletionSource<MetaResult>(TaskCreationOptions.RunContinuationsAsynchronously);
-                var change = command(number);
-                leader.Core.Hosts.First.Post(() => leader.Core.Meta.Propose(change, done.SetResult));
-                Assert.Equal(MetaResult.Success with { Id = (await done.Task).Id }, await done.Task);
+                var result = await ProposeAsync(command(number));
+                Assert.Equal(MetaResult.Success with { Id = result.Id }, result);
             }
         }));
     }
@@ -95,6 +92,21 @@ internal sealed class OrderedNodes : IAsyncDisposable
     {
         await Task.WhenAll(Running.Select(node => node.DisposeAsync().AsTask()));
         Directory.Delete(_folder, recursive: true);
+    }
+
+    /// <summary>Waits through an election, which a busy machine can cause at any time.</summary>
+    private async Task<MetaResult> ProposeAsync(MetaCommand change)
+    {
+        var result = MetaResult.NotProposed("no node leads the metadata group");
+        await Waiting.UntilAsync(
+            async () =>
+            {
+                if (Running.FirstOrDefault(node => node.Core.Meta.IsLeader)?.Core is { } leader)
+                    result = await leader.Hosts.First.CallAsync<MetaResult>(done => leader.Meta.Propose(change, done));
+                return !result.WasNotProposed;
+            },
+            s_patience, () => result.Error);
+        return result;
     }
 
     private async Task<NodeRuntime> OpenAsync(int node)
@@ -136,7 +148,8 @@ internal sealed class OrderedNodes : IAsyncDisposable
         ForecastStepSeconds = 300,
         ForecastSeasonSteps = 288,
         Balancer = BalancerMode.Off,
-        ElectionMs = 1_000,
+        // Many nodes in one process pause together, for example while it compiles their code.
+        ElectionMs = _founders > 5 ? 3_000 : 1_000,
         HeartbeatMs = 100,
         CheckpointMb = 64,
         AllowRemote = false,

@@ -7,6 +7,7 @@ namespace ShardStore.Node.Tests.Ordering;
 
 /// <summary>A cluster with the history of many shards, while those who decide leave one after the other.</summary>
 [Trait("Category", "Timing")]
+[Collection(Telemetry.MeasuredAlone.Name)]
 public sealed class SevenNodesTests(ITestOutputHelper output)
 {
     private const int Nodes = 7;
