@@ -10,10 +10,14 @@ internal sealed class LargeRequests(long bytesMax)
     /// <summary>The rest of a request is skipped, because a command of this size is refused anyway.</summary>
     public const int KeptBytesMax = 32 << 20;
 
+    /// <summary>A write is copied when it is forwarded, encoded, split into entries, joined again and stored, and
+    /// several of these copies exist at the same time.</summary>
+    private const long BytesPerTurn = 4L * KeptBytesMax;
+
     private readonly Lock _gate = new();
     private readonly HashSet<RespConnection> _admitted = [];
     private readonly List<RespConnection> _waiting = [];
-    private readonly long _admittedMax = Math.Max(2, bytesMax / KeptBytesMax);
+    private readonly long _admittedMax = Math.Max(2, bytesMax / BytesPerTurn);
 
     public bool AnyWaits
     {
