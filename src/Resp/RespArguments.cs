@@ -16,6 +16,9 @@ public sealed class RespArguments
     /// while it still holds little.</summary>
     private const int EarlyBytesMax = 2 << 20;
 
+    /// <summary>The pool keeps a block for each thread and several for each core, even when the heap is full.</summary>
+    private const int PooledBytesMax = 4 << 20;
+
     private byte[] _bytes = new byte[128];
     private int[] _ends = new int[8];
     private int _used;
@@ -34,7 +37,7 @@ public sealed class RespArguments
         (_used, SkippedBytes) = (0, 0);
         if (_bytes.Length > KeptBytesMax)
         {
-            ArrayPool<byte>.Shared.Return(_bytes);
+            ReturnBlock();
             _bytes = new byte[128];
         }
         if (_ends.Length > KeptArgumentsMax)
@@ -79,11 +82,19 @@ public sealed class RespArguments
     {
         var length = checked((int)Math.Min(Math.Max(needed, _bytes.Length * 2L), Array.MaxLength));
         // Memory that is touched for the first time costs more than what is done with it.
-        var bytes = length > KeptBytesMax ? ArrayPool<byte>.Shared.Rent(length) : new byte[length];
+        var bytes = IsPooled(length)
+            ? ArrayPool<byte>.Shared.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
         _bytes.AsSpan(0, _used).CopyTo(bytes);
-        if (_bytes.Length > KeptBytesMax)
-            ArrayPool<byte>.Shared.Return(_bytes);
+        ReturnBlock();
         _bytes = bytes;
+    }
+
+    private static bool IsPooled(int length) => length is > KeptBytesMax and <= PooledBytesMax;
+
+    private void ReturnBlock()
+    {
+        if (IsPooled(_bytes.Length))
+            ArrayPool<byte>.Shared.Return(_bytes);
     }
 
     internal void EndArgument()

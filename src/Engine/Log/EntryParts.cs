@@ -17,16 +17,15 @@ public sealed class EntryParts
     public static ReadOnlyMemory<byte>[] Split(ReadOnlySpan<byte> payload, int partBytes)
     {
         var parts = new ReadOnlyMemory<byte>[(payload.Length + partBytes - 1) / partBytes];
-        var rest = GC.AllocateUninitializedArray<byte>(payload.Length + (parts.Length * HeadBytes)).AsMemory();
         for (var i = 0; i < parts.Length; i++)
         {
             var length = Math.Min(partBytes, payload.Length);
-            var part = rest.Span;
+            // With a common array, any part that is still cached or queued would keep the whole entry in memory.
+            var part = GC.AllocateUninitializedArray<byte>(HeadBytes + length);
             (part[0], part[1]) = (EntryCodec.FormatVersion, (byte)ShardEntryKind.Part);
             part[2] = (byte)((i == 0 ? FlagFirst : 0) | (i == parts.Length - 1 ? FlagLast : 0));
-            payload[..length].CopyTo(part[HeadBytes..]);
-            parts[i] = rest[..(HeadBytes + length)];
-            rest = rest[parts[i].Length..];
+            payload[..length].CopyTo(part.AsSpan(HeadBytes));
+            parts[i] = part;
             payload = payload[length..];
         }
         return parts;

@@ -17,7 +17,7 @@ internal sealed class LargeRequests(long bytesMax)
     private readonly Lock _gate = new();
     private readonly HashSet<RespConnection> _admitted = [];
     private readonly List<RespConnection> _waiting = [];
-    private readonly long _admittedMax = Math.Max(2, bytesMax / BytesPerTurn);
+    private readonly long _admittedMax = Math.Max(1, bytesMax / BytesPerTurn);
 
     public bool AnyWaits
     {
