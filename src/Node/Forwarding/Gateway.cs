@@ -25,6 +25,9 @@ public interface IForwardingHooks
 /// connections, and a <see cref="CallServer"/> for the calls of forwarders, including this node's own.</summary>
 public sealed class Gateway
 {
+    /// <summary>The pool would keep larger copies even when the heap is full.</summary>
+    private const int PooledBytesMax = 4 << 20;
+
     private readonly ReplicaHosts _hosts;
     private readonly Forwarder[] _forwarders;
     private readonly CallServer[] _servers;
@@ -63,7 +66,8 @@ public sealed class Gateway
     private void Deliver(int fromNode, ReadOnlySpan<byte> message, bool isReply)
     {
         var loop = new MessageReader(message).ReadInt() % _servers.Length;
-        var (copy, length, host) = (ArrayPool<byte>.Shared.Rent(message.Length), message.Length, _hosts.All[loop]);
+        var (length, host, isPooled) = (message.Length, _hosts.All[loop], message.Length <= PooledBytesMax);
+        var copy = isPooled ? ArrayPool<byte>.Shared.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
         message.CopyTo(copy);
         host.Post(() =>
         {
@@ -78,7 +82,8 @@ public sealed class Gateway
             {
                 host.Failures.Report($"from node {fromNode}", malformed);
             }
-            ArrayPool<byte>.Shared.Return(copy);
+            if (isPooled)
+                ArrayPool<byte>.Shared.Return(copy);
         });
     }
 }
