@@ -11,9 +11,9 @@ using ShardStore.Node.Users;
 namespace ShardStore.Node.Hosting;
 
 /// <summary>Connects a node's server for Redis clients to its core.</summary>
-internal sealed class ClientFront(NodeCore core, NodeOptions options, ILogger logger)
+internal sealed class ClientFront(NodeCore core, ILogger logger)
 {
-    public RespServer Create(RespServerOptions clients, EventLoop[] loops, ILoggerFactory loggers)
+    public ServerState Create(RespServerOptions clients, AccessOptions access)
     {
         Mailbox[] mailboxes = [.. core.Hosts.All.Select(host => host.Mailbox)];
         var router = new RequestRouter(mailboxes, core.Hosts.First.Reads, () => EventLoop.CurrentIndex, core.Elsewhere);
@@ -22,14 +22,15 @@ internal sealed class ClientFront(NodeCore core, NodeOptions options, ILogger lo
             Relay = NewRelay(clients.Live.Events.Channels),
             Crossings = core.Crossings,
             Inventory = new KeyInventoryScanner(core.Hosts).GetAsync,
-            Parameters = options.Parameters,
             ClusterParameters = new ClusterParameters(core.Metadata, logger),
-            Users = new UserDirectory(core.Metadata, options.Access, AllCommands.Table, logger),
+            Users = new UserDirectory(core.Metadata, access, AllCommands.Table, logger),
             Scripts = new ScriptDirectory(core.Metadata, logger),
             Gateway = core.Gateway,
             KeyUses = core.Eviction.Uses,
         };
-        return new RespServer(clients, router, core.Routing, loops, loggers.CreateLogger<RespServer>());
+        var server = new ServerState(clients, router, core.Routing);
+        core.Hosts.First.Ticked += _ => server.Tick();
+        return server;
     }
 
     private PublishRelay NewRelay(ChannelBoard channels)

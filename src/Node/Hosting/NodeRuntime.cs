@@ -111,10 +111,12 @@ public sealed class NodeRuntime : IAsyncDisposable
         var clients = _parts.Clients with
         {
             Live = live,
+            Parameters = options.Parameters,
             Time = () => Clock.WallMicros,
             Tls = options.Tls.Listen is { } listen ? new TlsClients(tls!, listen) : null,
         };
-        Resp = new ClientFront(Core, options, _logger).Create(clients, events, environment.Loggers);
+        var server = new ClientFront(Core, _logger).Create(clients, options.Access);
+        Resp = new RespServer(server, events, environment.Loggers.CreateLogger<RespServer>());
         inbox.Relay = Resp.State.Options.Relay;
         Learn();
         _startedMs = Clock.MonotonicMicros / 1000;

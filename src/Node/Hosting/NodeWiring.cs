@@ -18,7 +18,6 @@ internal sealed class NodeWiring(NodeRuntime node, ILogger logger, Func<bool> is
 
     public void Connect()
     {
-        Core.Hosts.First.Ticked += _ => node.Resp.TellMoves();
         ConnectHistory(Core.Hosts.First);
         ConnectGuard(node.Guard);
         node.Loops.SlowTurn += (watch, cpuMicros) => ControllerLog.TurnSlow(

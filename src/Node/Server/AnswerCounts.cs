@@ -30,7 +30,7 @@ internal struct AnswerCounts(ConnectionSession session)
     public void Add(ClientRequest request)
     {
         if (_nowMicros == 0)
-            _nowMicros = ServerState.NowMicros();
+            _nowMicros = _server.NowMicros;
         var isError = request.Reply.Length > 0 && request.Reply.Written[0] == (byte)'-';
         if (isError)
             _server.CountError(request.Reply.Written);
@@ -42,7 +42,7 @@ internal struct AnswerCounts(ConnectionSession session)
         if (request.Called.Ordinal == 0)
             return;
         var micros = _nowMicros - request.ReceivedMicros;
-        _server.Calls.CountAnswer(request.Called, micros, isError);
+        _server.Calls.CountAnswer(session.LoopIndex, request.Called, micros, isError);
         var live = _server.Live;
         if (micros >= live.SlowMicrosMin && live.SlowMicrosMin >= 0)
             _server.SlowLog.Add(request, session, micros, live.SlowLogLengthMax);

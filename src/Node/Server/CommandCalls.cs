@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Numerics;
 using ShardStore.Engine;
 using ShardStore.Node.Server.Commands;
-using ShardStore.Node.Sockets;
 
 namespace ShardStore.Node.Server;
 
@@ -10,8 +9,6 @@ namespace ShardStore.Node.Server;
 /// of its own, by the command's place in the table, so that no two write to the same line of the cache.</summary>
 public sealed class CommandCalls
 {
-    private const int PartsMax = 64;
-
     /// <summary>Times up to about 1 µs, 2 µs, 4 µs and so on, as Redis tells them; the last takes all that is longer.
     /// </summary>
     private const int Spans = 32;
@@ -23,29 +20,29 @@ public sealed class CommandCalls
     private const int FirstSpan = 4;
     private const int Fields = FirstSpan + Spans;
 
-    private readonly long[]?[] _parts = new long[]?[PartsMax];
+    private readonly long[]?[] _parts = new long[]?[NodeOptions.LoopsMax];
 
     public long CallsOf(CommandSpec spec) => Sum(spec, Calls);
 
-    internal void CountCall(CommandSpec spec) => Interlocked.Increment(ref Own(spec)[Calls]);
+    /// <summary>The number of commands that were called or refused, including unknown ones.</summary>
+    public long Total =>
+        AllCommands.Table.WithSubcommands.Append(CommandSpec.None).Sum(spec => Sum(spec, Calls) + Sum(spec, Refused));
 
-    internal void CountRefused(CommandSpec spec) => Interlocked.Increment(ref Own(spec)[Refused]);
+    internal void CountCall(int loop, CommandSpec spec) => Own(loop, spec)[Calls]++;
 
-    /// <summary>One that was called is answered. <paramref name="micros"/>: since it arrived.</summary>
-    internal void CountAnswer(CommandSpec spec, long micros, bool isError)
+    internal void CountRefused(int loop, CommandSpec spec) => Own(loop, spec)[Refused]++;
+
+    /// <summary>Counts the reply to a command that arrived <paramref name="micros"/> ago.</summary>
+    internal void CountAnswer(int loop, CommandSpec spec, long micros, bool isError)
     {
-        var own = Own(spec);
-        Interlocked.Add(ref own[Micros], micros);
-        Interlocked.Increment(ref own[FirstSpan + SpanOf(micros)]);
-        if (isError)
-            Interlocked.Increment(ref own[Failed]);
+        var own = Own(loop, spec);
+        own[Micros] += micros;
+        own[FirstSpan + SpanOf(micros)]++;
+        own[Failed] += isError ? 1 : 0;
     }
 
-    internal void Reset()
-    {
-        foreach (var part in _parts)
-            Array.Clear(part ?? []);
-    }
+    /// <summary>Drops the counters instead of zeroing them, which a concurrent increment could undo.</summary>
+    internal void Reset() => Array.Clear(_parts);
 
     internal IEnumerable<string> Lines()
     {
@@ -81,15 +78,9 @@ public sealed class CommandCalls
     private static int SpanOf(long micros) =>
         Math.Min(Spans - 1, 64 - BitOperations.LeadingZeroCount((ulong)Math.Max(0, micros) * 1000 >> 10));
 
-    private Span<long> Own(CommandSpec spec)
+    private Span<long> Own(int loop, CommandSpec spec)
     {
-        var place = (EventLoop.CurrentIndex + 1) % PartsMax;
-        var part = Volatile.Read(ref _parts[place]);
-        if (part is null)
-        {
-            part = new long[(AllCommands.Table.WithSubcommands.Count + 1) * Fields];
-            part = Interlocked.CompareExchange(ref _parts[place], part, null) ?? part;
-        }
+        var part = _parts[loop] ??= new long[(AllCommands.Table.WithSubcommands.Count + 1) * Fields];
         return part.AsSpan(spec.Ordinal * Fields, Fields);
     }
 
@@ -97,7 +88,7 @@ public sealed class CommandCalls
     {
         var sum = 0L;
         foreach (var part in _parts)
-            sum += part is null ? 0 : Interlocked.Read(ref part[(spec.Ordinal * Fields) + field]);
+            sum += part is null ? 0 : Volatile.Read(ref part[(spec.Ordinal * Fields) + field]);
         return sum;
     }
 }

@@ -17,11 +17,11 @@ internal sealed class ConnectionRegistry
     public IEnumerable<RespConnection> Open => _open.Values.OrderBy(connection => connection.Session.Id);
 
     /// <summary>On a loop, each second: closes those of its clients that take nothing of what they are owed.</summary>
-    public void CheckProgress(EventLoop loop)
+    public void CheckProgress(IEventLoop loop)
     {
         foreach (var (_, connection) in _open)
         {
-            if (connection.IsOn(loop))
+            if (connection.Loop == loop)
                 connection.CheckProgress();
         }
     }

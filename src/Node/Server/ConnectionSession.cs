@@ -5,6 +5,7 @@ using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Server.Blocking;
 using ShardStore.Node.Server.Tracking;
+using ShardStore.Node.Sockets;
 using ShardStore.Node.Users;
 
 namespace ShardStore.Node.Server;
@@ -35,12 +36,12 @@ public sealed class ConnectionSession
     {
         Server = server;
         _connection = connection;
-        Id = id;
+        (Id, LoopIndex) = (id, connection?.Loop.Index ?? -1);
         Remote = remote?.ToString() ?? "?:0";
         Local = local?.ToString() ?? "?:0";
         Address = (remote as IPEndPoint)?.Address.ToString() ?? "?";
         Account = server.Users.Accounts.Open;
-        LastUsedMicros = CreatedMicros = ServerState.NowMicros();
+        LastUsedMicros = CreatedMicros = server.NowMicros;
     }
 
     public ServerState Server { get; }
@@ -51,6 +52,8 @@ public sealed class ConnectionSession
     public string Address { get; }
 
     public string Local { get; }
+    internal IEventLoop Loop => _connection!.Loop;
+    internal int LoopIndex { get; }
 
     /// <summary>The client came over TLS.</summary>
     public bool IsSecure => _connection?.IsSecure == true;
@@ -166,7 +169,7 @@ public sealed class ConnectionSession
     /// <summary>An idle connection must not keep an old map in memory.</summary>
     internal void ReleaseMap() => _map = null;
 
-    internal void TrackDeliveries() => Deliveries ??= new PendingDeliveries(Server, _connection!.LoopIndex);
+    internal void TrackDeliveries() => Deliveries ??= new PendingDeliveries(Server, LoopIndex);
 
     /// <summary>Sends a request to the shard of its keys.</summary>
     internal void Submit(ClientRequest request, ShardTarget target)

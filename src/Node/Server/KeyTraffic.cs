@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics.X86;
+using ShardStore.Node.Clocks;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Sockets;
@@ -11,7 +12,7 @@ namespace ShardStore.Node.Server;
 
 /// <summary>The load that this node's clients cause, by slot and by key. Each loop counts in memory of its own, so
 /// the loops do not contend with each other.</summary>
-public sealed class KeyTraffic
+public sealed class KeyTraffic(IClock clock)
 {
     private readonly LoopTraffic?[] _loops = new LoopTraffic?[NodeOptions.LoopsMax];
     private readonly float[] _taken = new float[ShardMap.SlotCount];
@@ -33,7 +34,7 @@ public sealed class KeyTraffic
     {
         var counts = new HotKeyCounts();
         foreach (var loop in _loops)
-            loop?.Keys.AddTo(counts, ServerState.NowMicros());
+            loop?.Keys.AddTo(counts, clock.MonotonicMicros);
         return counts.Hottest(countMax);
     }
 

@@ -8,7 +8,7 @@ namespace ShardStore.Node.Server;
 /// redirect to follow. As in the "smart client handoffs" of Redis 8: SMIGRATED, a number, and [from, to, slots] of each
 /// move. Only the node that had them tells, once it knows who leads them: after a crash clients have to look around.
 /// </summary>
-internal sealed class MoveNotices(ServerState server, Func<Action<RespWriter>, int> push)
+internal sealed class MoveNotices(ServerState server)
 {
     /// <summary>Above the highest id of a shard: the number must be another one for each notice, whoever gives it.
     /// </summary>
@@ -37,13 +37,31 @@ internal sealed class MoveNotices(ServerState server, Func<Action<RespWriter>, i
             _seen = map;
             foreach (var shard in map.Shards)
                 Look(map, shard);
-            if (_left.Count == 0 || Environment.TickCount64 < _nextMs
+            if (_left.Count == 0 || server.NowMs < _nextMs
                 || map.Node(server.Cluster.SelfNode) is not { } from)
                 return;
-            _nextMs = Environment.TickCount64 + PauseMs;
-            push(writer => Write(writer, map, from));
+            _nextMs = server.NowMs + PauseMs;
+            Push(writer => Write(writer, map, from));
             _left.Clear();
         }
+    }
+
+    /// <summary>Sends a RESP3 push to every client that asked for maintenance notifications. Returns how many.
+    /// </summary>
+    public int Push(Action<RespWriter> write)
+    {
+        var writer = new RespWriter { Protocol = 3 };
+        write(writer);
+        var message = writer.Written.ToArray();
+        var count = 0;
+        foreach (var connection in server.Connections.Open)
+        {
+            if (connection.IsStandalone || !connection.Session.WantsMaintenance || connection.Session.Protocol < 3)
+                continue;
+            connection.Push(connection.IsSecure ? SecurePorts.In(message, server.Cluster.Map) : message);
+            count++;
+        }
+        return count;
     }
 
     /// <summary>The slots of a shard that was split or merged have left this node if a successor is led elsewhere.

@@ -1,8 +1,6 @@
 using System.Net.Sockets;
 using ShardStore.Node.Channels;
-using ShardStore.Node.Forwarding;
 using ShardStore.Node.Requests;
-using ShardStore.Node.Routing;
 using ShardStore.Node.Server.Blocking;
 using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Sockets;
@@ -10,86 +8,58 @@ using ShardStore.Resp;
 
 namespace ShardStore.Node.Server;
 
-/// <summary>One client, on the loop that it stays on. What has arrived is parsed, executed or handed out, and what is
-/// answered by then leaves in one piece. Requests under way are in the ring, so that replies keep their order; whoever
-/// completes one elsewhere posts the connection to its loop.</summary>
-internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem, ISubscriber
+/// <summary>Moves bytes between one client's socket and its <see cref="RequestPipeline"/>, within the limits on memory
+/// and time. It stays on one loop, and other threads post it there when they have something for it.</summary>
+internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
 {
-    /// <summary>After so many bytes in, or out, the loop's other sockets have their turn.</summary>
+    /// <summary>After this many bytes of requests and replies, the loop's other sockets have their turn.</summary>
     private const int VisitBytesMax = 1024 * 1024;
     private const int SendBytes = 64 * 1024;
-
-    /// <summary>What requests are taken to answer after a value was too large to be read at once, until a reply tells:
-    /// so that as many run at a time as there is memory for.</summary>
-    private const long SlowReplyBytes = 8 * 1024 * 1024;
 
     private static readonly byte[] s_noTls =
         "-DENIED this port does not accept TLS; connect without TLS, or use the TLS port\r\n"u8.ToArray();
 
-    private readonly Wire _wire;
+    private readonly IClientSocket _socket;
     private readonly ServerLimits _limits;
     private readonly ClientMemory _memory;
     private readonly ServerState _server;
-    private readonly EventLoop _loop;
-    private readonly Action<RespConnection, Exception?> _onEnd;
-    private readonly RequestRing _ring;
-    private readonly RespRequestReader _parser;
+    private readonly RequestPipeline _requests;
     private readonly SendQueue _replies;
     private readonly PushQueue _pushes;
     private byte[] _rest = [];
     private int _restBytes;
-    private long _argumentBytes;
-    // What a request under way will probably answer: the largest of the last replies.
-    private long _replyBytes;
     private long _claimedBytes;
     private long _visitBytes;
-    // Since when the client has taken nothing of what it is owed; 0 while it is owed nothing.
+    // Since when the client has read none of its replies; 0 while all of them are sent.
     private long _stuckSinceMs;
-
-    // When a large request last made progress; 0 unless the connection has or awaits a turn for one.
-    private long _largeSinceMs;
     private int _isPosted;
     private bool _hasSpoken;
-    private bool _isWatched;
     private bool _isVisited;
-    private bool _isReadable;
-    private bool _isHungUp;
     private bool _isPaused;
-    private bool _waitsForIdle;
-    private bool _isInputOver;
     private bool _isBroken;
     private volatile bool _isThrottled;
     private volatile bool _isStopping;
     private volatile bool _isAborted;
     private volatile bool _isGone;
 
-    public RespConnection(
-        Wire wire, ServerState server, EventLoop loop, bool isStandalone, Action<RespConnection, Exception?> onEnd)
+    public RespConnection(IClientSocket socket, ServerState server, IEventLoop loop, bool isStandalone)
     {
-        var socket = wire.Socket;
-        _wire = wire;
-        // TLS may have read on behind its handshake, of which no event tells.
-        _isReadable = wire.IsSecure;
-        _loop = loop;
-        _onEnd = onEnd;
-        _limits = server.Options.Limits;
-        _memory = server.Memory;
-        _replies = new SendQueue(_limits.Replies);
-        _server = server;
-        _ring = new RequestRing(_limits.RequestsInFlightMax, this);
-        _parser = new RespRequestReader(_limits.Request);
-        Session = new ConnectionSession(
-            server, this, server.TakeClientId(isStandalone), socket.RemoteEndPoint, socket.LocalEndPoint)
+        (_socket, _server, Loop, IsSecure) = (socket, server, loop, socket.IsSecure);
+        (_limits, _memory) = (server.Options.Limits, server.Memory);
+        var (remote, local) = socket.EndPoints;
+        Session = new ConnectionSession(server, this, server.TakeClientId(isStandalone), remote, local)
         {
             IsStandalone = isStandalone,
             Forwarding = isStandalone ? server.Options.Gateway!.Connect(loop.Index, () => IsBackedUp) : null,
         };
         _pushes = new PushQueue(Session);
-        socket.Blocking = false;
+        _replies = new SendQueue(_limits.Replies);
+        _requests = new RequestPipeline(this, server, _replies);
     }
 
     public ConnectionSession Session { get; }
-
+    public IEventLoop Loop { get; }
+    public bool IsSecure { get; }
     public bool IsGone => _isGone;
     public ReplyBudget ReplyBudget => _limits.Replies;
 
@@ -98,15 +68,10 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
 
     public bool IsStandalone => Session.IsStandalone;
 
-    public int LoopIndex => _loop.Index;
-
     /// <summary>The number of requests that have been read.</summary>
-    public long RequestCount { get; private set; }
+    public long RequestCount => _requests.StartedCount;
 
     private bool IsBackedUp => !_isGone && _replies.Length > Session.HeldBytesMax;
-
-    /// <summary>From now on the loop serves it.</summary>
-    public void Start() => Post();
 
     /// <summary>Reads no more; ends when what was read is answered. Any thread.</summary>
     public void Stop()
@@ -144,9 +109,6 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
 
     public int Protocol => Session.Protocol;
 
-    /// <summary>Its client came over TLS.</summary>
-    public bool IsSecure => _wire.IsSecure;
-
     /// <summary>Sends a message between two replies; who is too far behind is closed. Any thread.</summary>
     public void Push(byte[] message) => Push(message, []);
 
@@ -165,26 +127,14 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
     /// <summary>Any thread.</summary>
     public void OnCompleted(ClientRequest request, int replyBytes)
     {
-        // A visit looks at the ring before it ends.
-        if (!_isVisited || !_loop.IsCurrent)
+        // A visit collects the replies before it ends.
+        if (!_isVisited || !Loop.IsCurrent)
             Post();
-    }
-
-    public void OnEvents(SocketEvents events)
-    {
-        _isReadable |= events.HasFlag(SocketEvents.Readable);
-        _isHungUp |= events.HasFlag(SocketEvents.HungUp);
-        Visit();
     }
 
     public void Run()
     {
         Interlocked.Exchange(ref _isPosted, 0);
-        if (!_isWatched && !_isGone)
-        {
-            _isWatched = true;
-            _loop.Watch(_wire.Socket, this);
-        }
         Visit();
     }
 
@@ -193,12 +143,13 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
     public void CheckProgress()
     {
         Session.Deliveries?.OnSecond();
-        var now = Environment.TickCount64;
+        var now = _server.NowMs;
         var secondsMax = _memory.IsFull && !Session.IsNoEvict ? _limits.CrowdedSendSecondsMax : _limits.SendSecondsMax;
         var isStuck = _stuckSinceMs != 0 && now - _stuckSinceMs > secondsMax * 1000L;
         // A client that stops in the middle of a large request must not keep the others from sending theirs.
-        var holdsUpOthers = _largeSinceMs != 0 && now - _largeSinceMs > _limits.StalledRequestSecondsMax * 1000L
-            && !_isPaused && IsReceivingLarge && _memory.LargeRequests.AnyWaits;
+        var holdsUpOthers = _requests is { LargeSinceMs: not 0, IsReceivingLarge: true } && !_isPaused
+            && now - _requests.LargeSinceMs > _limits.StalledRequestSecondsMax * 1000L
+            && _memory.LargeRequests.AnyWaits;
         if (isStuck || holdsUpOthers || _pushes.IsBehind(now))
         {
             _memory.CountEvicted();
@@ -215,27 +166,26 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
         }
     }
 
-    private bool IsIdle => _server.Live.IdleSecondsMax is var seconds and > 0 && !Session.IsObserver && _ring.IsEmpty
-        && !_isThrottled && ServerState.NowMicros() - Session.LastUsedMicros > seconds * 1_000_000L;
-
-    public bool IsOn(EventLoop loop) => _loop == loop;
+    private bool IsIdle => _server.Live.IdleSecondsMax is var seconds and > 0 && !Session.IsObserver
+        && _requests.IsEmpty && !_isThrottled && _server.NowMicros - Session.LastUsedMicros > seconds * 1_000_000L;
 
     /// <summary>Has the loop visit the connection soon. Any thread.</summary>
     public void Post()
     {
         if (Interlocked.Exchange(ref _isPosted, 1) != 0)
             return;
-        if (_loop.IsCurrent)
-            _loop.AtEnd(this);
+        if (Loop.IsCurrent)
+            Loop.AtEnd(this);
         else
-            _loop.Post(this);
+            Loop.Post(this);
     }
 
-    private void Visit()
+    /// <summary>Reads, executes and sends whatever is possible without waiting. Loop only.</summary>
+    public void Visit()
     {
         if (_isGone)
         {
-            _ring.DiscardReplies();
+            _requests.Discard();
             return;
         }
         Exception? failure = null;
@@ -246,8 +196,8 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
             Collect();
             if (!_isStopping && !_isAborted)
                 Read();
-            if (_isHungUp || _isStopping)
-                Session.Blocked?.Interrupt(_isHungUp ? Interruption.Disconnected : Interruption.Stopping);
+            if (_socket.IsHungUp || _isStopping)
+                Session.Blocked?.Interrupt(_socket.IsHungUp ? Interruption.Disconnected : Interruption.Stopping);
             Collect();
             Send();
         }
@@ -258,47 +208,42 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
             _isAborted = true;
         }
         _isVisited = false;
-        if (!_waitsForIdle)
+        if (!_requests.WaitsForIdle)
             Session.ReleaseMap();
         Claim(HeldBytes);
         _pushes.UnsentBytes = _replies.Length;
-        var isAnswered = _ring.IsEmpty && _replies.Length == 0;
-        if (_isAborted || _isBroken || (isAnswered && (_isInputOver || _isStopping || Session.IsClosing)))
+        var isAnswered = _requests.IsEmpty && _replies.Length == 0;
+        if (_isAborted || _isBroken || (isAnswered && (_requests.IsInputOver || _isStopping || Session.IsClosing)))
             End(failure);
     }
 
     private void Read()
     {
-        if (_isPaused && HasRoom && !MustWait)
+        if (_isPaused && !MustPause)
         {
             _isPaused = false;
-            _rest.AsSpan(0, _restBytes).CopyTo(_loop.Buffer);
-            Parse(_loop.Buffer.AsSpan(0, _restBytes));
+            _rest.AsSpan(0, _restBytes).CopyTo(Loop.Buffer);
+            Parse(Loop.Buffer.AsSpan(0, _restBytes));
         }
-        while (_isReadable && !_isPaused && !_isInputOver)
+        while (_socket.IsReadable && !_isPaused && !_requests.IsInputOver)
         {
-            _rest.AsSpan(0, _restBytes).CopyTo(_loop.Buffer);
-            var room = _loop.Buffer.AsMemory(_restBytes);
-            var count = _wire.Receive(room, out var error);
+            _rest.AsSpan(0, _restBytes).CopyTo(Loop.Buffer);
+            var room = Loop.Buffer.AsMemory(_restBytes);
+            var count = _socket.Receive(room, out var error);
             if (error == SocketError.WouldBlock)
-            {
-                _isReadable = false;
                 return;
-            }
             if (error != SocketError.Success || count == 0)
             {
-                _isInputOver = true;
+                _requests.IsInputOver = true;
                 _isBroken = error != SocketError.Success;
                 return;
             }
-            // A read that leaves room has emptied the socket, unless its end is behind it.
-            _isReadable = !_wire.IsEmptied(count, room.Length) || _isHungUp;
             _visitBytes += count;
             _server.Traffic.AddReceived(count);
             Session.Deliveries?.OnReceived();
-            if (!_hasSpoken && IsMistaken(_loop.Buffer[0]))
+            if (!_hasSpoken && IsMistaken(Loop.Buffer[0]))
                 return;
-            Parse(_loop.Buffer.AsSpan(0, _restBytes + count));
+            Parse(Loop.Buffer.AsSpan(0, _restBytes + count));
         }
     }
 
@@ -306,33 +251,21 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
     private bool IsMistaken(byte first)
     {
         _hasSpoken = true;
-        if (_wire.IsSecure || first != TlsSession.HandshakeRecord)
+        if (IsSecure || first != TlsSession.HandshakeRecord)
             return false;
         _replies.Add(s_noTls);
-        return _isInputOver = true;
+        return _requests.IsInputOver = true;
     }
 
     private void Parse(ReadOnlySpan<byte> input)
     {
-        while (!_isInputOver && MayGoOn())
+        _requests.EndRun();
+        while (!_requests.IsInputOver && MayContinue())
         {
-            if (_waitsForIdle)
-            {
-                _waitsForIdle = false;
-                _isInputOver = !TakeRequest(RespReadResult.Request);
+            if (_requests.TryAdvance(ref input))
                 continue;
-            }
-            _parser.IsAuthenticated = Session.IsAuthenticated;
-            var next = _ring.Next;
-            var outcome = _parser.Read(ref input, next.Arguments);
-            if (outcome == RespReadResult.NeedMore)
-            {
-                _isPaused = IsReceivingLarge && !TryTakeTurn();
-                break;
-            }
-            _waitsForIdle = outcome == RespReadResult.Request && CommandDispatcher.NeedsIdle(Session, next);
-            if (!_waitsForIdle)
-                _isInputOver = !TakeRequest(outcome);
+            _isPaused = _requests.IsReceivingLarge && _requests.MustWait;
+            break;
         }
         _restBytes = input.Length;
         if (_rest.Length < _restBytes)
@@ -340,14 +273,15 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
         input.CopyTo(_rest);
     }
 
-    /// <summary>False: pauses here, until there is room again or the others of the loop have had their turn.</summary>
-    private bool MayGoOn()
+    /// <summary>Pauses until there is room again, or until the loop's other sockets have had their turn.</summary>
+    private bool MayContinue()
     {
-        if (!HasRoom || MustWait)
+        var mustPause = MustPause;
+        if (mustPause)
             Collect();
         if (_replies.Length > SendBytes)
             Send();
-        _isPaused = !HasRoom || MustWait;
+        _isPaused = mustPause && MustPause;
         if (!_isPaused && _visitBytes > VisitBytesMax)
         {
             _isPaused = true;
@@ -356,65 +290,13 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
         return !_isPaused;
     }
 
-    /// <summary>False: nothing after it is read.</summary>
-    private bool TakeRequest(RespReadResult outcome)
-    {
-        if (outcome == RespReadResult.CloseSilently)
-        {
-            _isAborted = true;
-            return false;
-        }
-        var request = _ring.Next;
-        request.Prepare(Session.Protocol);
-        _argumentBytes += request.Arguments.ByteCount;
-        _ring.Publish();
-        RequestCount++;
-        if (outcome == RespReadResult.ProtocolError)
-        {
-            request.ClosesConnection = true;
-            request.Fail(_parser.ErrorText);
-            return false;
-        }
-        request.SubmittedMicros = _loop.RoundStartMicros;
-        CommandDispatcher.Dispatch(Session, request);
-        if (Session.Blocked is not null)
-            EndTurn();
-        if (request.IsSlow)
-            _replyBytes = Math.Max(_replyBytes, SlowReplyBytes);
-        return !Session.IsClosing;
-    }
+    private long HeldBytes => _requests.HeldBytes + _restBytes + _replies.Length;
 
-    private long HeldBytes => _argumentBytes + _restBytes + (_ring.IsFull ? 0 : _ring.Next.Arguments.ByteCount)
-        + _replies.Length + Session.Transaction.QueuedBytes;
+    /// <summary>A client that holds no memory may always send one request.</summary>
+    private bool HasRoom => (_requests.IsEmpty && _replies.Length == 0)
+        || (!_requests.IsFull && !_memory.IsFull && HeldBytes + _requests.ExpectedReplyBytes <= Session.HeldBytesMax);
 
-    /// <summary>Who holds nothing may always have one request.</summary>
-    private bool HasRoom =>
-        (_ring.IsEmpty && _replies.Length == 0)
-        || (!_ring.IsFull && !_memory.IsFull && HeldBytes + (_ring.Count * _replyBytes) <= Session.HeldBytesMax);
-
-    /// <summary>What comes next depends on what is under way; behind a login even its limits do.</summary>
-    private bool MustWait => _isThrottled || ((_waitsForIdle || Session.IsHeld) && !_ring.IsEmpty)
-        || (IsReceivingLarge && !TryTakeTurn());
-
-    private bool IsReceivingLarge => !_ring.IsFull && _ring.Next.Arguments.ByteCount > LargeRequests.LargeBytes;
-
-    /// <summary>Each large request needs a turn of its own, so the requests before it must have been answered.
-    /// </summary>
-    private bool TryTakeTurn()
-    {
-        if (!_ring.IsEmpty)
-            return false;
-        _largeSinceMs = Environment.TickCount64;
-        return _memory.LargeRequests.TryEnter(this);
-    }
-
-    private void EndTurn()
-    {
-        if (_largeSinceMs == 0)
-            return;
-        _largeSinceMs = 0;
-        _memory.LargeRequests.Leave(this);
-    }
+    private bool MustPause => !HasRoom || _isThrottled || _requests.MustWait;
 
     private void Claim(long bytes)
     {
@@ -424,54 +306,26 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
         _claimedBytes = bytes;
     }
 
-    /// <summary>Takes every reply that is next in order and complete.</summary>
     private void Collect()
     {
-        var counts = new AnswerCounts(Session);
-        while (_ring.DoneHead() is { } request)
-        {
-            counts.Add(request);
-            _visitBytes += request.Reply.Length;
-            _replyBytes = Math.Max(request.Reply.Length, _replyBytes - (_replyBytes / 8));
-            _argumentBytes -= request.Arguments.ByteCount;
-            CommandDispatcher.Finish(Session, request);
-            if (Session.Blocked?.TakeDelivery(request) is { } delivery)
-                Deliver(request, delivery);
-            if (!request.IsSilent)
-                _replies.Add(_wire.IsSecure ? SecurePorts.In(request.Reply, _server.Cluster.Map) : request.Reply);
-            _isInputOver |= request.ClosesConnection;
-            EndTurn();
-            _ring.ReleaseHead();
-        }
-        counts.End();
+        _visitBytes += _requests.Collect(_socket.IsHungUp);
         if (Session.Tracking is { HasPending: true } tracking && !IsBackedUp)
-            tracking.Deliver(answeredCount: RequestCount - _ring.Count);
+            tracking.Deliver(_requests.AnsweredCount);
         _pushes.MoveTo(_replies);
-    }
-
-    /// <summary>Sending to a client that has already left would succeed, and lose the elements.</summary>
-    private void Deliver(ClientRequest request, Delivery delivery)
-    {
-        if (_isHungUp)
-        {
-            request.IsSilent = request.ClosesConnection = true;
-            Session.Deliveries!.Requeue(delivery);
-            return;
-        }
-        Session.Deliveries!.Add(delivery, _replies.Length + (request.IsSilent ? 0 : request.Reply.Length));
     }
 
     private void Send()
     {
         if (_replies.Length == 0)
             return;
-        var error = _replies.Send(_wire, out var progress);
+        var error = _replies.Send(_socket, out var progress);
+        _requests.EndRun();
         _server.Traffic.AddSent(progress);
         Session.Deliveries?.OnSent(progress);
         if (error == SocketError.Success)
             _stuckSinceMs = 0;
         else if (progress > 0 || _stuckSinceMs == 0)
-            _stuckSinceMs = Environment.TickCount64;
+            _stuckSinceMs = _server.NowMs;
         _isBroken |= error is not (SocketError.Success or SocketError.WouldBlock);
         // Room that this made is told to nobody else.
         if (progress > 0 && (_isPaused || Session.Tracking is { HasPending: true }))
@@ -485,12 +339,9 @@ internal sealed class RespConnection : IRequestOwner, ISocketHandler, ILoopItem,
         Session.Subscriptions?.Clear();
         Session.Leave();
         Claim(0);
-        EndTurn();
-        _ring.DiscardReplies();
+        _requests.Discard();
         _replies.Discard();
-        if (_isWatched)
-            _loop.Forget(_wire.Socket);
-        _wire.Dispose();
-        _onEnd(this, failure);
+        _socket.Close(failure);
+        _server.Connections.Remove(this);
     }
 }

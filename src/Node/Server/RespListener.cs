@@ -83,12 +83,7 @@ internal sealed class RespListener(
             _ = tls.RunAsync(socket, loop, wire => Serve(wire, loop));
     }
 
-    private void Serve(Wire wire, EventLoop loop)
-    {
-        var connection = new RespConnection(wire, server, loop, IsStandalone, OnEnd);
-        server.Connections.Add(connection);
-        connection.Start();
-    }
+    private void Serve(Wire wire, EventLoop loop) => new ClientSocket(wire, loop, logger).Serve(server, IsStandalone);
 
     /// <summary>Null: it is gone already.</summary>
     private static EndPoint? Remote(Socket socket)
@@ -101,13 +96,6 @@ internal sealed class RespListener(
         {
             return null;
         }
-    }
-
-    private void OnEnd(RespConnection connection, Exception? failure)
-    {
-        if (failure is not null)
-            ServerLog.ConnectionFailed(logger, connection.Session.Id, failure);
-        server.Connections.Remove(connection);
     }
 
     private void Refuse(Socket socket)

@@ -2,15 +2,12 @@ using System.Net;
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using ShardStore.Node.Requests;
-using ShardStore.Node.Routing;
 using ShardStore.Node.Sockets;
 using ShardStore.Node.Tls;
-using ShardStore.Resp;
 
 namespace ShardStore.Node.Server;
 
-/// <summary>The RESP front of a node: start it with a router and a view of the cluster, stop it before them.</summary>
+/// <summary>Listens on a node's client ports. It must be stopped before the router.</summary>
 public sealed class RespServer : IAsyncDisposable
 {
     private readonly RespListener? _plain;
@@ -18,24 +15,19 @@ public sealed class RespServer : IAsyncDisposable
     private readonly List<(string Setting, IPEndPoint Address, RespListener Listener)> _listeners = [];
     private readonly IReadOnlyList<EventLoop> _loops;
     private readonly EventLoop? _ownLoop;
-    private readonly MoveNotices _moves;
     private bool _isStopped;
 
     /// <summary>Clients are spread over <paramref name="loops"/>, which stay their owner's; without any the server has
     /// a loop of its own.</summary>
-    internal RespServer(
-        RespServerOptions options, IRequestRouter router, IClusterView cluster, IReadOnlyList<EventLoop>? loops = null,
-        ILogger<RespServer>? logger = null)
+    internal RespServer(ServerState state, IReadOnlyList<EventLoop>? loops = null, ILogger<RespServer>? logger = null)
     {
-        options.Limits.Validate();
-        State = new ServerState(options, router, cluster);
+        var options = (State = state).Options;
         if (loops is null)
             _ownLoop = new EventLoop("clients", ExceptionDispatchInfo.Throw);
         _loops = loops ?? [_ownLoop!];
         foreach (var loop in _loops)
             loop.Second += () => State.Connections.CheckProgress(loop);
         _loops[0].Second += () => State.Traffic.EndSecond(State.CommandCount);
-        _moves = new MoveNotices(State, PushMaintenance);
         var log = logger ?? NullLogger<RespServer>.Instance;
         State.Live.Failures.Logger = log;
         // Port 0 is another one each time.
@@ -104,32 +96,6 @@ public sealed class RespServer : IAsyncDisposable
         foreach (var listener in Listeners)
             await listener.StopAsync().ConfigureAwait(false);
         await State.Connections.CloseAsync(State.Options.DrainTime).ConfigureAwait(false);
-    }
-
-    /// <summary>Now and then: tells clients that want to know where slots have gone.</summary>
-    public void TellMoves()
-    {
-        _moves.Look();
-        State.KeyChanges.FollowLeaders();
-        State.Interests?.Tick();
-    }
-
-    /// <summary>Sends a RESP3 push to every client that asked for maintenance notifications. Returns how many.
-    /// </summary>
-    public int PushMaintenance(Action<RespWriter> write)
-    {
-        var writer = new RespWriter { Protocol = 3 };
-        write(writer);
-        var message = writer.Written.ToArray();
-        var count = 0;
-        foreach (var connection in State.Connections.Open)
-        {
-            if (connection.IsStandalone || !connection.Session.WantsMaintenance || connection.Session.Protocol < 3)
-                continue;
-            connection.Push(connection.IsSecure ? SecurePorts.In(message, State.Cluster.Map) : message);
-            count++;
-        }
-        return count;
     }
 
     public async ValueTask DisposeAsync()

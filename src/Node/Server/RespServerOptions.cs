@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using ShardStore.Node.Channels;
+using ShardStore.Node.Clocks;
 using ShardStore.Node.Eviction;
 using ShardStore.Node.Forwarding;
 using ShardStore.Node.Requests;
@@ -47,6 +48,14 @@ public sealed record RespServerOptions
     /// <summary>What TIME tells. Unix microseconds.</summary>
     public Func<long> Time { get; init; } =
         () => (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+
+    public IClock Clock { get; init; } = SystemClock.Instance;
+
+    /// <summary>Creates the timers of blocking commands.</summary>
+    public TimeProvider Timers { get; init; } = TimeProvider.System;
+
+    /// <summary>All loops use this generator.</summary>
+    public Random Random { get; init; } = Random.Shared;
 
     public ServerLimits Limits { get; init; } = new();
 

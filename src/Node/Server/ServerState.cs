@@ -21,7 +21,6 @@ namespace ShardStore.Node.Server;
 public sealed class ServerState
 {
     private readonly long _startedAt = Stopwatch.GetTimestamp();
-    private long _commandCount;
     private long _connectionCount;
     private long _rejectedCount;
     private long _nextClientId;
@@ -29,6 +28,7 @@ public sealed class ServerState
 
     public ServerState(RespServerOptions options, IRequestRouter router, IClusterView cluster)
     {
+        options.Limits.Validate();
         (Options, Router, Cluster) = (options, router, cluster);
         Users = options.Users ?? UserDirectory.Alone(AllCommands.Table, options.Password);
         Live = options.Live;
@@ -37,7 +37,7 @@ public sealed class ServerState
         Blocked = new BlockedClients(cluster);
         Live.Events.Watcher = KeyChanges = new KeyChanges(cluster, Blocked, options.KeyUses);
         Live.Events.Relay = options.Relay;
-        Monitors = new Monitors(this);
+        (Monitors, Moves, KeyTraffic) = (new Monitors(this), new MoveNotices(this), new KeyTraffic(Clock));
         options.ClusterParameters?.ApplyTo(Config);
         if (options.Gateway is { } gateway)
             (gateway.Hooks, Interests) = (new ForwardingHooks(this), new PeerInterests(this, gateway.Messenger));
@@ -62,7 +62,7 @@ public sealed class ServerState
     public CommandCalls Calls { get; } = new();
     public ErrorCounts Errors { get; } = new();
     public ClientTraffic Traffic { get; } = new();
-    public KeyTraffic KeyTraffic { get; } = new();
+    public KeyTraffic KeyTraffic { get; }
     public SlowLog SlowLog { get; } = new();
     public LatencyEvents Latency { get; } = new();
     public LiveSettings Live { get; }
@@ -71,6 +71,7 @@ public sealed class ServerState
     public ClientMemory Memory { get; }
     internal BlockedClients Blocked { get; }
     internal KeyChanges KeyChanges { get; }
+    internal MoveNotices Moves { get; }
     internal Monitors Monitors { get; }
     internal PeerInterests? Interests { get; }
     internal Strangers Strangers { get; } = new();
@@ -83,8 +84,11 @@ public sealed class ServerState
     public string RunId { get; } =
         Convert.ToHexStringLower(System.Security.Cryptography.RandomNumberGenerator.GetBytes(20));
 
+    public IClock Clock => Options.Clock;
+    public long NowMicros => Clock.MonotonicMicros;
+    public long NowMs => NowMicros / 1000;
     public TimeSpan Uptime => Stopwatch.GetElapsedTime(_startedAt);
-    public long CommandCount => Interlocked.Read(ref _commandCount);
+    public long CommandCount => Calls.Total;
     public long ConnectionCount => Interlocked.Read(ref _connectionCount);
     public long RejectedCount => Interlocked.Read(ref _rejectedCount);
 
@@ -104,8 +108,6 @@ public sealed class ServerState
     /// <summary>Scans the shards that this node leads.</summary>
     public Task<KeyInventory> InventoryAsync() => Options.Inventory(Cluster.LedShards);
 
-    internal void CountCommand() => Interlocked.Increment(ref _commandCount);
-
     /// <summary>Takes the error line that a client is answered.</summary>
     internal void CountError(ReadOnlySpan<byte> line)
     {
@@ -124,7 +126,6 @@ public sealed class ServerState
 
     internal void ResetCounters()
     {
-        Interlocked.Exchange(ref _commandCount, 0);
         Interlocked.Exchange(ref _connectionCount, 0);
         Interlocked.Exchange(ref _rejectedCount, 0);
         Calls.Reset();
@@ -139,8 +140,13 @@ public sealed class ServerState
     internal bool IsCrowdedBy(EndPoint? remote) => remote is IPEndPoint { Address: var address }
         && Strangers.CountOf(address.ToString()) >= Options.Limits.StrangersMax;
 
-    /// <summary>Monotonic. Unit: microseconds.</summary>
-    public static long NowMicros() => SystemClock.NowMicros;
+    /// <summary>Lets clients follow changes of the shard map. Called regularly on the first loop.</summary>
+    internal void Tick()
+    {
+        Moves.Look();
+        KeyChanges.FollowLeaders();
+        Interests?.Tick();
+    }
 
     /// <summary>Sends a request to the shard of its keys, outside the order of any connection. Any thread.</summary>
     internal void Route(ClientRequest request, ForwardedClient? forwarding)

@@ -25,7 +25,7 @@ internal interface ILoopItem
 /// <summary>One thread that serves its sockets and works off what others post to it, round by round: events, posted
 /// items, the work of its owner, and then what has gathered for sockets leaves. Whoever posts to a loop that is awake
 /// pays nothing for waking it, and a loop wakes others once a round.</summary>
-internal sealed class EventLoop : IDisposable
+internal sealed class EventLoop : IEventLoop, IDisposable
 {
     /// <summary>Room for what one read takes from a socket. Unit: bytes.</summary>
     public const int BufferBytes = 128 * 1024;
@@ -34,6 +34,9 @@ internal sealed class EventLoop : IDisposable
 
     [ThreadStatic]
     private static EventLoop? t_current;
+
+    [ThreadStatic]
+    private static int t_indexPlusOne;
 
     private readonly Action<Exception> _onFatal;
     private readonly Thread _thread;
@@ -54,19 +57,16 @@ internal sealed class EventLoop : IDisposable
         _thread = new Thread(Run) { Name = name, IsBackground = true };
     }
 
-    /// <summary>Of the loop whose thread this is; -1 on other threads.</summary>
-    public static int CurrentIndex => t_current?.Index ?? -1;
+    /// <summary>The index of the loop that is running on this thread, or -1.</summary>
+    public static int CurrentIndex { get => t_indexPlusOne - 1; set => t_indexPlusOne = value + 1; }
 
     /// <summary>What the loop does besides its sockets; set before it starts.</summary>
     public ILoopWork? Work { get; set; }
 
-    /// <summary>Place among the loops of its node.</summary>
     public int Index { get; init; }
 
-    /// <summary>True on this loop's thread.</summary>
     public bool IsCurrent => t_current == this;
 
-    /// <summary>Scratch for one read; what is left over is its reader's to keep. Loop only.</summary>
     public byte[] Buffer { get; } = GC.AllocateUninitializedArray<byte>(BufferBytes, pinned: true);
 
     /// <summary>Time in which the loop did not wait so far. Unit: microseconds.</summary>
@@ -75,7 +75,6 @@ internal sealed class EventLoop : IDisposable
     /// <summary>On the loop, about once a second.</summary>
     public event Action? Second;
 
-    /// <summary>When the loop last looked for ready sockets, by <see cref="Clocks.SystemClock"/>.</summary>
     public long RoundStartMicros { get; private set; }
 
     public void Start() => _thread.Start();
@@ -86,7 +85,6 @@ internal sealed class EventLoop : IDisposable
         Wake();
     }
 
-    /// <summary>Runs an item at the end of this round, when its owner's work is done. Loop only.</summary>
     public void AtEnd(ILoopItem item) => _atEnd.Add(item);
 
     /// <summary>Sees that the loop looks for work again. Any thread, after the work can be seen.</summary>
@@ -143,7 +141,7 @@ internal sealed class EventLoop : IDisposable
 
     private void Run()
     {
-        t_current = this;
+        (t_current, CurrentIndex) = (this, Index);
         if (TryRunRounds())
             return;
         // The owner's state can no longer be trusted, and the node is stopping. Its sockets are still served, because

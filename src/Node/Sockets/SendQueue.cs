@@ -44,15 +44,15 @@ internal sealed class SendQueue(ReplyBudget budget)
         Enqueue(message, charged: 0);
     }
 
-    /// <summary>Sends until all is gone or the wire takes no more (WouldBlock); any other error is the connection's
+    /// <summary>Sends until all is gone or the socket takes no more (WouldBlock); any other error is the connection's
     /// end. <paramref name="progress"/>: bytes that went out.</summary>
-    public SocketError Send(Wire wire, out long progress)
+    public SocketError Send(IClientSocket socket, out long progress)
     {
         progress = 0;
         while (Length > 0)
         {
             var first = _full.TryPeek(out var full) ? full.Bytes : Writer.WrittenMemory;
-            var count = wire.Send(first[_sent..], out var error);
+            var count = socket.Send(first[_sent..], out var error);
             if (error != SocketError.Success)
             {
                 // More replies must not make one buffer grow without end.

@@ -92,7 +92,7 @@ public sealed class FamilyTests
         Script.Run(client, "get none -> nil\nconfig get port* -> {\"port\": \"0\"}\nclient getname -> \"me\"");
         Script.Run(client, "subscribe a -> >[\"subscribe\", \"a\", :1]\nping -> +PONG");
         Assert.Equal("+OK", client.Call("client maint_notifications on moving-endpoint-type none"));
-        Assert.Equal(1, cluster.Server.PushMaintenance(writer =>
+        Assert.Equal(1, cluster.Server.State.Moves.Push(writer =>
         {
             writer.WritePushHeader(3);
             writer.WriteBulk("SMIGRATING"u8);

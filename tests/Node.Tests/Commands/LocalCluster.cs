@@ -15,7 +15,7 @@ internal sealed class LocalCluster : IClusterView, IAsyncDisposable
         Local = local;
         Map = map;
         LedShards = [.. map.Shards.Select(shard => shard.Id).Order()];
-        Server = new RespServer(options, router, this);
+        Server = new RespServer(new ServerState(options, router, this));
         Server.Start();
     }
 

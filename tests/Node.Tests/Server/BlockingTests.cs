@@ -194,7 +194,7 @@ public sealed class BlockingTests : IAsyncLifetime
         var map = _cluster.Map;
 
         _cluster.Map = new ShardMap(4, "test", map.Nodes, [map.Shards[0] with { LeaderNode = 2, LeaderTerm = 2 }]);
-        _cluster.Server.TellMoves();
+        _cluster.Server.State.Tick();
         router.Take().Fail("MOVED 7629 127.0.0.1:7002");
 
         Assert.StartsWith("-MOVED", client.Read());

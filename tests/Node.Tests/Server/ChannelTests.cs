@@ -109,27 +109,27 @@ public sealed class ChannelTests
         using var client = await cluster.ConnectAsync();
         client.Call("hello 3");
         Script.Run(client, "client maint_notifications on moving-endpoint-type internal-ip -> +OK");
-        cluster.Server.TellMoves();
+        cluster.Server.State.Tick();
         var map = cluster.Map;
         var moved = map.Shards[1] with { LeaderNode = 0, LeaderTerm = 5 };
         cluster.Map = new ShardMap(map.Epoch + 1, map.ClusterId, map.Nodes, map.Shards.SetItem(1, moved));
-        cluster.Server.TellMoves();
+        cluster.Server.State.Tick();
         cluster.Map = new ShardMap(
             map.Epoch + 1, map.ClusterId, map.Nodes, map.Shards.SetItem(1, moved with { LeaderNode = 2 }));
-        cluster.Server.TellMoves();
-        cluster.Server.TellMoves();
+        cluster.Server.State.Tick();
+        cluster.Server.State.Tick();
         Assert.Equal($">[\"SMIGRATED\", :{(5 << 16) + 2}, [[\"127.0.0.1:7001\", \"127.0.0.1:7002\", \"8192-16383\"]]]",
             client.Read());
         Script.Run(client, "ping -> +PONG");
         // Soon after the first they wait for each other, and one that came back is none.
         cluster.Map = map;
-        cluster.Server.TellMoves();
+        cluster.Server.State.Tick();
         cluster.Map = new ShardMap(map.Epoch + 1, map.ClusterId, map.Nodes,
             [.. map.Shards.Select(shard => shard with { LeaderNode = 2, LeaderTerm = 6 })]);
-        cluster.Server.TellMoves();
+        cluster.Server.State.Tick();
         Assert.True(SpinWait.SpinUntil(() =>
         {
-            cluster.Server.TellMoves();
+            cluster.Server.State.Tick();
             return client.Socket.Available > 0;
         }, TimeSpan.FromSeconds(20)));
         Assert.Equal($">[\"SMIGRATED\", :{(6 << 16) + 1}, [[\"127.0.0.1:7001\", \"127.0.0.1:7002\", \"0-8191\"], "

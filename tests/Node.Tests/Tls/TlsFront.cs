@@ -40,7 +40,7 @@ internal sealed class TlsFront : IClusterView, IAsyncDisposable
             Tls = Tls,
             DrainTime = TimeSpan.FromSeconds(2),
         };
-        _server = new RespServer(options, _router, this);
+        _server = new RespServer(new ServerState(options, _router, this));
         _server.Start();
     }
 

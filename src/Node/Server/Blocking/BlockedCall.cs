@@ -21,7 +21,7 @@ internal sealed class BlockedCall : IRequestOwner
     private readonly ClientRequest _attempt;
     private readonly WaitPlan _plan;
     private readonly long _startedMicros;
-    private readonly long _deliveryId = Random.Shared.NextInt64();
+    private readonly long _deliveryId;
     private RespArguments _arguments;
     private volatile ITimer? _timer;
     private Delivery? _delivery;
@@ -30,6 +30,7 @@ internal sealed class BlockedCall : IRequestOwner
     {
         (_session, _request, _arguments, _plan) = (session, request, request.Arguments, plan);
         (Slot, _startedMicros) = (request.Slot, request.ReceivedMicros);
+        _deliveryId = session.Server.Options.Random.NextInt64();
         _attempt = new ClientRequest(this);
         if (NeedsConfirmation)
             session.TrackDeliveries();
@@ -176,7 +177,7 @@ internal sealed class BlockedCall : IRequestOwner
     {
         if (_timer is null && _plan.TimeoutMs > 0)
         {
-            _timer = TimeProvider.System.CreateTimer(
+            _timer = _session.Server.Options.Timers.CreateTimer(
                 _ => CheckTimeout(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             CheckTimeout();
         }
@@ -185,7 +186,7 @@ internal sealed class BlockedCall : IRequestOwner
 
     private void CheckTimeout()
     {
-        var leftMs = _plan.TimeoutMs - ((ServerState.NowMicros() - _startedMicros) / 1000);
+        var leftMs = _plan.TimeoutMs - ((_session.Server.NowMicros - _startedMicros) / 1000);
         if (leftMs > 0)
             _timer!.Change(TimeSpan.FromMilliseconds(Math.Min(leftMs, TimerMsMax)), Timeout.InfiniteTimeSpan);
         else
@@ -214,13 +215,13 @@ internal sealed class BlockedCall : IRequestOwner
         _attempt.Prepare(_request.Reply.Protocol);
         _attempt.Spec = ShardCommands.Table.Resolve(_attempt.Arguments.List)!;
         _attempt.IsWrite = _attempt.Spec.IsWrite;
-        _attempt.SubmittedMicros = ServerState.NowMicros();
+        _attempt.SubmittedMicros = _session.Server.NowMicros;
         _attempt.WatchesKeys = IsForwarded;
     }
 
     private void FinishEmpty()
     {
-        _attempt.SubmittedMicros = ServerState.NowMicros();
+        _attempt.SubmittedMicros = _session.Server.NowMicros;
         _attempt.Reply.Clear();
         if (Interruption <= Interruption.Timeout)
             _attempt.Reply.WriteNullArray();

@@ -50,6 +50,6 @@ internal sealed class PendingDeliveries(ServerState server, int loop)
         if (server.Options.Gateway is { } gateway)
             gateway.Settle(loop, settlement);
         else
-            server.Route(settlement.NewAttempt(ServerState.NowMicros()), forwarding: null);
+            server.Route(settlement.NewAttempt(server.NowMicros), forwarding: null);
     }
 }

@@ -61,7 +61,7 @@ internal static class ClientCommands
 
     internal static string Describe(ConnectionSession session)
     {
-        var now = ServerState.NowMicros();
+        var now = session.Server.NowMicros;
         var flags = (session.IsListening ? "P" : "") + (session.Transaction.IsOpen ? "x" : "")
             + (session.Blocked is { IsWaiting: true } ? "b" : "") + (session.IsMonitor ? "O" : "")
             + (session.Tracking?.Mode switch { null => "", TrackingMode.Broadcast => "tB", _ => "t" })

@@ -80,7 +80,7 @@ internal sealed class ClientFilter(ConnectionSession caller)
             return $"ERR {name} is not an integer or out of range";
         if (seconds <= 0)
             return $"ERR {name} should be greater than 0";
-        var nowMicros = ServerState.NowMicros();
+        var nowMicros = caller.Server.NowMicros;
         return Add(session => (nowMicros - sinceMicros(session)) / 1_000_000 >= seconds);
     }
 

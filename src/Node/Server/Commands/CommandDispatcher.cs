@@ -1,4 +1,3 @@
-using System.Text;
 using ShardStore.Engine;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
@@ -26,33 +25,35 @@ internal static class CommandDispatcher
     /// SUBSCRIBE and MONITOR, or their first messages would come before replies that are still owed. On the standalone
     /// port, a message must not announce a write before it happens. The others could be reordered by a split or merge.
     /// Any command waits while <see cref="RequestsInFlight.MustDrain"/> is true.</summary>
-    public static bool NeedsIdle(ConnectionSession session, ClientRequest next) =>
-        session.PinMap() || session.MustDrain || NodeWideCommands.IsNamed(next.Arguments[0])
-        || (session.Transaction.HasWatches && Ascii.EqualsIgnoreCase(next.Arguments[0], "exec"u8))
-        || PubSubCommands.IsSubscribe(next.Arguments[0]) || Ascii.EqualsIgnoreCase(next.Arguments[0], "monitor"u8)
-        || (session.IsStandalone && Ascii.EqualsIgnoreCase(next.Arguments[0], "publish"u8));
+    public static bool NeedsIdle(ConnectionSession session, CommandSpec? next) =>
+        session.PinMap() || session.MustDrain || next?.Scope == CommandScope.Node
+        || (next is ServerCommand && next.Name switch
+        {
+            "exec" => session.Transaction.HasWatches,
+            "publish" => session.IsStandalone,
+            var name => name is "subscribe" or "psubscribe" or "ssubscribe" or "monitor",
+        });
 
-    public static void Dispatch(ConnectionSession session, ClientRequest request)
+    /// <summary><paramref name="named"/> is the row that the first argument names, if there is one.</summary>
+    public static void Dispatch(ConnectionSession session, ClientRequest request, CommandSpec? named)
     {
-        session.Server.CountCommand();
-        request.ReceivedMicros = session.LastUsedMicros = ServerState.NowMicros();
         request.Asking = session.IsAsking;
         session.IsAsking = false;
         if (session.IsHeld)
             session.EndHold();
         ApplyReplyMode(session, request);
         var arguments = request.Arguments.List;
-        var error = FindSpec(session, arguments, out var spec);
+        var error = FindSpec(session, named, arguments, out var spec);
         if (request.Arguments.SkippedBytes > 0)
             error = RequestDispatcher.SizeRefusal(request);
         if (error != null)
         {
-            session.Server.Calls.CountRefused(spec);
+            session.Server.Calls.CountRefused(session.LoopIndex, spec);
             session.Transaction.Break();
             request.Fail(spec.Name == "exec" ? TransactionExec.Abort(session, error) : error);
             return;
         }
-        session.Server.Calls.CountCall(spec);
+        session.Server.Calls.CountCall(session.LoopIndex, spec);
         request.Spec = request.Called = spec;
         session.LastCommand = spec.Name;
         if (session.Server.Monitors.IsWatched)
@@ -94,9 +95,9 @@ internal static class CommandDispatcher
     }
 
     /// <summary>Null when the command may run; else the error to answer.</summary>
-    private static string? FindSpec(ConnectionSession session, ArgumentList arguments, out CommandSpec spec)
+    private static string? FindSpec(
+        ConnectionSession session, CommandSpec? found, ArgumentList arguments, out CommandSpec spec)
     {
-        var found = AllCommands.Table.Find(arguments[0]);
         spec = found ?? CommandSpec.None;
         if (found == null || found.Has(CommandFlags.Internal))
             return RespErrorText.UnknownCommand(Secrets.Redact(arguments, session.Server.Scripts));

@@ -37,10 +37,6 @@ internal static class PubSubCommands
     public static bool MayCallWhileListening(CommandSpec spec) =>
         (spec.Has(CommandFlags.PubSub) && spec.Has(CommandFlags.NoScript)) || spec.Name is "ping" or "quit" or "reset";
 
-    /// <summary>Cheap, as it is asked of every request: whether the name ends in "subscribe" and begins so.</summary>
-    public static bool IsSubscribe(ReadOnlySpan<byte> name) => name.Length is 9 or 10
-        && (name.Length == 9 || (name[0] | 0x20) is 'p' or 's') && Ascii.EqualsIgnoreCase(name[^9..], "subscribe"u8);
-
     /// <summary>Sends it off; returns how many on this node have got it, as Redis tells.</summary>
     public static int Send(ConnectionSession session, ArgumentList arguments)
     {

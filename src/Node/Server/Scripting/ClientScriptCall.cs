@@ -71,7 +71,7 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
         var visible = isRunning ? Secrets.VisibleCount(arguments.List, session.Server.Scripts) : 0;
         var shown = Enumerable.Range(0, request.Spec.IsListed ? Math.Min(visible, ShownArgumentsMax) : 1);
         if (isRunning)
-            running.Add(new RunningScript(this, [.. shown.Select(i => RespErrorText.Show(arguments[i]))]));
+            running.Add(new(this, [.. shown.Select(i => RespErrorText.Show(arguments[i]))], session.Server.Clock));
         else
             running.Remove(this);
     }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardStore.Engine;
+using ShardStore.Node.Clocks;
 using ShardStore.Node.Routing;
 using ShardStore.Resp;
 
@@ -7,11 +8,12 @@ namespace ShardStore.Node.Server.Scripting;
 
 /// <param name="Call">The request's scripts.</param>
 /// <param name="Command">The beginning of the request, for FUNCTION STATS.</param>
-internal sealed record RunningScript(ScriptCall Call, string[] Command)
+/// <param name="Clock">The node's clock.</param>
+internal sealed record RunningScript(ScriptCall Call, string[] Command, IClock Clock)
 {
-    private readonly long _startMicros = ServerState.NowMicros();
+    private readonly long _startMicros = Clock.MonotonicMicros;
 
-    public long DurationMs => (ServerState.NowMicros() - _startMicros) / 1000;
+    public long DurationMs => (Clock.MonotonicMicros - _startMicros) / 1000;
 
     public bool IsFunction => Call.Current is not EvalScript;
 

@@ -1,0 +1,177 @@
+using ShardStore.Engine;
+using ShardStore.Node.Requests;
+using ShardStore.Node.Routing;
+using ShardStore.Node.Server.Commands;
+using ShardStore.Node.Sockets;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Server;
+
+/// <summary>Parses the requests of one connection, starts each one when it may start, and collects their replies in
+/// the order of the requests. Owned by the connection's loop.</summary>
+internal sealed class RequestPipeline(RespConnection connection, ServerState server, SendQueue replies)
+{
+    /// <summary>The assumed size of replies after a value was too large to be read at once. It limits how many such
+    /// requests run at the same time.</summary>
+    private const long SlowReplyBytes = 8 * 1024 * 1024;
+
+    /// <summary>Consecutive quick commands share one reading of the clock. Any other command ends the run, so that its
+    /// duration is not attributed to the commands after it.</summary>
+    private const int RunCommandsMax = 16;
+    private const int QuickBytesMax = 2048;
+
+    private readonly ConnectionSession _session = connection.Session;
+    private readonly RequestRing _ring = new(server.Options.Limits.RequestsInFlightMax, connection);
+    private readonly RespRequestReader _parser = new(server.Options.Limits.Request);
+    private CommandSpec? _nextCommand;
+    private long _argumentBytes;
+    private long _recentReplyBytesMax;
+    private long _runStartMicros;
+    private int _runCommandsLeft;
+
+    /// <summary>The number of requests that have been started.</summary>
+    public long StartedCount { get; private set; }
+
+    /// <summary>No further request will be read.</summary>
+    public bool IsInputOver { get; set; }
+
+    /// <summary>The next request is parsed, and starts once all earlier ones are answered.</summary>
+    public bool WaitsForIdle { get; private set; }
+
+    /// <summary>When a large request last made progress; 0 unless the connection has or awaits a turn for one.
+    /// </summary>
+    public long LargeSinceMs { get; private set; }
+
+    public bool IsEmpty => _ring.IsEmpty;
+    public bool IsFull => _ring.IsFull;
+    public long AnsweredCount => StartedCount - _ring.Count;
+    public long HeldBytes => _argumentBytes + NextBytes + _session.Transaction.QueuedBytes;
+    public long ExpectedReplyBytes => _ring.Count * _recentReplyBytesMax;
+    public bool IsReceivingLarge => NextBytes > LargeRequests.LargeBytes;
+
+    /// <summary>The next request depends on those in progress. After a login, even its size limit does.</summary>
+    public bool MustWait => ((WaitsForIdle || _session.IsHeld) && !IsEmpty) || (IsReceivingLarge && !TryTakeTurn());
+
+    private int NextBytes => _ring.IsFull ? 0 : _ring.Next.Arguments.ByteCount;
+
+    /// <summary>Makes the next command read the clock again.</summary>
+    public void EndRun() => _runCommandsLeft = 0;
+
+    /// <summary>Parses the next request, and starts it unless it has to wait. Returns false if it is incomplete.
+    /// </summary>
+    public bool TryAdvance(ref ReadOnlySpan<byte> input)
+    {
+        var request = _ring.Next;
+        _parser.IsAuthenticated = _session.IsAuthenticated;
+        switch (WaitsForIdle ? RespReadResult.Request : _parser.Read(ref input, request.Arguments))
+        {
+            case RespReadResult.NeedMore:
+                return false;
+            case RespReadResult.CloseSilently:
+                IsInputOver = true;
+                connection.Abort();
+                return true;
+            case RespReadResult.ProtocolError:
+                Add(request);
+                IsInputOver = request.ClosesConnection = true;
+                request.Fail(_parser.ErrorText);
+                return true;
+        }
+        if (!WaitsForIdle)
+            _nextCommand = AllCommands.Table.Find(request.Arguments[0]);
+        WaitsForIdle = !WaitsForIdle && CommandDispatcher.NeedsIdle(_session, _nextCommand);
+        if (!WaitsForIdle)
+            Start(request);
+        return true;
+    }
+
+    /// <summary>Queues every reply that is complete and next in order, and returns their total size.</summary>
+    public long Collect(bool isHungUp)
+    {
+        var (counts, bytes) = (new AnswerCounts(_session), 0L);
+        while (_ring.DoneHead() is { } request)
+        {
+            counts.Add(request);
+            bytes += request.Reply.Length;
+            _recentReplyBytesMax = Math.Max(request.Reply.Length, _recentReplyBytesMax - (_recentReplyBytesMax / 8));
+            _argumentBytes -= request.Arguments.ByteCount;
+            CommandDispatcher.Finish(_session, request);
+            if (_session.Blocked is not null)
+                Deliver(request, isHungUp);
+            if (!request.IsSilent)
+                replies.Add(connection.IsSecure ? SecurePorts.In(request.Reply, server.Cluster.Map) : request.Reply);
+            IsInputOver |= request.ClosesConnection;
+            EndTurn();
+            _ring.ReleaseHead();
+        }
+        counts.End();
+        EndRun();
+        return bytes;
+    }
+
+    /// <summary>Frees the complete replies after the client has left.</summary>
+    public void Discard()
+    {
+        EndTurn();
+        _ring.DiscardReplies();
+    }
+
+    private void Add(ClientRequest request)
+    {
+        request.Prepare(_session.Protocol);
+        _argumentBytes += request.Arguments.ByteCount;
+        _ring.Publish();
+        StartedCount++;
+    }
+
+    private void Start(ClientRequest request)
+    {
+        Add(request);
+        var isQuick = request.Arguments.ByteCount <= QuickBytesMax && _nextCommand is { IsScript: false } command
+            and not ServerCommand && (command.IsWrite || command.Has(CommandFlags.Fast));
+        if (--_runCommandsLeft <= 0 || !isQuick)
+            (_runStartMicros, _runCommandsLeft) = (server.NowMicros, RunCommandsMax);
+        request.ReceivedMicros = _session.LastUsedMicros = _runStartMicros;
+        request.SubmittedMicros = connection.Loop.RoundStartMicros;
+        CommandDispatcher.Dispatch(_session, request, _nextCommand);
+        if (!isQuick || request.IsSlow || (request.IsDone && request.Reply.Length > QuickBytesMax))
+            EndRun();
+        if (_session.Blocked is not null)
+            EndTurn();
+        if (request.IsSlow)
+            _recentReplyBytesMax = Math.Max(_recentReplyBytesMax, SlowReplyBytes);
+        IsInputOver = _session.IsClosing;
+    }
+
+    /// <summary>Each large request needs a turn of its own, so the requests before it must have been answered.
+    /// </summary>
+    private bool TryTakeTurn()
+    {
+        if (!IsEmpty)
+            return false;
+        LargeSinceMs = server.NowMs;
+        return server.Memory.LargeRequests.TryEnter(connection);
+    }
+
+    private void EndTurn()
+    {
+        if (LargeSinceMs == 0)
+            return;
+        LargeSinceMs = 0;
+        server.Memory.LargeRequests.Leave(connection);
+    }
+
+    /// <summary>Sending to a client that has already left would succeed, and lose the elements.</summary>
+    private void Deliver(ClientRequest request, bool isHungUp)
+    {
+        if (_session.Blocked!.TakeDelivery(request) is not { } delivery)
+            return;
+        if (isHungUp)
+        {
+            request.IsSilent = request.ClosesConnection = true;
+            _session.Deliveries!.Requeue(delivery);
+            return;
+        }
+        _session.Deliveries!.Add(delivery, replies.Length + (request.IsSilent ? 0 : request.Reply.Length));
+    }
+}
