@@ -35,8 +35,20 @@ public static class RequiredCounts
         "redirects", "unknown outcomes", "writes sent again", "repeats answered from the session",
         "repeats met at another node", "repeats met at a replica that moved in",
         "keys expired", "expiries watched on two clocks", "keys prefetched", "groups fell asleep among faults",
-        "forwarded requests", "forwarded writes repeated",
+        "forwarded requests", "forwarded requests repeated",
         "jobs delivered", "jobs put back", "jobs delivered again after a crash",
         "pops from h1", "pops from l1", "pops from s1", "pops from x1", "pops from z1",
+        "fault: cold key in a pipeline", "fault: lease ends in a pipeline", "fault: leader transfer in a pipeline",
+        "fault: maxmemory reached", "keys evicted", "large values read", "move notifications",
+        "pipelines: operations checked", "pipelines: redirects", "pipelines: refusals", "pipelines: unknown outcomes",
+        "pipelines: elements popped", "pipelines: pops that timed out", "pipelines: commands across shards",
+        "pipelines: commands ordered across hash tags",
+        "pipelines: ReadOnly connections answered by a node that does not lead",
+        "pipelines: Notified connections answered by a node that does not lead",
+        "pipelines: Standalone connections answered by a node that does not lead",
+        .. OnBothPorts("GET", "MGET", "SET", "GETSET", "MSET", "PSETEX", "EXEC", "EVAL", "RPUSH", "BLPOP"),
     ];
+
+    private static IEnumerable<string> OnBothPorts(params string[] commands) => commands.SelectMany(
+        name => new[] { $"pipelines: {name} on the cluster port", $"pipelines: {name} on the standalone port" });
 }

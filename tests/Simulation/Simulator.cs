@@ -30,7 +30,8 @@ public sealed class Simulator
     private readonly MembershipPlan _membership;
     private readonly KeyProbe _probe;
     private readonly PlayBook _plays;
-    private readonly PipelineClient _pipeline;
+    private readonly CounterClient _counters;
+    private readonly PipelinePlan _pipelines;
     private readonly QueueClient _queue;
     private readonly List<SimulatedClient> _clients;
 
@@ -39,14 +40,15 @@ public sealed class Simulator
         _world = world;
         _safetyMicros = plan.SafetyMicros;
         _withFaults = plan.WithFaults;
-        var shape = ClusterShape.Draw(world.Random);
+        var shape = ClusterShape.Draw(world.Random) with { RequestsInFlightMax = world.Chance(0.1) ? 4 : 1024 };
         var joins = plan.WithFaults && shape.Nodes > 3 && world.Chance(0.3);
         _cluster = new SimulatedCluster(world, shape with { Joining = joins ? 1 : 0 });
         _membership = new MembershipPlan(_cluster);
         _draw = new OperationDraw(world, registers: 6, counters: 3);
         _clients = [.. Enumerable.Range(1, Clients).Select(number =>
             new SimulatedClient(_cluster, _history, _draw, number) { UsesCollections = number <= CollectionClients })];
-        _pipeline = new PipelineClient(_cluster);
+        _counters = new CounterClient(_cluster);
+        _pipelines = new PipelinePlan(_cluster, plan);
         _queue = new QueueClient(_cluster, $"jobs-{plan.Seed % 16}");
         _moves = new MovePlan(_cluster);
         _reshards = new ReshardPlan(_cluster);
@@ -72,6 +74,8 @@ public sealed class Simulator
             _faults.Start();
             _membership.Start();
         }
+        // Eviction removes keys before their TTL, so it is limited to the runs that cannot check that time anyway.
+        _cluster.Evicts = _cluster.WallClocksJump;
         _moves.Start();
         if (plan.WithReshards)
             _reshards.Start();
@@ -163,7 +167,8 @@ public sealed class Simulator
         _world.Note($"{_cluster.Shape}");
         foreach (var client in _clients.Where(client => !client.Stopping))
             client.Start();
-        _pipeline.Start();
+        _counters.Start();
+        _pipelines.Start();
         _queue.Start();
         _world.Events.RunUntil(_safetyMicros);
         _world.Note("all faults end");
@@ -172,18 +177,20 @@ public sealed class Simulator
         _moves.Stop();
         _reshards.Stop();
         _membership.Stop();
-        _probe.IsOver = _pipeline.Stopping = _queue.Stopping = true;
+        _probe.IsOver = _counters.Stopping = _pipelines.Stopping = _queue.Stopping = true;
         foreach (var client in _clients)
             client.Stopping = true;
         ComeToRest();
         // A job can come back only after its timeout, which is too long to wait for in every run.
         _queue.Drain(_withFaults && _world.Seed % 8 == 0 ? Deliveries.TimeoutMs * 1_500 : 0);
         ReadEverything();
+        _pipelines.ReadEverything();
         CheckExpiry();
         // Idle groups are checkpointed, so a crash point may lie in the last moments of a run.
         if (_cluster.Present.Any(node => !node.IsAlive))
             ComeToRest();
         CheckHistory();
+        _pipelines.Check();
         CountMoves();
         _reshards.Count();
     }
@@ -196,7 +203,7 @@ public sealed class Simulator
         while (_world.NowMicros < deadline)
         {
             _world.Events.RunUntil(_world.NowMicros + LookMicros);
-            missing = _pipeline.IsIdle && _clients.All(client => client.IsIdle)
+            missing = _counters.IsIdle && _pipelines.IsIdle && _clients.All(client => client.IsIdle)
                 ? _membership.Missing ?? convergence.Missing()
                 : "clients wait for answers";
             if (missing is null)
@@ -275,6 +282,7 @@ public sealed class Simulator
         }
         _world.Counters.Count("entries read from disk", _cluster.Present.Sum(node => node.Log!.Counters.DiskReads));
         _world.Counters.Count("log bytes moved", _cluster.Present.Sum(node => node.Log!.Counters.BytesCopied));
+        _world.Counters.Count("forwarded requests repeated", _cluster.Alive.Sum(node => node.Core!.Gateway.RetryCount));
         _world.Counters.Count("sectors lost", _cluster.Nodes.Sum(node => node.Disk.SectorsLost));
         _world.Counters.Count("sectors torn", _cluster.Nodes.Sum(node => node.Disk.SectorsTorn));
         var replaced = _cluster.Nodes.Sum(node => node.Disk.Damage.Replaced);

@@ -14,6 +14,7 @@ internal sealed class ConnectionRegistry
     private int _followUps;
 
     public int Count => _open.Count;
+    public bool HasFollowUps => Volatile.Read(ref _followUps) > 0;
     public IEnumerable<RespConnection> Open => _open.Values.OrderBy(connection => connection.Session.Id);
 
     /// <summary>On a loop, each second: closes those of its clients that take nothing of what they are owed.</summary>
@@ -56,7 +57,7 @@ internal sealed class ConnectionRegistry
             await _left.WaitAsync().ConfigureAwait(false);
         using var patience = new CancellationTokenSource(s_followUpPatience);
         using var wake = patience.Token.Register(_left.Set);
-        while (Volatile.Read(ref _followUps) > 0 && !patience.IsCancellationRequested)
+        while (HasFollowUps && !patience.IsCancellationRequested)
             await _left.WaitAsync().ConfigureAwait(false);
     }
 

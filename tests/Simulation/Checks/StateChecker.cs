@@ -120,7 +120,7 @@ public sealed class StateChecker(SimulatedCluster cluster)
             var key = (group.Id, record.Position);
             _world.Trace.Add(((ulong)entry.Item2 << 32) | (uint)record.Position);
             if (_entries.TryAdd(key, entry))
-                CountExpiry(group, record);
+                CountEntry(group, record);
             else if (_entries[key] != entry)
             {
                 SimulatedWorld.Fail(
@@ -145,11 +145,13 @@ public sealed class StateChecker(SimulatedCluster cluster)
         }
     }
 
-    private void CountExpiry(ReplicaGroup group, LogRecord record)
+    private void CountEntry(ReplicaGroup group, LogRecord record)
     {
         if (group.Id != 0 && record.Kind == (byte)EntryKind.Command
             && EntryCodec.KindOf(record.Payload.Span) == ShardEntryKind.Expiry)
             _world.Counters.Count("keys expired");
+        if (record.Payload.Span.IndexOf(Deliveries.RequeueName) >= 0)
+            _world.Counters.Count("jobs put back");
     }
 
     private void CheckMembers(SimulatedNode node, ReplicaGroup group, ulong applied)

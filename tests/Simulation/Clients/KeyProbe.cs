@@ -32,6 +32,8 @@ public sealed class KeyProbe(
             map.ShardOfSlot(HashSlot.Of(Encoding.ASCII.GetBytes(name)))?.Id == (int)group);
     }
 
+    public bool CanRead(string key) => draw.Keys.Contains(key);
+
     public void OnRivals(ulong group, int oldNode, int newNode)
     {
         if (IsOver || _roundsLeft > 0 || KeyOf(group, cluster.Node(newNode)) is not { } key)

@@ -1,91 +1,132 @@
-using System.Text;
-using ShardStore.Engine;
-using ShardStore.Node.Hosting;
-using ShardStore.Node.Requests;
-using ShardStore.Node.Routing;
+using ShardStore.Resp;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
 
 namespace ShardStore.Simulation.Clients;
 
-/// <summary>A client of the standalone port. It pipelines increments and reads of counters that nobody else uses, so
-/// it knows every reply in advance, and notices any request that is lost, repeated or reordered.</summary>
-public sealed class PipelineClient(SimulatedCluster cluster) : IRequestOwner
+internal enum PipelineMode { Cluster, ReadOnly, Notified, Standalone }
+
+/// <summary>One connection that sends commands without waiting for replies, and records what they did. It repeats
+/// nothing, so a command that was refused must never take effect.</summary>
+internal sealed class PipelineClient
 {
-    private const string Increment = "return redis.call('incr', KEYS[1])";
+    private readonly SimulatedCluster _cluster;
+    private readonly List<PipelinedOperation> _history;
+    private readonly PipelineMode _mode;
+    private readonly string _name;
 
-    /// <summary>A node gives up only after this long, less the drift of its clock.</summary>
-    private const long PatienceMicros = 14_000_000;
+    // The last successful read and the last successful write of each hash tag.
+    private readonly Dictionary<(string Tag, bool IsWrite), PipelinedOperation> _last = [];
 
-    private readonly SimulatedWorld _world = cluster.World;
-    private readonly Dictionary<ClientRequest, string> _expected = [];
-    private readonly int[] _counters = new int[3];
-    private (SimulatedNode Node, NodeCore Core)? _server;
-    private long _sentMicros;
-    private int _generation;
-
-    public bool Stopping { get; set; }
-    public bool IsIdle => _expected.Count == 0 || HasLostServer;
-    public bool IsGone => false;
-
-    private bool HasLostServer => _server?.Node.Core != _server?.Core;
-
-    public void Start() => _world.Events.After(_world.Between(20_000, 300_000), Next);
-
-    public void OnCompleted(ClientRequest request, int replyBytes)
+    public PipelineClient(
+        SimulatedCluster cluster, SimulatedNode node, PipelineMode mode, List<PipelinedOperation> history)
     {
-        if (!_expected.Remove(request, out var expected))
+        (_cluster, _mode, _history) = (cluster, mode, history);
+        _name = $"connection {World.NextStamp()} ({mode}, node {node.Number})";
+        Connection = new ClientConnection(node, isStandalone: mode == PipelineMode.Standalone);
+        if (mode == PipelineMode.ReadOnly)
+            Connection.Configure("READONLY");
+        if (mode != PipelineMode.Notified)
             return;
-        var reply = Encoding.ASCII.GetString(request.Reply.Written);
-        if (request.WasRejected && _world.NowMicros - _sentMicros > PatienceMicros)
-            UseNewCounters();
-        else if (reply != expected)
-            SimulatedWorld.Fail($"a forwarded {request.Spec.Name} returned '{reply}' instead of '{expected}'");
-        _world.Counters.Count("forwarded requests");
+        Connection.Configure("HELLO", "3");
+        Connection.Configure("CLIENT", "MAINT_NOTIFICATIONS", "ON");
     }
 
-    /// <summary>The outcome of the pending writes is unknown.</summary>
-    private void UseNewCounters()
-    {
-        _expected.Clear();
-        Array.Clear(_counters);
-        _generation++;
-    }
+    public ClientConnection Connection { get; }
 
-    private void Next()
+    /// <summary>Both hash tags stay on the same shard for the whole run.</summary>
+    public bool TagsShareShard { get; init; }
+
+    public int AnsweredCount { get; private set; }
+
+    private SimulatedWorld World => _cluster.World;
+
+    public void Send(PipelineCommand command)
     {
-        if (Stopping)
-            return;
-        if (_expected.Count > 0 && HasLostServer)
-            UseNewCounters();
-        if (_expected.Count == 0 && cluster.Node(cluster.RandomNode()) is
-            { Core: { Routing.Map: { Level: >= CommandLevel.Release12, Shards.IsEmpty: false } } core } node)
+        var (calledAt, sentMicros) = (World.NextStamp(), World.NowMicros);
+        RespReply? queueError = null;
+        if (command.Lines.Length > 1)
         {
-            (_server, _sentMicros) = ((node, core), _world.NowMicros);
-            var host = core.Loops[_world.Random.Next(core.Loops.Length)].Host;
-            var connection = core.Gateway.Connect(host.Options.Loop, isBackedUp: () => false);
-            var requests = Enumerable.Range(0, _world.Random.Next(1, 7)).Select(_ => Draw(core.Routing.Map)).ToList();
-            host.Post(() => requests.ForEach(connection.Submit));
+            foreach (var line in command.Lines.Prepend(["MULTI"]))
+                Connection.Send(line, reply => queueError ??= reply is { IsError: true } ? reply : null);
         }
-        Start();
+        Connection.Send(command.Lines.Length > 1 ? ["EXEC"] : command.Lines[0], reply =>
+        {
+            if (queueError is not null && reply is { IsError: false })
+                SimulatedWorld.Fail($"{_name}: a transaction was executed after '{queueError}'");
+            World.Echo?.WriteLine($"{World.NowMicros / 1e6,10:F6} {_name}: [{calledAt}] {command.Name} = {reply}");
+            OnReply(command, calledAt, $"{sentMicros / 1000} ms, {_name}: {command.Name}", queueError ?? reply);
+        });
     }
 
-    private ClientRequest Draw(ShardMap map)
+    private static List<KeyValue> ReadsOf(PipelineCommand command, RespReply reply)
     {
-        var (request, counter) = (new ClientRequest(this), _world.Random.Next(_counters.Length));
-        var key = $"pipelined-{_world.Seed % 16}-{_generation}-{counter}";
-        request.Prepare(protocol: 2);
-        request.IsWrite = _counters[counter] == 0 || _world.Chance(0.7);
-        if (request.IsWrite && _world.Chance(0.2))
-            request.Script = new SimulatedScriptCall(_world);
-        string[] words =
-            request.Script is null ? [request.IsWrite ? "INCR" : "GET", key] : ["EVAL", Increment, "1", key];
-        Array.ForEach(words, word => request.Arguments.Add(Encoding.ASCII.GetBytes(word)));
-        request.Spec = ShardCommands.Table.Resolve(request.Arguments.List)!;
-        ShardTarget.Find(map, request.Spec, request.Arguments.List, out var target);
-        (request.ShardId, request.Slot, request.Level) = (target.ShardId, target.Slot, map.Level);
-        var value = $"{(_counters[counter] += request.IsWrite ? 1 : 0)}";
-        _expected[request] = request.IsWrite ? $":{value}\r\n" : $"${value.Length}\r\n{value}\r\n";
-        return request;
+        var items = reply.Items.IsEmpty ? [reply] : reply.Items.ToArray();
+        if (command.Name == "BLPOP")
+            return reply.IsNull ? [] : [PipelineCommands.Element(items[0].Text, items[1].Text)];
+        return [.. command.ReadKeys
+            .Select((key, at) => new KeyValue(key, items[at].IsNull ? null : items[at].Text.TrimEnd()))
+            .Where(read => read.Value is not null || !PipelineCommands.IsVolatile(read.Key))];
+    }
+
+    /// <summary>A command for both hash tags is not atomic, and one of its parts can succeed although it fails.
+    /// </summary>
+    private void OnReply(PipelineCommand command, long calledAt, string description, RespReply? reply)
+    {
+        string[] tags = [.. command.ReadKeys.Concat(command.Writes.Select(write => write.Key))
+            .Select(PipelineCommands.TagOf).Distinct()];
+        World.Trace.Add($"{reply}");
+        if (reply is { IsError: true, Text: var error } && WasRefused(description, error) && tags.Length == 1)
+            return;
+        var (isKnown, isWrite) = (reply is { IsError: false }, command.Writes.Length > 0);
+        var reads = isKnown ? ReadsOf(command, reply!.Value) : [];
+        var parts = Array.ConvertAll(tags, tag => new PipelinedOperation(description)
+        {
+            CalledAt = calledAt,
+            ReturnedAt = isKnown ? World.NextStamp() : long.MaxValue,
+            Reads = reads.FindAll(read => PipelineCommands.TagOf(read.Key) == tag),
+            Writes = [.. command.Writes.Where(write => PipelineCommands.TagOf(write.Key) == tag)],
+            After = [.. _last.Where(last => last.Key.Tag == tag || IsOrderedAcrossTags(last.Key.IsWrite, isWrite))
+                .Select(last => last.Value)],
+        });
+        _history.AddRange(parts);
+        if (!isKnown)
+        {
+            World.Counters.Count("pipelines: unknown outcomes");
+            return;
+        }
+        foreach (var (tag, part) in tags.Zip(parts))
+            _last[(tag, isWrite)] = part;
+        AnsweredCount++;
+        Count(command, reply!.Value, tags);
+    }
+
+    /// <summary>For different keys of a shard, the standalone port promises only the order of the writes.</summary>
+    private bool IsOrderedAcrossTags(bool isEarlierWrite, bool isWrite) =>
+        TagsShareShard && (!Connection.IsStandalone || (isEarlierWrite && isWrite));
+
+    private bool WasRefused(string description, string error)
+    {
+        if (ErrorReplies.IsUnknownOutcome(error))
+            return false;
+        var isRedirect = !Connection.IsStandalone && ErrorReplies.RedirectedNode(error) is not null;
+        if (!isRedirect && !ErrorReplies.IsRefusal(error, _cluster))
+            SimulatedWorld.Fail($"{description} returned '{error}'");
+        World.Counters.Count(isRedirect ? "pipelines: redirects" : "pipelines: refusals");
+        return true;
+    }
+
+    private void Count(PipelineCommand command, RespReply reply, string[] tags)
+    {
+        var (counters, node) = (World.Counters, Connection.Node);
+        counters.Count($"pipelines: {command.Name} on the {(Connection.IsStandalone ? "standalone" : "cluster")} port");
+        if (command.Name == "BLPOP")
+            counters.Count(reply.IsNull ? "pipelines: pops that timed out" : "pipelines: elements popped");
+        if (tags.Length > 1 && node.ShardOf(tags[0]) != node.ShardOf(tags[1]))
+            counters.Count("pipelines: commands across shards");
+        if (TagsShareShard)
+            counters.Count("pipelines: commands ordered across hash tags");
+        if (_mode != PipelineMode.Cluster && node.IsAlive && node.GroupOf(tags[0]) is not { IsReadyLeader: true })
+            counters.Count($"pipelines: {_mode} connections answered by a node that does not lead");
     }
 }

@@ -1,18 +1,13 @@
-using System.Text;
-using ShardStore.Engine;
-using ShardStore.Node.Forwarding;
-using ShardStore.Node.Hosting;
-using ShardStore.Node.Requests;
-using ShardStore.Node.Routing;
+using ShardStore.Node.Server;
+using ShardStore.Resp;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
 
 namespace ShardStore.Simulation.Clients;
 
-/// <summary>Pushes numbered jobs to a list, and fetches them with the attempts and settlements of a blocking pop. No
-/// acknowledged job may be lost, and none may be delivered again unless its node crashed before it was confirmed.
-/// </summary>
-public sealed class QueueClient(SimulatedCluster cluster, string key) : IRequestOwner
+/// <summary>Pushes numbered jobs to a list, and fetches them with blocking pops on the standalone port. No acknowledged
+/// job may be lost, and none may be delivered again unless its node crashed before it was confirmed.</summary>
+public sealed class QueueClient(SimulatedCluster cluster, string key)
 {
     private const long DrainMicrosMax = 90_000_000;
     private const long DrainPauseMicros = 500_000;
@@ -20,14 +15,12 @@ public sealed class QueueClient(SimulatedCluster cluster, string key) : IRequest
     private readonly SimulatedWorld _world = cluster.World;
     private readonly SortedSet<int> _undelivered = [];
     private readonly Dictionary<int, Receipt> _receipts = [];
-    private (Server Server, ClientRequest Request, Action<string> Done)? _call;
+    private ClientConnection? _connection;
     private int _lastJob;
-    private long _lastDeliveryId;
 
     public bool Stopping { get; set; }
-    public bool IsGone => false;
     public int DeliveryCount { get; private set; }
-    public bool IsIdle => _call is not { Server.IsAlive: true };
+    public bool IsIdle => _connection?.IsIdle != false;
 
     private bool IsSettled => IsIdle && _undelivered.Count == 0
         && _receipts.Values.All(receipt => receipt.IsConfirmed || !receipt.Server.IsAlive);
@@ -49,29 +42,34 @@ public sealed class QueueClient(SimulatedCluster cluster, string key) : IRequest
         var job = ++_lastJob;
         Call(node, ["RPUSH", key, $"{job}"], reply =>
         {
-            if (reply[0] == ':' && !_receipts.ContainsKey(job))
+            if (reply.Kind == RespReplyKind.Integer && !_receipts.ContainsKey(job))
                 _undelivered.Add(job);
-        });
+        })?.Close();
     }
 
     /// <param name="node">The worker's node.</param>
-    /// <param name="confirmAfterMicros">Null if the worker disconnects before it gets the reply.</param>
+    /// <param name="confirmAfterMicros">When the worker disconnects after the reply, which confirms the job. Null if it
+    /// disconnects without waiting for the reply.</param>
     public void Pop(SimulatedNode node, long? confirmAfterMicros)
     {
-        var delivery = new Delivery(Encoding.ASCII.GetBytes(key), ++_lastDeliveryId);
-        var server = new Server(node, node.Core);
-        Call(node, [Encoding.ASCII.GetString(Deliveries.DeliverName), $"{delivery.Id}", "BLPOP", key, "0"], reply =>
+        var server = new Server(node, node.Server);
+        var started = Call(node, ["BLPOP", key, "0.01"], reply =>
         {
-            if (!reply.StartsWith("*2", StringComparison.Ordinal))
-                return;
-            if (confirmAfterMicros is not { } delay)
+            var connection = _connection!;
+            if (reply.Items.IsEmpty)
             {
-                Settle(server, new(delivery, isDelivered: false, () => _world.Counters.Count("jobs put back")));
+                connection.Close();
                 return;
             }
-            var receipt = Receive(int.Parse(reply.Split("\r\n")[^2], provider: null), server);
-            node.Later(delay, () => Settle(server, new Settlement(delivery, isDelivered: true, receipt.Confirm)));
+            var receipt = Receive(int.Parse(reply.Items.Span[1].Text, provider: null), server);
+            _world.Events.After(confirmAfterMicros ?? 0, () =>
+            {
+                connection.Close();
+                AwaitConfirmation(connection, receipt);
+            });
         });
+        if (confirmAfterMicros is null && started is not null)
+            _world.Events.After(_world.Between(0, 30_000), started.Close);
     }
 
     /// <summary>Fetches jobs until none is missing and all are confirmed, and at least for the given time.</summary>
@@ -93,15 +91,15 @@ public sealed class QueueClient(SimulatedCluster cluster, string key) : IRequest
         }
     }
 
-    public void OnCompleted(ClientRequest request, int replyBytes)
+    private void AwaitConfirmation(ClientConnection connection, Receipt receipt)
     {
-        if (_call is not { } call || call.Request != request)
+        if (!receipt.Server.IsAlive)
             return;
-        _call = null;
-        call.Done(Encoding.ASCII.GetString(request.Reply.Written));
+        if (connection.Socket.IsClosed && !receipt.Server.State!.Connections.HasFollowUps)
+            receipt.Confirm();
+        else
+            _world.Events.After(10_000, () => AwaitConfirmation(connection, receipt));
     }
-
-    private static void Settle(Server server, Settlement settlement) => server.Core!.Gateway.Settle(0, settlement);
 
     private Receipt Receive(int job, Server server)
     {
@@ -113,25 +111,19 @@ public sealed class QueueClient(SimulatedCluster cluster, string key) : IRequest
         return _receipts[job] = new Receipt(server);
     }
 
-    private void Call(SimulatedNode node, string[] words, Action<string> done)
+    private ClientConnection? Call(SimulatedNode node, string[] words, Action<RespReply> done)
     {
-        if (!IsIdle || node.Core is not { Routing.Map: { Level: >= CommandLevel.Release12 } map } core)
-            return;
-        var request = new ClientRequest(this);
-        request.Prepare(protocol: 2);
-        Array.ForEach(words, word => request.Arguments.Add(Encoding.ASCII.GetBytes(word)));
-        (request.Spec, request.IsWrite) = (ShardCommands.Table.Resolve(request.Arguments.List)!, true);
-        if (ShardTarget.Find(map, request.Spec, request.Arguments.List, out var target) is not null)
-            return;
-        (request.ShardId, request.Slot, request.Level) = (target.ShardId, target.Slot, map.Level);
-        _call = (new Server(node, core), request, done);
-        core.Gateway.Connect(_world.Random.Next(core.Loops.Length), isBackedUp: () => false).Post(request);
+        if (!IsIdle || !node.IsServing)
+            return null;
+        _connection = new ClientConnection(node, isStandalone: true);
+        _connection.Send(words, reply => done(reply ?? RespReply.Null));
+        return _connection;
     }
 
     /// <summary>One process of a node.</summary>
-    private sealed record Server(SimulatedNode Node, NodeCore? Core)
+    private sealed record Server(SimulatedNode Node, ServerState? State)
     {
-        public bool IsAlive => Node.Core == Core;
+        public bool IsAlive => Node.Server == State;
     }
 
     private sealed class Receipt(Server server)

@@ -1,3 +1,4 @@
+using ShardStore.Raft;
 using ShardStore.Resp;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
@@ -17,6 +18,7 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
     private const long LongPauseMicrosMax = 5_000_000;
     private const int AttemptsMax = 40;
     private readonly SimulatedWorld _world = cluster.World;
+    private readonly Dictionary<(int Node, bool IsReadOnly), ClientConnection> _connections = [];
     private ulong _onceNumber;
     private Operation? _current;
     private int _attempt;
@@ -110,8 +112,33 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
         var operation = _current!;
         if (operation.OnceNumber > 0)
             RetryWatch.Look(_world, operation, number, node);
-        node.Submit(new PendingRequest(
-            _world, Words(operation), operation.FromReplica, reply => OnEnd(attempt, reply)));
+        var read = operation.Kind == OperationKind.Get ? node.GroupOf(operation.Key)?.Raft : null;
+        if (read is { Role: RaftRole.Leader } && !read.HoldsLease(node.Clock.Reading))
+            _world.Counters.Count("reads met a leader without a lease");
+        var connection = ConnectionTo(node, operation.FromReplica);
+        connection.Send(Words(operation), reply =>
+        {
+            if (read is not null && reply is { IsError: false })
+                _world.Counters.Count($"reads at a {RoleOf(read)}");
+            OnEnd(attempt, reply);
+        });
+        connection.Flush();
+    }
+
+    private static string RoleOf(RaftNode raft) => raft.Role == RaftRole.Leader ? "leader"
+        : raft.Configuration.Voters.Contains(raft.Self) ? "follower" : "learner";
+
+    /// <summary>A connection that still owes the reply to an abandoned attempt is replaced.</summary>
+    private ClientConnection ConnectionTo(SimulatedNode node, bool isReadOnly)
+    {
+        var connection = _connections.GetValueOrDefault((node.Number, isReadOnly));
+        if (connection is { IsOpen: true, IsIdle: true })
+            return connection;
+        connection?.Close();
+        connection = _connections[(node.Number, isReadOnly)] = new ClientConnection(node, isStandalone: false);
+        if (isReadOnly)
+            connection.Configure("READONLY");
+        return connection;
     }
 
     private string[] Words(Operation operation)
@@ -147,20 +174,18 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
 
     private void OnError(string error)
     {
-        if (error.StartsWith("MOVED ", StringComparison.Ordinal))
+        if (ErrorReplies.RedirectedNode(error) is { } leader)
         {
-            _target = ClusterShape.NodeAt(int.Parse(error[(error.LastIndexOf(':') + 1)..]));
+            _target = leader;
             _world.Counters.Count("redirects");
             _attempt++;
             _world.Events.After(_world.Between(100, 5_000), Attempt);
         }
-        else if (error.StartsWith("SHARDSTORE.UNKNOWN", StringComparison.Ordinal))
+        else if (ErrorReplies.IsUnknownOutcome(error))
         {
             OnUnknown();
         }
-        else if (error.StartsWith("CLUSTERDOWN", StringComparison.Ordinal)
-            || error.EndsWith("requires all nodes to be upgraded first", StringComparison.Ordinal)
-            || error.StartsWith("SHARDSTORE.OVERLOADED", StringComparison.Ordinal))
+        else if (ErrorReplies.IsRefusal(error, cluster))
         {
             // Before a cluster is founded, and its shards have leaders, nothing can be served.
             if (history.ByKey[_current!.Key].Exists(operation => operation.IsKnown))

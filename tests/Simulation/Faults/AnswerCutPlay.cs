@@ -19,7 +19,7 @@ public sealed class AnswerCutPlay(SimulatedCluster cluster, KeyProbe probe) : Pl
     public void Strike()
     {
         if (PickLeader() is { } picked)
-            picked.Node.Answered = (shard, key) => OnAnswer(picked.Node, shard, key);
+            picked.Node.Stores!.OnWrite = key => OnWrite(picked.Node, key);
     }
 
     public override void OnEvent(SimulatedNode node, ReplicaGroup group, RaftEvent raftEvent)
@@ -31,14 +31,16 @@ public sealed class AnswerCutPlay(SimulatedCluster cluster, KeyProbe probe) : Pl
         probe.Read(_key, [new KeyProbe.Place(node.Number, FromReplica: false, OnlyUnderLease: true)]);
     }
 
-    private void OnAnswer(SimulatedNode node, int shard, string key)
+    private void OnWrite(SimulatedNode node, string key)
     {
-        node.Answered = (_, _) => { };
+        if (!probe.CanRead(key) || node.GroupOf(key) is not { IsReadyLeader: true } group)
+            return;
+        node.Stores!.OnWrite = null;
         if (IsOver)
             return;
         World.Counters.Count("fault: leader cut off as it answers");
         World.Note($"node {node.Number} is cut off as it answers a write of {key}");
-        (_key, _group, _old, _untilMicros) = (key, (ulong)shard, node.Number, World.NowMicros + WatchMicros);
+        (_key, _group, _old, _untilMicros) = (key, group.Id, node.Number, World.NowMicros + WatchMicros);
         CutFromAll(node.Number, World.Between(500_000, 2_500_000));
         if (!World.Chance(0.7))
             return;

@@ -17,6 +17,9 @@ public sealed record ClusterShape(int Nodes, int Replicas, int Shards, AppendLog
     /// <summary>How many of the nodes, the last ones, are no initial members and join while the cluster runs.</summary>
     public int Joining { get; init; }
 
+    /// <summary>How many requests of one connection may be in progress.</summary>
+    public int RequestsInFlightMax { get; init; } = 1024;
+
     public int InitialNodes => Nodes - Joining;
 
     public const string ClusterId = "simulated";

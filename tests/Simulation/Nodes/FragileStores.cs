@@ -8,6 +8,16 @@ namespace ShardStore.Simulation.Nodes;
 /// itself.</summary>
 public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
 {
+    /// <summary>From this size on, the value of a key with a hash tag is too large to be read on a loop.</summary>
+    public const int LargeValueBytes = 64;
+
+    private readonly RecordBuffer _examined = new();
+
+    public Action OnLargeValue { get; set; } = () => { };
+
+    /// <summary>Receives each key that is written or deleted.</summary>
+    public Action<string>? OnWrite { get; set; }
+
     /// <summary>The next write of any store meets damage.</summary>
     public bool IsArmed { get; set; }
 
@@ -40,8 +50,13 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
 
     public ISnapshotReceiver Receive(string directory) => stores.Receive(directory);
 
-    private void Meet(string directory)
+    private static bool MayBeLarge(KeySpace space, ReadOnlySpan<byte> key) =>
+        space == KeySpace.User && key.StartsWith("{"u8);
+
+    private void BeforeWrite(string directory, KeySpace space, ReadOnlySpan<byte> key)
     {
+        if (space == KeySpace.User)
+            OnWrite?.Invoke(Encoding.ASCII.GetString(key));
         if (!IsArmed)
             return;
         IsArmed = false;
@@ -53,10 +68,19 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
     {
         public bool IsClosed => reader.IsClosed;
 
-        public StoreRead TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into, bool mayWait) =>
-            !mayWait && IsOnDisk(space, key) ? StoreRead.Slow : reader.TryRead(space, key, into, mayWait);
+        public StoreRead TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into, bool mayWait)
+        {
+            var read = !mayWait && IsOnDisk(space, key) ? StoreRead.Slow : reader.TryRead(space, key, into, mayWait);
+            if (read != StoreRead.Found || !MayBeLarge(space, key) || into.Length < LargeValueBytes)
+                return read;
+            if (mayWait)
+                owner.OnLargeValue();
+            return mayWait ? read : StoreRead.Slow;
+        }
 
-        public bool IsSlow(KeySpace space, ReadOnlySpan<byte> key) => IsOnDisk(space, key) || reader.IsSlow(space, key);
+        public bool IsSlow(KeySpace space, ReadOnlySpan<byte> key) => MayBeLarge(space, key)
+            ? TryRead(space, key, owner._examined, mayWait: false) == StoreRead.Slow
+            : IsOnDisk(space, key) || reader.IsSlow(space, key);
 
         public bool IsOnDisk(KeySpace space, ReadOnlySpan<byte> key) =>
             owner.IsOnDisk() || (owner.ColdKeys.Count > 0 && owner.ColdKeys.Contains(Encoding.ASCII.GetString(key)));
@@ -117,13 +141,13 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
         public void Put(
             KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
         {
-            owner.Meet(directory);
+            owner.BeforeWrite(directory, space, key);
             store.Put(space, key, value, expireAtMs, sequence);
         }
 
         public bool Delete(KeySpace space, ReadOnlySpan<byte> key, ulong sequence)
         {
-            owner.Meet(directory);
+            owner.BeforeWrite(directory, space, key);
             return store.Delete(space, key, sequence);
         }
 

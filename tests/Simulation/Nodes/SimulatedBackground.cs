@@ -6,7 +6,7 @@ namespace ShardStore.Simulation.Nodes;
 
 /// <summary>Background work happens at one moment, some time after it was asked for; several pieces of work may
 /// overtake each other, as on a thread pool.</summary>
-public sealed class SimulatedBackground(SimulatedWorld world, SimulatedNode node, SimulatedLoop loop) : IBackground
+internal sealed class SimulatedBackground(SimulatedWorld world, SimulatedNode node, SimulatedLoop loop) : IBackground
 {
     public void Run(Action work, Action<Exception?> done) => node.Later(world.Between(50, 30_000), () =>
     {

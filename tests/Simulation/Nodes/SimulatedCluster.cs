@@ -25,6 +25,9 @@ public sealed class SimulatedCluster
     /// <summary>Wall clocks are off by any amount now and then. Else they show true time.</summary>
     public bool WallClocksJump { get; set; }
 
+    /// <summary>Nodes reach maxmemory now and then, and evict keys that have a TTL.</summary>
+    public bool Evicts { get; set; }
+
     /// <summary>Share of requests whose client is cut off before the answer, while the node goes on.</summary>
     public double ReplyLoss { get; set; }
 

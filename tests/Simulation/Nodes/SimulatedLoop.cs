@@ -1,22 +1,31 @@
 using ShardStore.Node.Replication;
+using ShardStore.Node.Sockets;
 using ShardStore.Simulation.World;
 using ShardStore.Storage.Log;
 
 namespace ShardStore.Simulation.Nodes;
 
 /// <summary>One loop of a simulated process: when it turns, and how long what others tell it is on the way.</summary>
-public sealed class SimulatedLoop(SimulatedWorld world, SimulatedNode node, ILogCommitter log) : ILogCommitter
+internal sealed class SimulatedLoop(SimulatedWorld world, SimulatedNode node, ILogCommitter log, int index)
+    : ILogCommitter, IEventLoop
 {
     /// <summary>Its thread waits for a core now and then, while others run.</summary>
     private const double LateChance = 0.02;
 
     private readonly Queue<Action> _told = new();
+    private readonly Queue<ILoopItem> _posted = new();
+    private readonly Queue<ILoopItem> _atEnd = new();
+    private long _nextSecondMicros;
     private long _lastToldMicros;
     private long _heldUntilMicros;
     private long _turnAtMicros = long.MaxValue;
     private long _turnToken;
 
-    public Mailbox Mailbox { get; } = new();
+    public Mailbox Mailbox => field ??= new Mailbox(OnPosted);
+    public int Index => index;
+    public bool IsCurrent => EventLoop.CurrentIndex == index;
+    public byte[] Buffer { get; } = new byte[4096];
+    public long RoundStartMicros { get; private set; }
 
     /// <summary>Set once the process is put together.</summary>
     public ReplicaHost? Host { get; set; }
@@ -46,6 +55,55 @@ public sealed class SimulatedLoop(SimulatedWorld world, SimulatedNode node, ILog
         Wake();
     });
 
+    public void Post(ILoopItem item)
+    {
+        _posted.Enqueue(item);
+        Wake();
+    }
+
+    public void AtEnd(ILoopItem item) => _atEnd.Enqueue(item);
+
+    /// <summary>One iteration, in the same order as in <see cref="EventLoop"/>.</summary>
+    public void RunRound()
+    {
+        (EventLoop.CurrentIndex, RoundStartMicros) = (index, node.Clock.Reading);
+        try
+        {
+            Run(_posted);
+            if (HasHostWork || node.Clock.Reading >= Host!.NextTickMicros)
+                Host!.Turn();
+            Run(_atEnd);
+            if (RoundStartMicros >= _nextSecondMicros)
+                CheckConnections();
+        }
+        finally
+        {
+            EventLoop.CurrentIndex = -1;
+        }
+    }
+
+    private bool HasHostWork => !Mailbox.IsEmpty || Host!.HasWorkLeft;
+
+    private static void Run(Queue<ILoopItem> items)
+    {
+        for (var left = items.Count; left > 0; left--)
+            items.Dequeue().Run();
+    }
+
+    private void CheckConnections()
+    {
+        _nextSecondMicros = RoundStartMicros + 1_000_000;
+        foreach (var connection in node.Server!.Connections.Open.Where(connection => connection.Loop == this))
+            connection.CheckProgress();
+    }
+
+    /// <summary>Posts from other loops wake this one. Raft messages wait for its next iteration.</summary>
+    private void OnPosted()
+    {
+        if (EventLoop.CurrentIndex >= 0 && !IsCurrent)
+            Wake();
+    }
+
     private void ScheduleTurn(long delayMicros)
     {
         var at = world.NowMicros + delayMicros;
@@ -65,7 +123,11 @@ public sealed class SimulatedLoop(SimulatedWorld world, SimulatedNode node, ILog
         _turnAtMicros = long.MaxValue;
         if (_heldUntilMicros > world.NowMicros)
             ScheduleTurn(_heldUntilMicros - world.NowMicros);
-        else if (node.TryTurn(Host!))
+        else if (!node.TryTurn(this))
+            return;
+        else if (_atEnd.Count > 0 || HasHostWork)
+            ScheduleTurn(world.Between(5, 80));
+        else
             ScheduleTurn(Math.Max(1, node.Clock.Until(Host!.NextTickMicros)));
     }
 }

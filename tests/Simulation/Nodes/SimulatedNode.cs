@@ -1,9 +1,17 @@
+using System.Net;
+using System.Text;
+using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.MemoryStore;
+using ShardStore.Node;
+using ShardStore.Node.Channels;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Replication;
+using ShardStore.Node.Requests;
+using ShardStore.Node.Server;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Transport;
+using ShardStore.Resp;
 using ShardStore.Simulation.World;
 using ShardStore.Storage.Log;
 
@@ -17,7 +25,6 @@ public sealed class SimulatedNode
     private readonly SimulatedWorld _world;
     private readonly SimulatedNetwork _network;
     private readonly ClusterShape _shape;
-    private readonly List<PendingRequest> _pending = [];
     private SimulatedCommitter? _committer;
     private DurableContent? _durable;
     private SimulatedLoop[] _loops = [];
@@ -39,6 +46,7 @@ public sealed class SimulatedNode
         Clock = new SimulatedClock(world, rate, world.Between(1_000_000, 1_000_000_000));
     }
 
+    public SimulatedWorld World => _world;
     public int Number { get; }
     public SimulatedDisk Disk { get; }
     /// <summary>The machine's.</summary>
@@ -49,6 +57,16 @@ public sealed class SimulatedNode
 
     /// <summary>The process; null while it is down.</summary>
     public NodeCore? Core { get; private set; }
+
+    public ServerState? Server { get; private set; }
+
+    internal IReadOnlyList<SimulatedLoop> Loops => _loops;
+
+    internal List<SimulatedSocket> Sockets { get; } = [];
+
+    /// <summary>The process has learned enough about its cluster to execute every command on both ports.</summary>
+    public bool IsServing => Server is
+    { Users.IsCurrent: true, Cluster.Map: { Level: >= Engine.CommandLevel.Release12, Shards.IsEmpty: false } };
 
     public AppendLog? Log { get; private set; }
 
@@ -69,9 +87,6 @@ public sealed class SimulatedNode
 
     public Action<SimulatedNode> Started { get; set; } = _ => { };
 
-    /// <summary>In the turn in which a write was answered: its shard and key.</summary>
-    public Action<int, string> Answered { get; set; } = (_, _) => { };
-
     /// <summary>After each turn of one of its hosts.</summary>
     public Action<SimulatedNode, ReplicaHost> Turned { get; set; } = (_, _) => { };
 
@@ -80,6 +95,11 @@ public sealed class SimulatedNode
 
     /// <summary>The same of a shard, as clients see it.</summary>
     public ShardRequests? Requests(int shard) => Core?.Hosts.Of((ulong)shard).Requests.Shard(shard);
+
+    /// <summary>Its replica of the shard that has a key according to its own map.</summary>
+    public ReplicaGroup? GroupOf(string key) => ShardOf(key) is { } shard ? Group((ulong)shard) : null;
+
+    public int? ShardOf(string key) => Core?.Routing.Map.ShardOfSlot(HashSlot.Of(Encoding.ASCII.GetBytes(key)))?.Id;
 
     public int DamagedStores => Core?.Hosts.All.Sum(host => host.Damage.StoresNow) ?? 0;
 
@@ -132,14 +152,13 @@ public sealed class SimulatedNode
         if (losesPower)
             Disk.LosePower();
         Disk.Mend();
-        Core = null;
+        (Core, Server) = (null, null);
         Inbox = null;
         Clock.Forget();
         _life++;
         _network.BreakAll(Number);
-        foreach (var request in _pending)
-            request.OnBroken();
-        _pending.Clear();
+        while (Sockets.Count > 0)
+            Sockets[^1].Break();
     }
 
     /// <summary>The process ends by itself, with an error that names what is wrong with its disk. Somebody puts the
@@ -207,16 +226,6 @@ public sealed class SimulatedNode
             Post(loop.Host.Options.Loop, () => action(loop));
     }
 
-    public void Submit(PendingRequest pending)
-    {
-        _pending.Add(pending);
-        pending.SubmitTo(this, Core!, [.. _loops.Select(loop => loop.Mailbox)]);
-        foreach (var loop in _loops)
-            loop.Wake();
-    }
-
-    public void OnAnswered(PendingRequest pending) => _pending.Remove(pending);
-
     private void StartOrFail()
     {
         try
@@ -253,7 +262,7 @@ public sealed class SimulatedNode
         }
         var committer = _committer = new SimulatedCommitter(_world, this, log);
         _committer.Durable.Note(log);
-        _loops = [.. Enumerable.Range(0, loops).Select(_ => new SimulatedLoop(_world, this, committer))];
+        _loops = [.. Enumerable.Range(0, loops).Select(loop => new SimulatedLoop(_world, this, committer, loop))];
         var time = Time = new ClusterClock(Clock);
         var inbox = new PeerInbox([.. _loops.Select(loop => loop.Mailbox)], new ClusterTelemetry(), time);
         var transport = new SimulatedTransport(_world, _network, this, _shape.Nodes) { Inbox = InboxOf };
@@ -263,24 +272,45 @@ public sealed class SimulatedNode
             IsOnDisk = () => _world.Chance(0.1),
             IsPartlyOnDisk = () => _world.Chance(0.3),
             OnPrefetched = () => _world.Counters.Count("keys prefetched"),
+            OnLargeValue = () => _world.Counters.Count("large values read"),
             NeedsMaintenance = () => _world.Chance(0.002),
             OnMaintained = () => _world.Counters.Count("stores compacted"),
         };
+        var live = new LiveSettings(new KeyEvents(), new MemoryLimit());
         var reads = new ReadBoard(loops, time);
         var seams = _loops.Select(loop => new HostSeams(
             loop.Mailbox, time, transport, log, loop, Stores, new SimulatedBackground(_world, this, loop))
         {
             Post = loop.Tell,
             Reads = reads,
+            Events = live.Events,
+            Memory = live.Memory,
+            Failures = live.Failures,
         });
         var seed = (ulong)_world.Random.NextInt64();
         Core = new NodeCore(_shape.OptionsOf(Number, seed), [.. seams], Founding());
         foreach (var host in Core.Hosts.All)
             _loops[host.Options.Loop].Host = host;
-        Core.Gateway.Hooks = new SimulatedHooks(_world, _loops);
+        Server = new ClientFront(Core, NullLogger.Instance).Create(ServerOptions(live), new AccessOptions());
         inbox.Attach(Core);
         Inbox = inbox;
     }
+
+    private RespServerOptions ServerOptions(LiveSettings live) => new()
+    {
+        Listen = new IPEndPoint(IPAddress.Loopback, 0),
+        Live = live,
+        Clock = Clock,
+        Timers = new SimulatedTimers(this),
+        Random = _world.Random,
+        // The slow log would only cost time, and it reads the real clock.
+        Parameters = new Dictionary<string, string> { ["slowlog-log-slower-than"] = "-1" },
+        Limits = new ServerLimits
+        {
+            Replies = new HeapLimits(1L << 30).Replies,
+            RequestsInFlightMax = _shape.RequestsInFlightMax,
+        },
+    };
 
     /// <summary>Machines come back under other addresses now and then.</summary>
     private void MayMove()
@@ -304,16 +334,16 @@ public sealed class SimulatedNode
     private bool IsRefusal(Exception failure) =>
         Disk.Damage.IsPresent && !Disk.IsCut && DiskDamage.Explains(failure);
 
-    /// <summary>Turns one of its hosts. False when the process died of it.</summary>
-    public bool TryTurn(ReplicaHost host)
+    /// <summary>Runs one iteration of a loop. False when the process died of it.</summary>
+    internal bool TryTurn(SimulatedLoop loop)
     {
         var core = Core!;
-        if (!Survives((Node: this, Host: host), static turn => turn.Node.TurnOrFail(turn.Host)) || Core != core)
+        if (!Survives((Node: this, Loop: loop), static turn => turn.Node.TurnOrFail(turn.Loop)) || Core != core)
             return false;
         // A stall stops the whole process.
         Pause(Clock.StallMicros);
         Clock.StallMicros = 0;
-        Turned(this, host);
+        Turned(this, loop.Host!);
         return true;
     }
 
@@ -323,11 +353,11 @@ public sealed class SimulatedNode
         _loops[loop].Wake();
     }
 
-    private void TurnOrFail(ReplicaHost host)
+    private void TurnOrFail(SimulatedLoop loop)
     {
         try
         {
-            host.Turn();
+            loop.RunRound();
         }
         catch (Exception failure) when (IsRefusal(failure))
         {

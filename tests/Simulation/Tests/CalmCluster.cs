@@ -22,7 +22,7 @@ public sealed class CalmCluster
         _convergence = new Convergence(Cluster);
         foreach (var node in Cluster.Nodes)
             node.Start();
-        WaitUntil(() => IsAtRest && Leader is not null);
+        WaitUntil(() => IsAtRest && Leader is not null && Cluster.Nodes.All(node => node.IsServing));
     }
 
     public SimulatedWorld World { get; } = new(5);

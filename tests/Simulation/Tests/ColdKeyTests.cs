@@ -25,27 +25,28 @@ public sealed class ColdKeyTests
     [Fact]
     public void A_key_in_memory_does_not_wait_for_another_connections_key_on_disk()
     {
-        Node.Stores!.ColdKeys.Add("cold");
-        Connect().Send("GET cold");
-        Connect().Send("GET hot");
+        Node.Stores!.ColdKeys.Add("{b}cold");
+        Connect().Send("GET {b}cold");
+        Connect().Send("GET {b}hot");
         _calm.WaitUntil(() => _completed.Count == 2);
-        Assert.Equal(["GET hot", "GET cold"], _completed);
+        Assert.Equal(["GET {b}hot", "GET {b}cold"], _completed);
     }
 
     [Fact]
     public void A_pipeline_keeps_its_order_whichever_keys_are_on_disk()
     {
-        Node.Stores!.ColdKeys.UnionWith(["a", "b", "c"]);
+        Node.Stores!.ColdKeys.UnionWith(["{b}a", "b", "{b}c"]);
         var replies = Connect().Send(
-            "MSET a 1 hot 1", "APPEND hot 2", "RENAME hot b", "GET b", "SET c 3", "FLUSHALL", "EXISTS a b c");
+            "MSET {b}a 1 {b}hot 1", "APPEND {b}hot 2", "RENAME {b}hot b", "GET b", "SET {b}c 3", "FLUSHALL",
+            "EXISTS {b}a b {b}c");
         _calm.WaitUntil(() => _completed.Count == 7);
-        Assert.Equal(["+OK", ":2", "+OK", "$2\r\n12", "+OK", "+OK", ":0"], replies);
+        Assert.Equal(["+OK", ":2", "+OK", "12", "+OK", "+OK", ":0"], replies);
     }
 
     [Fact]
     public void Writes_to_keys_on_disk_are_fetched_in_parallel_on_every_replica_and_share_entries()
     {
-        string[] keys = [.. Enumerable.Range(0, 200).Select(key => $"k{key}")];
+        string[] keys = [.. Enumerable.Range(0, 200).Select(key => $"{{b}}{key}")];
         var replicas = _calm.Cluster.Nodes.Where(node => node.Group(CalmCluster.Shard) is not null).ToArray();
         foreach (var node in replicas)
             node.Stores!.ColdKeys.UnionWith(keys);

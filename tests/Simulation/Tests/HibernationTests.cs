@@ -1,6 +1,7 @@
 using ShardStore.Node.Replication;
 using ShardStore.Raft;
 using ShardStore.Resp;
+using ShardStore.Simulation.Clients;
 using ShardStore.Simulation.Nodes;
 using Xunit;
 
@@ -142,7 +143,7 @@ public sealed class HibernationTests
     private RespReply Call(params string[] words)
     {
         RespReply? reply = null;
-        Node.Submit(new PendingRequest(_calm.World, words, fromReplica: false, answer => reply = answer));
+        new ClientConnection(Node, isStandalone: false).Send(words, answer => reply = answer);
         _calm.WaitUntil(() => reply is not null);
         return reply!.Value;
     }

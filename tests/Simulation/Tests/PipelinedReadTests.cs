@@ -13,11 +13,11 @@ public sealed class PipelinedReadTests
         List<string[]> replies = [];
         for (var round = 0; round < 20; round++)
         {
-            reader.Send("SET own 1");
+            reader.Send("SET b 1");
             for (var i = 0; i < 100; i++)
             {
-                writer.Send("APPEND growing x");
-                replies.Add(reader.Send("STRLEN growing"));
+                writer.Send("APPEND {b}growing x");
+                replies.Add(reader.Send("STRLEN {b}growing"));
                 _calm.Run(_calm.World.Between(100, 1_000));
             }
             _calm.WaitUntil(() => reader.IsIdle && writer.IsIdle);
@@ -33,19 +33,19 @@ public sealed class PipelinedReadTests
         var (reader, writer) = (Connect(), Connect());
         for (var round = 0; round < 20; round++)
         {
-            writer.Send("SET expiring 1 PX 1");
+            writer.Send("SET b 1 PX 1");
             _calm.WaitUntil(() => writer.IsIdle);
-            writer.Send($"SET k{round} 1");
-            var replies = reader.Send($"EXISTS expiring k{round}", $"EXISTS k{round}");
+            writer.Send($"SET {{b}}{round} 1");
+            var replies = reader.Send($"EXISTS b {{b}}{round}", $"EXISTS {{b}}{round}");
             _calm.WaitUntil(() => reader.IsIdle && writer.IsIdle);
             Assert.NotEqual([":1", ":0"], replies);
         }
     }
 
     [Theory]
-    [InlineData("SET k old", "GET k", "SET k new", "$3\r\nold")]
-    [InlineData("RPUSH k old", "LLEN k", "RPUSH k new", ":1")]
-    [InlineData("SET k old", "DBSIZE", "DEL k", ":1")]
+    [InlineData("SET b old", "GET b", "SET b new", "old")]
+    [InlineData("RPUSH b old", "LLEN b", "RPUSH b new", ":1")]
+    [InlineData("SET b old", "DBSIZE", "DEL b", ":1")]
     public void A_read_whose_lease_ends_while_it_waits_does_not_see_the_write_behind_it(
         string setUp, string read, string write, string expected)
     {
@@ -53,6 +53,9 @@ public sealed class PipelinedReadTests
         client.Send(setUp);
         _calm.World.Events.RunUntil(_calm.World.NowMicros + 1_000_000, () => client.IsIdle);
         var (group, leader) = (_calm.Leader!, _calm.NodeOf(_calm.Leader!));
+        // The connection cannot answer the read itself, because its first attempt finds the key on disk.
+        var attempts = 0;
+        (leader.Stores!.IsOnDisk, leader.Stores.IsPartlyOnDisk) = (() => attempts++ == 0, () => false);
         // The shard is busy in the turn that accepts the pipeline, and for longer than its lease.
         leader.OnLoopOf(CalmCluster.Shard, _ =>
         {
@@ -70,18 +73,18 @@ public sealed class PipelinedReadTests
     public void A_client_that_never_pauses_returns_to_reads_under_the_lease()
     {
         var reader = Connect();
-        reader.Send("SET own 1");
+        reader.Send("SET b 1");
         ReadForOneSecond();
         var index = _calm.Leader!.Raft.LastIndex;
         ReadForOneSecond();
-        Assert.Equal((index, false), (_calm.Leader.Raft.LastIndex, reader.MustDrain));
+        Assert.Equal(index, _calm.Leader.Raft.LastIndex);
+        _calm.WaitUntil(() => reader.IsIdle);
 
         void ReadForOneSecond()
         {
             for (var i = 0; i < 2_000; i++)
             {
-                if (!reader.MustDrain)
-                    reader.Send("GET own");
+                reader.Send("GET b");
                 _calm.Run(500);
             }
         }

@@ -17,14 +17,14 @@ public sealed class RedirectTests
         if (isAsleep)
             _calm.WaitUntil(() => _calm.Leader!.Raft.IsAsleep);
         else
-            Assert.Equal("+OK", Call(_calm.NodeOf(_calm.Leader!), "SET k v"));
+            Assert.Equal("+OK", Call(_calm.NodeOf(_calm.Leader!), "SET b v"));
         var (leader, follower, survivor) = Replicas();
         leader.Crash(losesPower: false, "test");
         follower.Crash(losesPower: false, "test");
         foreach (var node in new[] { survivor, _calm.Cluster.Node(NodeWithoutReplica) })
         {
-            Assert.Equal($"-{RequestDispatcher.ClusterDown}", Call(node, "GET k"));
-            Assert.Equal($"-{RequestDispatcher.ClusterDown}", Call(node, "SET k w"));
+            Assert.Equal($"-{RequestDispatcher.ClusterDown}", Call(node, "GET b"));
+            Assert.Equal($"-{RequestDispatcher.ClusterDown}", Call(node, "SET b w"));
         }
     }
 
@@ -35,8 +35,8 @@ public sealed class RedirectTests
         foreach (var node in _calm.Cluster.Nodes)
             _calm.Cluster.Network.Mute.Add((node.Number, 0));
         leader.Crash(losesPower: false, "test");
-        var reply = Call(_calm.Cluster.Node(NodeWithoutReplica), "GET k");
-        Assert.Matches($"^-MOVED 0 sim:700[{follower.Number}{other.Number}]$", reply);
+        var reply = Call(_calm.Cluster.Node(NodeWithoutReplica), "GET b");
+        Assert.Matches($"^-MOVED 3300 sim:700[{follower.Number}{other.Number}]$", reply);
     }
 
     private (SimulatedNode Leader, SimulatedNode Follower, SimulatedNode Other) Replicas()
@@ -48,7 +48,7 @@ public sealed class RedirectTests
 
     private string Call(SimulatedNode node, string line)
     {
-        var client = new ShardConnection(node) { Slot = 0 };
+        var client = new ShardConnection(node);
         var replies = client.Send(line);
         _calm.WaitUntil(() => client.IsIdle);
         return replies[0];
