@@ -124,21 +124,29 @@ internal sealed class PipelinePlan(SimulatedCluster cluster, RunPlan plan)
                 });
                 break;
             case > 4:
-                LimitMemory(leader);
+                LimitMemory(leader, tag);
                 break;
         }
     }
 
-    private void LimitMemory(SimulatedNode node)
+    private void LimitMemory(SimulatedNode node, string tag)
     {
         var memory = node.Server!.Live.Memory;
-        if (memory.BytesMax > 0)
+        if (memory.Policy.IsVolatile)
             return;
         _world.Counters.Count("fault: maxmemory reached");
         var (before, evicted) = (memory.Policy, memory.EvictedCount);
         memory.Policy = Pick(EvictionPolicy.All.Where(policy => policy.IsVolatile));
-        memory.BytesMax = 1 + (memory.StoredBytes * _world.Random.Next(70, 100) / 100);
-        _world.Events.After(_world.Between(50_000, 500_000), () =>
+        memory.Samples = _world.Random.Next(1, 3);
+        // Writes wait for eviction only while there is something to evict, and fail otherwise.
+        var filler = new ClientConnection(node, isStandalone: false);
+        filler.Send(["PSETEX", tag + "cached", "1000", new string('x', FragileStores.LargeValueBytes)], _ =>
+        {
+            if (memory.Policy != before)
+                memory.BytesMax = 1 + (memory.StoredBytes * _world.Random.Next(60, 100) / 100);
+        });
+        filler.Close();
+        _world.Events.After(_world.Between(200_000, 700_000), () =>
         {
             (memory.Policy, memory.BytesMax) = (before, 0);
             _world.Counters.Count("keys evicted", memory.EvictedCount - evicted);
