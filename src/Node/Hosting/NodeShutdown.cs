@@ -1,0 +1,50 @@
+using ShardStore.Node.Replication;
+
+namespace ShardStore.Node.Hosting;
+
+/// <summary>Stops the parts of a node, each before the parts that it uses.</summary>
+internal static class NodeShutdown
+{
+    /// <summary>Transfers the node's leaderships, answers the requests in progress and closes all files.</summary>
+    public static async Task RunAsync(NodeRuntime node)
+    {
+        if (node.HasStarted)
+        {
+            await LastHandover.RunAsync(node.Loops, node.Clock, node.Logger);
+            await node.Core.Meta.Consensus.DisposeAsync();
+        }
+        await node.Tasks.CancelAsync();
+        if (node.Surroundings is not null)
+            await node.Surroundings.DisposeAsync();
+        if (node.Admin is not null)
+            await node.Admin.DisposeAsync();
+        await node.Resp.DisposeAsync();
+        await node.Tasks.Controller;
+        node.Models.Dispose();
+        await node.Transport.DisposeAsync();
+        await node.Tasks.PeerListener;
+        if (node.Tls is not null)
+            await node.Tls.DisposeAsync();
+        node.Loops.Dispose();
+        node.Committer.Dispose();
+        CloseStores(node);
+        node.Log.Dispose();
+        node.Space.Dispose();
+        if (!node.HasStarted)
+            node.Directory.GiveBack();
+        node.Directory.Dispose();
+        node.Tasks.Dispose();
+    }
+
+    private static void CloseStores(NodeRuntime node)
+    {
+        if (node.HasStarted && !node.HasFailed)
+            FinalCheckpoints.Begin(node.Core.Hosts.Groups, node.Log);
+        foreach (var group in node.Core.Hosts.Groups)
+        {
+            group.Stop();
+            group.Applier.WaitForBackground();
+            group.Machine.Store.Dispose();
+        }
+    }
+}

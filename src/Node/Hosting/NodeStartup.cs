@@ -1,0 +1,74 @@
+using ShardStore.Node.Admin;
+using ShardStore.Node.Cluster;
+using ShardStore.Node.Ordering;
+using ShardStore.Node.Sockets;
+using ShardStore.Node.Surroundings;
+using ShardStore.Node.Tls;
+using ShardStore.Storage;
+using ShardStore.Storage.Identity;
+
+namespace ShardStore.Node.Hosting;
+
+/// <summary>The steps of a node's startup that can fail because of its settings, its disk or its ports.</summary>
+internal static class NodeStartup
+{
+    /// <summary>Recovers the node and binds its ports, but does not let it take part in its cluster yet. If a port is
+    /// in use, a new data directory can therefore still be released.</summary>
+    public static async Task<NodeRuntime> PrepareAsync(
+        NodeOptions options, NodeEnvironment environment, CancellationToken stop)
+    {
+        FasterStoreEngine.CheckLibrary();
+        OrderElections.CheckLibrary();
+        // The admin ports of other nodes are queried before this node is assembled.
+        if (options.Tls.CaFile is { } authorities)
+            AdminTrust.AuthorityFile = authorities;
+        if (options.Access.PasswordFile is { } password)
+            AdminLogin.PasswordFile = password;
+        await SettingsInForce.CheckAsync(options, stop);
+        var node = await OpenAsync(options, environment, stop);
+        try
+        {
+            SettingsInForce.Check(options, node.Identity.ControlPlane);
+            await SettingsInForce.CheckAsync(options, node.Core.Meta.State, stop);
+            PortBinding.Bind("peer-listen", options.PeerListen, node.Transport.Start);
+            node.Resp.Listen();
+            node.Admin = await PortBinding.BindAsync(
+                "admin-listen", options.AdminListen,
+                () => AdminServer.StartAsync(
+                    new NodeAdminSource(node), node.Logger, options.Tls.Admin ? node.Tls : null, stop));
+            node.Surroundings = new SurroundingsPart(options, node.Admin, node.Logger);
+            return node;
+        }
+        catch
+        {
+            await node.DisposeAsync();
+            throw;
+        }
+    }
+
+    private static async Task<NodeRuntime> OpenAsync(
+        NodeOptions options, NodeEnvironment environment, CancellationToken stop)
+    {
+        var directory = NodeDirectory.Open(options.Dir);
+        TlsStore? tls = null;
+        try
+        {
+            DirectoryLevel.RequireSupported(directory.Identity?.FinalizedLevel ?? 0, options.Dir);
+            var logger = environment.Loggers.CreateLogger($"shardstore.{options.Id}");
+            FileSystemCheck.Run(options.Dir, logger);
+            var identity = await ClusterMembership.OfAsync(options, directory.Identity, logger, stop);
+            var files = options.Tls with { Names = [options.Id, options.PeerAnnounce.Host] };
+            tls = TlsStore.Open(files, logger);
+            directory.Bind(new NodeIdentity(identity.ClusterId, options.Id, (ulong)identity.Number));
+            return new NodeRuntime(options, environment, directory, identity, tls);
+        }
+        catch
+        {
+            // No node exists yet that would release the directory's lock.
+            directory.Dispose();
+            if (tls is not null)
+                await tls.DisposeAsync();
+            throw;
+        }
+    }
+}

@@ -1,0 +1,78 @@
+using System.Net;
+using ShardStore.Node.Sockets;
+using ShardStore.Node.Telemetry;
+
+namespace ShardStore.Node.Hosting;
+
+/// <summary>The background tasks of a running node.</summary>
+internal sealed class NodeTasks(NodeRuntime node) : IDisposable
+{
+    /// <summary>How long a starting node waits for the shard map before it serves clients anyway. This is enough for an
+    /// election in the metadata group and the replay of its log.</summary>
+    private const long MapWaitMicrosMax = 5_000_000;
+
+    private readonly CancellationTokenSource _stopping = new();
+    private Task _serving = Task.CompletedTask;
+    private Task _searching = Task.CompletedTask;
+
+    public Task Controller { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Completes only after the transport has been disposed.</summary>
+    public Task PeerListener { get; private set; } = Task.CompletedTask;
+
+    private bool CanServe => node.IsReady() && node.Resp.State.Users.IsCurrent && node.Search.HasSearched;
+
+    public void Start()
+    {
+        var stop = _stopping.Token;
+        Controller = BackgroundLoop.StopNodeOnFailureAsync(ControlAsync(stop), node.OnFatal, stop);
+        _serving = BackgroundLoop.StopNodeOnFailureAsync(ServeClientsAsync(stop), node.OnFatal, stop);
+        PeerListener = BackgroundLoop.StopNodeOnFailureAsync(node.Transport.Accepting, node.OnFatal, stop);
+        _searching = BackgroundLoop.RestartOnFailureAsync(
+            "member discovery",
+            () => node.Search.RunAsync(() => node.Peers, () => node.Core.Hosts.First.Post(node.UpdatePeers), stop),
+            node.Logger, stop);
+    }
+
+    /// <summary>Cancels all tasks, and waits for those that could still admit clients or add peers.</summary>
+    public async Task CancelAsync()
+    {
+        await _stopping.CancelAsync();
+        await _serving;
+        await _searching;
+    }
+
+    public void Dispose() => _stopping.Dispose();
+
+    private Task ControlAsync(CancellationToken stop)
+    {
+        var readings = node.Environment.Shared?.AddNode(() => node.Loops.CpuMicros + node.Committer.CpuMicros)
+            ?? new ProcessReadings();
+        var capacity = NodeCapacity.OfThisProcess(node.Identity.Number, node.Options.CapacityCores);
+        var sampler = new NodeSampler(readings, node.Counters, capacity, (uint)(node.Clock.WallMs / 1000));
+        var parts = new ControllerParts(
+            node.Core, node.Loops, node.Feed, node.Telemetry, node.Loads, node.Balancer, node.Stalls.Watch);
+        return new ControllerLoop(parts, sampler, node.Resp.State.KeyTraffic, node.Clock, node.Logger).RunAsync(stop);
+    }
+
+    /// <summary>Without the shard map, a node could only reply with CLUSTERDOWN, which makes most clients throw. New
+    /// connections therefore wait unread at first, which clients treat as a slow reply.</summary>
+    private async Task ServeClientsAsync(CancellationToken stop)
+    {
+        var deadline = node.Clock.MonotonicMicros + MapWaitMicrosMax;
+        while (!CanServe && !stop.IsCancellationRequested && node.Clock.MonotonicMicros < deadline)
+            await Task.Delay(10, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (stop.IsCancellationRequested)
+            return;
+        node.Resp.Accept();
+        ControllerLog.Serving(node.Logger, node.Options.Listen.ToString());
+        foreach (var exposed in node.Options.PlaintextListen.Where(each => !IPAddress.IsLoopback(each.Address)))
+            ControllerLog.OpenToOthers(node.Logger, exposed.ToString());
+        var watching = BackgroundLoop.RestartOnFailureAsync(
+            "stall detection", () => node.Stalls.RunAsync(stop), node.Logger, stop);
+        var warming = BackgroundLoop.RestartOnFailureAsync(
+            "code warm-up", () => CodeWarmUp.RunLaterAsync(stop), node.Logger, stop);
+        // A listener completes before the node stops only if it has failed.
+        await await Task.WhenAny(Task.WhenAll(watching, warming), node.Resp.Completion);
+    }
+}
