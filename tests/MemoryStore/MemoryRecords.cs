@@ -72,5 +72,6 @@ internal sealed class MemoryRecords
 /// <summary>One record; never changed once it is in.</summary>
 internal sealed record MemoryRecord(RecordStamp Stamp, byte[] Key, byte[] Value, ulong KeyHash)
 {
-    public uint Crc { get; } = RecordHash.Crc(Stamp, Key, Value);
+    /// <summary>Computed on first use, because a record that only serves as a search key needs none.</summary>
+    public uint Crc => field != 0 ? field : field = RecordHash.Crc(Stamp, Key, Value);
 }

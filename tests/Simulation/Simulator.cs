@@ -181,11 +181,13 @@ public sealed class Simulator
         foreach (var client in _clients)
             client.Stopping = true;
         ComeToRest();
-        // A job can come back only after its timeout, which is too long to wait for in every run.
-        _queue.Drain(_withFaults && _world.Seed % 8 == 0 ? Deliveries.TimeoutMs * 1_500 : 0);
+        var restMicros = _world.NowMicros;
         ReadEverything();
         _pipelines.ReadEverything();
         CheckExpiry();
+        // A job can come back only after its timeout, which is too long to wait for in every run.
+        var drainMicros = _withFaults && _world.Seed % 8 == 0 ? Deliveries.TimeoutMs * 1_500 : 0;
+        _queue.Drain(restMicros + drainMicros - _world.NowMicros);
         // Idle groups are checkpointed, so a crash point may lie in the last moments of a run.
         if (_cluster.Present.Any(node => !node.IsAlive))
             ComeToRest();

@@ -39,7 +39,16 @@ public sealed class Convergence(SimulatedCluster cluster)
             if ((Differences((ulong)shard.Id, holders, ids) ?? Misrouted(shard.Id, holders)) is { } missing)
                 return missing;
         }
-        return cluster.Present.Select(node => Behind(node) ?? Damaged(node)).FirstOrDefault(what => what is not null);
+        // Every node is examined each time, so that their scrub passes are awaited together.
+        var waits = cluster.Present.Select(node => Behind(node) ?? Unscrubbed(node)).ToList();
+        if (waits.Find(what => what is not null) is { } wait)
+            return wait;
+        foreach (var node in cluster.Present)
+        {
+            if (DamageOf(node) is { } damage)
+                SimulatedWorld.Fail($"node {node.Number} overlooks that {damage}");
+        }
+        return null;
     }
 
     /// <summary>Adds the state of every replica to the run's log, to show why the cluster does not come to rest.
@@ -67,20 +76,16 @@ public sealed class Convergence(SimulatedCluster cluster)
         ? $"node {node.Number} reports that it has not caught up"
         : null;
 
-    /// <summary>A node has read all again since the last fault, and says that nothing is damaged: then this must be
-    /// true. Two passes, since one may have begun before.</summary>
-    private string? Damaged(SimulatedNode node)
+    /// <summary>Null once the node has scrubbed everything since the last fault and reports no corruption. That takes
+    /// two passes, because the first may have begun earlier.</summary>
+    private string? Unscrubbed(SimulatedNode node)
     {
         var core = node.Core!;
         var scrub = core.Loops.Select(core.ScrubFiguresOf).Aggregate((sum, loop) => sum + loop);
         _passes.TryAdd(core, scrub.Passes);
         if (scrub.Open > 0)
             return $"node {node.Number} says that something is damaged";
-        if (scrub.Passes < _passes[core] + 2)
-            return $"node {node.Number} has not read everything again";
-        if (DamageOf(node) is { } damage)
-            SimulatedWorld.Fail($"node {node.Number} overlooks that {damage}");
-        return null;
+        return scrub.Passes < _passes[core] + 2 ? $"node {node.Number} has not read everything again" : null;
     }
 
     private static string? DamageOf(SimulatedNode node)

@@ -26,7 +26,6 @@ internal sealed class ClientConnection
     public SimulatedSocket Socket { get; }
     public bool IsStandalone { get; }
     public bool IsOpen { get; private set; } = true;
-    public int WaitingCount => _waiting.Count;
     public bool IsIdle => _waiting.Count == 0;
 
     /// <summary>Commands that are sent shortly after each other arrive together.</summary>

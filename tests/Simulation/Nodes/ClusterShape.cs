@@ -20,6 +20,9 @@ public sealed record ClusterShape(int Nodes, int Replicas, int Shards, AppendLog
     /// <summary>How many requests of one connection may be in progress.</summary>
     public int RequestsInFlightMax { get; init; } = 1024;
 
+    /// <summary>The number of loops of every process. By default, it is drawn at each start.</summary>
+    public int? Loops { get; init; }
+
     public int InitialNodes => Nodes - Joining;
 
     public const string ClusterId = "simulated";

@@ -15,11 +15,14 @@ internal sealed class SimulatedLoop(SimulatedWorld world, SimulatedNode node, IL
     private readonly Queue<Action> _told = new();
     private readonly Queue<ILoopItem> _posted = new();
     private readonly Queue<ILoopItem> _atEnd = new();
+
+    // The times of this loop's events in the queue, with the earliest on top.
+    private readonly Stack<long> _eventMicros = new();
     private long _nextSecondMicros;
     private long _lastToldMicros;
     private long _heldUntilMicros;
     private long _turnAtMicros = long.MaxValue;
-    private long _turnToken;
+    private Action? _onEvent;
 
     public Mailbox Mailbox => field ??= new Mailbox(OnPosted);
     public int Index => index;
@@ -27,7 +30,7 @@ internal sealed class SimulatedLoop(SimulatedWorld world, SimulatedNode node, IL
     public byte[] Buffer { get; } = new byte[4096];
     public long RoundStartMicros { get; private set; }
 
-    /// <summary>Set once the process is put together.</summary>
+    /// <summary>Null unless the process is running.</summary>
     public ReplicaHost? Host { get; set; }
 
     /// <summary>Work from another loop of the node: it arrives in order, some time later.</summary>
@@ -82,6 +85,8 @@ internal sealed class SimulatedLoop(SimulatedWorld world, SimulatedNode node, IL
         }
     }
 
+    private long MicrosUntilTick => Math.Max(1, node.Clock.Until(Host!.NextTickMicros));
+
     private bool HasHostWork => !Mailbox.IsEmpty || Host!.HasWorkLeft;
 
     private static void Run(Queue<ILoopItem> items)
@@ -104,30 +109,29 @@ internal sealed class SimulatedLoop(SimulatedWorld world, SimulatedNode node, IL
             Wake();
     }
 
+    /// <summary>Iterations are the most frequent events, so they share one delegate and avoid duplicates.</summary>
     private void ScheduleTurn(long delayMicros)
     {
         var at = world.NowMicros + delayMicros;
         if (at >= _turnAtMicros)
             return;
         _turnAtMicros = at;
-        var token = ++_turnToken;
-        node.Later(delayMicros, () =>
-        {
-            if (token == _turnToken)
-                Turn();
-        });
+        if (_eventMicros.TryPeek(out var soonest) && soonest <= at)
+            return;
+        _eventMicros.Push(at);
+        world.Events.After(delayMicros, _onEvent ??= OnEvent);
     }
 
-    private void Turn()
+    private void OnEvent()
     {
-        _turnAtMicros = long.MaxValue;
-        if (_heldUntilMicros > world.NowMicros)
-            ScheduleTurn(_heldUntilMicros - world.NowMicros);
-        else if (!node.TryTurn(this))
+        _eventMicros.Pop();
+        if (Host is null)
             return;
-        else if (_atEnd.Count > 0 || HasHostWork)
-            ScheduleTurn(world.Between(5, 80));
-        else
-            ScheduleTurn(Math.Max(1, node.Clock.Until(Host!.NextTickMicros)));
+        var dueMicros = Math.Max(_turnAtMicros, Math.Max(_heldUntilMicros, node.Clock.StoppedUntilMicros));
+        _turnAtMicros = long.MaxValue;
+        if (dueMicros > world.NowMicros)
+            ScheduleTurn(dueMicros - world.NowMicros);
+        else if (node.TryTurn(this) && Host is not null)
+            ScheduleTurn(_atEnd.Count > 0 || HasHostWork ? world.Between(5, 80) : MicrosUntilTick);
     }
 }

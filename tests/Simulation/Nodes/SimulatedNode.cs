@@ -154,6 +154,7 @@ public sealed class SimulatedNode
         Disk.Mend();
         (Core, Server) = (null, null);
         Inbox = null;
+        Array.ForEach(_loops, loop => loop.Host = null);
         Clock.Forget();
         _life++;
         _network.BreakAll(Number);
@@ -249,7 +250,7 @@ public sealed class SimulatedNode
         Disk.Mend();
         MayMove();
         // A process may come back with another number of loops.
-        var loops = _world.Random.Next(1, LoopsMax + 1);
+        var loops = _shape.Loops ?? _world.Random.Next(1, LoopsMax + 1);
         var isOther = _loops.Length > 0 && _loops.Length != loops;
         _world.Counters.Count("starts with another number of loops", isOther ? 1 : 0);
         _world.Note($"node {Number} starts with {loops} loops");

@@ -45,24 +45,27 @@ public sealed class SimulatedTransport(SimulatedWorld world, SimulatedNetwork ne
     {
         for (var to = 1; to <= nodes; to++)
         {
-            if (_frames[to].Length == 0)
-                continue;
-            var frame = _frames[to].Memory.ToArray();
-            _frames[to].Reset();
-            var (from, target, clock) = (self.Number, to, TakeClock(to));
-            network.Send(from, to, mayGetLost: true, self.Clock.StallMicros, () =>
-            {
-                if (clock.Length > 0 && Inbox(target) is { } inbox)
-                {
-                    _clocks[target] = (inbox, world.NowMicros + ClockMicros);
-                    inbox.OnUtilization(from, clock);
-                }
-                Deliver(from, target, frame);
-            });
+            if (_frames[to].Length > 0)
+                SendFrame(to);
         }
     }
 
     public PeerLink? Link(int node) => new PeerLink(network.IsConnected(self.Number, node), 500, 0, 0);
+
+    private void SendFrame(int to)
+    {
+        var (frame, clock) = (_frames[to].Memory.ToArray(), TakeClock(to));
+        _frames[to].Reset();
+        network.Send(self.Number, to, mayGetLost: true, self.Clock.StallMicros, () =>
+        {
+            if (clock.Length > 0 && Inbox(to) is { } inbox)
+            {
+                _clocks[to] = (inbox, world.NowMicros + ClockMicros);
+                inbox.OnUtilization(self.Number, clock);
+            }
+            Deliver(self.Number, to, frame);
+        });
+    }
 
     private byte[] TakeClock(int to)
     {
@@ -76,16 +79,14 @@ public sealed class SimulatedTransport(SimulatedWorld world, SimulatedNetwork ne
 
     private void Deliver(int from, int to, byte[] frame)
     {
-        var messages = new List<GroupMessage>();
+        var inbox = Inbox(to);
         ReadOnlySpan<byte> unread = frame;
         while (!unread.IsEmpty)
         {
             var item = RaftMessageCodec.Read(ref unread);
-            messages.Add(item);
+            inbox?.OnMessages(from, [item]);
             world.Trace.Add(((ulong)item.Message.Type << 32) ^ (uint)((from << 8) | to));
             world.Trace.Add(item.Message.Term.Value ^ (item.Message.Index.Value << 20));
         }
-        world.Counters.Count("messages", messages.Count);
-        Inbox(to)?.OnMessages(from, messages.ToArray());
     }
 }

@@ -15,9 +15,9 @@ public sealed class CalmCluster
     private const long WaitMicrosMax = 20_000_000;
     private readonly Convergence _convergence;
 
-    public CalmCluster(int replicas = 3)
+    public CalmCluster(int replicas = 3, int? loops = null)
     {
-        var shape = ClusterShape.Draw(World.Random) with { Nodes = 4, Shards = 2, Replicas = replicas };
+        var shape = ClusterShape.Draw(World.Random) with { Nodes = 4, Shards = 2, Replicas = replicas, Loops = loops };
         Cluster = new SimulatedCluster(World, shape);
         _convergence = new Convergence(Cluster);
         foreach (var node in Cluster.Nodes)

@@ -12,7 +12,8 @@ public sealed class HibernationTests
     private const long ElectionMicros = ClusterShape.ElectionMs * 1000L;
     private const string KeyOfShard = "b";
 
-    private readonly CalmCluster _calm = new();
+    // The shard has a loop of its own, because the metadata group never sleeps.
+    private readonly CalmCluster _calm = new(loops: 3);
     private readonly ReplicaGroup _leader;
     private readonly Term _term;
 
