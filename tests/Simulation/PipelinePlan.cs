@@ -13,6 +13,7 @@ internal sealed class PipelinePlan(SimulatedCluster cluster, RunPlan plan)
     private const int ClientsPerBurst = 3;
     private const int CommandsPerClient = 14;
     private const int FinalReadsMax = 20;
+    private const string FillCache = "for i = 1, 24 do redis.call('psetex', KEYS[1] .. i, 1000, i) end";
 
     private readonly SimulatedWorld _world = cluster.World;
     private readonly PipelineCommands _commands = new(cluster.World);
@@ -140,7 +141,7 @@ internal sealed class PipelinePlan(SimulatedCluster cluster, RunPlan plan)
         memory.Samples = _world.Random.Next(1, 3);
         // Writes wait for eviction only while there is something to evict, and fail otherwise.
         var filler = new ClientConnection(node, isStandalone: false);
-        filler.Send(["PSETEX", tag + "cached", "1000", new string('x', FragileStores.LargeValueBytes)], _ =>
+        filler.Send(["EVAL", FillCache, "1", tag], _ =>
         {
             if (memory.Policy != before)
                 memory.BytesMax = 1 + (memory.StoredBytes * _world.Random.Next(60, 100) / 100);

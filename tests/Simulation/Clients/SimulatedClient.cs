@@ -221,7 +221,10 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
     {
         if (attempt != _attempt)
             return;
-        if (_world.NowMicros >= untilMicros || cluster.Alive.Any(node => RetryWatch.HasMoved(_current!, node)))
+        var mayMove = !Stopping || cluster.Alive.Any(
+            node => node.Core!.Meta.State is var meta && (meta.ActiveMigrations.Any() || meta.Reshards.Active != null));
+        if (!mayMove || _world.NowMicros >= untilMicros
+            || cluster.Alive.Any(node => RetryWatch.HasMoved(_current!, node)))
             TryElsewhere();
         else
             _world.Events.After(_world.Between(50_000, 300_000), () => TryAfterMove(attempt, untilMicros));

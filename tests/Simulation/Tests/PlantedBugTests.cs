@@ -8,7 +8,7 @@ namespace ShardStore.Simulation.Tests;
 public sealed class PlantedBugTests
 {
     private static readonly int[] MustBePlanted =
-        [3, 7, 8, 19, 20, 22, 23, 24, 32, 33, 37, 38, 43, 49, 52, 56, 57, 59, 63];
+        [3, 7, 8, 19, 20, 22, 23, 24, 32, 33, 37, 38, 43, 49, 52, 56, 57, 59, 63, 71, 72];
 
     public static TheoryData<string> Names => [.. PlantedBug.All.Select(bug => bug.Name)];
 
