@@ -108,6 +108,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         ShardRecords records = new(log, default);
         if (_records.Counters.RecordCount > KeyCount)
             _scanner.CopyTo(records, KeySpace.Session);
+        Invariant.Check(records.Counters.KeyCount == 0, "no key survives the clearing of a store");
         _log.Readers.CloseAll();
         _retired.Add(_log);
         _clearedBytes += _log.TailAddress - _checkpointed.Begin;
@@ -169,6 +170,8 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     {
         if (_run is not null)
             return false;
+        Invariant.Check(_log.TailAddress >= _checkpointed.Tail, "a checkpoint covers the previous one");
+        Invariant.Check(KeyCount <= _records.Counters.RecordCount, "every key has a record");
         _run = CheckpointRun.Begin(_directory, _log, _newest, state, _records.Counters);
         (_checkpointed, _clearedBytes) = ((_log.BeginAddress, _log.TailAddress), 0);
         return true;

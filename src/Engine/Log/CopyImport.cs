@@ -22,6 +22,7 @@ public sealed class CopyImport(IKeyValueStore store, int parents) : IRecordMirro
         _parent = parent;
         batch.MoveTo(this);
         _keys[parent] += store.KeyCount - before;
+        Invariant.Check(_keys[parent] >= 0, "a parent deletes only its own keys from a copy");
         // The shard's first checkpoint would otherwise write all of it in one burst.
         store.Maintenance?.FlushFullPages();
     }

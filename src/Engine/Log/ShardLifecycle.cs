@@ -64,6 +64,8 @@ public sealed class ShardLifecycle
 
     public static byte[] EncodeSeal(ImmutableArray<ShardRange> successors)
     {
+        for (var i = 1; i < successors.Length; i++)
+            Invariant.Check(successors[i].FirstSlot == successors[i - 1].LastSlot + 1, "successors leave out no slot");
         var entry = NewEntry(ShardEntryKind.Seal, HeadBytes + (successors.Length * RangeBytes));
         WriteRanges(successors, entry.AsSpan(HeadBytes));
         return entry;
@@ -95,6 +97,7 @@ public sealed class ShardLifecycle
         if (!IsServing)
             return;
         var successors = ReadRanges(entry[HeadBytes..]);
+        Invariant.Check(version > VersionBase, "successors continue above the versions of their parents");
         Save(version, successors);
         (Successors, VersionEnd) = (successors, version);
     }

@@ -180,6 +180,7 @@ public sealed class ShardStateMachine
             _doneOfEntry = reader.Count;
             return false;
         }
+        Invariant.Check(waiting is null || next == waiting.Count, "an entry answers each of its requests");
         _doneOfEntry = _servedOfEntry = 0;
         return true;
     }

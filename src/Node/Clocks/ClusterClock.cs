@@ -55,16 +55,9 @@ public sealed class ClusterClock(IClock machine) : IClock
 
     public long WallMs => WallMicros / 1_000;
 
-    public long WallMicros
-    {
-        get
-        {
-            var now = machine.MonotonicMicros;
-            if (now >= Volatile.Read(ref _nextLookMicros))
-                Look(now);
-            return now + Volatile.Read(ref _offset);
-        }
-    }
+    public long WallMicros => WallMicrosAt(machine.MonotonicMicros);
+
+    public long WallMsAt(long monotonicMicros) => WallMicrosAt(monotonicMicros) / 1_000;
 
     /// <summary>What other members are told.</summary>
     public ClockReading Reading =>
@@ -83,6 +76,13 @@ public sealed class ClusterClock(IClock machine) : IClock
             if (!_isSettled || _isAlone)
                 Look(now);
         }
+    }
+
+    private long WallMicrosAt(long now)
+    {
+        if (now >= Volatile.Read(ref _nextLookMicros))
+            Look(now);
+        return now + Volatile.Read(ref _offset);
     }
 
     private void Look(long now)

@@ -9,6 +9,9 @@ public interface IClock
     /// <summary>Unix milliseconds, for expiry and for people. May jump.</summary>
     long WallMs { get; }
 
+    /// <summary>The same for a caller that has just read <see cref="MonotonicMicros"/>.</summary>
+    long WallMsAt(long monotonicMicros) => WallMs;
+
     /// <summary>False while nobody can tell whether <see cref="WallMs"/> is right.</summary>
     bool IsSettled => true;
 }

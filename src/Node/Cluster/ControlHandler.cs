@@ -6,13 +6,20 @@ namespace ShardStore.Node.Cluster;
 
 /// <summary>Answers what other nodes ask of this one. On the first loop; what is asked about a shard is answered on the
 /// loop of that shard.</summary>
-public sealed class ControlHandler(ReplicaHosts hosts, MetaGroup meta, LevelKeeper levels, SlotHistory slots)
+public sealed class ControlHandler(
+    ReplicaHosts hosts, MetaGroup meta, LevelKeeper levels, SlotHistory slots,
+    Action<ControlRequest, Action<ControlReply>> execute)
 {
     public void Handle(ControlRequest request, Action<ControlReply> done)
     {
         if (request.Kind == ControlKind.ProposeMeta)
         {
             ProposeMeta(request, done);
+            return;
+        }
+        if (request.Kind == ControlKind.Execute)
+        {
+            execute(request, done);
             return;
         }
         if (request.Kind == ControlKind.TellLevel)

@@ -95,8 +95,6 @@ public sealed class ReplicaFactory(ReplicaHost host)
             Leased = machine is ShardReplica { Meter: var meter } ? host.Reads.Open(meter) : null,
         };
         host.Add(group);
-        if (machine is ShardReplica shard)
-            host.Requests.Add(new ShardRequests(host, group, shard));
         return group;
     }
 

@@ -27,11 +27,7 @@ public sealed class RoutingPublisher : IClusterView
         _published = new Published(
             ShardMap.Empty, [], [.. hosts.All.Select(_ => new Dictionary<int, KnownLeader>())]);
         foreach (var host in hosts.All)
-        {
             host.LeadershipsChanged += () => Publish(host);
-            host.Requests.Map = () => Map;
-            host.Requests.IsReachable = IsReachable;
-        }
     }
 
     public ShardMap Map => Volatile.Read(ref _published).Map;

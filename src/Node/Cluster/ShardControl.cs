@@ -57,11 +57,8 @@ public sealed class ShardControl(ReplicaHost host)
                 done(new ControlReply { Id = request.Id, Ok = refusal is null, Error = refusal ?? "" });
                 break;
             case ControlKind.Seal when request.Ranges is [_, ..]:
-                host.Requests.Shard(request.Shard)?.Seal([.. request.Ranges]);
+                group.Sealer.Seal([.. request.Ranges]);
                 done(new ControlReply { Id = request.Id, Ok = true });
-                break;
-            case ControlKind.Execute:
-                new ControlExecution(host, request, done).Start();
                 break;
             default:
                 done(ControlPlane.Failure(request.Id, $"unknown request {request.Kind}"));

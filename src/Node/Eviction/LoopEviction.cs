@@ -56,7 +56,7 @@ internal sealed class LoopEviction
     {
         if (!_coordinator.IsOn)
             return;
-        var stores = _host.Requests.Shards.Select(shard => shard.Shard.Store);
+        var stores = _host.Groups.Where(group => group.Shard is not null).Select(group => group.Machine.Store);
         (KeyCount, ExpiringCount) = stores.Aggregate(
             (0L, 0L), static (sums, store) => (sums.Item1 + store.KeyCount, sums.Item2 + store.ExpiringCount));
         OutdatedBytes = CountOutdatedBytes();

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Text;
 using System.Runtime.ExceptionServices;
 using ShardStore.Engine;
@@ -78,7 +79,7 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
 
     public void OnCompleted(ClientRequest request, int replyBytes)
     {
-        if (!request.WasRejected && Utf8Parser.TryParse(request.Reply.Written[1..], out long count, out _))
+        if (replyBytes > 0 && Utf8Parser.TryParse(request.Reply.Written[1..], out long count, out _))
             host.Memory.CountEvicted(count);
     }
 
@@ -139,7 +140,7 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
         return request;
     }
 
-    /// <summary>The entry bypasses the dispatcher, where it would wait behind the writes that wait for it.</summary>
+    /// <summary>The entry bypasses the dispatcher, where it could wait behind a script.</summary>
     private void End(Exception? failure)
     {
         if (failure is StorageCorruptException corruption)
@@ -149,10 +150,8 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
         coordinator.Report(_ratings, _pendingBytes);
         if (failure is not null || _request is null || !CanPropose)
             return;
-        var (batch, payload) = (host.Requests.NewBatch(), host.Requests.EntryBuffer);
-        _request.SubmittedMicros = host.NowMicros;
+        var (batch, payload) = (new ClientBatch(host.Clock), new ArrayBufferWriter<byte>(_request.PayloadBytes));
         batch.Requests.Add(_request);
-        payload.ResetWrittenCount();
         ShardStateMachine.Encode(batch.Requests, _now.Ms, payload);
         if (group.Propose(payload.WrittenSpan.ToArray(), batch, out var index) == ProposeResult.Ok)
             _proposed = (index, group.Raft.Term);

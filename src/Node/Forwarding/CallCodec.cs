@@ -1,5 +1,5 @@
+using System.Text;
 using ShardStore.Engine;
-using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Transport;
@@ -7,19 +7,12 @@ using ShardStore.Resp;
 
 namespace ShardStore.Node.Forwarding;
 
-/// <summary>What became of one attempt of a forwarded request. The values are sent to other nodes.</summary>
-internal enum Outcome : byte
-{
-    /// <summary>The attempt had no effect. The reply may be a redirect.</summary>
-    NotExecuted = 0,
-    Answered = 1,
-    Unknown = 2,
-}
-
 /// <summary>Encodes calls, each of which holds the requests that one client connection sends to one node at a time.
 /// <code>message: senderLoop (callId count request*)*, or receiverLoop (callId count reply*)*
 /// request: flags shard slot+1 [lane round ordinal after] arguments [scripts]
-/// reply: outcome found missed bytes</code></summary>
+/// reply: outcome found missed bytes</code>
+/// The bytes of a request that was not executed are empty, or an error line that may end in the leader's address.
+/// </summary>
 internal static class CallCodec
 {
     [Flags]
@@ -32,6 +25,14 @@ internal static class CallCodec
         WatchesKeys = 8,
         NoTouch = 16,
         MayHaveRun = 32,
+    }
+
+    /// <summary>The values are sent to other nodes.</summary>
+    internal enum Outcome : byte
+    {
+        NotExecuted = 0,
+        Answered = 1,
+        Unknown = 2,
     }
 
     public static void WriteRequest(FrameBuffer message, ClientRequest request, ArgumentList scripts)
@@ -73,44 +74,50 @@ internal static class CallCodec
         scripts.Clear();
         if (flags.HasFlag(RequestFlags.Scripts))
             message.ReadList(scripts);
+        if (!TryResolve(request))
+            throw new PeerProtocolException("a forwarded request is not a command for a shard");
+    }
+
+    public static bool TryResolve(ClientRequest request)
+    {
         var spec = request.Arguments.Count == 0 ? null : ShardCommands.Table.Resolve(request.Arguments.List);
-        request.Spec = request.Called = spec is { RunsOnShard: true } && spec.TakesCount(request.Arguments.Count)
-            ? spec
-            : throw new PeerProtocolException("a forwarded request is not a command for a shard");
+        request.Spec = request.Called = spec ?? CommandSpec.None;
+        return spec is { RunsOnShard: true } && spec.TakesCount(request.Arguments.Count);
     }
 
     public static void WriteReply(FrameBuffer message, ClientRequest request)
     {
-        message.WriteNumber((int)OutcomeOf(request));
+        request.WriteOutcome();
+        message.WriteNumber((int)(request.Outcome.IsFinal ? Outcome.Answered
+            : request.Outcome == RequestOutcome.Unknown ? Outcome.Unknown : Outcome.NotExecuted));
         message.WriteNumber(request.KeysFound);
         message.WriteNumber(request.KeysMissed);
         message.WriteBytes(request.Reply.Written);
     }
 
-    /// <summary>Skips the reply if there is no request for it.</summary>
-    public static Outcome ReadReply(ref MessageReader message, ClientRequest? request)
+    /// <summary>The request's outcome is unknown until then. The reply is skipped if there is no request.</summary>
+    public static void ReadReply(ref MessageReader message, ClientRequest? request, ShardMap map)
     {
-        var (outcome, found, missed) = (message.ReadInt((int)Outcome.Unknown), message.ReadInt(), message.ReadInt());
+        var outcome = (Outcome)message.ReadInt((int)Outcome.Unknown);
+        var (found, missed) = (message.ReadInt(), message.ReadInt());
         var reply = message.ReadBytes();
-        if (request is not null)
+        if (request is null || outcome == Outcome.Unknown)
+            return;
+        if (outcome == Outcome.NotExecuted)
         {
-            (request.KeysFound, request.KeysMissed) = (found, missed);
-            request.Reply.MayOverdraw = request.IsWrite;
-            request.Reply.WriteRaw(reply);
+            request.Outcome = reply.IsEmpty ? RequestOutcome.Skipped : ReadRedirect(reply, request.Slot, map);
+            return;
         }
-        return (Outcome)outcome;
+        (request.Outcome, request.KeysFound, request.KeysMissed) = (RequestOutcome.Answered, found, missed);
+        request.Reply.MayOverdraw = request.IsWrite;
+        request.Reply.WriteRaw(reply);
     }
 
-    /// <summary>CROSSSLOT means that the sender has not yet heard of a split.</summary>
-    private static Outcome OutcomeOf(ClientRequest request)
+    private static RequestOutcome ReadRedirect(ReadOnlySpan<byte> line, int slot, ShardMap map)
     {
-        var reply = request.Reply.Written;
-        if (!request.WasRejected)
-            return reply.IsEmpty ? Outcome.NotExecuted : Outcome.Answered;
-        if (reply.StartsWith("-SHARDSTORE.UNKNOWN "u8))
-            return Outcome.Unknown;
-        return reply.StartsWith("-MOVED "u8) || reply.StartsWith("-CLUSTERDOWN "u8) || reply.StartsWith("-CROSSSLOT "u8)
-            || reply.StartsWith("-SHARDSTORE.OVERLOADED "u8) || !ReplacedShards.SuccessorsIn(reply).IsEmpty
-            ? Outcome.NotExecuted : Outcome.Answered;
+        var address = Encoding.UTF8.GetString(line[(line.LastIndexOf((byte)' ') + 1)..]).TrimEnd();
+        return map.Nodes.FirstOrDefault(node => address == $"{node.Host}:{node.Port}") is { } leader
+            ? new RequestOutcome.NotLeader(slot, leader)
+            : RequestOutcome.Unavailable;
     }
 }

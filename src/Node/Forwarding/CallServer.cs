@@ -9,13 +9,13 @@ namespace ShardStore.Node.Forwarding;
 
 /// <summary>Executes forwarded calls as if each came from a connection of its own, and answers a call when all of its
 /// requests are complete. Owned by a loop.</summary>
-internal sealed class CallServer(ReplicaHost host, Gateway gateway)
+internal sealed class CallServer(IRequestLoop host, Gateway gateway)
 {
     /// <summary>Once the replies of a call have this size, the sender has to ask for the rest again.</summary>
-    private const int ReplyBytesMax = 8 << 20;
+    public const int ReplyBytesMax = 8 << 20;
 
     /// <summary>The assumed size of a value that is too large, or too far away, to be read at once.</summary>
-    private const int SlowReplyBytes = 1 << 20;
+    public const int SlowReplyBytes = 1 << 20;
 
     private const int ReplyHeadBytesMax = 16;
     private const int SpareRequestsMax = 2048;
@@ -33,7 +33,8 @@ internal sealed class CallServer(ReplicaHost host, Gateway gateway)
     {
         for (var loop = message.ReadInt(); message.HasMore;)
         {
-            var call = _spare.TryPop(out var spare) ? spare : new ServedCall(this, host.Options.Heap.Replies);
+            var call = _spare.TryPop(out var spare) ? spare
+                : new ServedCall(this, new RequestSource(gateway.Router, host.Options.Loop), host.Options.Heap.Replies);
             _spareRequests -= call.Requests.Count;
             (call.Node, call.Loop, call.Id) = (fromNode, loop, message.ReadNumber());
             // The additional count keeps completions from finishing the call while it is being read.
@@ -63,7 +64,7 @@ internal sealed class CallServer(ReplicaHost host, Gateway gateway)
                 continue;
             }
             room = 0;
-            request.Complete();
+            request.Fail(RequestOutcome.Skipped);
         }
     }
 
@@ -76,20 +77,15 @@ internal sealed class CallServer(ReplicaHost host, Gateway gateway)
     }
 
     /// <summary>Returns the expected size of the reply.</summary>
-    private int Submit(ServedCall call, ClientRequest request)
+    private static int Submit(ServedCall call, ClientRequest request)
     {
-        if (!request.IsWrite && !call.InFlight.AnyWrite && !call.BusyShards.Contains(request.ShardId)
-            && host.Reads.TryAnswer(host.Options.Loop, request))
+        if (call.Source.TryRead(request))
         {
             request.Complete();
             return request.Reply.Length;
         }
         var expectedBytes = request.IsSlow ? SlowReplyBytes : 0;
-        if (!request.IsWrite)
-            call.BusyShards.Add(request.ShardId);
-        request.Follow(call.InFlight);
-        if (!host.HostOf(request.ShardId).Mailbox.TryPost(request))
-            request.Complete();
+        call.Source.Submit(request);
         return expectedBytes;
     }
 
@@ -143,21 +139,20 @@ internal sealed class CallServer(ReplicaHost host, Gateway gateway)
         for (var i = 0; i < call.Count; i++)
         {
             var request = call.Requests[i];
-            if (request.Reply.Length > 0)
+            if (request.Outcome.IsFinal)
                 gateway.Hooks.OnServed(request, nowMicros);
             CallCodec.WriteReply(message, request);
             request.Release();
         }
         if (bytes > SlowReplyBytes)
             _outbox.Flush();
-        call.BusyShards.Clear();
         if (_spareRequests >= SpareRequestsMax)
             return;
         _spareRequests += call.Requests.Count;
         _spare.Push(call);
     }
 
-    private sealed class ServedCall(CallServer server, ReplyBudget budget) : IRequestOwner
+    private sealed class ServedCall(CallServer server, RequestSource source, ReplyBudget budget) : IRequestOwner
     {
         public int Open;
 
@@ -166,10 +161,7 @@ internal sealed class CallServer(ReplicaHost host, Gateway gateway)
         public long Id { get; set; }
         public int Count { get; set; }
         public List<ClientRequest> Requests { get; } = [];
-        public RequestsInFlight InFlight { get; } = new();
-
-        /// <summary>The shards with a read that later reads must not overtake.</summary>
-        public HashSet<int> BusyShards { get; } = [];
+        public RequestSource Source => source;
 
         public bool IsGone => false;
 

@@ -4,16 +4,15 @@ using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Transport;
-using ShardStore.Resp;
-using static ShardStore.Node.Replication.RequestDispatcher;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Forwarding;
 
-/// <summary>Takes the requests of one connection to the leaders of their shards, one batch at a time. An attempt sends
-/// the batch as one call to each node, and whatever it leaves unanswered is attempted again. Three rules keep the
-/// order across attempts. A write names its predecessor in the shard, which enforces that. A read's reply counts only
-/// if everything before it is answered. A write is not in the same batch as an earlier read of its slot, because that
-/// read might be repeated. Owned by the connection's loop.</summary>
+/// <summary>Takes the requests of one connection to the leaders of their shards, one batch at a time. An attempt submits
+/// the requests for this node directly and sends one call to each other node, and whatever it leaves unanswered is
+/// attempted again. Three rules keep the order across attempts. A write names its predecessor in the shard, which
+/// enforces that. A read's reply counts only if everything before it is answered. A write is not in the same batch as
+/// an earlier read of its slot, because that read might be repeated. Owned by the connection's loop.</summary>
 public sealed class ForwardedClient
 {
     public const int BatchRequestsMax = 4096;
@@ -25,19 +24,31 @@ public sealed class ForwardedClient
     private readonly Func<bool> _isBackedUp;
     private readonly Queue<ClientRequest> _queued = new();
     private readonly List<Attempt> _batch = [];
+    private readonly RequestSource _source;
+    private readonly Action _onLocalEnded;
     private WriteLane? _lane;
     private bool _isActive;
     private bool _isRetry;
     private int _openCalls;
+    private int _openLocal;
     private int _insertAt = -1;
     private long _progressMicros;
 
-    internal ForwardedClient(Forwarder forwarder, Func<bool> isBackedUp) =>
+    internal ForwardedClient(Forwarder forwarder, Func<bool> isBackedUp)
+    {
         (_forwarder, _isBackedUp) = (forwarder, isBackedUp);
+        _source = new RequestSource(forwarder.Router, Loop.Options.Loop);
+        Action onCallEnded = OnCallEnded;
+        _onLocalEnded = () =>
+        {
+            if (Interlocked.Decrement(ref _openLocal) == 0)
+                Loop.Post(onCallEnded);
+        };
+    }
 
     private Span<Attempt> Batch => CollectionsMarshal.AsSpan(_batch);
 
-    private ReplicaHost Host => _forwarder.Host;
+    private IRequestLoop Loop => _forwarder.Loop;
 
     /// <summary>Takes over a request, and completes it on this loop. If the request fails because its shard was split
     /// or merged, the requests that its owner submits during that completion take its place in the order.</summary>
@@ -47,16 +58,14 @@ public sealed class ForwardedClient
             _batch.Insert(_insertAt++, new Attempt(request));
         else if (request.Level < CommandLevel.Release12)
             request.Fail("CLUSTERDOWN The standalone port requires all nodes to have started with 1.2.0 or later");
-        else if (request.PayloadBytes > ReplicaHostOptions.CommandBytesMax)
-            RefuseSize(request);
-        else if (!_isActive && TryReadHere(request))
+        else if (!_isActive && _source.TryRead(request))
             request.Complete();
         else
             Enqueue(request);
     }
 
     /// <summary>The same from any thread.</summary>
-    public void Post(ClientRequest request) => Host.Post(() => Submit(request));
+    public void Post(ClientRequest request) => Loop.Post(() => Submit(request));
 
     /// <summary>Starts an attempt.</summary>
     internal void Send()
@@ -74,7 +83,11 @@ public sealed class ForwardedClient
         Route(map);
         for (var i = 0; i < _batch.Count; i++)
         {
-            if (Batch[i] is { Node: > 0, Outcome: Outcome.NotExecuted })
+            if (Batch[i] is { Node: 0 } or { IsSent: true })
+                continue;
+            if (Batch[i].Node == Loop.Options.Node)
+                SubmitHere(Batch[i..]);
+            else
                 Call(Batch[i].Node, Batch[i..]);
         }
         if (_openCalls == 0)
@@ -85,11 +98,8 @@ public sealed class ForwardedClient
     {
         foreach (ref var attempt in Batch)
         {
-            if (attempt.Node != node)
-                continue;
-            attempt.Outcome = CallCodec.ReadReply(ref message, attempt.Request);
-            if (attempt.Outcome == Outcome.NotExecuted)
-                _forwarder.Leaders.Learn(attempt.Request.ShardId, attempt.Request.Reply.Written);
+            if (attempt.Node == node)
+                CallCodec.ReadReply(ref message, attempt.Request, _forwarder.Map);
         }
     }
 
@@ -102,7 +112,7 @@ public sealed class ForwardedClient
     /// <summary>Whether a shard that the node was asked about has since elected a leader elsewhere.</summary>
     internal bool HasLeaderLeft(int node) => _batch.Exists(attempt => attempt.Node == node
         && _forwarder.Map.Successors(attempt.Request.ShardId).Any(shard => shard.LeaderNode != node
-            && (shard.Id, shard.LeaderTerm) != (attempt.Request.ShardId, attempt.Term)));
+            && (shard.Id, shard.LeaderTerm) != (attempt.Request.ShardId, attempt.Shard!.LeaderTerm)));
 
     private void Enqueue(ClientRequest request)
     {
@@ -112,12 +122,9 @@ public sealed class ForwardedClient
         _isActive = true;
     }
 
-    private bool TryReadHere(ClientRequest request) =>
-        !request.IsWrite && Host.Reads.TryAnswer(Host.Options.Loop, request);
-
     private void StartBatch()
     {
-        (_isRetry, _progressMicros) = (false, Host.NowMicros);
+        (_isRetry, _progressMicros) = (false, Loop.NowMicros);
         var (readSlots, examined, readsMany) = (_forwarder.ReadSlots, 0, false);
         readSlots.Clear();
         while (_batch.Count < BatchRequestsMax && _queued.TryPeek(out var next))
@@ -144,38 +151,59 @@ public sealed class ForwardedClient
             if (map.Shard(request.ShardId) is not null || !map.Retired.ContainsKey(request.ShardId))
                 continue;
             var successors = map.Successors(request.ShardId).Select(shard => shard.Range);
-            if (ReplacedShards.Reassign(request, successors) is not { } error)
+            if (ShardTarget.Reassign(request, [.. successors]) is not { } outcome)
                 continue;
             _batch.RemoveAt(_insertAt = i--);
             // The write may have been applied before the split, so it must not be sent again in parts.
-            request.Fail(request.MayHaveRun && error == RespErrorText.CrossSlot ? UnknownOutcome : error);
+            request.Fail(request.MayHaveRun && outcome == RequestOutcome.CrossShard ? RequestOutcome.Unknown : outcome);
             _insertAt = -1;
         }
     }
 
-    /// <summary>Chooses each request's node and gives writes their tickets. Reads are answered here if they can be.
-    /// </summary>
+    /// <summary>Chooses each request's node and gives writes their tickets.</summary>
     private void Route(ShardMap map)
     {
-        var localBytesLeft = 1 << 20;
         _forwarder.LastWriteOfShard.Clear();
         foreach (ref var attempt in Batch[..Math.Min(_batch.Count, BatchRequestsMax)])
         {
-            var (request, shard) = (attempt.Request, map.Shard(attempt.Request.ShardId));
-            if (shard is not null)
-                (attempt.Node, attempt.Term) = (_forwarder.Leaders.NodeFor(shard), shard.LeaderTerm);
-            if (request.IsWrite)
-            {
-                var ticket = request.Ticket.IsNone ? (_lane ??= _forwarder.Lanes.Join()).Issue() : request.Ticket;
-                request.Ticket = ticket with { After = _forwarder.LastWriteOfShard.GetValueOrDefault(request.ShardId) };
-                _forwarder.LastWriteOfShard[request.ShardId] = ticket.Ordinal;
-            }
-            if (attempt.Node != Host.Options.Node || localBytesLeft <= 0)
+            var request = attempt.Request;
+            if ((attempt.Shard = map.Shard(request.ShardId)) is { } shard)
+                attempt.Node = _forwarder.Leaders.NodeFor(shard);
+            if (!request.IsWrite)
                 continue;
-            if (TryReadHere(request))
-                (attempt.Node, attempt.Outcome) = (0, Outcome.Answered);
-            localBytesLeft = attempt.Node == 0 ? localBytesLeft - request.Reply.Length : 0;
+            Invariant.Check(!request.MayHaveRun || !request.Ticket.IsNone, "a write is repeated only with its ticket");
+            var ticket = request.Ticket.IsNone ? (_lane ??= _forwarder.Lanes.Join()).Issue() : request.Ticket;
+            request.Ticket = ticket with { After = _forwarder.LastWriteOfShard.GetValueOrDefault(request.ShardId) };
+            _forwarder.LastWriteOfShard[request.ShardId] = ticket.Ordinal;
         }
+    }
+
+    /// <summary>The shards' loops own these requests until the last of them has ended the call.</summary>
+    private void SubmitHere(Span<Attempt> attempts)
+    {
+        var (self, nowMicros, room) = (Loop.Options.Node, Loop.NowMicros, CallServer.ReplyBytesMax);
+        _openLocal = 1;
+        foreach (ref var attempt in attempts)
+        {
+            if (attempt.Node != self)
+                continue;
+            (attempt.Node, attempt.IsSent) = (0, room > 0);
+            if (!attempt.IsSent)
+                continue;
+            var request = attempt.Request;
+            (request.Outcome, request.SubmittedMicros) = (RequestOutcome.Answered, nowMicros);
+            if (_source.TryRead(request))
+            {
+                room -= request.Reply.Length;
+                continue;
+            }
+            room -= request.IsSlow ? CallServer.SlowReplyBytes : 0;
+            request.Script?.Range = attempt.Shard!.Range;
+            request.OnAttemptEnded = _onLocalEnded;
+            Interlocked.Increment(ref _openLocal);
+            _source.Submit(request);
+        }
+        _openCalls += Interlocked.Decrement(ref _openLocal) > 0 ? 1 : 0;
     }
 
     private void Call(int node, Span<Attempt> attempts)
@@ -189,7 +217,8 @@ public sealed class ForwardedClient
         {
             if (attempt.Node != node)
                 continue;
-            (attempt.Node, attempt.Outcome) = message is null ? (0, Outcome.NotExecuted) : (node, Outcome.Unknown);
+            (attempt.Node, attempt.IsSent) = message is null ? (0, false) : (node, true);
+            attempt.Request.Outcome = RequestOutcome.Unknown;
             if (message is not null)
                 _forwarder.Write(message, attempt.Request, _isRetry);
         }
@@ -201,8 +230,8 @@ public sealed class ForwardedClient
         CompleteAnswered();
         var hasProgress = _batch.Count < count;
         if (hasProgress)
-            _progressMicros = Host.NowMicros;
-        else if (Host.NowMicros - _progressMicros > PatienceMicros)
+            _progressMicros = Loop.NowMicros;
+        else if (Loop.NowMicros - _progressMicros > PatienceMicros)
             GiveUp();
         if (_batch.Count == 0 && _lane is not null)
         {
@@ -222,13 +251,18 @@ public sealed class ForwardedClient
         foreach (var attempt in Batch)
         {
             var request = attempt.Request;
-            if (attempt.Outcome == Outcome.Answered && (request.IsWrite || left == 0))
+            var outcome = attempt.IsSent ? request.Outcome : RequestOutcome.Skipped;
+            if (outcome.IsFinal && (request.IsWrite || left == 0))
             {
                 request.WasForwarded = attempt.Node != 0;
                 request.Complete();
                 continue;
             }
-            request.MayHaveRun |= request.IsWrite && attempt.Outcome == Outcome.Unknown;
+            // A local shard may have passed the request to a successor that the map does not have yet.
+            (request.ShardId, request.Failure) = (attempt.Shard?.Id ?? request.ShardId, null);
+            if (!outcome.IsFinal)
+                _forwarder.Leaders.Learn(request.ShardId, outcome);
+            request.MayHaveRun |= request.IsWrite && outcome == RequestOutcome.Unknown;
             request.Reply.Clear();
             _batch[left++] = new Attempt(request);
         }
@@ -238,16 +272,16 @@ public sealed class ForwardedClient
     private void GiveUp()
     {
         foreach (var attempt in _batch)
-            attempt.Request.Fail(attempt.Request.MayHaveRun ? UnknownOutcome : ClusterDown);
+            attempt.Request.Fail(attempt.Request.MayHaveRun ? RequestOutcome.Unknown : RequestOutcome.Unavailable);
         _batch.Clear();
     }
 
     private struct Attempt(ClientRequest request)
     {
-        /// <summary>0 if the request was not sent.</summary>
+        /// <summary>The node that is to serve the request. It becomes 0 unless a call is sent there.</summary>
         public int Node;
-        public ulong Term;
-        public Outcome Outcome;
+        public ShardEntry? Shard;
+        public bool IsSent;
 
         public readonly ClientRequest Request => request;
     }

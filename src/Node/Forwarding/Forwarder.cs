@@ -25,21 +25,23 @@ internal sealed class Forwarder
     private readonly Action _run;
     private long _lastCallId;
 
-    public Forwarder(ReplicaHost host, Gateway gateway)
+    public Forwarder(IRequestLoop loop, Gateway gateway)
     {
-        (Host, _gateway, _run) = (host, gateway, Run);
+        (Loop, _gateway, _run) = (loop, gateway, Run);
         _outbox = new CallOutbox(gateway.Messenger, MessageTopic.ForwardedCalls);
         // Both must differ from those of other loops, other nodes and this node's earlier processes.
-        Lanes = new WriteLanes(host.NextSeed());
-        _lastCallId = (long)(host.NextSeed() >> 16);
+        Lanes = new WriteLanes(loop.NextSeed());
+        _lastCallId = (long)(loop.NextSeed() >> 16);
         Leaders = new LeaderFinder(gateway);
-        host.Ticked += Tick;
+        loop.Ticked += Tick;
     }
 
-    public ReplicaHost Host { get; }
+    public IRequestLoop Loop { get; }
     public WriteLanes Lanes { get; }
     public LeaderFinder Leaders { get; }
     public ShardMap Map => _gateway.Cluster.Map;
+    public IRequestRouter Router => _gateway.Router;
+
     public long ForwardedCount { get; private set; }
     public long RetryCount { get; set; }
 
@@ -56,7 +58,7 @@ internal sealed class Forwarder
             return;
         }
         if (_ready.Count == 0)
-            Host.Post(_run);
+            Loop.Post(_run);
         _ready.Enqueue(client);
     }
 
@@ -65,9 +67,9 @@ internal sealed class Forwarder
     {
         if (_gateway.Messenger.IsBackedUp(node))
             return null;
-        ForwardedCount += node == Host.Options.Node ? 0 : count;
-        _calls.Add(++_lastCallId, new Call(client, node, count, _gateway.Messenger.EpochOf(node), Host.NowMicros));
-        return _outbox.Begin(node, Host.Options.Loop, _lastCallId, count);
+        ForwardedCount += count;
+        _calls.Add(++_lastCallId, new Call(client, node, count, _gateway.Messenger.EpochOf(node), Loop.NowMicros));
+        return _outbox.Begin(node, Loop.Options.Loop, _lastCallId, count);
     }
 
     public void Write(FrameBuffer message, ClientRequest request, bool isRetry)
@@ -90,7 +92,7 @@ internal sealed class Forwarder
                 continue;
             }
             for (; count > 0; count--)
-                CallCodec.ReadReply(ref message, request: null);
+                CallCodec.ReadReply(ref message, request: null, Map);
         }
     }
 

@@ -22,22 +22,21 @@ public interface IForwardingHooks
 }
 
 /// <summary>Lets a node's clients use all shards without redirects. Each loop has a <see cref="Forwarder"/> for its
-/// connections, and a <see cref="CallServer"/> for the calls of forwarders, including this node's own.</summary>
+/// connections, and a <see cref="CallServer"/> for the calls of other nodes.</summary>
 public sealed class Gateway
 {
     /// <summary>The pool would keep larger copies even when the heap is full.</summary>
     private const int PooledBytesMax = 4 << 20;
 
-    private readonly ReplicaHosts _hosts;
     private readonly Forwarder[] _forwarders;
     private readonly CallServer[] _servers;
     private readonly SettlementSender[] _settlements;
 
-    public Gateway(ReplicaHosts hosts, IClusterView cluster, PeerMessenger messenger)
+    public Gateway(IEnumerable<IRequestLoop> loops, IClusterView cluster, PeerMessenger messenger, IRequestRouter router)
     {
-        (_hosts, Cluster, Messenger) = (hosts, cluster, messenger);
-        _forwarders = [.. hosts.All.Select(host => new Forwarder(host, this))];
-        _servers = [.. hosts.All.Select(host => new CallServer(host, this))];
+        (Cluster, Messenger, Router) = (cluster, messenger, router);
+        _forwarders = [.. loops.Select(loop => new Forwarder(loop, this))];
+        _servers = [.. _forwarders.Select(forwarder => new CallServer(forwarder.Loop, this))];
         _settlements = [.. _forwarders.Select(forwarder => new SettlementSender(forwarder))];
         messenger.Handle(MessageTopic.ForwardedCalls, (node, message) => Deliver(node, message, isReply: false));
         messenger.Handle(MessageTopic.ForwardedReplies, (node, message) => Deliver(node, message, isReply: true));
@@ -56,6 +55,10 @@ public sealed class Gateway
 
     internal IClusterView Cluster { get; }
 
+    internal IRequestRouter Router { get; }
+
+    internal Forwarder ForwarderOf(int loop) => _forwarders[loop];
+
     /// <param name="loop">The loop of the connection.</param>
     /// <param name="isBackedUp">Whether the client has so many unread replies that its requests must wait.</param>
     public ForwardedClient Connect(int loop, Func<bool> isBackedUp) => new(_forwarders[loop], isBackedUp);
@@ -66,7 +69,7 @@ public sealed class Gateway
     private void Deliver(int fromNode, ReadOnlySpan<byte> message, bool isReply)
     {
         var loop = new MessageReader(message).ReadInt() % _servers.Length;
-        var (length, host, isPooled) = (message.Length, _hosts.All[loop], message.Length <= PooledBytesMax);
+        var (length, host, isPooled) = (message.Length, _forwarders[loop].Loop, message.Length <= PooledBytesMax);
         var copy = isPooled ? ArrayPool<byte>.Shared.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
         message.CopyTo(copy);
         host.Post(() =>

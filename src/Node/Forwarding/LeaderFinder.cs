@@ -1,4 +1,4 @@
-using System.Text;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 
 namespace ShardStore.Node.Forwarding;
@@ -28,17 +28,12 @@ internal sealed class LeaderFinder(Gateway gateway)
         return 0;
     }
 
-    /// <summary>Takes the reply of a request that was not executed.</summary>
-    public void Learn(int shardId, ReadOnlySpan<byte> reply)
+    /// <summary>Takes the outcome of an attempt that has to be repeated.</summary>
+    public void Learn(int shardId, RequestOutcome outcome)
     {
-        if (reply.IsEmpty)
-            return;
-        var (map, text) = (gateway.Cluster.Map, Encoding.UTF8.GetString(reply));
-        var node = map.Nodes.FirstOrDefault(
-            node => text.EndsWith($" {node.Host}:{node.Port}\r\n", StringComparison.Ordinal));
-        if (node is not null && map.Shard(shardId) is { } shard)
-            _redirects[shardId] = (node.Number, shard.LeaderTerm);
-        else
+        if (outcome is RequestOutcome.NotLeader redirect && gateway.Cluster.Map.Shard(shardId) is { } shard)
+            _redirects[shardId] = (redirect.Leader.Number, shard.LeaderTerm);
+        else if (outcome != RequestOutcome.Skipped && outcome != RequestOutcome.Unknown)
             _redirects.Remove(shardId);
     }
 

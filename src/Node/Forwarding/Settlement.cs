@@ -33,7 +33,7 @@ internal sealed class Settlement(Delivery delivery, bool isDelivered, Action don
 
     public void OnCompleted(ClientRequest request, int replyBytes)
     {
-        if (isDelivered && Repeat is not null && request.Reply.Written.StartsWith("-"u8))
+        if (isDelivered && Repeat is not null && request.IsError)
             Repeat(this);
         else
             done();

@@ -1,5 +1,5 @@
 using ShardStore.Engine;
-using ShardStore.Node.Routing;
+using ShardStore.Node.Requests;
 
 namespace ShardStore.Node.Forwarding;
 
@@ -21,16 +21,16 @@ internal sealed class SettlementSender
     public SettlementSender(Forwarder forwarder)
     {
         (_forwarder, _repeat) = (forwarder, _failed.Enqueue);
-        forwarder.Host.Ticked += Tick;
+        forwarder.Loop.Ticked += Tick;
     }
 
     /// <summary>Any thread.</summary>
-    public void Post(Settlement settlement) => _forwarder.Host.Post(() => Send(settlement));
+    public void Post(Settlement settlement) => _forwarder.Loop.Post(() => Send(settlement));
 
     private void Send(Settlement settlement)
     {
         settlement.Repeat = _repeat;
-        var (request, map) = (settlement.NewAttempt(_forwarder.Host.NowMicros), _forwarder.Map);
+        var (request, map) = (settlement.NewAttempt(_forwarder.Loop.NowMicros), _forwarder.Map);
         if (ShardTarget.Find(map, request.Spec, request.Arguments.List, out var target) is { } error)
         {
             request.Fail(error);

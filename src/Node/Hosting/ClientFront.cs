@@ -5,7 +5,6 @@ using ShardStore.Node.Replication;
 using ShardStore.Node.Server;
 using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Server.Scripting;
-using ShardStore.Node.Sockets;
 using ShardStore.Node.Users;
 
 namespace ShardStore.Node.Hosting;
@@ -15,8 +14,6 @@ internal sealed class ClientFront(NodeCore core, ILogger logger)
 {
     public ServerState Create(RespServerOptions clients, AccessOptions access)
     {
-        Mailbox[] mailboxes = [.. core.Hosts.All.Select(host => host.Mailbox)];
-        var router = new RequestRouter(mailboxes, core.Hosts.First.Reads, () => EventLoop.CurrentIndex, core.Elsewhere);
         clients = clients with
         {
             Relay = NewRelay(clients.Live.Events.Channels),
@@ -28,7 +25,7 @@ internal sealed class ClientFront(NodeCore core, ILogger logger)
             Gateway = core.Gateway,
             KeyUses = core.Eviction.Uses,
         };
-        var server = new ServerState(clients, router, core.Routing);
+        var server = new ServerState(clients, core.Router, core.Routing);
         core.Hosts.First.Ticked += _ => server.Tick();
         return server;
     }

@@ -63,7 +63,7 @@ internal sealed class ControllerLoop(
     {
         var meters = new List<(ShardMeterKey, ShardMeter)>();
         var appliedSum = 0UL;
-        foreach (var shard in loop.Host.Requests.Shards)
+        foreach (var shard in loop.Requests.Shards)
         {
             appliedSum += shard.Group.Raft.AppliedIndex.Value;
             var meter = shard.Shard.Meter;

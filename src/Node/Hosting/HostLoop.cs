@@ -58,7 +58,8 @@ public sealed class HostLoop : ILoopWork, IDisposable
                 answer.TrySetResult(question());
             }
             // A bug in building a view fails the request that asked for it, not the node.
-            catch (Exception failure) when (failure is not RaftInvariantException && !NodeFailure.IsOfTheWorld(failure))
+            catch (Exception failure) when (failure is not (RaftInvariantException or InvariantException)
+                && !NodeFailure.IsOfTheWorld(failure))
             {
                 answer.TrySetException(failure);
             }

@@ -2,6 +2,7 @@ using ShardStore.Engine;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Scrubbing;
+using ShardStore.Node.Serving;
 using ShardStore.Raft;
 
 namespace ShardStore.Node.Hosting;
@@ -40,6 +41,8 @@ public sealed class LoopCore
     }
 
     public ReplicaHost Host { get; }
+    internal RequestDispatcher Requests { get; init; } = null!;
+
     public Handover Handover { get; }
     public ReplicaCatchUp CatchUp { get; }
     public ScrubPart Scrub { get; }

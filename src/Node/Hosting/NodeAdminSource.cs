@@ -132,7 +132,7 @@ public sealed class NodeAdminSource : IAdminSource
     {
         var host = loop.Host;
         var groups = host.Groups;
-        return ReadShards(host) with
+        return ReadShards(loop) with
         {
             GroupsByRole = groups.CountBy(group => group.Raft.Role).ToDictionary(),
             GroupsWithoutLeader = [.. groups.Where(HasNoLeader).Select(group => group.Id)],
@@ -142,9 +142,9 @@ public sealed class NodeAdminSource : IAdminSource
             ProposalsPending = groups.Sum(group => group.Proposals.Count),
             EntriesCommitted = host.EntriesCommitted,
             EntriesApplied = host.EntriesApplied,
-            RequestsHeldNow = host.Requests.HeldNow,
-            RequestsHeld = host.Requests.HeldTotal,
-            RequestsRedirected = host.Requests.RedirectedTotal,
+            RequestsHeldNow = loop.Requests.HeldNow,
+            RequestsHeld = loop.Requests.HeldTotal,
+            RequestsRedirected = loop.Requests.Redirector.RedirectedTotal,
             SnapshotBytesSent = host.Snapshots.SentBytes,
             SnapshotBytesReceived = host.Snapshots.ReceivedBytes,
             Scrub = _node.Core.ScrubFiguresOf(loop),
@@ -155,13 +155,13 @@ public sealed class NodeAdminSource : IAdminSource
     private bool HasNoLeader(ReplicaGroup group) =>
         group.Id == BootstrapLayout.MetaGroup ? _node.Core.Meta.LeaderNode == 0 : group.Raft.Leader.IsNone;
 
-    private static NodeFigures ReadShards(ReplicaHost host)
+    private static NodeFigures ReadShards(LoopCore loop)
     {
         var shards = new List<ShardFigures>();
         var latency = new LatencyCounts();
         var one = new LatencyCounts();
-        latency.Add(host.Requests.LatencyBefore);
-        foreach (var shard in host.Requests.Shards)
+        latency.Add(loop.Requests.LatencyBefore);
+        foreach (var shard in loop.Requests.Shards)
         {
             var meter = shard.Shard.Meter;
             meter.CopyLatencyTo(one);

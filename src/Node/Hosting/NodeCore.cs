@@ -6,7 +6,9 @@ using ShardStore.Node.Metadata;
 using ShardStore.Node.Migration;
 using ShardStore.Node.Ordering;
 using ShardStore.Node.Replication;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Scrubbing;
+using ShardStore.Node.Serving;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Transport;
 
@@ -37,23 +39,13 @@ public sealed class NodeCore
             : BuiltinConsensus.Open(first, founding.NodeCount, Control);
         SlotHistory = new SlotHistory(founding.SeasonMs);
         _levels = new LevelKeeper(first, Meta, Control, founding.Self, founding.Directory);
-        Control.Handler = new ControlHandler(Hosts, Meta, _levels, SlotHistory).Handle;
         Routing = new RoutingPublisher(Hosts, Meta, founding.Peers);
-        Elsewhere = new ShardsElsewhere(first.Clock, Routing, Control);
+        Router = new RequestRouter([.. Hosts.All.Select(host => host.Mailbox)], first.Reads);
         Messenger = new PeerMessenger(options.Node, first.Transport, first.Post);
-        Gateway = new Gateway(Hosts, Routing, Messenger);
+        Gateway = new Gateway(Hosts.All, Routing, Messenger, Router);
         Eviction = new EvictionCoordinator(Hosts, Routing, Messenger);
-        var passedOn = new RequestsPassedOn(Routing, Control);
-        foreach (var host in Hosts.All)
-        {
-            host.Requests.PassOn = (request, leader, redirection) =>
-            {
-                if (!passedOn.Takes(request))
-                    return false;
-                host.Tell(first, () => passedOn.Submit(request, leader, redirection));
-                return true;
-            };
-        }
+        var legacy = new LegacyCalls(first, Control, Routing, Router);
+        Control.Handler = new ControlHandler(Hosts, Meta, _levels, SlotHistory, legacy.Execute).Handle;
         Migrations = new MigrationRunner(Hosts, Meta, Control, founding.Pace) { Clients = founding.Clients };
         _records = new RecordPublisher(first, Meta);
         _metaMembers = new MetaMembersKeeper(options.Node, first.Clock, first.Transport, Meta);
@@ -66,9 +58,7 @@ public sealed class NodeCore
         _crossings = new CrossingReporter(first.Clock, Meta, Crossings);
         _reporter = new NodeReporter(first.Clock, Meta, founding.Self);
         var tally = new LeaderTally();
-        Loops = [.. Hosts.All.Select(host => new LoopCore(
-            new MetaLink(host, _records, Control), Routing, founding, tally,
-            host == first ? new LogRepair(Hosts) : null))];
+        Loops = [.. Hosts.All.Select(host => NewLoop(host, founding, tally, legacy))];
         _scrubs = new ScrubRounds(first, [.. Loops.Select(loop => loop.Scrub.Scrubber)]);
         // Ahead of what is on each loop, which acts on the record that is published here.
         first.Ticked += Tick;
@@ -89,7 +79,7 @@ public sealed class NodeCore
     /// <summary>For what this node has to tell. On the first loop.</summary>
     public Teller Teller { get; }
     public RoutingPublisher Routing { get; }
-    public ShardsElsewhere Elsewhere { get; }
+    public IRequestRouter Router { get; }
     public PeerMessenger Messenger { get; }
     public Gateway Gateway { get; }
     public EvictionCoordinator Eviction { get; }
@@ -107,11 +97,19 @@ public sealed class NodeCore
     /// may talk to is part of it.</summary>
     public void ApplyRecovered() => Meta.Consensus.ApplyRecovered();
 
+    private LoopCore NewLoop(ReplicaHost host, NodeFounding founding, LeaderTally tally, LegacyCalls legacy)
+    {
+        var moved = new MovedShards(Gateway.ForwarderOf(host.Options.Loop), legacy);
+        var requests = new RequestDispatcher(host, new Redirector(host, Routing, Router, moved.Forward));
+        host.Requests = requests;
+        var log = host == Hosts.First ? new LogRepair(Hosts) : null;
+        return new LoopCore(new MetaLink(host, _records, Control), Routing, founding, tally, log) { Requests = requests };
+    }
+
     /// <summary>What a node has once.</summary>
     private void Tick(long nowMicros)
     {
         Control.Tick(nowMicros);
-        Elsewhere.Tick();
         Eviction.Tick(nowMicros);
         Messenger.Flush();
         _records.PublishIfStale();

@@ -1,44 +1,48 @@
+using ShardStore.Node.Clocks;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Telemetry;
 
 namespace ShardStore.Node.Replication;
 
-/// <summary>The client writes of one entry, in the order they are applied in.</summary>
-public sealed class ClientBatch(RequestDispatcher dispatcher) : IProposal
+/// <summary>The requests of one log entry, in the order in which they are applied. Owned by the loop.</summary>
+public sealed class ClientBatch(IClock clock, Stack<ClientBatch>? pool = null) : IProposal
 {
+    private const int PooledMax = 256;
+
     public List<ClientRequest> Requests { get; } = [];
+
+    public ShardMeter? Meter { get; set; }
 
     public bool IsSlow { get; set; }
 
-    /// <summary>Surely not done: whoever leads now may do it, and the client need not know.</summary>
+    /// <summary>The entry had no effect, so the requests of clients are repeated.</summary>
     public void OnLost()
     {
         foreach (var request in Requests)
-            dispatcher.Hold(request);
+            request.Queue?.Retry(request);
         Requests.Clear();
     }
 
     public void OnAbandoned()
     {
         foreach (var request in Requests)
-            request.Fail(RequestDispatcher.UnknownOutcome);
+            request.Fail(RequestOutcome.Unknown);
         Requests.Clear();
     }
 
     public void OnOver()
     {
-        IsSlow = false;
-        dispatcher.TakeBack(this);
-    }
-
-    public void CompleteAll(ShardMeter meter)
-    {
-        var now = dispatcher.NowMicros;
+        var now = clock.MonotonicMicros;
         foreach (var request in Requests)
         {
-            meter.Latency.Record(now - request.SubmittedMicros);
+            Meter?.Latency.Record(now - request.SubmittedMicros);
+            if (!request.Ticket.IsNone && request.Reply.Length == 0)
+                request.Outcome = RequestOutcome.Skipped;
             request.Complete();
         }
         Requests.Clear();
+        IsSlow = false;
+        if (pool?.Count < PooledMax)
+            pool.Push(this);
     }
 }

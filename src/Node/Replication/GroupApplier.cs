@@ -75,6 +75,7 @@ public sealed class GroupApplier
     /// <summary>Runs what would take too long for a turn. The machine must be free.</summary>
     public void RunInBackground(Action work, Action<Exception?> then, BackgroundRunner? runner = null)
     {
+        Invariant.Check(!IsBusy, "only one task at a time uses a store");
         IsBusy = true;
         lock (_atWork)
             _isAtWork = true;
@@ -152,6 +153,7 @@ public sealed class GroupApplier
 
     private void Apply(in LogEntry entry, IProposal? waiting)
     {
+        Invariant.Check(entry.Index.Value == _group.Raft.AppliedIndex.Value + 1, "entries are applied in order");
         ReadOnlyMemory<byte>[]? pieces = null;
         if (entry.Kind != EntryKind.Command || _group.Machine is not ShardReplica
             || !EntryParts.IsPart(entry.Payload.Span))

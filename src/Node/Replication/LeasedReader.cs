@@ -12,7 +12,6 @@ internal sealed class LeasedReader : IRecordReader
 {
     private readonly IStoreReader _store;
     private readonly ReadContext _context;
-    private long _startedTicks;
     private StoreRead _last;
     private bool _mayWait;
 
@@ -42,7 +41,6 @@ internal sealed class LeasedReader : IRecordReader
     public bool TryRead(ClientRequest request, long nowMs, long clockMs, bool mayWait = false)
     {
         _mayWait = mayWait;
-        _startedTicks = Stopwatch.GetTimestamp();
         _last = StoreRead.Missing;
         UsedPages = false;
         _context.Keys.Budget.Reset(isLimited: !mayWait);
@@ -68,10 +66,11 @@ internal sealed class LeasedReader : IRecordReader
         return IsSure ? size : WriteSize.Unknown;
     }
 
-    public void Count(ClientRequest request, long nowMicros)
+    /// <summary>A read may take less than a microsecond, but the rounding errors cancel out in the sums.</summary>
+    public void Count(ClientRequest request, long startMicros, long nowMicros)
     {
         Meter.AddRead(request.PayloadBytes, request.Reply.Length);
-        request.CpuTicks = Stopwatch.GetTimestamp() - _startedTicks;
+        request.CpuTicks = (nowMicros - startMicros) * (Stopwatch.Frequency / 1_000_000);
         Meter.AddCpuTicks(request.CpuTicks);
         Meter.Latency.Record(nowMicros - request.SubmittedMicros);
     }

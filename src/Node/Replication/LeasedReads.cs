@@ -33,8 +33,6 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
     private bool _isStale;
     private bool _wasRead;
 
-    private long NowMs => clock.WallMs + Volatile.Read(ref _aheadMs);
-
     /// <summary>The lease as it stands; 0 = none. Shard's loop.</summary>
     public void Publish(long untilMicros, IGroupMachine machine)
     {
@@ -47,6 +45,7 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
     /// <summary>Around everything that changes the store. Shard's loop.</summary>
     public void BeginChange()
     {
+        Invariant.Check((_version & 1) == 0, "changes to a store do not overlap");
         Volatile.Write(ref _version, _version + 1);
         Interlocked.MemoryBarrier();
     }
@@ -72,12 +71,13 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
         if (Volatile.Read(ref _untilMicros) == 0 || (version & 1) != 0
             || Volatile.Read(ref _readers[loop]) is not { } reader)
             return LeasedRead.Refused;
-        var isAnswered = reader.TryRead(request, NowMs, Volatile.Read(ref _clockMs));
+        var start = clock.MonotonicMicros;
+        var isAnswered = reader.TryRead(request, TimeAt(start), Volatile.Read(ref _clockMs));
         Volatile.ReadBarrier();
         var now = clock.MonotonicMicros;
         if (isAnswered && now < Volatile.Read(ref _untilMicros) && Volatile.Read(ref _version) == version)
         {
-            reader.Count(request, now);
+            reader.Count(request, start, now);
             NoteRead();
             return LeasedRead.Answered;
         }
@@ -95,11 +95,12 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
         if (Volatile.Read(ref _readers[^1]) is not { } reader)
             return false;
         var version = Volatile.Read(ref _version);
-        var isAnswered = reader.TryRead(request, NowMs, Volatile.Read(ref _clockMs), mayWait: true);
+        var start = clock.MonotonicMicros;
+        var isAnswered = reader.TryRead(request, TimeAt(start), Volatile.Read(ref _clockMs), mayWait: true);
         Volatile.ReadBarrier();
         if (isAnswered && (!reader.UsedPages || ((version & 1) == 0 && Volatile.Read(ref _version) == version)))
         {
-            reader.Count(request, clock.MonotonicMicros);
+            reader.Count(request, start, clock.MonotonicMicros);
             return true;
         }
         if (reader.IsClosed)
@@ -113,7 +114,7 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
     {
         if (_readers[loop] is not { } reader)
             return LeasedRead.Refused;
-        reader.TryRead(request, NowMs, _clockMs);
+        reader.TryRead(request, TimeAt(clock.MonotonicMicros), _clockMs);
         Discard(request);
         return reader.IsSlow ? LeasedRead.Slow : LeasedRead.Refused;
     }
@@ -131,6 +132,8 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
         OpenIfNew(store);
         return _readers[loop]!.SizeOf(write);
     }
+
+    private long TimeAt(long nowMicros) => clock.WallMsAt(nowMicros) + Volatile.Read(ref _aheadMs);
 
     private static void Discard(ClientRequest request)
     {

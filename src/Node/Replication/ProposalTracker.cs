@@ -1,4 +1,5 @@
 using ShardStore.Raft;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Replication;
 
@@ -18,6 +19,7 @@ public sealed class ProposalTracker
         // a later leader can still commit the old entries (figure 8 of the Raft paper), so their outcome is unknown.
         if (_waiting.Count > 0 && _newest.Index >= index && _newest.Term < term)
             DropFrom(index);
+        Invariant.Check(term > _newest.Term || index > _newest.Index, "proposals are in the order of the log");
         _newest = (index, term);
         _waiting.Enqueue((index, term, proposal, nowMicros));
     }
@@ -80,7 +82,7 @@ public interface IProposal
     /// <summary>Another entry was committed in its place: surely not done, and it may be tried again.</summary>
     void OnLost();
 
-    /// <summary>The entry was applied, and nobody refers to this any more.</summary>
+    /// <summary>The entry was applied. This is called on the loop, also if that happened in the background.</summary>
     void OnOver()
     {
     }

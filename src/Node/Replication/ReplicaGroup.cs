@@ -25,6 +25,7 @@ public sealed class ReplicaGroup
         Raft = new RaftNode(host.Options.Raft, start, _log, host.NextSeed(), host.NowMicros);
         _log.Applied = () => Raft.AppliedIndex;
         Applier = new GroupApplier(host, this);
+        Sealer = new ShardSealer(this);
         Prefetch = new KeyPrefetch(host.Background, this);
         Checkpoints = new GroupCheckpoints(host, this, start.Applied, appliedTerm);
         CopyIn = IsClosed ? new CopyTarget(host, this) : null;
@@ -76,6 +77,15 @@ public sealed class ReplicaGroup
     public GroupApplier Applier { get; }
 
     internal KeyPrefetch Prefetch { get; }
+
+    internal ShardSealer Sealer { get; }
+
+    /// <summary>The node that leads the group as far as this replica knows, or 0.</summary>
+    public int LeaderNode => ReplicaHost.NodeOf(Raft.Leader);
+
+    /// <summary>This replica leads its shard, and is not about to hand it to another replica or shard.</summary>
+    public bool AcceptsWrites => Raft.Role == RaftRole.Leader && !Raft.IsTransferring && !Stopped && !IsBroken
+        && IsServing && !Sealer.IsSealing;
 
     /// <summary>The host has listed this group for its next round of work.</summary>
     internal bool IsDirty { get; set; }

@@ -35,7 +35,7 @@ public sealed record HostSeams(
 /// <summary>Replicas of one node that share a loop. Input arrives in the mailbox; <see cref="Turn"/> takes everything
 /// that is there, steps the groups, and hands one log batch and one frame per peer out. It has no thread or lock of its
 /// own: whoever owns the host calls Turn, a thread in the node, the event queue in the simulator.</summary>
-public sealed class ReplicaHost
+public sealed class ReplicaHost : IShardLoop
 {
     private const int MessagesPerTurnMax = 20_000;
 
@@ -68,7 +68,6 @@ public sealed class ReplicaHost
         _seed = options.Seed;
         Pump = new LogPump(seams.Committer, seams.Mailbox.Post);
         Snapshots = new SnapshotTraffic(this);
-        Requests = new RequestDispatcher(this);
         Admission = new WriteAdmission(seams.Space, seams.Memory, seams.Clock, options.Heap);
         Watch = new TurnWatch(seams.Clock);
         // Nobody is to read on: see ReplicaGroup.PublishLease.
@@ -81,7 +80,8 @@ public sealed class ReplicaHost
     public SnapshotTraffic Snapshots { get; }
 
     public CopyPace CopyPace { get; } = new();
-    public RequestDispatcher Requests { get; }
+    /// <summary>Must be set before the first shard is added.</summary>
+    public IRequestServer Requests { get; set; } = null!;
     public WriteAdmission Admission { get; }
     public Hibernation Hibernation { get; }
     public CorruptionRegistry Damage { get; } = new();
@@ -167,6 +167,8 @@ public sealed class ReplicaHost
     {
         _groupsById.Add(group.Id, group);
         _groups.Insert(_groups.FindLastIndex(other => other.Id < group.Id) + 1, group);
+        if (group.Shard is not null)
+            Requests.OnGroupAdded(group);
         MarkDirty(group);
     }
 
@@ -279,9 +281,7 @@ public sealed class ReplicaHost
         Watch.Enter("applying");
         ProcessDirty();
         Watch.Enter("requests");
-        Requests.TakeAll();
-        Watch.Enter("reads and proposals");
-        Requests.Flush();
+        Requests.Turn();
         Watch.Enter("applying");
         ProcessDirty();
         Watch.Enter("sending");
@@ -328,7 +328,7 @@ public sealed class ReplicaHost
         _maintenance.Count();
         _seams.Memory.Report(Options.Loop, _maintenance.LiveBytes);
         Snapshots.Tick(now);
-        Requests.Tick(now);
+        Requests.Tick(now, TickedGroups);
         Ticked?.Invoke(now);
         _maintenance.Tick(now);
         _schedule.EndTick(now);

@@ -75,7 +75,7 @@ public sealed record ReplicaHostOptions
     public int CopySliceKeys { get; init; } = 16_384;
 
     /// <summary>Largest command that is taken. Default 30 MiB: it must fit into one peer message.</summary>
-    public const int CommandBytesMax = 30 << 20;
+    public const int CommandBytesMax = ClientRequest.BytesMax;
 
     public HeapLimits Heap { get; init; } = HeapLimits.OfThisProcess;
 

@@ -64,7 +64,6 @@ public sealed class ShardReplica : IGroupMachine
             return false;
         foreach (var request in batch.Requests)
             Count(request);
-        batch.CompleteAll(Meter);
         return true;
     }
 

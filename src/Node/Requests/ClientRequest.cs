@@ -1,5 +1,6 @@
 using ShardStore.Engine;
 using ShardStore.Resp;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Requests;
 
@@ -7,6 +8,9 @@ namespace ShardStore.Node.Requests;
 /// router between <see cref="IRequestRouter.Submit"/> and completion, when only the router touches it.</summary>
 public sealed class ClientRequest : Invocation
 {
+    /// <summary>The largest command must fit into one message between nodes.</summary>
+    public const int BytesMax = 30 << 20;
+
     private const int Idle = 0;
     private const int Pending = 1;
     private const int Done = 2;
@@ -16,8 +20,6 @@ public sealed class ClientRequest : Invocation
 
     private readonly IRequestOwner _owner;
     private int _state;
-    private RequestsInFlight? _inFlight;
-    private bool _isLoggedRead;
 
     public ClientRequest(IRequestOwner owner) => (_owner, Reply.Budget) = (owner, owner.ReplyBudget);
 
@@ -33,8 +35,9 @@ public sealed class ClientRequest : Invocation
     /// <summary>The client has sent READONLY: a replica may serve its reads.</summary>
     public bool ReadOnlyConnection { get; internal set; }
 
-    /// <summary>The client hears where shards go, and expects no redirect for what was on its way.</summary>
-    public bool IsToldOfMoves { get; internal set; }
+    /// <summary>If its shard has just moved, the request is forwarded instead of being redirected. A client that is
+    /// notified of moves expects that, and one that sends FLUSHALL or SCAN to each node would miss the shard.</summary>
+    public bool FollowsMoves { get; internal set; }
 
     /// <summary>The node that serves a forwarded request is to report the next change of its keys.</summary>
     public bool WatchesKeys { get; internal set; }
@@ -48,21 +51,13 @@ public sealed class ClientRequest : Invocation
     /// <summary>An earlier attempt of this forwarded write has an unknown outcome, so it must not be refused.</summary>
     public bool MayHaveRun { get; internal set; }
 
-    /// <summary>The reply is an error of the node, not the result of executing the command.</summary>
-    public bool WasRejected { get; private set; }
+    public RequestOutcome Outcome { get; internal set; } = RequestOutcome.Answered;
+
+    /// <summary>The request has failed, or its command has returned an error.</summary>
+    public bool IsError => Outcome != RequestOutcome.Answered || Reply.Written is [(byte)'-', ..];
 
     /// <summary>The client has sent ASKING just before.</summary>
     public bool Asking { get; internal set; }
-
-    /// <summary>Its connection has a write under way: a read must not overtake it.</summary>
-    public bool FollowsWrite { get; internal set; }
-
-    /// <summary>Its connection has anything under way: it must not overtake that.</summary>
-    public bool FollowsAny { get; internal set; }
-
-    /// <summary>Its connection has a read in the log. That read will see the writes ahead of it once they are
-    /// committed, so a later read that is served under the lease now could return an older value.</summary>
-    internal bool FollowsLoggedRead => FollowsAny && _inFlight is { AnyLoggedRead: true };
 
     /// <summary>The reply may be large: a value was too large, or too far away, to be read at once.</summary>
     public bool IsSlow { get; internal set; }
@@ -74,8 +69,26 @@ public sealed class ClientRequest : Invocation
     /// that its loop found at the same time. Unit: microseconds of the monotonic clock.</summary>
     public long SubmittedMicros { get; internal set; }
 
-    /// <summary>Its place among the requests that the loop of its shard has accepted.</summary>
-    internal long Sequence { get; set; }
+    /// <summary>Null if the request need not keep any order.</summary>
+    internal RequestSource? Source { get; set; }
+
+    /// <summary>Receives the next completion instead of the owner, because it may have to repeat the request.</summary>
+    internal Action? OnAttemptEnded { get; set; }
+
+    internal ShardQueue? Queue { get; set; }
+
+    /// <summary>The next request in its queue.</summary>
+    internal ClientRequest? Behind { get; set; }
+
+    internal bool IsStarted { get; set; }
+
+    internal ulong ArrivalTurn { get; set; }
+
+    /// <summary>The shard has checked whether its keys are on disk.</summary>
+    internal bool IsExamined { get; set; }
+
+    /// <summary>The read depends on this node's clock, so a log entry has to record the time.</summary>
+    internal bool NeedsLog { get; set; }
 
     /// <summary>When it was read from its connection; same clock.</summary>
     public long ReceivedMicros { get; internal set; }
@@ -90,8 +103,10 @@ public sealed class ClientRequest : Invocation
     public int PayloadBytes =>
         Arguments.ByteCount + (int)Arguments.SkippedBytes + (Arguments.Count * 2) + EncodedOverheadBytes;
 
+    internal string SizeRefusal => $"ERR command of {PayloadBytes} bytes exceeds the limit of {BytesMax}";
+
     /// <summary>Nobody waits for the reply any more.</summary>
-    public bool IsAbandoned => _owner.IsGone;
+    public bool IsAbandoned => OnAttemptEnded is null && _owner.IsGone;
 
     /// <summary>Must be complete when its handler returns: it is part of a transaction.</summary>
     internal bool IsDetached => _owner == DetachedOwner.Instance;
@@ -110,22 +125,25 @@ public sealed class ClientRequest : Invocation
         if (Reply.IsDropped)
             ReportDroppedReply();
         Reply.Trim();
-        // Before the owner may reuse this request: its later reads need not wait for it any more.
-        _inFlight?.Leave(IsWrite, _isLoggedRead);
-        (_inFlight, _isLoggedRead) = (null, false);
+        Queue?.Remove(this);
+        Source?.OnCompleted();
+        Source = null;
+        if (OnAttemptEnded is { } attemptEnded)
+        {
+            OnAttemptEnded = null;
+            attemptEnded();
+            return;
+        }
         var replyBytes = Reply.Length;
-        if (Interlocked.CompareExchange(ref _state, Done, Pending) != Pending)
-            ThrowTwice();
+        Invariant.Check(Interlocked.Exchange(ref _state, Done) == Pending, "a request completes exactly once");
         _owner.OnCompleted(this, replyBytes);
     }
 
-    /// <summary>Replaces whatever was written by an error line, with or without its leading '-', and hands the
-    /// request back.</summary>
-    public void Fail(string respErrorLine)
+    /// <summary>Completes the request without a reply.</summary>
+    public void Fail(RequestOutcome outcome)
     {
-        (Script, WasRejected) = (null, true);
+        Outcome = outcome;
         Reply.Clear();
-        Reply.WriteError(respErrorLine.StartsWith('-') ? respErrorLine[1..] : respErrorLine);
         Complete();
     }
 
@@ -136,9 +154,34 @@ public sealed class ClientRequest : Invocation
         Fail(CommandExecutor.ErrorFor(failure));
     }
 
-    /// <summary>Identifies the connection until the request is complete. Requests with the same origin must be executed
-    /// in order, including the internal ones that a command such as FLUSHALL sends to each shard.</summary>
-    internal object Origin => (object?)_inFlight ?? _owner;
+    /// <summary>Gives a request that has failed its error reply, before it is sent to a client or another node.
+    /// </summary>
+    internal void WriteOutcome(bool isStandalone = false, bool isSecure = false)
+    {
+        if (Outcome == RequestOutcome.Answered || Outcome == RequestOutcome.Skipped)
+            return;
+        Reply.Clear();
+        Reply.WriteError(Outcome.ErrorText(isStandalone, isSecure));
+    }
+
+    /// <summary>Creates an internal request that does some or all of this one's work.</summary>
+    internal ClientRequest NewPart(IRequestOwner owner, CommandSpec spec, ArgumentList arguments)
+    {
+        var part = new ClientRequest(owner);
+        part.Prepare(Reply.Protocol);
+        part.Arguments.AddAll(arguments);
+        (part.Spec, part.IsWrite, part.Level) = (spec, spec.IsWrite, Level);
+        (part.WatchesKeys, part.IsNoTouch) = (WatchesKeys, IsNoTouch);
+        (part.SubmittedMicros, part.ReceivedMicros) = (SubmittedMicros, ReceivedMicros);
+        return part;
+    }
+
+    internal void TakeResultOf(ClientRequest part)
+    {
+        Reply.MoveFrom(part.Reply);
+        (Outcome, Failure, WasForwarded) = (part.Outcome, part.Failure, part.WasForwarded);
+        (KeysFound, KeysMissed) = (part.KeysFound, part.KeysMissed);
+    }
 
     /// <summary>For the owner, before it fills the request anew.</summary>
     internal void Prepare(int protocol)
@@ -149,10 +192,9 @@ public sealed class ClientRequest : Invocation
         IsWrite = false;
         ShardId = 0;
         Slot = -1;
-        Asking = IsToldOfMoves = WatchesKeys = IsNoTouch = WasForwarded = MayHaveRun = WasRejected = false;
+        Asking = FollowsMoves = WatchesKeys = IsNoTouch = WasForwarded = MayHaveRun = false;
         Ticket = default;
-        FollowsWrite = false;
-        FollowsAny = false;
+        Outcome = RequestOutcome.Answered;
         IsSlow = HasAwaitedLog = Reply.MayOverdraw = false;
         Level = MemoryBytesMax = 0;
         SubmittedMicros = ReceivedMicros = CpuTicks = 0;
@@ -163,24 +205,6 @@ public sealed class ClientRequest : Invocation
         IsSilent = false;
         ClosesConnection = false;
         Volatile.Write(ref _state, Pending);
-    }
-
-    /// <summary>For the connection, before it hands the request over: in order behind what it has under way.</summary>
-    internal void Follow(RequestsInFlight others)
-    {
-        FollowsWrite = others.AnyWrite;
-        FollowsAny = others.Any;
-        others.Enter(IsWrite);
-        _inFlight = others;
-    }
-
-    /// <summary>For the shard, when it has decided to put the request into its log.</summary>
-    internal void MarkLogged()
-    {
-        if (IsWrite || _isLoggedRead)
-            return;
-        _isLoggedRead = true;
-        _inFlight?.AddLoggedRead();
     }
 
     /// <summary>For the owner, when the reply is on its way.</summary>
@@ -201,10 +225,6 @@ public sealed class ClientRequest : Invocation
         Reply.Clear();
         Reply.WriteError(error);
     }
-
-    [System.Diagnostics.CodeAnalysis.DoesNotReturn]
-    private static void ThrowTwice() =>
-        throw new InvalidOperationException("A request was completed twice: its reply would reach another client.");
 }
 
 /// <summary>Who made a request and waits for it.</summary>
@@ -229,8 +249,5 @@ internal sealed class DetachedOwner : IRequestOwner
 
     public bool IsGone => false;
 
-    public void OnCompleted(ClientRequest request, int replyBytes)
-    {
-        // Whoever ran the handler reads the reply next; nobody else waits.
-    }
+    public void OnCompleted(ClientRequest request, int replyBytes) => request.WriteOutcome();
 }

@@ -14,6 +14,10 @@ internal struct AnswerCounts(ConnectionSession session)
     /// <summary>The part that belongs to the node which has executed the request. Called on a loop.</summary>
     public static void AddServed(ServerState server, ClientRequest request, long nowMicros)
     {
+        if (request.WasForwarded)
+            return;
+        if (request.Outcome == RequestOutcome.Answered)
+            request.Script?.Finish();
         if (request.Failure is { } failure)
             server.Live.Failures.Report(request.Called.Name, failure);
         if (request.MissedKeys is { } missed)
@@ -21,7 +25,7 @@ internal struct AnswerCounts(ConnectionSession session)
             foreach (var key in missed)
                 server.Live.Events.Notify(KeyEventKinds.Missed, "keymiss"u8, key);
         }
-        if (request.Reply.Written is [(byte)'-', ..])
+        if (request.IsError)
             return;
         server.KeyTraffic.Add(request, nowMicros);
         server.Options.KeyUses?.OnServed(request);
@@ -31,11 +35,10 @@ internal struct AnswerCounts(ConnectionSession session)
     {
         if (_nowMicros == 0)
             _nowMicros = _server.NowMicros;
-        var isError = request.Reply.Length > 0 && request.Reply.Written[0] == (byte)'-';
+        var isError = request.IsError;
         if (isError)
             _server.CountError(request.Reply.Written);
-        if (!request.WasForwarded)
-            AddServed(_server, request, _nowMicros);
+        AddServed(_server, request, _nowMicros);
         _hits += request.KeysFound;
         _misses += request.KeysMissed;
         // Those that were refused have none.

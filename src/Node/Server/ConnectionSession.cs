@@ -24,7 +24,7 @@ public sealed class ConnectionSession
         "CLUSTERDOWN This node has just started and has not yet received the current users from the cluster";
 
     private readonly RespConnection? _connection;
-    private readonly RequestsInFlight _inFlight = new();
+    private readonly RequestSource _source;
     private volatile Account? _account;
     private int _standing = Known;
     private volatile bool _isHeld;
@@ -37,6 +37,7 @@ public sealed class ConnectionSession
         Server = server;
         _connection = connection;
         (Id, LoopIndex) = (id, connection?.Loop.Index ?? -1);
+        _source = new RequestSource(server.Router, LoopIndex);
         Remote = remote?.ToString() ?? "?:0";
         Local = local?.ToString() ?? "?:0";
         Address = (remote as IPEndPoint)?.Address.ToString() ?? "?";
@@ -146,9 +147,6 @@ public sealed class ConnectionSession
     /// <summary>The number of requests handed to the router so far.</summary>
     internal long SubmittedCount { get; private set; }
 
-    /// <inheritdoc cref="RequestsInFlight.MustDrain"/>
-    internal bool MustDrain => _inFlight.MustDrain;
-
     /// <summary>The map that the current command is routed by.</summary>
     internal ShardMap Map => _map ?? Server.Cluster.Map;
 
@@ -182,38 +180,34 @@ public sealed class ConnectionSession
         Submit(request);
     }
 
-    /// <summary>Hands a request to the router, in order behind what this connection has under way. A read that could
-    /// overtake nothing may be answered at once.</summary>
+    /// <summary>Sends a request to its shard, behind the connection's earlier ones. A read that overtakes nothing may
+    /// be answered at once.</summary>
     public void Submit(ClientRequest request)
     {
         // A node that has just caught up with the users may have logged the client out since it was authorized.
-        if (!Server.Users.IsCurrent || _account is null)
+        if (!Server.Users.IsCurrent || _account is null || request.PayloadBytes > ClientRequest.BytesMax)
         {
-            request.Fail(UsersUnknown);
+            request.Fail(request.PayloadBytes > ClientRequest.BytesMax ? request.SizeRefusal : UsersUnknown);
             return;
         }
-        // What is about a whole shard no client sends elsewhere: any replica that is still here answers reads.
-        request.ReadOnlyConnection = IsReadOnly || request.Slot < 0;
-        request.IsToldOfMoves = WantsMaintenance;
-        // A client can wait only on the leader, so it must be redirected there.
-        if (Blocked is not null)
-            request.ReadOnlyConnection = request.IsToldOfMoves = false;
-        request.Level = Server.Cluster.Map.Level;
+        // A blocked client can wait only on the leader. A request for a whole shard cannot be redirected.
+        var avoidsRedirect = Blocked is null && Forwarding is null;
+        request.ReadOnlyConnection = avoidsRedirect && (IsReadOnly || request.Slot < 0);
+        request.FollowsMoves = avoidsRedirect && (WantsMaintenance || request.Slot < 0);
+        (request.Level, request.IsNoTouch) = (Map.Level, IsNoTouch);
         if (!request.IsWrite && Server.Live.Events.Wants(KeyEventKinds.Missed))
             request.MissedKeys = [];
-        request.IsNoTouch = IsNoTouch;
-        if (Forwarding is not null)
+        Server.KeyTraffic.Prefetch(request.Slot);
+        if (Forwarding is null && _source.TryRead(request))
         {
-            SubmittedCount++;
-            Forwarding.Submit(request);
+            request.Complete();
             return;
         }
-        Server.KeyTraffic.Prefetch(request.Slot);
-        if (!request.IsWrite && !_inFlight.Any && Server.Router.TryAnswer(request))
-            return;
         SubmittedCount++;
-        request.Follow(_inFlight);
-        Server.Router.Submit(request);
+        if (Forwarding is null)
+            _source.Submit(request);
+        else
+            Forwarding.Submit(request);
     }
 
     /// <summary>Null until it has listened to something.</summary>

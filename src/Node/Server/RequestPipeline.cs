@@ -1,6 +1,5 @@
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
-using ShardStore.Node.Routing;
 using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Sockets;
 using ShardStore.Resp;
@@ -91,15 +90,17 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
         var (counts, bytes) = (new AnswerCounts(_session), 0L);
         while (_ring.DoneHead() is { } request)
         {
+            request.WriteOutcome(_session.IsStandalone, connection.IsSecure);
             counts.Add(request);
             bytes += request.Reply.Length;
             _recentReplyBytesMax = Math.Max(request.Reply.Length, _recentReplyBytesMax - (_recentReplyBytesMax / 8));
             _argumentBytes -= request.Arguments.ByteCount;
-            CommandDispatcher.Finish(_session, request);
+            if (request.Afterwards is not null)
+                TransactionExec.Finish(request);
             if (_session.Blocked is not null)
                 Deliver(request, isHungUp);
             if (!request.IsSilent)
-                replies.Add(connection.IsSecure ? SecurePorts.In(request.Reply, server.Cluster.Map) : request.Reply);
+                replies.Add(request.Reply);
             IsInputOver |= request.ClosesConnection;
             EndTurn();
             _ring.ReleaseHead();

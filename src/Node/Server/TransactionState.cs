@@ -9,9 +9,8 @@ public sealed record QueuedCommand(CommandSpec Spec, RespArguments Arguments);
 /// <summary>A key and the version it had when WATCH saw it; 0 = it did not exist.</summary>
 public sealed record WatchedKey(byte[] Key, ulong Version);
 
-/// <summary>MULTI and WATCH of one connection. The reading loop's, except that the versions of watched keys arrive
-/// on other threads: into a list that is given up, not emptied, when the watches end, so that late ones go nowhere.
-/// </summary>
+/// <summary>MULTI and WATCH of one connection. The list of watched keys is replaced when the watches end, so that
+/// versions which arrive late have no effect. Owned by the connection's loop.</summary>
 public sealed class TransactionState
 {
     private List<WatchedKey> _watched = [];
@@ -42,7 +41,7 @@ public sealed class TransactionState
         QueuedBytes += command.Arguments.ByteCount;
     }
 
-    /// <summary>The list that versions are to be added to, under its lock.</summary>
+    /// <summary>The list that versions are to be added to.</summary>
     public List<WatchedKey> BeginWatch() => _watched;
 
     public void Unwatch()

@@ -1,5 +1,6 @@
 using ShardStore.Node.Forwarding;
 using ShardStore.Node.Requests;
+using ShardStore.Node.Routing;
 using ShardStore.Node.Transport;
 using ShardStore.Resp;
 
@@ -23,7 +24,7 @@ internal sealed class ForwardedCallTarget : IFuzzTarget
     {
         var message = new MessageReader(input);
         CallCodec.ReadRequest(ref message, _request, new RespArguments());
-        CallCodec.ReadReply(ref message, _request);
+        CallCodec.ReadReply(ref message, _request, ShardMap.Empty);
         return !message.HasMore;
     }
 

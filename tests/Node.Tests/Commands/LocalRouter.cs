@@ -36,8 +36,6 @@ internal sealed class LocalRouter : IRequestRouter, IDisposable
 
     public void Submit(ClientRequest request) => _mailbox.Add(request);
 
-    public void SubmitElsewhere(ClientRequest request) => throw new NotSupportedException("there is one node");
-
     /// <summary>Lets the leader of each shard delete what has expired.</summary>
     public int Expire()
     {

@@ -9,19 +9,12 @@ internal sealed class HoldingRouter : IRequestRouter
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
 
     private readonly BlockingCollection<ClientRequest> _held = [];
-    private readonly BlockingCollection<ClientRequest> _elsewhere = [];
 
     public void Submit(ClientRequest request) => _held.Add(request);
 
-    public void SubmitElsewhere(ClientRequest request) => _elsewhere.Add(request);
-
-    public ClientRequest Take() => Take(_held);
-
-    public ClientRequest TakeElsewhere() => Take(_elsewhere);
-
-    private static ClientRequest Take(BlockingCollection<ClientRequest> from)
+    public ClientRequest Take()
     {
-        Assert.True(from.TryTake(out var request, Deadline), "no request was submitted");
+        Assert.True(_held.TryTake(out var request, Deadline), "no request was submitted");
         return request!;
     }
 

@@ -1,3 +1,4 @@
+using ShardStore.Node.Requests;
 using ShardStore.Node.Tests.Commands;
 
 namespace ShardStore.Node.Tests.Server;
@@ -6,23 +7,25 @@ namespace ShardStore.Node.Tests.Server;
 public sealed class MovedShardTests
 {
     [Fact]
-    public async Task A_shard_that_has_moved_meanwhile_is_asked_at_its_new_leader()
+    public async Task A_command_for_all_shards_follows_their_moves_and_splits()
     {
         var router = new HoldingRouter();
         await using var cluster = LocalCluster.Start(shardCount: 2, router: router);
         using var client = await RespClient.ConnectAsync(cluster.Port);
         var answer = Task.Run(() => client.Call("DBSIZE"));
-        foreach (var reply in new[] { ":3\r\n"u8.ToArray(), "-MOVED 8192 127.0.0.1:7002\r\n"u8.ToArray() })
+        Answer(shard: 1, keys: 3);
+        router.Take().Fail(new RequestOutcome.Replaced([new(3, 8192, 9999), new(4, 10_000, 16_383)]));
+        Answer(shard: 3, keys: 1);
+        Answer(shard: 4, keys: 3);
+        Assert.Equal(":7", await answer);
+
+        void Answer(int shard, int keys)
         {
             var request = router.Take();
-            request.Reply.WriteRaw(reply);
+            Assert.Equal((shard, true), (request.ShardId, request.FollowsMoves));
+            request.Reply.WriteInteger(keys);
             request.Complete();
         }
-        var moved = router.TakeElsewhere();
-        Assert.Equal("DBSIZE"u8, moved.Arguments[0]);
-        moved.Reply.WriteRaw(":4\r\n"u8);
-        moved.Complete();
-        Assert.Equal(":7", await answer);
     }
 
     [Theory]

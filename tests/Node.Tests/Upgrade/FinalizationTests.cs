@@ -4,6 +4,7 @@ using ShardStore.Engine.Tests;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
+using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Node.Transport;
@@ -114,7 +115,7 @@ public sealed class FinalizationTests : IAsyncLifetime
         var spec = new CommandSpec("future", 1, default, "") { Level = CommandLevel.Current };
         Assert.Equal(
             "ERR 'future' requires release 1.3.0; upgrade all nodes, and then run 'ctl upgrade finalize'",
-            ShardTarget.Find(_cluster.ViewOf(1).Map, spec, default(ArgumentList), out _));
+            ShardTarget.Find(_cluster.ViewOf(1).Map, spec, default(ArgumentList), out _)?.ErrorText());
     }
 
     [Fact]

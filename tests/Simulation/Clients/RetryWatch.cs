@@ -15,7 +15,7 @@ public static class RetryWatch
 {
     public static void Look(SimulatedWorld world, Operation operation, int client, SimulatedNode node)
     {
-        if (ShardOf(operation, node) is not { } shard || node.Requests(shard.Id) is not { } here)
+        if (ShardOf(operation, node) is not { } shard || node.Group((ulong)shard.Id) is not { Shard: not null } here)
             return;
         if (operation.FirstNode == 0)
         {
@@ -24,12 +24,12 @@ public static class RetryWatch
             return;
         }
         world.Counters.Count("writes sent again");
-        if (!here.Group.IsReadyLeader || !Knows(here.Shard, client, operation.OnceNumber))
+        if (!here.IsReadyLeader || !Knows(here.Shard, client, operation.OnceNumber))
             return;
         world.Counters.Count("repeats answered from the session");
         if (node.Number != operation.FirstNode)
             world.Counters.Count("repeats met at another node");
-        if (!operation.FirstReplicas.Contains(here.Group.Identity.Replica.Value))
+        if (!operation.FirstReplicas.Contains(here.Identity.Replica.Value))
             world.Counters.Count("repeats met at a replica that moved in");
     }
 

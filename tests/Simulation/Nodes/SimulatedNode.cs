@@ -94,8 +94,6 @@ public sealed class SimulatedNode
     public ReplicaGroup? Group(ulong id) => Core?.Hosts.Of(id).Group(id);
 
     /// <summary>The same of a shard, as clients see it.</summary>
-    public ShardRequests? Requests(int shard) => Core?.Hosts.Of((ulong)shard).Requests.Shard(shard);
-
     /// <summary>Its replica of the shard that has a key according to its own map.</summary>
     public ReplicaGroup? GroupOf(string key) => ShardOf(key) is { } shard ? Group((ulong)shard) : null;
 

@@ -1,4 +1,5 @@
 using ShardStore.Engine;
+using ShardStore.Node.Replication;
 using Xunit;
 
 namespace ShardStore.Simulation.Tests;
@@ -17,7 +18,7 @@ public sealed class IdleCheckpointTests
         marker[0] = (byte)ShardEntryKind.Marker;
         var last = leader.Raft.LastIndex;
         for (var entry = 0; entry < 4; entry++)
-            leader.Propose(marker, host.Requests.NewBatch(), out last);
+            leader.Propose(marker, new ClientBatch(host.Clock), out last);
 
         _calm.WaitUntil(() => leader.Checkpoints.Checkpointed >= last);
         _calm.WaitUntil(() => host.Log.FirstPosition(leader.Id) >= last.Value);

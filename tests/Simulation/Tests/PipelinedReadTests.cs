@@ -1,3 +1,4 @@
+using ShardStore.Node.Requests;
 using Xunit;
 
 namespace ShardStore.Simulation.Tests;
@@ -56,15 +57,21 @@ public sealed class PipelinedReadTests
         // The connection cannot answer the read itself, because its first attempt finds the key on disk.
         var attempts = 0;
         (leader.Stores!.IsOnDisk, leader.Stores.IsPartlyOnDisk) = (() => attempts++ == 0, () => false);
+        var hasWaited = false;
         // The shard is busy in the turn that accepts the pipeline, and for longer than its lease.
         leader.OnLoopOf(CalmCluster.Shard, _ =>
         {
             group.Applier.RunInBackground(() => { }, _ => { });
-            _calm.World.Events.After(0, () => leader.Pause(250_000));
+            _calm.World.Events.After(0, () =>
+            {
+                hasWaited = leader.Core!.Loops.SelectMany(loop => loop.Requests.Shards)
+                    .Any(shard => shard.WaitingFor(WaitReason.Lease).Count > 0);
+                leader.Pause(250_000);
+            });
         });
         var replies = client.Send(read, write);
         _calm.WaitUntil(() => client.IsIdle);
-        Assert.True(leader.Core!.Hosts.Of(CalmCluster.Shard).Requests.HeldTotal > 0);
+        Assert.True(hasWaited);
         Assert.Equal(expected, replies[0]);
         Assert.DoesNotMatch("^-", replies[1]);
     }

@@ -1,4 +1,4 @@
-using ShardStore.Node.Replication;
+using ShardStore.Node.Requests;
 using ShardStore.Simulation.Nodes;
 using Xunit;
 
@@ -23,8 +23,8 @@ public sealed class RedirectTests
         follower.Crash(losesPower: false, "test");
         foreach (var node in new[] { survivor, _calm.Cluster.Node(NodeWithoutReplica) })
         {
-            Assert.Equal($"-{RequestDispatcher.ClusterDown}", Call(node, "GET b"));
-            Assert.Equal($"-{RequestDispatcher.ClusterDown}", Call(node, "SET b w"));
+            Assert.Equal($"-{RequestOutcome.Unavailable.ErrorText()}", Call(node, "GET b"));
+            Assert.Equal($"-{RequestOutcome.Unavailable.ErrorText()}", Call(node, "SET b w"));
         }
     }
 

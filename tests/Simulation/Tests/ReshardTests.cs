@@ -25,7 +25,7 @@ public sealed class ReshardTests
         byte[][] words = [[.. "flushall"u8]];
         var flush = new ControlRequest { Id = 0, Kind = ControlKind.Execute, Shard = 2, Arguments = words };
 
-        node.Requests(1)!.Seal(node.Core!.Meta.State.Reshards.Active!.Children);
+        node.Group(1)!.Sealer.Seal(node.Core!.Meta.State.Reshards.Active!.Children);
         node.OnLoop(core => core.Control.Ask(node.Number, flush, reply => answer = reply));
 
         _calm.WaitUntil(() => answer is not null);

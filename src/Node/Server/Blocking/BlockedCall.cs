@@ -121,7 +121,7 @@ internal sealed class BlockedCall : IRequestOwner
     {
         _request.CpuTicks += _attempt.CpuTicks;
         var reply = _attempt.Reply.Written;
-        if (reply.StartsWith("-"u8))
+        if (_attempt.IsError)
         {
             OnError(reply);
         }
@@ -144,7 +144,7 @@ internal sealed class BlockedCall : IRequestOwner
         }
         else
         {
-            Finish(reply);
+            Finish();
         }
     }
 
@@ -153,11 +153,11 @@ internal sealed class BlockedCall : IRequestOwner
     {
         var isAboutKey = IsWaiting && (reply.StartsWith("-WRONGTYPE"u8) || reply.StartsWith("-NOGROUP"u8));
         if (isAboutKey && _plan.GroupAt > 0 && Places.Exists(each => each.Queue.IsKeyGone))
-            Finish("-UNBLOCKED the stream key no longer exists\r\n"u8);
-        else if (isAboutKey && _plan.GroupAt == 0 && !IsOnce && Places.TrueForAll(each => each.Queue.Window == 0))
+            _attempt.Outcome = "UNBLOCKED the stream key no longer exists";
+        if (isAboutKey && _plan.GroupAt == 0 && !IsOnce && Places.TrueForAll(each => each.Queue.Window == 0))
             Park();
         else
-            Finish(reply);
+            Finish();
     }
 
     private void Deliver(ReadOnlySpan<byte> reply)
@@ -170,7 +170,7 @@ internal sealed class BlockedCall : IRequestOwner
             return;
         }
         _delivery = delivery;
-        Finish(reply);
+        Finish();
     }
 
     private void Park()
@@ -229,19 +229,14 @@ internal sealed class BlockedCall : IRequestOwner
             _attempt.Reply.WriteError("UNBLOCKED client unblocked via CLIENT UNBLOCK");
         else
             _request.ClosesConnection = true;
-        Finish(_attempt.Reply.Written);
+        Finish();
     }
 
-    private void Finish(ReadOnlySpan<byte> reply)
+    private void Finish()
     {
         _timer?.Dispose();
         Clients.Remove(this);
-        if (reply == _attempt.Reply.Written)
-            _request.Reply.MoveFrom(_attempt.Reply);
-        else
-            _request.Reply.WriteRaw(reply);
-        (_request.Failure, _request.WasForwarded) = (_attempt.Failure, _attempt.WasForwarded);
-        (_request.KeysFound, _request.KeysMissed) = (_attempt.KeysFound, _attempt.KeysMissed);
+        _request.TakeResultOf(_attempt);
         _request.IsNoTouch = _attempt.IsNoTouch;
         // The wait makes neither the command slow nor the connection idle.
         _request.ReceivedMicros = _session.LastUsedMicros = _attempt.SubmittedMicros;

@@ -1,6 +1,7 @@
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
+using ShardStore.Node.Server.FanOuts;
 using ShardStore.Resp;
 using static ShardStore.Node.Server.Commands.ServerCommand;
 
@@ -107,7 +108,7 @@ internal static class ClusterCommands
             return;
         }
         var shard = session.Map.ShardOfSlot((int)slot);
-        if (shard == null || !Gather.OwnShards(session).Contains(shard.Range))
+        if (shard == null || !ShardFanOut.OwnShards(session).Contains(shard.Range))
         {
             Tell(request, () => WriteKeys(request.Reply, "*0\r\n"u8, listsKeys));
             return;
@@ -116,8 +117,10 @@ internal static class ClusterCommands
         command.Add("shardstore.slotkeys"u8);
         command.Add(slot);
         command.Add(listsKeys ? countMax : long.MaxValue);
-        Gather.FromSlot(session, request, command, (shard.Range, (int)slot), (gather, reply) =>
-            WriteKeys(reply, gather.Children.Count == 0 ? "*0\r\n"u8 : gather.Children[0].Reply.Written, listsKeys));
+        new ShardFanOut(session, request, command, Merge) { Slot = (int)slot }.Start(shard.Range);
+
+        void Merge(FanOut shards, RespWriter reply) =>
+            WriteKeys(reply, shards.Parts is [var part] ? part.Reply.Written : "*0\r\n"u8, listsKeys);
     }
 
     private static void WriteKeys(RespWriter reply, ReadOnlySpan<byte> keys, bool listsKeys)
@@ -126,6 +129,6 @@ internal static class ClusterCommands
         if (listsKeys)
             reply.WriteRaw(keys);
         else
-            reply.WriteInteger(Gather.ReadNumber(keys, ref at));
+            reply.WriteInteger(FanOut.ReadNumber(keys, ref at));
     }
 }

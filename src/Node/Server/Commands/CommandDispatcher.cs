@@ -1,10 +1,8 @@
 using ShardStore.Engine;
-using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
-using ShardStore.Node.Routing;
 using ShardStore.Node.Server.Blocking;
+using ShardStore.Node.Server.FanOuts;
 using ShardStore.Node.Server.Scripting;
-using ShardStore.Node.Server.Standalone;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Server.Commands;
@@ -24,9 +22,9 @@ internal static class CommandDispatcher
     /// <summary>EXEC compares versions that WATCH may still be fetching: it must wait for all before it. So must
     /// SUBSCRIBE and MONITOR, or their first messages would come before replies that are still owed. On the standalone
     /// port, a message must not announce a write before it happens. The others could be reordered by a split or merge.
-    /// Any command waits while <see cref="RequestsInFlight.MustDrain"/> is true.</summary>
+    /// </summary>
     public static bool NeedsIdle(ConnectionSession session, CommandSpec? next) =>
-        session.PinMap() || session.MustDrain || next?.Scope == CommandScope.Node
+        session.PinMap() || next?.Scope == CommandScope.Node
         || (next is ServerCommand && next.Name switch
         {
             "exec" => session.Transaction.HasWatches,
@@ -45,7 +43,7 @@ internal static class CommandDispatcher
         var arguments = request.Arguments.List;
         var error = FindSpec(session, named, arguments, out var spec);
         if (request.Arguments.SkippedBytes > 0)
-            error = RequestDispatcher.SizeRefusal(request);
+            error = request.SizeRefusal;
         if (error != null)
         {
             session.Server.Calls.CountRefused(session.LoopIndex, spec);
@@ -64,19 +62,6 @@ internal static class CommandDispatcher
             ExecuteGuarded(session, request);
         if (session.Tracking is { } tracking && !session.Transaction.IsOpen && spec.Group != "connection")
             tracking.IsOpted = false;
-    }
-
-    /// <summary>On the connection's loop, before the reply of a complete request is sent.</summary>
-    public static void Finish(ConnectionSession session, ClientRequest request)
-    {
-        if (!request.WasForwarded)
-            request.Script?.Finish();
-        if (request.Afterwards is not null)
-            TransactionExec.Finish(request);
-        if (!session.IsStandalone || !request.WasRejected || !request.Reply.Written.StartsWith("-CROSSSLOT "u8))
-            return;
-        request.Reply.Clear();
-        request.Reply.WriteError(ScatteredCommand.CrossShard);
     }
 
     /// <summary>A request that was already handed to another thread cannot be failed here, because it would be
@@ -134,8 +119,8 @@ internal static class CommandDispatcher
     {
         if (request.Spec is ServerCommand command)
             command.Handler(session, request);
-        else if (session.IsStandalone && ScatteredCommand.Covers(session.Map, request.Spec, request.Arguments.List))
-            new ScatteredCommand(session, request).Start();
+        else if (session.IsStandalone && KeyFanOut.Covers(session.Map, request.Spec, request.Arguments.List))
+            new KeyFanOut(session, request).Start();
         else if (request.Spec.Scope == CommandScope.Shard)
             Route(session, request);
         else if (request.Spec.Scope == CommandScope.Node)
@@ -166,14 +151,14 @@ internal static class CommandDispatcher
 
     /// <summary>The redirection for a slot that another node is known to lead; null when it is ours or held by the
     /// router until that is known.</summary>
-    public static string? MovedElsewhere(ConnectionSession session, ShardTarget target)
+    public static RequestOutcome? MovedElsewhere(ConnectionSession session, ShardTarget target)
     {
         var cluster = session.Server.Cluster;
         var leader = session.IsStandalone ? 0 : session.Map.Shard(target.ShardId)?.LeaderNode ?? 0;
         if (leader == 0 || leader == cluster.SelfNode || !cluster.IsReachable(leader)
             || cluster.Map.Node(leader) is not { } node)
             return null;
-        return RespErrorText.Moved(target.Slot, node.Host, node.Port);
+        return new RequestOutcome.NotLeader(target.Slot, node);
     }
 
     private static void ApplyReplyMode(ConnectionSession session, ClientRequest request)

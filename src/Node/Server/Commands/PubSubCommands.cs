@@ -57,7 +57,7 @@ internal static class PubSubCommands
     }
 
     /// <summary>Null when the message may be sent here; else the error to answer.</summary>
-    public static string? WhyNotSent(ConnectionSession session, CommandSpec spec, ArgumentList arguments)
+    public static RequestOutcome? WhyNotSent(ConnectionSession session, CommandSpec spec, ArgumentList arguments)
     {
         var bytes = arguments[1].Length + arguments[2].Length;
         if (bytes > PublishedCodec.WholeBytesMax && WhyTooLarge(session.Server, bytes) is { } error)
@@ -156,22 +156,22 @@ internal static class PubSubCommands
     public static void PublishAfter(
         ConnectionSession session, QueuedCommand command, ClientRequest exec, RespWriter reply)
     {
-        if (PreparePublish(session, command, reply) is { } send)
+        if (PreparePublish(session, command, reply, out var send) is { } refusal)
+            reply.WriteError(refusal.ErrorText(isSecure: session.IsSecure));
+        else
             (exec.Afterwards ??= []).Add(send);
     }
 
-    /// <summary>Writes the reply, on any thread. Returns the action that sends the message, or null after an error.
-    /// </summary>
-    public static Action? PreparePublish(ConnectionSession session, QueuedCommand command, RespWriter reply)
+    /// <summary>Writes the reply on any thread, or returns why the message must not be sent.</summary>
+    public static RequestOutcome? PreparePublish(
+        ConnectionSession session, QueuedCommand command, RespWriter reply, out Action send)
     {
         var arguments = command.Arguments;
-        if (WhyNotSent(session, command.Spec, arguments.List) is { } error)
-        {
-            reply.WriteError(error);
-            return null;
-        }
-        reply.WriteInteger(session.Server.Channels.Reach(KindOf(arguments.List), arguments[1]));
-        return () => Send(session, arguments.List);
+        send = () => Send(session, arguments.List);
+        var refusal = WhyNotSent(session, command.Spec, arguments.List);
+        if (refusal is null)
+            reply.WriteInteger(session.Server.Channels.Reach(KindOf(arguments.List), arguments[1]));
+        return refusal;
     }
 
     private static void Publish(ConnectionSession session, ClientRequest request)
@@ -186,7 +186,7 @@ internal static class PubSubCommands
     }
 
     /// <summary>Sharded channels belong to slots as keys do; a node with any copy of the shard will do.</summary>
-    private static string? WhyNotHere(ConnectionSession session, CommandSpec spec, ArgumentList arguments)
+    private static RequestOutcome? WhyNotHere(ConnectionSession session, CommandSpec spec, ArgumentList arguments)
     {
         if (session.IsStandalone)
             return null;

@@ -1,6 +1,7 @@
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
+using ShardStore.Node.Server.FanOuts;
 using ShardStore.Resp;
 using static ShardStore.Node.Server.Commands.ServerCommand;
 
@@ -40,7 +41,7 @@ internal static class ScanCommands
         if ((cursor & BySlot) == 0 || cursor >> ScanCursors.TokenBits >= ShardMap.SlotCount)
             cursor = 0;
         var slot = (int)(cursor >> ScanCursors.TokenBits);
-        var own = Gather.OwnShards(session, NodeWideCommands.SweepTime);
+        var own = ShardFanOut.OwnShards(session, NodeWideCommands.SweepTime);
         if (own.FirstOrDefault(range => range.LastSlot >= slot) is not { Id: > 0 } shard)
         {
             WritePage(request.Reply, 0, "*0\r\n"u8);
@@ -52,16 +53,18 @@ internal static class ScanCommands
         command.Add(shard.FirstSlot == slot ? (long)(cursor & TokenMask) : 0);
         command.AddAll(arguments.Slice(2));
         session.Hold();
-        Gather.FromSlot(session, request, command, (shard, Math.Max(slot, shard.FirstSlot)),
-            (gather, reply) => MergePage(gather, reply, shard, own[^1].LastSlot));
+        new ShardFanOut(session, request, command, (shards, reply) => MergePage(shards, reply, shard, own[^1].LastSlot))
+        {
+            Slot = Math.Max(slot, shard.FirstSlot),
+        }.Start(shard);
     }
 
     /// <summary>A shard that is led elsewhere by now gives no page, and is left to its new leader.</summary>
-    private static void MergePage(Gather gather, RespWriter reply, ShardRange asked, int lastSlot)
+    private static void MergePage(ShardFanOut shards, RespWriter reply, ShardRange asked, int lastSlot)
     {
-        var (shard, at) = (gather.Children is [var child] ? gather.RangeOf(child) : asked, 0);
-        var page = gather.Children.Count == 0 ? ":0\r\n*0\r\n"u8 : gather.Children[0].Reply.Written;
-        var token = (ulong)Gather.ReadNumber(page, ref at);
+        var (shard, at) = (shards.Parts is [var part] ? shards.RangeOf(part) : asked, 0);
+        var page = shards.Parts.Count == 0 ? ":0\r\n*0\r\n"u8 : shards.Parts[0].Reply.Written;
+        var token = (ulong)FanOut.ReadNumber(page, ref at);
         var cursor = token != 0 ? CursorAt(shard.FirstSlot) | token
             : shard.LastSlot < lastSlot ? CursorAt(shard.LastSlot + 1) : 0;
         WritePage(reply, cursor, page[at..]);

@@ -1,4 +1,5 @@
 using ShardStore.Node.Requests;
+using ShardStore.Node.Server.FanOuts;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Server.Commands;
@@ -27,20 +28,23 @@ internal static class StatusReportCommand
         var command = new RespArguments();
         command.Add("shardstore.keycount"u8);
         // Clients send INFO when they connect, and monitoring needs it most while a shard is unavailable.
-        Gather.FromAvailableShards(session, request, command, (gather, reply) =>
-            reply.WriteVerbatim(StatusReport.Build(session, IsWanted, CountKeys(gather))));
+        new ShardFanOut(session, request, command, Merge) { OmitsUnavailable = true }
+            .Start(ShardFanOut.OwnShards(session));
+
+        void Merge(ShardFanOut shards, RespWriter reply) =>
+            reply.WriteVerbatim(StatusReport.Build(session, IsWanted, CountKeys(shards)));
     }
 
-    private static (long Keys, long Expiring) CountKeys(Gather gather)
+    private static (long Keys, long Expiring) CountKeys(ShardFanOut shards)
     {
         long keys = 0;
         long expiring = 0;
-        foreach (var child in gather.Children)
+        foreach (var part in shards.Parts)
         {
             var at = 0;
-            Gather.ReadNumber(child.Reply.Written, ref at);
-            keys += Gather.ReadNumber(child.Reply.Written, ref at);
-            expiring += Gather.ReadNumber(child.Reply.Written, ref at);
+            FanOut.ReadNumber(part.Reply.Written, ref at);
+            keys += FanOut.ReadNumber(part.Reply.Written, ref at);
+            expiring += FanOut.ReadNumber(part.Reply.Written, ref at);
         }
         return (keys, expiring);
     }

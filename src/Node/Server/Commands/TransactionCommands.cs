@@ -1,7 +1,7 @@
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
-using ShardStore.Node.Server.Standalone;
+using ShardStore.Node.Server.FanOuts;
 using ShardStore.Resp;
 using static ShardStore.Node.Server.Commands.ServerCommand;
 
@@ -40,7 +40,7 @@ internal static class TransactionCommands
         request.Complete();
     }
 
-    private static string? WhyNotQueued(ConnectionSession session, ClientRequest request)
+    private static RequestOutcome? WhyNotQueued(ConnectionSession session, ClientRequest request)
     {
         var spec = request.Spec;
         if (spec.Has(CommandFlags.NoMulti))
@@ -55,7 +55,7 @@ internal static class TransactionCommands
             return map.Shards.Length == 1
                 ? null : "ERR Command covers several shards: not allowed inside a transaction";
         if (spec.Scope == CommandScope.Connection
-            || (SplitTransaction.IsAllowed(session) && ScatteredCommand.Covers(map, spec, request.Arguments.List)))
+            || (SplitTransaction.IsAllowed(session) && KeyFanOut.Covers(map, spec, request.Arguments.List)))
             return null;
         return ShardTarget.Find(map, spec, request.Arguments.List, out var target)
             ?? CommandDispatcher.MovedElsewhere(session, target);
@@ -115,21 +115,18 @@ internal static class TransactionCommands
         var command = new RespArguments();
         command.Add("shardstore.versions"u8);
         command.AddAll(arguments.Slice(1));
-        Gather.FromShard(session, request, command, target, (gather, reply) => Keep(gather, reply, watches));
+        new ShardFanOut(session, request, command, (shards, reply) => Keep(shards, reply, watches)).Start(target);
     }
 
-    private static void Keep(Gather gather, RespWriter reply, List<WatchedKey> watches)
+    private static void Keep(ShardFanOut shards, RespWriter reply, List<WatchedKey> watches)
     {
-        var child = gather.Children[0];
+        var part = shards.Parts[0];
         var at = 0;
-        var count = Gather.ReadNumber(child.Reply.Written, ref at);
-        lock (watches)
+        var count = FanOut.ReadNumber(part.Reply.Written, ref at);
+        for (var i = 1; i <= count; i++)
         {
-            for (var i = 1; i <= count; i++)
-            {
-                var version = (ulong)Gather.ReadNumber(child.Reply.Written, ref at);
-                watches.Add(new WatchedKey(child.Arguments[i].ToArray(), version));
-            }
+            var version = (ulong)FanOut.ReadNumber(part.Reply.Written, ref at);
+            watches.Add(new WatchedKey(part.Arguments[i].ToArray(), version));
         }
         reply.WriteOk();
     }

@@ -2,8 +2,8 @@ using ShardStore.Engine;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
+using ShardStore.Node.Server.FanOuts;
 using ShardStore.Node.Server.Scripting;
-using ShardStore.Node.Server.Standalone;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Server.Commands;
@@ -20,7 +20,7 @@ internal static class TransactionExec
             return;
         }
         var error = transaction.IsBroken ? RespErrorText.ExecAborted : FindTarget(session, out _);
-        if (error == RespErrorText.CrossSlot && SplitTransaction.IsAllowed(session)
+        if (error == RequestOutcome.CrossShard && SplitTransaction.IsAllowed(session)
             && transaction.Queue.All(SplitTransaction.Covers))
         {
             new SplitTransaction(session, request).Start();
@@ -132,7 +132,7 @@ internal static class TransactionExec
     }
 
     /// <summary>Null when all keys of the queue and the watches are on one shard; none at all is shard 0.</summary>
-    private static string? FindTarget(ConnectionSession session, out ShardTarget target)
+    private static RequestOutcome? FindTarget(ConnectionSession session, out ShardTarget target)
     {
         target = default;
         var map = session.Map;
@@ -143,12 +143,12 @@ internal static class TransactionExec
             var found = ShardTarget.OfAllSlots(map);
             // The only shard may have been split since the command was queued.
             var error = command.Spec.Scope == CommandScope.Node
-                ? (map.Shards.Length > 1 ? RespErrorText.CrossSlot : null)
+                ? (map.Shards.Length > 1 ? RequestOutcome.CrossShard : null)
                 : ShardTarget.Find(map, command.Spec, command.Arguments.List, out found);
             if (error == null && found.ShardId == 0 && command.Spec.IsScript)
                 continue;
             if (error == null && target.ShardId != 0 && found.ShardId != target.ShardId)
-                error = RespErrorText.CrossSlot;
+                error = RequestOutcome.CrossShard;
             if (error != null)
                 return error;
             target = target.Join(found);

@@ -2,9 +2,7 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
-using ShardStore.Node.Routing;
 using ShardStore.Node.Server.Commands;
-using ShardStore.Node.Server.Standalone;
 using ShardStore.Node.Users;
 using ShardStore.Resp;
 
@@ -28,7 +26,7 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
     protected override ScriptMemory Memory => ScriptDirectory.Memory;
 
     protected override string OtherShardError =>
-        session.IsStandalone ? ScatteredCommand.CrossShard : base.OtherShardError;
+        session.IsStandalone ? RequestOutcome.StandaloneCrossShard : base.OtherShardError;
 
     /// <summary>If the command is a script, looks it up and adds it to the request. A failed lookup is reported by the
     /// shard, which may have a recorded reply for SHARDSTORE.ONCE instead.</summary>
@@ -111,9 +109,9 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
         {
             var message = new RespArguments();
             message.AddAll(arguments);
-            var send = PubSubCommands.PreparePublish(session, new QueuedCommand(spec, message), reply)
-                ?? throw new CommandException(reply.Written.StartsWith("-MOVED"u8) ? OtherShardError
-                    : Encoding.UTF8.GetString(reply.Written[1..^2]));
+            if (PubSubCommands.PreparePublish(session, new QueuedCommand(spec, message), reply, out var send)
+                is { } refusal)
+                throw new CommandException(refusal is RequestOutcome.NotLeader ? OtherShardError : refusal.ErrorText());
             Defer(send, message.ByteCount);
             return true;
         }

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ShardStore.Engine;
 using ShardStore.Node.Clocks;
-using ShardStore.Node.Routing;
+using ShardStore.Node.Requests;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Server.Scripting;

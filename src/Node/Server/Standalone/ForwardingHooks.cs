@@ -33,7 +33,7 @@ internal sealed class ForwardingHooks(ServerState server) : IForwardingHooks
     {
         if (server.IsSuspended)
             return false;
-        if (request.WatchesKeys && fromNode != server.Cluster.SelfNode)
+        if (request.WatchesKeys)
         {
             var watcher = (Table: server.KeyChanges.Tracking, Node: server.Interests!.ListenerFor(fromNode));
             ShardCommands.VisitKeys(request.Spec, request.Arguments.List, watcher,
@@ -44,11 +44,7 @@ internal sealed class ForwardingHooks(ServerState server) : IForwardingHooks
         return scripts.Count == 0 || TryAttachScripts(request, scripts);
     }
 
-    public void OnServed(ClientRequest request, long nowMicros)
-    {
-        request.Script?.Finish();
-        AnswerCounts.AddServed(server, request, nowMicros);
-    }
+    public void OnServed(ClientRequest request, long nowMicros) => AnswerCounts.AddServed(server, request, nowMicros);
 
     private bool TryAttachScripts(ClientRequest request, ArgumentList scripts)
     {

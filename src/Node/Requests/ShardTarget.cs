@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using ShardStore.Engine;
+using ShardStore.Node.Routing;
 using ShardStore.Resp;
 
-namespace ShardStore.Node.Routing;
+namespace ShardStore.Node.Requests;
 
 /// <summary>The one shard that a command's keys live on. Redis asks for one slot; one shard is enough here, because a
 /// shard is what executes atomically.</summary>
@@ -14,7 +16,7 @@ internal readonly record struct ShardTarget(int ShardId, int Slot)
     public (int Lowest, int Highest) Span { get; private init; } = (ShardMap.SlotCount, -1);
 
     /// <summary>Null when there is one; else the error to answer.</summary>
-    public static string? Find(ShardMap map, CommandSpec spec, ArgumentList arguments, out ShardTarget target)
+    public static RequestOutcome? Find(ShardMap map, CommandSpec spec, ArgumentList arguments, out ShardTarget target)
     {
         target = default;
         if (spec.InnerAt > 0)
@@ -35,8 +37,25 @@ internal readonly record struct ShardTarget(int ShardId, int Slot)
         return target.ShardId == 0 && spec.Keys.Length > 0 && !spec.IsScript ? target.Join(map, [], out target) : null;
     }
 
+    /// <summary>Addresses a request for a replaced shard to the successor that has all of its keys. Otherwise, it
+    /// returns the outcome that makes the sender divide the request.</summary>
+    public static RequestOutcome? Reassign(ClientRequest request, ImmutableArray<ShardRange> successors)
+    {
+        if (request.Slot < 0 && request.Spec.Name != ExecCommand.Name)
+            return new RequestOutcome.Replaced(successors);
+        foreach (var range in successors)
+        {
+            if (!range.Holds(Math.Max(0, request.Slot)) || !ShardCommands.StaysIn(range, request.Arguments.List))
+                continue;
+            request.ShardId = range.Id;
+            request.Script?.Range = range;
+            return null;
+        }
+        return RequestOutcome.CrossShard;
+    }
+
     /// <summary>Adds a key; the default target joins any shard.</summary>
-    public string? Join(ShardMap map, ReadOnlySpan<byte> key, out ShardTarget joined)
+    public RequestOutcome? Join(ShardMap map, ReadOnlySpan<byte> key, out ShardTarget joined)
     {
         joined = this;
         if (key.Length > KeyBytesMax)
@@ -46,7 +65,7 @@ internal readonly record struct ShardTarget(int ShardId, int Slot)
         if (shard == null)
             return RespErrorText.SlotNotServed;
         if (ShardId != 0 && ShardId != shard.Id)
-            return RespErrorText.CrossSlot;
+            return RequestOutcome.CrossShard;
         joined = Join(new ShardTarget(shard.Id, slot) { Span = (slot, slot) });
         return null;
     }

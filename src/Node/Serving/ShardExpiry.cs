@@ -1,13 +1,14 @@
 using System.Runtime.ExceptionServices;
 using ShardStore.Engine;
+using ShardStore.Node.Replication;
 using ShardStore.Raft;
 using ShardStore.Storage;
 
-namespace ShardStore.Node.Replication;
+namespace ShardStore.Node.Serving;
 
 /// <summary>Deletes a shard's expired keys through its log, one entry at a time. Only the leader's clock decides, and
 /// the entry carries it. Owned by the loop.</summary>
-internal sealed class ShardExpiry(ReplicaHost host, ReplicaGroup group, ShardReplica shard)
+internal sealed class ShardExpiry(IShardLoop loop, ReplicaGroup group, ShardReplica shard, RequestDispatcher dispatcher)
 {
     /// <summary>A second's worth of polls.</summary>
     private const int PostponedMax = 10;
@@ -16,12 +17,12 @@ internal sealed class ShardExpiry(ReplicaHost host, ReplicaGroup group, ShardRep
     private bool _hasBacklog;
     private (LogIndex Index, Term Term) _proposed;
 
-    public ShardOutages Outages { get; } = new(host.NowMicros);
+    public ShardOutages Outages { get; } = new(loop.NowMicros);
 
     /// <summary>More keys have expired, and the next entry need not wait for the next poll.</summary>
     public bool CanContinue => _hasBacklog && CanPropose;
 
-    private bool HasMajority => group.IsReadyLeader && (group.Raft.IsAsleep || group.Raft.HoldsLease(host.NowMicros));
+    private bool HasMajority => group.IsReadyLeader && (group.Raft.IsAsleep || group.Raft.HoldsLease(loop.NowMicros));
 
     private bool CanPropose => !group.Stopped && group.IsReadyLeader && group.IsServing && !group.Raft.IsTransferring
         && !group.Applier.IsBusy && (group.Raft.Term != _proposed.Term || group.Raft.AppliedIndex >= _proposed.Index);
@@ -31,26 +32,26 @@ internal sealed class ShardExpiry(ReplicaHost host, ReplicaGroup group, ShardRep
     {
         // A replica notices the loss of the majority up to two election timeouts late.
         if (group.Raft.Role == RaftRole.Leader ? !HasMajority : group.Raft.Leader.IsNone)
-            Outages.Add(host.NowMicros - (2_000L * host.Options.Raft.ElectionTimeoutMs), host.NowMicros);
+            Outages.Add(loop.NowMicros - (2_000L * loop.Options.Raft.ElectionTimeoutMs), loop.NowMicros);
         // It is better to wait until nothing else is in flight, but subscribers expect their events on time.
         // With maxmemory, expired keys must not take the room of others.
-        if (CanPropose && (group.Proposals.Count == 0 || host.Memory.BytesMax > 0 || _postponed++ >= PostponedMax))
+        if (CanPropose && (group.Proposals.Count == 0 || loop.Memory.BytesMax > 0 || _postponed++ >= PostponedMax))
             Search();
     }
 
     public void Continue()
     {
-        if (CanContinue && !host.IsOutOfTime)
+        if (CanContinue && !loop.IsOutOfTime)
             Search();
     }
 
     private void Search()
     {
         (_postponed, _hasBacklog) = (0, false);
-        var timeMs = shard.Commands.TimeAt(host.Clock.WallMs);
+        var timeMs = shard.Commands.TimeAt(loop.Clock.WallMs);
         if (shard.Store.EarliestExpiryMs > timeMs)
             return;
-        var deliveryDelayMs = Outages.DeliveryDelayMs(host.NowMicros);
+        var deliveryDelayMs = Outages.DeliveryDelayMs(loop.NowMicros);
         if (shard.Store.IsInMemory)
             SearchOnLoop(timeMs, deliveryDelayMs);
         else
@@ -61,22 +62,22 @@ internal sealed class ShardExpiry(ReplicaHost host, ReplicaGroup group, ShardRep
     {
         try
         {
-            Propose(new ExpiredKeys(shard.Commands, timeMs, host.Options.ExpiredKeysMax, deliveryDelayMs));
+            Propose(new ExpiredKeys(shard.Commands, timeMs, loop.Options.ExpiredKeysMax, deliveryDelayMs));
         }
         catch (StorageCorruptException damage)
         {
-            host.Damage.Report(group, damage);
+            loop.Damage.Report(group, damage);
         }
     }
 
     private void SearchInBackground(long timeMs, long deliveryDelayMs)
     {
         ExpiredKeys? keys = null;
-        var (machine, term, keysMax) = (shard.Commands, group.Raft.Term, host.Options.ExpiredKeysMax);
+        var (machine, term, keysMax) = (shard.Commands, group.Raft.Term, loop.Options.ExpiredKeysMax);
         group.Applier.RunInBackground(() => keys = new(machine, timeMs, keysMax, deliveryDelayMs), failure =>
         {
             if (failure is StorageCorruptException damage)
-                host.Damage.Report(group, damage);
+                loop.Damage.Report(group, damage);
             else if (failure is not null)
                 ExceptionDispatchInfo.Throw(failure);
             else if (CanPropose && group.Raft.Term == term)
@@ -89,10 +90,10 @@ internal sealed class ShardExpiry(ReplicaHost host, ReplicaGroup group, ShardRep
         _hasBacklog = keys.HasMore;
         if (keys.Count == 0)
             return;
-        var payload = host.Requests.EntryBuffer;
+        var payload = dispatcher.EntryBuffer;
         payload.ResetWrittenCount();
         keys.Encode(payload);
-        if (group.Propose(payload.WrittenSpan.ToArray(), host.Requests.NewBatch(), out var index) == ProposeResult.Ok)
+        if (group.Propose(payload.WrittenSpan.ToArray(), new ClientBatch(loop.Clock), out var index) == ProposeResult.Ok)
             _proposed = (index, group.Raft.Term);
         else
             _hasBacklog = false;

@@ -1,6 +1,6 @@
 using ShardStore.Engine;
 
-namespace ShardStore.Node.Replication;
+namespace ShardStore.Node.Serving;
 
 /// <summary>The recent periods in which a shard may have been unable to commit, as one replica has seen them. No
 /// delivery can be confirmed then, so they do not count toward its timeout. All the time before the replica was opened

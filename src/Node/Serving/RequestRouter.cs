@@ -1,0 +1,16 @@
+using ShardStore.Node.Replication;
+using ShardStore.Node.Requests;
+
+namespace ShardStore.Node.Serving;
+
+/// <summary>Posts each request to the loop of its shard. Thread-safe.</summary>
+internal sealed class RequestRouter(Mailbox[] mailboxes, ReadBoard reads) : IRequestRouter
+{
+    public bool TryRead(int loop, ClientRequest request) => reads.TryAnswer(loop, request);
+
+    public void Submit(ClientRequest request)
+    {
+        if (!mailboxes[LoopSpread.LoopOf((ulong)request.ShardId, mailboxes.Length)].TryPost(request))
+            request.Fail(RequestOutcome.Overloaded);
+    }
+}
