@@ -116,7 +116,7 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
         _records++;
         var (policy, version) = (host.Memory.Policy, RecordTag.VersionOf(sequence));
         // Keys that cannot be evicted use no credit, or eviction would be slow when they are the majority.
-        if (space == KeySpace.User && policy.IsVolatile && expireAtMs == 0)
+        if (space == KeySpace.User && (policy.Order == EvictionOrder.None || (policy.IsVolatile && expireAtMs == 0)))
             return false;
         _creditBytes -= key.Length + valueBytes;
         if (space != KeySpace.User)
