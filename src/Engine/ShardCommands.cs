@@ -30,7 +30,10 @@ public static class ShardCommands
         ("list", BlockingPops.OfLists), ("sorted-set", BlockingPops.OfSortedSets), ("stream", StreamCommands.All),
         ("stream", StreamReadCommands.All), ("stream", PendingCommands.All), ("stream", ClaimCommands.All),
         ("stream", [GroupCommands.Row, StreamReports.Row]), ("hyperloglog", HyperLogLogCommands.All),
-        ("geo", GeoCommands.All), ("geo", GeoSearchCommands.All), ("generic", [EvictCommand.Row, .. Deliveries.All]));
+        ("geo", GeoCommands.All), ("geo", GeoSearchCommands.All),
+        ("json", [.. JsonReadCommands.All, .. JsonInspectCommands.All]),
+        ("json", [.. JsonWriteCommands.All, .. JsonArrayCommands.All, .. JsonScalarCommands.All]),
+        ("bf", [.. BloomCommands.All, .. BloomReports.All, .. BloomChunkCommands.All]), ("generic", [EvictCommand.Row, .. Deliveries.All]));
 
     public static string KeyTooLong(int bytes) =>
         $"ERR key is too long: {bytes} bytes; at most {KeyBytesMax} are allowed";

@@ -47,6 +47,10 @@ public sealed class RespWriter(int capacityBytes = 128) : RespBuffer(capacityByt
         WriteBulk(digits[..count]);
     }
 
+    /// <summary>In RESP2 a boolean is the integer 1 or 0.</summary>
+    public void WriteBoolean(bool value) =>
+        WriteRaw(Protocol >= 3 ? (value ? "#t\r\n"u8 : "#f\r\n"u8) : value ? ":1\r\n"u8 : ":0\r\n"u8);
+
     public void WriteNull() => WriteRaw(Protocol >= 3 ? "_\r\n"u8 : "$-1\r\n"u8);
 
     public void WriteNullArray() => WriteRaw(Protocol >= 3 ? "_\r\n"u8 : "*-1\r\n"u8);

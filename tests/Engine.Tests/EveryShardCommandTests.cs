@@ -21,7 +21,7 @@ public sealed class EveryShardCommandTests
         {
             var shard = new Replicas();
             foreach (var creating in valid.Select(word => CommandSamples.Creating(word, word, "10")).OfType<string[]>())
-                shard.Write(string.Join(' ', creating));
+                shard.Call([.. creating]);
             var before = shard.Leader.Store.ContentHash;
             var call = new Invocation { Spec = spec, IsWrite = spec.IsWrite, Level = CommandLevel.Current };
             foreach (var word in words)

@@ -20,7 +20,7 @@ public class ScriptFailureTests
     [InlineData("redis.call('setrange', '{b}', 9999, 'x') redis.pcall('lcs', '{b}', '{b}')", "memory for LCS")]
     [InlineData("redis.pcall('object', 'idletime', '{b}jobs')", "'object idletime' is not supported")]
     [InlineData("redis.pcall('SWAPDB', 0, 1)", "'SWAPDB' is not supported")]
-    [InlineData("redis.pcall('json.get', '{b}')", "'json.get' is not supported")]
+    [InlineData("redis.pcall('ts.get', '{b}')", "'ts.get' is not supported")]
     [InlineData("redis.pcall('set', '{b}', 1, 'IFDEQ', 2)", "'set ifdeq' is not supported")]
     [InlineData("redis.set_repl(redis.REPL_NONE)", "redis.set_repl")]
     [InlineData("coroutine.wrap(type)", "coroutine is not supported")]

@@ -26,6 +26,8 @@ public enum CommandCategories
     Connection = 1 << 18,
     Transaction = 1 << 19,
     Scripting = 1 << 20,
+    Json = 1 << 21,
+    Bloom = 1 << 22,
 }
 
 public static class CategoryNames

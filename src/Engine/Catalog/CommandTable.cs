@@ -97,6 +97,8 @@ public sealed class CommandTable
                 "stream" => CommandCategories.Stream,
                 "hyperloglog" => CommandCategories.HyperLogLog,
                 "geo" => CommandCategories.Geo,
+                "json" => CommandCategories.Json,
+                "bf" => CommandCategories.Bloom,
                 "bitmap" => CommandCategories.Bitmap,
                 "generic" when row.Name is not ("memory|usage" or "sort" or "sort_ro") => CommandCategories.Keyspace,
                 "transactions" => CommandCategories.Transaction,

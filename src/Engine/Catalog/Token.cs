@@ -37,6 +37,13 @@ public static class Token
         ReadOnlySpan<byte> argument, long min = long.MinValue, string error = RespErrorText.NotAnInteger) =>
         TryInteger(argument, out var value) && value >= min ? value : throw new CommandException(error);
 
+    /// <summary>Enforces a maximum number of arguments, which the arity of a row cannot express.</summary>
+    internal static void CheckCount(ArgumentList arguments, int countMax, string command)
+    {
+        if (arguments.Count > countMax)
+            throw new CommandException(RespErrorText.WrongArity(command));
+    }
+
     /// <summary>Parses a cursor like strtoull in C. Redis rejects a negative one only if it has no leading zeros and
     /// fits into a signed integer.</summary>
     public static bool TryCursor(ReadOnlySpan<byte> argument, out ulong cursor)

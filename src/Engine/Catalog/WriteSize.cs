@@ -72,6 +72,8 @@ public readonly record struct WriteSize(long ReplyBytes, long WorkBytes)
         "lmpop" or "zmpop" or "blmpop" or "bzmpop" or "xreadgroup" or "xautoclaim" => Rule.ReturnsCountOption,
         "xclaim" or "lindex" => Rule.ReturnsOnePerArgument,
         "getset" or "getdel" or "getex" or "sort" or "georadius" or "georadiusbymember" => Rule.ReturnsAll,
+        "json.arrpop" => Rule.ReturnsAll,
+        "bf.exists" or "bf.mexists" => Rule.None,
         "set" => Rule.Set,
         "keys" or "srandmember" or "hrandfield" or "zrandmember" => Rule.Unbounded,
         "append" or "bitop" or "copy" or "rename" or "renamenx" => Rule.Copies,

@@ -3,7 +3,7 @@ using ShardStore.Storage;
 
 namespace ShardStore.Engine;
 
-/// <summary>A hash, set, list, sorted set or stream while one command uses it: a few counters and trees, whose meaning
+/// <summary>A value of any type other than string while one command uses it: a few counters and trees, whose meaning
 /// depends on the type. A command that has changed a collection must save it, and must not have it open twice.
 /// <para>The key's own record is the head. It consists of varints and pages: the size of the other pages and, unless
 /// that is 0, their id and last number; the time at which an element expires next; the number of counters and the
@@ -97,6 +97,10 @@ internal sealed class Collection
             at += Tree(i).Load(head[at..]);
         return this;
     }
+
+    /// <summary>Lets a new collection keep the TTL of the one that it will replace, whose elements must not expire.
+    /// If that one has no pages to release, its record is simply overwritten.</summary>
+    public void Succeed(RecordBuffer head) => (ExpireAtMs, Exists) = (head.ExpireAtMs, PageBytesOf(head.Value) == 0);
 
     /// <summary>Stores the changes and sends a keyspace notification, unless its name is empty. Only a stream can exist
     /// without elements; any other collection is deleted.</summary>

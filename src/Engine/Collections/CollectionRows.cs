@@ -37,6 +37,10 @@ internal static class CollectionRows
 
     public static CommandSpec On(this CommandSpec row, params KeySpec[] keys) => row with { Keys = keys };
 
+    /// <summary>Makes commands wait for a feature.</summary>
+    public static CommandSpec[] Gate(this Feature feature, params CommandSpec[] rows) =>
+        Array.ConvertAll(rows, row => row with { Level = feature.Level });
+
     public static void CheckSize(long bytes)
     {
         if (bytes > Collection.ElementBytesMax)

@@ -72,7 +72,11 @@ internal sealed class CountedTree
         Insert(_path.Seek(rank), [], value);
     }
 
-    /// <summary>Only for a tree without keys.</summary>
+    /// <summary>Adds to a run of elements that share a key and are found only by rank. The element at the rank must
+    /// have that key, or that key without a final zero byte, so that no lower bound can lie between the two.</summary>
+    public void InsertAfter(long rank, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        Insert(SeekExisting(rank) + 1, key, value);
+
     public void ReplaceAt(long rank, ReadOnlySpan<byte> value) => Replace(SeekExisting(rank), value);
 
     public void RemoveRange(long rank, long count)

@@ -1,6 +1,6 @@
 namespace ShardStore.Engine;
 
-/// <summary>Trigonometry that gives the same bits on every platform. <see cref="Math.Sin"/> calls the C library, whose
+/// <summary>Functions that give the same bits on every platform. <see cref="Math.Sin"/> calls the C library, whose
 /// last bit varies, and replicas that store a distance must agree on it. These Taylor series use only operations that
 /// IEEE 754 defines exactly. Any change of their results needs a new <see cref="CommandLevel"/>.</summary>
 internal static class PortableMath
@@ -12,7 +12,29 @@ internal static class PortableMath
 
     private static readonly double[] s_sine = Coefficients(9, n => -1 / (n * (n + 1)));
     private static readonly double[] s_cosine = Coefficients(9, n => -1 / (n * (n - 1)));
+    private static readonly double[] s_areaTangent = Coefficients(18, n => (n - 1) / (n + 1));
     private static readonly double[] s_arcsine = Coefficients(25, n => (n - 1) * (n - 1) / (n * (n + 1)));
+
+    /// <summary>The natural logarithm of a positive number, from the series of the inverse hyperbolic tangent.
+    /// </summary>
+    public static double Log(double x)
+    {
+        var exponent = Math.ILogB(x * Math.Sqrt(2));
+        var scaled = Math.ScaleB(x, -exponent);
+        var ratio = (scaled - 1) / (scaled + 1);
+        return (exponent * 0.6931471805599453) + (2 * (ratio + (ratio * Series(s_areaTangent, ratio * ratio))));
+    }
+
+    /// <summary>Multiplies the squares and square roots that the binary digits of the exponent select.</summary>
+    public static double Pow(double x, double exponent)
+    {
+        var (product, whole) = (1.0, Math.Floor(Math.Abs(exponent)));
+        for (double rest = Math.Abs(exponent) - whole, root = Math.Sqrt(x); rest > 0; root = Math.Sqrt(root))
+            (product, rest) = rest >= 0.5 ? (product * root, (2 * rest) - 1) : (product, 2 * rest);
+        for (; whole > 0; whole = Math.Floor(whole / 2), x *= x)
+            product *= double.IsOddInteger(whole) ? x : 1;
+        return exponent < 0 ? 1 / product : product;
+    }
 
     /// <summary>For angles from -π to π.</summary>
     public static double Sin(double radians) => Sine(radians, quarterTurns: 0);

@@ -20,7 +20,7 @@ public static class HyperLogLog
     /// <summary>Returns the register of an element, and the value that it must at least have.</summary>
     public static (int Index, byte Rank) Locate(ReadOnlySpan<byte> element)
     {
-        var hash = MurmurHash64A(element);
+        var hash = MurmurHash64A(element, HashSeed);
         var zeros = Math.Min(BitOperations.TrailingZeroCount(hash >> IndexBits), RankBits);
         return ((int)(hash % RegisterCount), (byte)(zeros + 1));
     }
@@ -91,10 +91,10 @@ public static class HyperLogLog
         return sum / 3;
     }
 
-    private static ulong MurmurHash64A(ReadOnlySpan<byte> bytes)
+    internal static ulong MurmurHash64A(ReadOnlySpan<byte> bytes, ulong seed)
     {
         const ulong multiplier = 0xC6A4A7935BD1E995;
-        var hash = HashSeed ^ ((ulong)bytes.Length * multiplier);
+        var hash = seed ^ ((ulong)bytes.Length * multiplier);
         for (; bytes.Length >= 8; bytes = bytes[8..])
         {
             var word = BinaryPrimitives.ReadUInt64LittleEndian(bytes) * multiplier;

@@ -11,6 +11,8 @@ public enum KeyType : byte
     List = 3,
     SortedSet = 4,
     Stream = 5,
+    Json = 6,
+    BloomFilter = 7,
 }
 
 public static class KeyTypes
@@ -36,6 +38,8 @@ public static class KeyTypes
             KeyType.List => "list",
             KeyType.SortedSet => "zset",
             KeyType.Stream => "stream",
+            KeyType.Json => "ReJSON-RL",
+            KeyType.BloomFilter => "MBbloom--",
             _ => "string",
         };
 
@@ -46,6 +50,7 @@ public static class KeyTypes
             KeyType.List => KeyEventKinds.List,
             KeyType.SortedSet => KeyEventKinds.SortedSet,
             KeyType.Stream => KeyEventKinds.Stream,
+            KeyType.Json or KeyType.BloomFilter => KeyEventKinds.Module,
             _ => KeyEventKinds.String,
         };
     }

@@ -180,6 +180,7 @@ internal static class KeyspaceCommands
     private static string EncodingOf(Collection collection) => collection switch
     {
         { Type: KeyType.Stream } => "stream",
+        { Type: KeyType.Json or KeyType.BloomFilter } => "raw",
         { IsPaged: false } => "listpack",
         { Type: KeyType.List } => "quicklist",
         { Type: KeyType.SortedSet } => "skiplist",

@@ -32,6 +32,10 @@ public static class Features
     public static Feature FollowerKeyUses { get; } = new(
         CommandLevel.Release13, "Reads from followers count as a use of the key for eviction.");
 
+    public static Feature Json { get; } = new(CommandLevel.Release13, "Keys may hold JSON documents.");
+
+    public static Feature BloomFilters { get; } = new(CommandLevel.Release13, "Keys may hold Bloom filters.");
+
     public static Feature StreamLag { get; } = new(
         CommandLevel.Release13, "The lag of a consumer group returns to zero after unread entries were trimmed.");
 

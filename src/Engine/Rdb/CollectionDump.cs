@@ -9,6 +9,8 @@ internal readonly struct CollectionDump(ReadContext context, Collection collecti
     {
         if (collection.Type == KeyType.Hash)
             WriteHash();
+        else if (collection.Type is KeyType.Json or KeyType.BloomFilter)
+            RdbModules.Write(context, collection, _payload);
         else if (collection.Type == KeyType.Stream)
             new StreamDump(context, new StreamValue(collection), _payload).Write();
         else

@@ -12,6 +12,19 @@ internal sealed class CollectionLoader(ReadContext context, Collection collectio
 
     private StreamValue Stream => new(collection);
 
+    public override void OnJson(ReadOnlySpan<byte> text)
+    {
+        using var call = JsonCall.Begin(context);
+        call.Parse(text);
+        call.Fill(collection);
+    }
+
+    public override void OnFilter(ReadOnlySpan<byte> header) =>
+        Require(BloomHeader.TryLoad(header, new BloomFilter(collection)));
+
+    public override void OnFilterBits(int layer, ReadOnlySpan<byte> bits) =>
+        new BloomFilter(collection).Write(layer, 0, bits);
+
     public override void OnElement(ReadOnlySpan<byte> element)
     {
         CollectionRows.CheckSize(element.Length);

@@ -78,10 +78,15 @@ internal static class DumpCommands
         // Earlier releases may store this reply in a session, so its text must not change.
         if (context.Level < CommandLevel.Release12)
             throw new CommandException("ERR Bad data format: only strings can be restored here");
-        var collection = context.Create(key, RdbValueParser.TypeOf(encoding));
+        var isModule = encoding == RdbType.Module && Features.Json.IsEnabledAt(context.Level);
+        var collection = context.Create(
+            key, (isModule ? RdbModules.TypeOf(reader.Rest) : null) ?? RdbValueParser.TypeOf(encoding));
         try
         {
-            new RdbValueParser(encoding, new CollectionLoader(context, collection)).Read(ref reader);
+            if (isModule)
+                RdbModules.Read(ref reader, new CollectionLoader(context, collection));
+            else
+                new RdbValueParser(encoding, new CollectionLoader(context, collection)).Read(ref reader);
             RdbReader.Require(reader.Rest.IsEmpty && (collection.Count > 0 || collection.Type == KeyType.Stream));
         }
         catch (CommandException)

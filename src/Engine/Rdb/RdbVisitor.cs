@@ -8,6 +8,15 @@ public class RdbVisitor
 {
     public virtual void OnString(ReadOnlySpan<byte> value) { }
 
+    /// <summary>The text of a JSON document, which has not been validated.</summary>
+    public virtual void OnJson(ReadOnlySpan<byte> text) { }
+
+    /// <summary>A Bloom filter, as the first chunk of BF.SCANDUMP.</summary>
+    public virtual void OnFilter(ReadOnlySpan<byte> header) { }
+
+    /// <summary>The bits of each layer follow the header of a filter.</summary>
+    public virtual void OnFilterBits(int layer, ReadOnlySpan<byte> bits) { }
+
     /// <summary>An element of a list or a set.</summary>
     public virtual void OnElement(ReadOnlySpan<byte> element) { }
 

@@ -26,6 +26,7 @@ internal ref struct LuaReplyReader(LuaState state, ReadOnlySpan<byte> reply)
             '%' => state.Tagged("map", ReadElements(type, line)),
             '~' => state.Tagged("set", ReadElements(type, line)),
             ',' when LuaNumber.TryParse(LuaValue.Decode(line), out var number) => state.Tagged("double", number),
+            '#' => line[0] == 't',
             '_' => LuaValue.Nil,
             _ => throw new InvalidDataException($"A script cannot receive a reply of type '{type}'."),
         };

@@ -3,7 +3,7 @@ using ShardStore.Engine;
 namespace ShardStore.Cluster.Tests.Commands;
 
 /// <summary>One valid call for every row of the command table, and invalid calls derived from it. K and L stand for
-/// keys that hold a number, H, S, Q, Z, X and P for the values that <see cref="Creating"/> builds, N for a key that
+/// keys that hold a number, other letters for the values that <see cref="Creating"/> builds, N for a key that
 /// does not exist, PAYLOAD for the result of DUMP, NODE for a node ID, and CLIENT for an unused client ID.</summary>
 internal static class CommandSamples
 {
@@ -58,6 +58,12 @@ internal static class CommandSamples
         "georadius Z 1 1 20000 km store N", "georadius_ro Z 1 1 20000 km count 1", "georadiusbymember Z 10 1 m",
         "georadiusbymember_ro Z 10 1 m", "geosearch Z frommember 10 bybox 1 1 m",
         "geosearchstore N Z frommember 10 byradius 1 m",
+        "json.set J $.n 2 xx", "json.mset J $.n 2 N $ 1", "json.merge J $ {}", "json.get J indent 1 $..a[0] .n",
+        "json.mget J N $", "json.del J $.a[0]", "json.forget J $.a[0]", "json.clear J $.a", "json.arrappend J $.a 1",
+        "json.arrinsert J $.a 0 1", "json.arrpop J $.a 0", "json.arrtrim J $.a 0 1", "json.arrindex J $.a 1 0 1",
+        "json.arrlen J $.a", "json.strlen J $.s", "json.strappend J $.s \"1\"", "json.toggle J $.*",
+        "json.numincrby J $.n 1", "json.nummultby J $.n 2", "json.numpowby J $.n 2", "bf.reserve N 0.1 1 expansion 1",
+        "bf.insert N capacity 1 error 0.1 items 1 2", "bf.loadchunk B 2 1",
     ];
 
     private static readonly string[] s_badArguments =
@@ -90,6 +96,8 @@ internal static class CommandSamples
         "Z" => ["zadd", key, "1", value],
         "X" => ["xgroup", "create", key, "1", "0", "mkstream"],
         "P" => ["pfadd", key, value],
+        "J" => ["json.set", key, "$", $$"""{"n":1,"a":[1,2],"b":true,"s":"{{value}}"}"""],
+        "B" => ["bf.add", key, value],
         _ => null,
     };
 
@@ -118,6 +126,8 @@ internal static class CommandSamples
         "sorted-set" or "geo" => "Z",
         "stream" => "X",
         "hyperloglog" => "P",
+        "json" => "J",
+        "bf" => "B",
         _ => "K",
     };
 }
