@@ -19,21 +19,26 @@ public static class ShardCommands
 
     public static CommandTable Table { get; } = new(
         extended: null, ("string", StringCommands.All), ("string", RangeCommands.All), ("string", CounterCommands.All),
-        ("string", VersionCommands.All), ("bitmap", BitCommands.All), ("generic", DumpCommands.All),
+        ("string", VersionCommands.All),
+        ("string", [.. ConditionalCommands.All, BoundedIncrement.Row]),
+        ("bitmap", BitCommands.All), ("generic", DumpCommands.All),
         ("generic", ExpiryCommands.All), ("generic", KeyspaceCommands.All), ("generic", WholeShardCommands.All),
         ("generic", OnceCommand.All), ("transactions", [ExecCommand.Row]),
         ("scripting", EvalCommands.All), ("scripting", EffectsCommand.All),
-        ("hash", HashCommands.All), ("hash", FieldExpiryCommands.All), ("set", SetCommands.All),
+        ("hash", HashCommands.All), ("hash", FieldExpiryCommands.All),
+        ("hash", FieldAccessCommands.All), ("set", SetCommands.All),
         ("list", QueueCommands.All), ("list", ListCommands.All), ("generic", SortCommand.All),
         ("sorted-set", SortedSetCommands.All), ("sorted-set", SortedRangeCommands.All),
         ("sorted-set", SortedAlgebraCommands.All),
         ("list", BlockingPops.OfLists), ("sorted-set", BlockingPops.OfSortedSets), ("stream", StreamCommands.All),
         ("stream", StreamReadCommands.All), ("stream", PendingCommands.All), ("stream", ClaimCommands.All),
+        ("stream", [.. EntryDeletionCommands.All, ReleaseCommand.Row, StreamProducers.Row]),
         ("stream", [GroupCommands.Row, StreamReports.Row]), ("hyperloglog", HyperLogLogCommands.All),
         ("geo", GeoCommands.All), ("geo", GeoSearchCommands.All),
         ("json", [.. JsonReadCommands.All, .. JsonInspectCommands.All]),
         ("json", [.. JsonWriteCommands.All, .. JsonArrayCommands.All, .. JsonScalarCommands.All]),
-        ("bf", [.. BloomCommands.All, .. BloomReports.All, .. BloomChunkCommands.All]), ("generic", [EvictCommand.Row, .. Deliveries.All]));
+        ("bf", [.. BloomCommands.All, .. BloomReports.All, .. BloomChunkCommands.All]),
+        ("generic", [EvictCommand.Row, .. Deliveries.All]));
 
     public static string KeyTooLong(int bytes) =>
         $"ERR key is too long: {bytes} bytes; at most {KeyBytesMax} are allowed";

@@ -62,6 +62,9 @@ public static class RespErrorText
     public static string UnknownCommand(ArgumentList arguments)
     {
         const int shownMax = 128;
+        // Clients recognize a missing module by the first words.
+        if (MissingFamilies.Of(Show(arguments[0])) is { } family)
+            return $"ERR unknown command '{Show(arguments[0])}': ShardStore does not support {family}";
         var shown = new System.Text.StringBuilder();
         for (var i = 1; i < arguments.Count && shown.Length < shownMax; i++)
         {

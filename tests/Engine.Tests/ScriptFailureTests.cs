@@ -21,7 +21,8 @@ public class ScriptFailureTests
     [InlineData("redis.pcall('object', 'idletime', '{b}jobs')", "'object idletime' is not supported")]
     [InlineData("redis.pcall('SWAPDB', 0, 1)", "'SWAPDB' is not supported")]
     [InlineData("redis.pcall('ts.get', '{b}')", "'ts.get' is not supported")]
-    [InlineData("redis.pcall('set', '{b}', 1, 'IFDEQ', 2)", "'set ifdeq' is not supported")]
+    [InlineData("redis.pcall('geosearch', '{b}', 'BYPOLYGON', 3, 0, 0, 1, 1)",
+        "'geosearch bypolygon' is not supported")]
     [InlineData("redis.set_repl(redis.REPL_NONE)", "redis.set_repl")]
     [InlineData("coroutine.wrap(type)", "coroutine is not supported")]
     [InlineData("cjson.new()", "cjson.new is not supported")]

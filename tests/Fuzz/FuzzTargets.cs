@@ -17,6 +17,7 @@ internal static class FuzzTargets
         new BackupTarget(), new BackupListTarget(),
         new RestoreTarget(), new CommandTarget(), new RdbFileTarget(), new ForwardedCallTarget(),
         new FunctionTarget(), .. LuaTarget.All,
+        new JsonTarget(isPath: false), new JsonTarget(isPath: true),
     ];
 
     public static IFuzzTarget? Find(string name) => All().FirstOrDefault(target => target.Name == name);

@@ -29,6 +29,9 @@ public readonly record struct WaitPlan(KeyType Type, int FirstKey, int KeyCount,
     /// <summary>The index of the consumer group's name, or 0.</summary>
     public int GroupAt { get; init; }
 
+    /// <summary>The interval between attempts if time alone can end the wait, as it does with CLAIM.</summary>
+    public long? RetryMs { get; init; }
+
     /// <summary>The end from which elements are removed, or null if they remain stored somewhere.</summary>
     public bool? PopsFromBack { get; init; }
 

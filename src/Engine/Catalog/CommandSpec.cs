@@ -45,6 +45,10 @@ public record CommandSpec(string Name, int Arity, CommandFlags Flags, string Sum
     /// too, because transactions carry them into the log.</summary>
     public int Level { get; init; }
 
+    /// <summary>Older releases have a fixed arity for the command, so they must not get its optional arguments.
+    /// </summary>
+    public bool HadFixedArity { get; init; }
+
     public string Since { get; init; } = "1.0.0";
 
     /// <summary>The table fills in the group of the row's family, unless the row names another.</summary>
@@ -74,6 +78,8 @@ public record CommandSpec(string Name, int Arity, CommandFlags Flags, string Sum
     public bool Has(CommandFlags flag) => (Flags & flag) != 0;
 
     public bool TakesCount(int count) => Arity >= 0 ? count == Arity : count >= -Arity;
+
+    public int LevelFor(int count) => HadFixedArity && count > -Arity ? Features.NewerCommands.Level : Level;
 
     public KeyEnumerator KeysOf(ArgumentList arguments) => new(Keys, arguments);
 }

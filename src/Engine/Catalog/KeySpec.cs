@@ -60,8 +60,8 @@ public sealed record KeySpec(int Index, KeyPermissions Needs)
             return default;
         if (IsCounted)
         {
-            return Token.TryInteger(arguments[start++], out var count) && count > 0 && count <= arguments.Count - start
-                ? (start, start + (int)count) : default;
+            return Token.TryInteger(arguments[start++], out var count) && count > 0
+                && count <= (arguments.Count - start) / Step ? (start, start + ((int)count * Step)) : default;
         }
         var end = Last >= 0 ? start + Last + 1
             : Limit == 1 ? arguments.Count + Last + 1 : start + ((arguments.Count - start) / Limit);

@@ -45,6 +45,8 @@ internal readonly struct MemberReplies(ReadContext context, Collection collectio
         {
             if (collection.Type == KeyType.Hash && Token.Is(arguments[i], "NOVALUES"u8))
                 hasValues = false;
+            else if (collection.Type == KeyType.SortedSet && Token.Is(arguments[i], "NOSCORES"u8))
+                hasValues = context.HasNewerOptions ? false : throw new CommandException();
             else if (i + 1 < arguments.Count && Token.Is(arguments[i], "MATCH"u8))
                 pattern = arguments[++i];
             else if (i + 1 < arguments.Count && Token.Is(arguments[i], "COUNT"u8))

@@ -28,6 +28,22 @@ internal static class FieldExpiryCommands
         Write("hpersist", -5, Fast, Persist, "Remove the time to live of fields"),
     ];
 
+    public static long ParseTime(ReadContext context, ReadOnlySpan<byte> text, ExpiryUnit unit, string command)
+    {
+        var time = Token.Integer(text);
+        CommandException.ThrowIf(time < 0, "ERR invalid expire time, must be >= 0");
+        return ExpiryTime.TryAbsolute(time, unit, context.NowMs, out var expireAtMs) && expireAtMs <= ExpireAtMsMax
+            ? expireAtMs : throw new CommandException(RespErrorText.InvalidExpire(command));
+    }
+
+    public static ArgumentList ParseFields(ArgumentList arguments, string badCount)
+    {
+        if (!Token.Is(arguments[0], "FIELDS"u8))
+            throw new CommandException("ERR Mandatory argument FIELDS is missing or not at the right position");
+        return Token.Integer(arguments[1], min: 1, badCount) == arguments.Count - 2 ? arguments.Slice(2)
+            : throw new CommandException("ERR The `numfields` parameter must match the number of arguments");
+    }
+
     private static CommandSpec Expire(string name, ExpiryUnit unit, string summary) =>
         Write(name, -6, Fast | Grows, (context, arguments) => SetExpiry(context, arguments, unit, name), summary);
 
@@ -37,10 +53,7 @@ internal static class FieldExpiryCommands
     private static void SetExpiry(ShardContext context, ArgumentList arguments, ExpiryUnit unit, string name)
     {
         var hash = HashFields.Open(context, arguments[1]);
-        var time = Token.Integer(arguments[2]);
-        CommandException.ThrowIf(time < 0, "ERR invalid expire time, must be >= 0");
-        if (!ExpiryTime.TryAbsolute(time, unit, context.NowMs, out var expireAtMs) || expireAtMs > ExpireAtMsMax)
-            throw new CommandException(RespErrorText.InvalidExpire(name));
+        var expireAtMs = ParseTime(context, arguments[2], unit, name);
         var condition = default(ExpiryCondition);
         var hasCondition = !Token.Is(arguments[3], "FIELDS"u8)
             && ExpiryCondition.TryParse(arguments.Slice(0, 4), out condition) is null;
@@ -93,12 +106,8 @@ internal static class FieldExpiryCommands
     /// <summary>Parses "FIELDS numfields field...", and begins the reply.</summary>
     private static ArgumentList BeginFields(ReadContext context, ArgumentList arguments)
     {
-        if (!Token.Is(arguments[0], "FIELDS"u8))
-            throw new CommandException("ERR Mandatory argument FIELDS is missing or not at the right position");
-        var count = Token.Integer(arguments[1], min: 1, "ERR Parameter `numFields` should be greater than 0");
-        if (count != arguments.Count - 2)
-            throw new CommandException("ERR The `numfields` parameter must match the number of arguments");
-        context.Reply.WriteArrayHeader((int)count);
-        return arguments.Slice(2);
+        var names = ParseFields(arguments, "ERR Parameter `numFields` should be greater than 0");
+        context.Reply.WriteArrayHeader(names.Count);
+        return names;
     }
 }

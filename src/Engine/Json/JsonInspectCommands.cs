@@ -23,7 +23,8 @@ internal static class JsonInspectCommands
                     Measure("fields", (call, value) =>
                         call.Reply.WriteInteger(value.IsContainer ? ShapeOf(call, value).Values : 1)),
                     Measure("depth", (call, value) => call.Reply.WriteInteger(ShapeOf(call, value).Depth))),
-                CommandSpec.Help("json.debug", "MEMORY <key> [<path>]", "FIELDS <key> [<path>]", "DEPTH <key> [<path>]"),
+                CommandSpec.Help(
+                    "json.debug", "MEMORY <key> [<path>]", "FIELDS <key> [<path>]", "DEPTH <key> [<path>]"),
             ],
         });
 

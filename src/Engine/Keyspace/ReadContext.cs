@@ -30,6 +30,9 @@ public class ReadContext(KeyReader keys, int seed = 0)
     /// outside the log always has the current level.</summary>
     public int Level { get; internal set; } = CommandLevel.Current;
 
+    /// <summary>Without this, the options that came after Redis 7.0 must fail as they do in older releases.</summary>
+    internal bool HasNewerOptions => Features.NewerCommands.IsEnabledAt(Level);
+
     /// <summary>The exception of the last read that failed in the current command.</summary>
     internal Exception? Failure { get; set; }
 

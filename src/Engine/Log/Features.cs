@@ -36,6 +36,9 @@ public static class Features
 
     public static Feature BloomFilters { get; } = new(CommandLevel.Release13, "Keys may hold Bloom filters.");
 
+    public static Feature NewerCommands { get; } = new(
+        CommandLevel.Release13, "The commands and options that Redis 7.2 to 8.8 and Valkey 9 added are available.");
+
     public static Feature StreamLag { get; } = new(
         CommandLevel.Release13, "The lag of a consumer group returns to zero after unread entries were trimmed.");
 

@@ -9,6 +9,7 @@ internal sealed class CollectionLoader(ReadContext context, Collection collectio
 {
     private ConsumerGroup _group = default!;
     private long _consumer;
+    private bool _mayBeReleased;
 
     private StreamValue Stream => new(collection);
 
@@ -80,12 +81,20 @@ internal sealed class CollectionLoader(ReadContext context, Collection collectio
     public override void OnConsumer(ReadOnlySpan<byte> name, long seenMs)
     {
         CheckName(name);
+        (_consumer, _mayBeReleased) = (0, name.IsEmpty && context.HasNewerOptions);
+        if (_mayBeReleased && seenMs == 0)
+            return;
         Require(_group.FindConsumer(name) is null);
         _consumer = _group.AddConsumer(name, seenMs).Number;
     }
 
-    public override void OnPending(StreamId id, long deliveredMs, long deliveryCount) =>
-        _group.Assign(new Delivery(id, _consumer, deliveredMs, deliveryCount));
+    public override void OnPending(StreamId id, long deliveredMs, long deliveryCount)
+    {
+        if (_consumer == 0 || (_mayBeReleased && deliveredMs == 0))
+            _group.Release(id, deliveryCount);
+        else
+            _group.Assign(new Delivery(id, _consumer, deliveredMs, deliveryCount));
+    }
 
     private void CheckName(ReadOnlySpan<byte> name)
     {

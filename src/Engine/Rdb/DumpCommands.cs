@@ -6,10 +6,15 @@ namespace ShardStore.Engine;
 /// <summary>Values in the form in which Redis moves them from server to server.</summary>
 internal static class DumpCommands
 {
+    private const int RecordsBytes = 256 << 10;
+    private const byte ExpiryOpcode = 0xFC;
+
     public static CommandSpec[] All =>
     [
         new("dump", 2, CommandFlags.ReadOnly | CommandFlags.Metered, "Serialize a value for RESTORE")
             { Keys = [Key(1, KeyPermissions.Read)], OnKeys = Dump, Level = 1 },
+        new("shardstore.records", -2, CommandFlags.ReadOnly | CommandFlags.Metered | CommandFlags.Internal)
+            { Keys = [KeysFrom(1, KeyPermissions.Read)], OnKeys = DumpRecords, Level = Features.NewerCommands.Level },
         Restoring("restore", "Create a key from a DUMP payload") with { Level = 1 },
         Restoring("restore-asking", "Create a key from a DUMP payload, as sent by MIGRATE from a Redis Cluster") with
             { Level = CommandLevel.Release12 },
@@ -31,6 +36,40 @@ internal static class DumpCommands
             context.Reply.WriteBulk(DumpFormat.OfString(context.Keys.Record.Value));
         else
             context.Reply.WriteBulk(new CollectionDump(context, context.OpenLastRead(arguments[1])).Write());
+    }
+
+    /// <summary>Replies with the part of an RDB file for each key, which is empty if the key does not exist. It leaves
+    /// out the remaining keys once the reply is large.</summary>
+    private static void DumpRecords(ReadContext context, ArgumentList arguments)
+    {
+        var (reply, start, count, record) = (context.Reply, context.Reply.Length, 0, context.Keys.Record);
+        while (count + 1 < arguments.Count && reply.Length - start < RecordsBytes)
+        {
+            var key = arguments[++count];
+            if (!context.Keys.TryRead(key))
+            {
+                reply.WriteBulk(""u8);
+                continue;
+            }
+            context.Hold(record.Length);
+            var dump = record.Type == KeyType.String
+                ? DumpFormat.OfString(record.Value) : new CollectionDump(context, context.OpenLastRead(key)).Write();
+            context.CloseCollections();
+            var head = new RdbWriter();
+            if (record.ExpireAtMs != 0)
+            {
+                head.WriteByte(ExpiryOpcode);
+                head.WriteInt64(record.ExpireAtMs);
+            }
+            head.WriteByte(dump[0]);
+            head.WriteString(key);
+            var value = dump[1..^DumpFormat.TailBytes];
+            reply.WriteBulkHeader(head.Written.Length + value.Length);
+            reply.WriteRaw(head.Written);
+            reply.WriteRaw(value);
+            reply.WriteRaw("\r\n"u8);
+        }
+        reply.InsertArrayHeader(start, count);
     }
 
     /// <summary>RESTORE key ttl payload [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency].</summary>

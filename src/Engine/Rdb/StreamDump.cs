@@ -42,8 +42,11 @@ internal readonly struct StreamDump(ReadContext context, StreamValue stream, Rdb
         block.WriteTo(payload);
     }
 
+    /// <summary>The format has no entries without an owner, so released ones go to the consumer with an empty name.
+    /// <see cref="CollectionLoader"/> recognizes them by their time, which is 0.</summary>
     private void WriteGroup(ConsumerGroup group)
     {
+        List<StreamId> released = [];
         WriteId(group.LastDeliveredId);
         payload.WriteLength((ulong)group.ReadCount);
         for (var (rank, end) = Begin(group.Pending); rank < end; rank++)
@@ -51,23 +54,30 @@ internal readonly struct StreamDump(ReadContext context, StreamValue stream, Rdb
             var delivery = group.DeliveryAt(group.Pending, rank);
             context.Hold(StreamId.Bytes);
             WriteRawId(delivery.Id);
-            payload.WriteInt64(delivery.TimeMs);
+            if (delivery.IsReleased)
+                released.Add(delivery.Id);
+            payload.WriteInt64(delivery.ReportedTimeMs);
             payload.WriteLength((ulong)delivery.Count);
         }
-        for (var (rank, end) = Begin(group.Consumers); rank < end; rank++)
+        var addsConsumer = released.Count > 0 && group.FindConsumer([]) is null;
+        var (first, last) = Begin(group.Consumers, addsConsumer ? 1 : 0);
+        for (var rank = addsConsumer ? first - 1 : first; rank < last; rank++)
         {
-            var consumer = group.ConsumerAt(rank);
-            WriteName(group.Consumers.NameAt(rank));
+            var consumer = rank < first ? new Consumer(stream, Number: 0, SeenMs: 0) : group.ConsumerAt(rank);
+            WriteName(rank < first ? [] : group.Consumers.NameAt(rank));
             payload.WriteInt64(consumer.SeenMs);
-            for (var (owned, ownedEnd) = Begin(consumer.Owned); owned < ownedEnd; owned++)
+            for (var (owned, ownedEnd) = Begin(consumer.Owned, released.Count); owned < ownedEnd; owned++)
                 WriteRawId(consumer.Owned.IdAt(owned));
+            foreach (var id in released)
+                WriteRawId(id);
+            released.Clear();
         }
     }
 
     /// <summary>Writes the size of a section, and returns its ranks.</summary>
-    private (long Start, long End) Begin(TreeSection section)
+    private (long Start, long End) Begin(TreeSection section, int added = 0)
     {
-        payload.WriteLength((ulong)section.Count);
+        payload.WriteLength((ulong)(section.Count + added));
         return (section.Start, section.End);
     }
 

@@ -11,9 +11,8 @@ internal static class RedisScriptCommands
 
     private static readonly HashSet<string> s_missing = Words("""
         arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop
-        arring arscan arseek arset clusterscan commandlog delex delifeq digest hgetdel hgetex hsetex increx lastsave
-        migrate move msetex swapdb trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange
-        vrem vsetattr vsim waitaof xackdel xcfgset xdelex xidmprecord xnack
+        arring arscan arseek arset lastsave migrate move swapdb trimslots vadd vcard vdim vemb vgetattr vinfo vismember
+        vlinks vrandmember vrange vrem vsetattr vsim xidmprecord
         cluster|addslots cluster|addslotsrange cluster|bumpepoch cluster|cancelslotmigrations
         cluster|count-failure-reports cluster|delslots cluster|delslotsrange cluster|failover cluster|flushslot
         cluster|flushslots cluster|forget cluster|getslotmigrations cluster|meet cluster|migrateslots cluster|migration
@@ -24,16 +23,19 @@ internal static class RedisScriptCommands
     /// <summary>The prefixes of the commands that the official modules add, as in JSON.SET.</summary>
     private static readonly HashSet<string> s_modules = Words("bf cf cms ft json tdigest topk ts");
 
-    private static readonly HashSet<string> s_missingOptions = Words("""
-        set|ifeq set|ifne set|ifdeq set|ifdne bitop|diff bitop|diff1 bitop|andor bitop|one geosearch|bypolygon
-        geosearchstore|bypolygon xadd|keepref xadd|delref xadd|acked xadd|idmp xadd|idmpauto xtrim|keepref xtrim|delref
-        xtrim|acked xreadgroup|claim
+    private static readonly HashSet<string> s_missingOptions = Words("geosearch|bypolygon geosearchstore|bypolygon");
+
+    /// <summary>These are missing until an upgrade is finalized.</summary>
+    private static readonly HashSet<string> s_newerOptions = Words("""
+        set|ifeq set|ifne set|ifdeq set|ifdne bitop|diff bitop|diff1 bitop|andor bitop|one xadd|keepref xadd|delref
+        xadd|acked xadd|idmp xadd|idmpauto xtrim|keepref xtrim|delref xtrim|acked xreadgroup|claim
         """);
 
     /// <summary>Whether Redis does not let scripts call the command either.</summary>
     public static bool IsForbidden(CommandSpec spec) => spec.Name switch
     {
         "wait" or "slowlog|get" or "slowlog|len" or "slowlog|reset" => false,
+        "waitaof" or "commandlog|get" or "commandlog|len" or "commandlog|reset" => false,
         "debug" or "shutdown" or "cluster|reset" => true,
         _ => spec.Has(CommandFlags.NoScript) || spec.InnerAt > 0,
     };
@@ -48,11 +50,13 @@ internal static class RedisScriptCommands
     }
 
     /// <summary>Returns the option that explains a syntax error, if only Redis or Valkey has it.</summary>
-    public static string? FindOption(CommandSpec spec, ArgumentList arguments)
+    public static string? FindOption(CommandSpec spec, ArgumentList arguments, bool hasNewer)
     {
         for (var i = 1; i < arguments.Count; i++)
         {
-            if (s_missingOptions.TryGetValue($"{spec.Name}|{NameOf(arguments[i])}", out var option))
+            var name = $"{spec.Name}|{NameOf(arguments[i])}";
+            if (s_missingOptions.TryGetValue(name, out var option)
+                || (!hasNewer && s_newerOptions.TryGetValue(name, out option)))
                 return option;
         }
         return null;

@@ -116,7 +116,7 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
             return null;
         }
         if (spec.Level > context.Level)
-            run.Reject($"ERR '{spec.Name}' requires all nodes to be upgraded first");
+            run.Reject($"ERR '{spec.Name}' {CommandLevel.Requirement(spec.Level)}");
         if (CheckKeys(spec, arguments) is { } outside)
             run.Reject(outside);
         if (CheckRoom(spec) is { } refusal)
@@ -188,7 +188,8 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
         }
         if (context.Restriction is { } restriction)
             run.Reject(restriction);
-        if (_reply.Written.StartsWith("-ERR"u8) && RedisScriptCommands.FindOption(spec, arguments) is { } option)
+        if (_reply.Written.StartsWith("-ERR"u8)
+            && RedisScriptCommands.FindOption(spec, arguments, context.HasNewerOptions) is { } option)
             run.Reject(NotSupported(option));
     }
 }

@@ -59,6 +59,13 @@ internal sealed class SetAlgebra
         return limit == 0 ? long.MaxValue : limit;
     }
 
+    /// <summary>With AGGREGATE COUNT, every member has the score 1.</summary>
+    public void IgnoreScores(bool isIgnored)
+    {
+        foreach (var input in _given)
+            input.IgnoresScores = isIgnored;
+    }
+
     public void SetWeight(int input, double weight) => _given[input].Weight = weight;
 
     public long Count(long limit)
@@ -146,7 +153,10 @@ internal sealed class SetAlgebra
         public CountedTree Tree => tree;
         public double Weight { get; set; } = 1;
         public ReadOnlySpan<byte> Key => tree[Rank].Key;
-        public double WeightedScore => Weight * (tree[Rank].Value is { Length: > 0 } score ? Score.Decode(score) : 1);
+        public bool IgnoresScores { get; set; }
+
+        public double WeightedScore =>
+            Weight * (!IgnoresScores && tree[Rank].Value is { Length: > 0 } score ? Score.Decode(score) : 1);
 
         /// <summary>A leaf is as large as its member, and each input keeps one in memory.</summary>
         public void HoldLeaf()

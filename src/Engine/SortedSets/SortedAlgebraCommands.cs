@@ -87,7 +87,9 @@ internal static class SortedAlgebraCommands
             }
             else if (hasWeights && i + 1 < options.Count && Token.Is(options[i], "AGGREGATE"u8))
             {
-                result.Aggregate = Token.Is(options[++i], "SUM"u8) ? SetAlgebra.Sum
+                var counts = Token.Is(options[++i], "COUNT"u8) && Features.NewerCommands.IsEnabledAt(level);
+                result.IgnoreScores(counts);
+                result.Aggregate = counts || Token.Is(options[i], "SUM"u8) ? SetAlgebra.Sum
                     : Token.Is(options[i], "MIN"u8) ? double.MinNumber
                     : Token.Is(options[i], "MAX"u8) ? double.MaxNumber : throw new CommandException();
             }

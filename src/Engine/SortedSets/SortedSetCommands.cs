@@ -20,8 +20,8 @@ internal static class SortedSetCommands
             "Count a sorted set's members"),
         Read("zscore", 3, Fast, WriteScores, "Get the score of a member"),
         Read("zmscore", -3, Fast, GetScores, "Get the scores of several members"),
-        Read("zrank", 3, Fast, (c, a) => Rank(c, a, isReversed: false), "Get a member's rank, lowest score first"),
-        Read("zrevrank", 3, Fast, (c, a) => Rank(c, a, isReversed: true), "Get a member's rank, highest score first"),
+        Ranking("zrank", isReversed: false, "Get a member's rank, lowest score first"),
+        Ranking("zrevrank", isReversed: true, "Get a member's rank, highest score first"),
         Read("zscan", -3, Slow, (c, a) => MemberReplies.Scan(c, a, KeyType.SortedSet), "Iterate over a sorted set"),
         Read("zrandmember", -2, Slow, (c, a) => MemberReplies.Sample(c, a, KeyType.SortedSet, "WITHSCORES"u8),
             "Get random members of a sorted set"),
@@ -113,13 +113,31 @@ internal static class SortedSetCommands
             reply.WriteScore(score.Value);
     }
 
+    private static CommandSpec Ranking(string name, bool isReversed, string summary) =>
+        Read(name, -3, Fast, (c, a) => Rank(c, a, isReversed), summary) with { HadFixedArity = true };
+
     private static void Rank(ReadContext context, ArgumentList arguments, bool isReversed)
     {
+        Token.CheckCount(arguments, context.HasNewerOptions ? 4 : 3, isReversed ? "zrevrank" : "zrank");
+        var withScore = arguments.Count == 4;
+        CommandException.ThrowIf(withScore && !Token.Is(arguments[3], "WITHSCORE"u8));
         var members = ScoredMembers.Open(context, arguments[1]);
         if (members.RankOf(arguments[2]) is var rank and >= 0)
+        {
+            if (withScore)
+                context.Reply.WriteArrayHeader(2);
             context.Reply.WriteInteger(isReversed ? members.Count - 1 - rank : rank);
+            if (withScore)
+                context.Reply.WriteScore(members.ScoreAt(rank));
+        }
+        else if (withScore)
+        {
+            context.Reply.WriteNullArray();
+        }
         else
+        {
             context.Reply.WriteNull();
+        }
     }
 
     private struct AddOptions

@@ -135,10 +135,11 @@ internal static class ClaimCommands
                 return;
             }
             var previous = group.FindDelivery(id);
-            if (previous is null ? !_isForced : previous.Value.IdleMs(_context.NowMs) < IdleMsMin)
+            if (previous is null ? !_isForced : !previous.Value.IsIdleFor(IdleMsMin, _context.NowMs))
                 return;
             _consumer ??= group.Touch(_context, _arguments[1], _arguments[3]);
-            var deliveries = _deliveryCount >= 0 ? _deliveryCount : (previous?.Count ?? 1) + (IsIdOnly ? 0 : 1);
+            var deliveries = _deliveryCount >= 0 ? _deliveryCount
+                : IsIdOnly ? previous?.Count ?? 1 : previous?.NextCount(_context) ?? 2;
             group.Assign(new Delivery(id, _consumer.Value.Number, _timeMs, deliveries));
             Count++;
             if (IsIdOnly)

@@ -16,6 +16,8 @@ internal struct ConsumerGroup(StreamValue stream, long number)
     public readonly TreeSection Consumers => stream.Names(number);
     public readonly TreeSection Pending => stream.PendingOf(number);
 
+    public readonly IdleIndex Idle => stream.IdleOf(number);
+
     public static ConsumerGroup? Find(StreamValue stream, ReadOnlySpan<byte> name) =>
         stream.Groups.Tree.Find(stream.Groups.Key(name), out var rank) ? At(stream, rank) : null;
 
@@ -74,6 +76,7 @@ internal struct ConsumerGroup(StreamValue stream, long number)
             ConsumerAt(rank).Clear();
         Consumers.Clear();
         Pending.Clear();
+        Idle.Clear();
         stream.Groups.Tree.Remove(stream.Groups.Key(name));
     }
 
@@ -110,13 +113,16 @@ internal struct ConsumerGroup(StreamValue stream, long number)
     public readonly void RemoveConsumer(Consumer consumer, ReadOnlySpan<byte> name)
     {
         for (long rank = consumer.Owned.Start, end = consumer.Owned.End; rank < end; rank++)
+        {
+            Idle.Replace(DeliveryAt(consumer.Owned, rank), null);
             Pending.Tree.Remove(Pending.Key(consumer.Owned.IdAt(rank)));
+        }
         consumer.Clear();
         Consumers.Tree.Remove(Consumers.Key(name));
     }
 
     public readonly ReadOnlySpan<byte> OwnerOf(Delivery delivery) =>
-        Consumers.Tree[stream.Names(delivery.Consumer).Start].Value;
+        delivery.IsReleased ? [] : Consumers.Tree[stream.Names(delivery.Consumer).Start].Value;
 
     public readonly Delivery? FindDelivery(StreamId id)
     {
@@ -131,18 +137,26 @@ internal struct ConsumerGroup(StreamValue stream, long number)
     /// <summary>Makes an entry pending for a consumer, in place of any other.</summary>
     public readonly void Assign(Delivery delivery)
     {
-        if (FindDelivery(delivery.Id) is { } previous && previous.Consumer != delivery.Consumer)
-            Disown(previous);
+        var previous = FindDelivery(delivery.Id);
+        if (previous is not null && previous.Value.Consumer != delivery.Consumer)
+            Disown(previous.Value);
+        Idle.Replace(previous, delivery);
         Pending.Set(Pending.Key(delivery.Id), delivery.Consumer, delivery.TimeMs, delivery.Count);
         var owned = stream.OwnedBy(delivery.Consumer);
-        owned.Set(owned.Key(delivery.Id));
+        if (!delivery.IsReleased)
+            owned.Set(owned.Key(delivery.Id));
     }
+
+    /// <summary>Makes an entry pending without an owner. Its negative time keeps the order of the releases.</summary>
+    public readonly void Release(StreamId id, long deliveryCount) =>
+        Assign(new Delivery(id, Consumer: 0, long.MinValue + stream.NewNumber(), deliveryCount));
 
     /// <summary>Returns whether the entry was pending.</summary>
     public readonly bool Acknowledge(StreamId id)
     {
         if (FindDelivery(id) is not { } delivery)
             return false;
+        Idle.Replace(delivery, null);
         Disown(delivery);
         return Pending.Tree.Remove(Pending.Key(id));
     }
@@ -171,5 +185,15 @@ internal readonly record struct Consumer(StreamValue Stream, long Number, long S
 /// <summary>An entry that was delivered to a consumer and has not been acknowledged.</summary>
 internal readonly record struct Delivery(StreamId Id, long Consumer, long TimeMs, long Count)
 {
-    public long IdleMs(long nowMs) => Math.Max(nowMs - TimeMs, 0);
+    /// <summary>XNACK has given the entry back, so any consumer may claim it at once.</summary>
+    public bool IsReleased => Consumer == 0;
+
+    public long ReportedTimeMs => IsReleased ? 0 : TimeMs;
+
+    public long IdleMs(long nowMs) => Math.Max(nowMs - ReportedTimeMs, 0);
+
+    public bool IsIdleFor(long idleMsMin, long nowMs) => IsReleased || IdleMs(nowMs) >= idleMsMin;
+
+    /// <summary>The highest count marks an entry that has failed for good, and stays.</summary>
+    public long NextCount(ReadContext context) => Count == long.MaxValue && context.HasNewerOptions ? Count : Count + 1;
 }

@@ -82,12 +82,12 @@ internal static class PendingCommands
         for (long rank = ids.RankOf(lowest), end = ids.RankAfter(highest); rank < end && count < countMax; rank++)
         {
             var delivery = group.DeliveryAt(ids, rank);
-            if (delivery.IdleMs(context.NowMs) < idleMsMin)
+            if (!delivery.IsIdleFor(idleMsMin, context.NowMs))
                 continue;
             reply.WriteArrayHeader(4);
             delivery.Id.WriteTo(reply);
             context.WriteElement(group.OwnerOf(delivery));
-            reply.WriteInteger(delivery.IdleMs(context.NowMs));
+            reply.WriteInteger(delivery.IsReleased ? -1 : delivery.IdleMs(context.NowMs));
             reply.WriteInteger(delivery.Count);
             count++;
         }

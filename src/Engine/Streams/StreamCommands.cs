@@ -21,15 +21,19 @@ internal static class StreamCommands
     /// <summary>XADD key [NOMKSTREAM] [MAXLEN|MINID [=|~] threshold [LIMIT count]] id field value ...</summary>
     private static void Add(ShardContext context, ArgumentList arguments)
     {
-        var (trim, creates, at) = (default(StreamTrim), true, 2);
+        var (trim, creates, at) = (new StreamTrim(context.HasNewerOptions), true, 2);
+        MessageIdentity? identity = null;
         for (; at < arguments.Count; at++)
         {
             if (Token.Is(arguments[at], "NOMKSTREAM"u8))
                 creates = false;
-            else if (!trim.TryParse(arguments, ref at))
+            else if (!trim.TryParse(arguments, ref at)
+                && !(context.HasNewerOptions && MessageIdentity.TryParse(arguments, ref at, ref identity)))
                 break;
         }
         var (lowest, highest) = at < arguments.Count ? AllowedIds(arguments[at++], context.NowMs) : default;
+        ThrowIf(identity is not null && highest != default && arguments[at - 1] is not [(byte)'*'],
+            "ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs");
         trim.Check(needsThreshold: false);
         var fields = arguments.Slice(at);
         if (fields.Count == 0 || fields.Count % 2 != 0)
@@ -41,11 +45,19 @@ internal static class StreamCommands
             context.Reply.WriteNull();
             return;
         }
+        var (producers, message) = (new StreamProducers(stream.Collection), identity?.MessageOf(fields) ?? 0);
+        if (identity is not null && producers.Find(identity.Value.Producer, message, context.NowMs) is { } original)
+        {
+            original.WriteTo(context.Reply);
+            return;
+        }
         ThrowIf(stream.LastId == StreamId.Max,
             "ERR The stream has exhausted the last possible ID, unable to add more items");
         ThrowIf(highest <= stream.LastId,
             "ERR The ID specified in XADD is equal or smaller than the target stream top item");
         stream.Append(lowest > stream.LastId ? lowest : stream.LastId.Next, fields);
+        if (identity is not null)
+            producers.Add(identity.Value.Producer, message, stream.LastId, context.NowMs);
         var trimmed = trim.Apply(stream);
         stream.Save(arguments[1], "xadd"u8);
         if (trimmed > 0)
@@ -66,7 +78,7 @@ internal static class StreamCommands
 
     private static void Trim(ShardContext context, ArgumentList arguments)
     {
-        var trim = default(StreamTrim);
+        var trim = new StreamTrim(context.HasNewerOptions);
         for (var at = 2; at < arguments.Count; at++)
             ThrowIf(!trim.TryParse(arguments, ref at));
         trim.Check(needsThreshold: true);
@@ -84,14 +96,7 @@ internal static class StreamCommands
         StreamId.CheckAll(ids);
         var before = stream.Count;
         for (var i = 0; i < ids.Count; i++)
-        {
-            var id = StreamId.Parse(ids[i]);
-            if (!stream.Find(id, out var rank))
-                continue;
-            stream.Entries.RemoveRange(rank, 1);
-            if (id > stream.MaxDeletedId)
-                stream.MaxDeletedId = id;
-        }
+            stream.Delete(StreamId.Parse(ids[i]));
         if (stream.Count < before)
             stream.Save(arguments[1], "xdel"u8);
         context.Reply.WriteInteger(before - stream.Count);

@@ -11,14 +11,20 @@ internal struct StreamEntryWriter(ReadContext context)
     /// reply would fail them after they have changed the group.</summary>
     public readonly bool IsFull => _bytes >= BatchBytesMax;
 
-    public void Write(StreamValue stream, long rank)
+    /// <summary>With the option CLAIM, each entry also has its idle time and its number of earlier deliveries.
+    /// </summary>
+    public void Write(StreamValue stream, long rank, (long IdleMs, long Count)? history = null)
     {
         var entry = stream.Entries[rank];
-        Begin(StreamId.Decode(entry.Key), entry.Value.Length);
+        Begin(StreamId.Decode(entry.Key), entry.Value.Length, history is null ? 2 : 4);
         var fields = new StreamFields(entry.Value);
         context.Reply.WriteArrayHeader(fields.Count());
         foreach (var field in fields)
             context.Reply.WriteBulk(field);
+        if (history is not var (idleMs, count))
+            return;
+        context.Reply.WriteInteger(idleMs);
+        context.Reply.WriteInteger(count);
     }
 
     public void WriteDeleted(StreamId id)
@@ -37,12 +43,12 @@ internal struct StreamEntryWriter(ReadContext context)
             Write(stream, first + (i * step));
     }
 
-    private void Begin(StreamId id, int bytes)
+    private void Begin(StreamId id, int bytes, int items = 2)
     {
         CountId();
         _bytes += bytes;
         context.CountElement(StreamId.Bytes + bytes);
-        context.Reply.WriteArrayHeader(2);
+        context.Reply.WriteArrayHeader(items);
         id.WriteTo(context.Reply);
     }
 }

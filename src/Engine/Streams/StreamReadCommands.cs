@@ -13,6 +13,8 @@ public static class StreamReadCommands
 
     internal const int GroupKeywordFrom = 4;
 
+    private const int ClaimedMax = 100_000;
+
     internal static CommandSpec[] All =>
     [
         new BlockingCommand(
@@ -41,7 +43,7 @@ public static class StreamReadCommands
     private ref struct Reading(ReadContext context, ArgumentList arguments, bool isGroup)
     {
         private readonly ArgumentList _arguments = arguments;
-        private readonly StreamReadOptions _options = new(arguments, isGroup);
+        private readonly StreamReadOptions _options = new(arguments, isGroup, context.HasNewerOptions);
         private readonly ReadContext _context = context;
         private readonly int _replyStart = context.Reply.Length;
         private StreamEntryWriter _entries = new(context);
@@ -59,7 +61,9 @@ public static class StreamReadCommands
                 var stream = StreamValue.Open(_context, Keys[i]);
                 ThrowIf(Ids[i] is [(byte)'>'], "ERR The > ID can be specified only when calling XREADGROUP using the "
                     + "GROUP <group> <consumer> option.");
-                var first = Ids[i] is [(byte)'$'] ? stream.Count : stream.RankAfter(StreamId.Parse(Ids[i]));
+                var first = Ids[i] is [(byte)'$'] ? stream.Count
+                    : Ids[i] is [(byte)'+'] && _context.HasNewerOptions ? Math.Max(stream.Count - 1, 0)
+                    : stream.RankAfter(StreamId.Parse(Ids[i]));
                 if (first < stream.Count && !_entries.IsFull)
                     WriteNew(Keys[i], stream, first);
             }
@@ -75,10 +79,13 @@ public static class StreamReadCommands
             {
                 var group = OpenGroup(i, out var after);
                 var first = group.Stream.RankAfter(group.LastDeliveredId);
-                if (after == StreamId.Max && first == group.Stream.Count)
+                var idle = after == StreamId.Max ? FindIdle(Keys[i], group) : null;
+                if (after == StreamId.Max && first == group.Stream.Count && idle is null)
                     continue;
                 var consumer = group.Touch(shard, Keys[i], _arguments[_options.GroupAt + 1]);
-                if (after == StreamId.Max)
+                if (after == StreamId.Max && _options.ClaimMs is not null)
+                    Claim(Keys[i], group, consumer, idle);
+                else if (after == StreamId.Max)
                     Deliver(group, consumer, first, WriteNew(Keys[i], group.Stream, first));
                 else
                     Redeliver(Keys[i], group, consumer, after);
@@ -108,6 +115,33 @@ public static class StreamReadCommands
             return count;
         }
 
+        private readonly List<Delivery>? FindIdle(ReadOnlySpan<byte> key, ConsumerGroup group)
+        {
+            if (_options.ClaimMs is not { } idleMsMin)
+                return null;
+            if (group.Idle.Build(group))
+                group.Stream.Save(key);
+            return group.Idle.FindIdle(group, _context.NowMs, idleMsMin, Math.Min(_options.Count, ClaimedMax));
+        }
+
+        /// <summary>Delivers the idle entries, and then new ones up to the count.</summary>
+        private void Claim(ReadOnlySpan<byte> key, ConsumerGroup group, Consumer consumer, List<Delivery>? idle)
+        {
+            var (start, stream, claimed, added) = (BeginStream(key), group.Stream, 0, 0);
+            while (claimed < idle?.Count && !_entries.IsFull)
+            {
+                var delivery = idle[claimed++];
+                stream.Find(delivery.Id, out var rank);
+                _entries.Write(stream, rank, (delivery.IdleMs(_context.NowMs), delivery.Count));
+                group.Assign(new(delivery.Id, consumer.Number, _context.NowMs, delivery.NextCount(_context)));
+            }
+            var first = stream.RankAfter(group.LastDeliveredId);
+            while (claimed + added < _options.Count && first + added < stream.Count && !_entries.IsFull)
+                _entries.Write(stream, first + added++, (IdleMs: 0, Count: 0));
+            Deliver(group, consumer, first, added);
+            Reply.InsertArrayHeader(start, claimed + added);
+        }
+
         private readonly void Deliver(ConsumerGroup group, Consumer consumer, long first, int count)
         {
             for (var rank = first; rank < first + count; rank++)
@@ -132,7 +166,7 @@ public static class StreamReadCommands
                     continue;
                 }
                 _entries.Write(group.Stream, rank);
-                group.Assign(delivery with { TimeMs = _context.NowMs, Count = delivery.Count + 1 });
+                group.Assign(delivery with { TimeMs = _context.NowMs, Count = delivery.NextCount(_context) });
             }
             Reply.InsertArrayHeader(start, count);
         }

@@ -3,10 +3,10 @@ using static ShardStore.Engine.CommandException;
 
 namespace ShardStore.Engine;
 
-/// <summary>[GROUP group consumer] [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key ... id ...</summary>
+/// <summary>[GROUP group consumer] [COUNT count] [BLOCK ms] [CLAIM ms] [NOACK] STREAMS key ... id ...</summary>
 internal readonly struct StreamReadOptions
 {
-    public StreamReadOptions(ArgumentList arguments, bool isGroup)
+    public StreamReadOptions(ArgumentList arguments, bool isGroup, bool acceptsClaim = true)
     {
         var at = 1;
         for (; at + 1 >= arguments.Count || !Token.Is(arguments[at], "STREAMS"u8); at++)
@@ -22,6 +22,12 @@ internal readonly struct StreamReadOptions
             else if (values > 0 && Token.Is(word, "COUNT"u8))
             {
                 Count = Token.Integer(arguments[++at]) is > 0 and var count ? count : long.MaxValue;
+            }
+            else if (values > 0 && acceptsClaim && Token.Is(word, "CLAIM"u8))
+            {
+                ThrowIf(!isGroup, "ERR The CLAIM option is only supported by XREADGROUP. You called XREAD instead.");
+                ClaimMs = Token.Integer(arguments[++at], error: "ERR min-idle-time is not an integer or out of range");
+                ThrowIf(ClaimMs < 0, "ERR min-idle-time must be a positive integer");
             }
             else if (values > 1 && Token.Is(word, "GROUP"u8))
             {
@@ -47,6 +53,9 @@ internal readonly struct StreamReadOptions
 
     public long Count { get; } = long.MaxValue;
     public long? TimeoutMs { get; }
+    /// <summary>Pending entries that have been idle this long are delivered before new ones.</summary>
+    public long? ClaimMs { get; }
+
     public bool SkipsAcknowledgment { get; }
 
     /// <summary>The index of the group's name, which the consumer's follows.</summary>
@@ -55,6 +64,9 @@ internal readonly struct StreamReadOptions
     public int FirstKey { get; }
     public int KeyCount { get; }
 
-    public WaitPlan? Plan =>
-        TimeoutMs is { } timeout ? new(KeyType.Stream, FirstKey, KeyCount, timeout) { GroupAt = GroupAt } : null;
+    public WaitPlan? Plan => TimeoutMs is not { } timeout ? null : new(KeyType.Stream, FirstKey, KeyCount, timeout)
+    {
+        GroupAt = GroupAt,
+        RetryMs = ClaimMs is { } idleMs ? Math.Clamp(idleMs / 10, 50, 1000) : null,
+    };
 }

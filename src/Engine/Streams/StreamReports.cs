@@ -144,7 +144,7 @@ internal static class StreamReports
             delivery.Id.WriteTo(reply);
             if (owner is null)
                 context.WriteElement(group.OwnerOf(delivery));
-            reply.WriteInteger(delivery.TimeMs);
+            reply.WriteInteger(delivery.ReportedTimeMs);
             reply.WriteInteger(delivery.Count);
         }
     }

@@ -3,14 +3,15 @@ using static ShardStore.Engine.CommandException;
 
 namespace ShardStore.Engine;
 
-/// <summary>The options MAXLEN, MINID and LIMIT of XADD and XTRIM.</summary>
-internal struct StreamTrim
+/// <summary>The options MAXLEN, MINID and LIMIT of XADD and XTRIM, and their reference policy.</summary>
+internal struct StreamTrim(bool acceptsPolicy)
 {
     private const long DefaultLimit = 100 * StreamValue.BlockEntries;
 
     private long? _lengthMax;
     private StreamId? _idMin;
     private long? _limit;
+    private ReferencePolicy? _policy;
     private bool _isApproximate;
 
     private readonly bool HasThreshold => _lengthMax is not null || _idMin is not null;
@@ -18,6 +19,8 @@ internal struct StreamTrim
     /// <summary>If the argument is one of these options, moves on to its last value.</summary>
     public bool TryParse(ArgumentList arguments, ref int at)
     {
+        if (acceptsPolicy && _policy is null && (_policy = EntryReferences.Parse(arguments[at])) is not null)
+            return true;
         if (at + 1 == arguments.Count)
             return false;
         if (Token.Is(arguments[at], "LIMIT"u8))
@@ -58,10 +61,24 @@ internal struct StreamTrim
             stream.Find(id, out count);
         if (_isApproximate && _limit != 0)
             count = Math.Min(count, _limit ?? DefaultLimit);
+        if (_policy is ReferencePolicy.Delete or ReferencePolicy.Acknowledged)
+            return count == 0 ? 0 : RemoveEach(stream, _policy.Value, count);
         // Blocks are counted from the first entry that the stream ever had.
         if (_isApproximate && count < stream.Count)
             count -= Math.Clamp((stream.AddedCount - stream.Count + count) % StreamValue.BlockEntries, 0, count);
         stream.Entries.RemoveRange(0, count);
         return count;
+    }
+
+    /// <summary>Entries that a group still needs are skipped, so later ones may be removed in their place.</summary>
+    private readonly long RemoveEach(StreamValue stream, ReferencePolicy policy, long countMax)
+    {
+        var (removed, end) = (0L, policy == ReferencePolicy.Acknowledged ? stream.CountDelivered() : stream.Count);
+        for (long seen = 0; seen < end && removed < countMax && !(stream.IdAt(seen - removed) >= _idMin); seen++)
+        {
+            if (stream.TryDetach(stream.IdAt(seen - removed), policy))
+                stream.Entries.RemoveRange(seen - removed++, 1);
+        }
+        return removed;
     }
 }

@@ -3,7 +3,7 @@ using ShardStore.Resp;
 namespace ShardStore.Engine;
 
 /// <summary>A collection seen as a stream. Each consumer group and each consumer has a number that is never reused, and
-/// the keys of the last three trees begin with such a number:
+/// the keys of the second to fifth trees begin with such a number:
 /// <code>
 /// entries    ID                  -> the fields and values, each preceded by its length
 /// names      0, name             -> a group: its number, last delivered ID and count of entries read
@@ -11,7 +11,8 @@ namespace ShardStore.Engine;
 ///            consumer            -> its name
 /// pending    group, ID           -> the consumer, the time of the last delivery and the number of deliveries
 /// owned      consumer, ID        -> nothing
-/// </code></summary>
+/// </code>
+/// From level 4 on, <see cref="IdleIndex"/> and <see cref="StreamProducers"/> use two more trees.</summary>
 internal readonly struct StreamValue(Collection collection)
 {
     /// <summary>The default of stream-node-max-entries in Redis, which trims and dumps in such blocks.</summary>
@@ -33,6 +34,9 @@ internal readonly struct StreamValue(Collection collection)
     /// <summary>The number of entries that the stream has ever had.</summary>
     public ref long AddedCount => ref collection.Counters[2];
 
+    /// <summary>The pending entries of all groups.</summary>
+    public long PendingCount => collection.Tree(2).Count;
+
     public StreamId FirstId => Count > 0 ? IdAt(0) : StreamId.Zero;
 
     public static StreamValue Open(ReadContext context, ReadOnlySpan<byte> key) =>
@@ -45,6 +49,8 @@ internal readonly struct StreamValue(Collection collection)
     public TreeSection PendingOf(long group) => new(collection, collection.Tree(2), group);
 
     public TreeSection OwnedBy(long consumer) => new(collection, collection.Tree(3), consumer);
+
+    public IdleIndex IdleOf(long group) => new(new TreeSection(collection, collection.Tree(4), group));
 
     public long NewNumber() => ++collection.Counters[3];
 
@@ -69,6 +75,17 @@ internal readonly struct StreamValue(Collection collection)
         Entries.Set(id.Encode(stackalloc byte[StreamId.Bytes]), encoded);
         LastId = id;
         AddedCount++;
+    }
+
+    /// <summary>Returns whether the entry existed.</summary>
+    public bool Delete(StreamId id)
+    {
+        if (!Find(id, out var rank))
+            return false;
+        Entries.RemoveRange(rank, 1);
+        if (id > MaxDeletedId)
+            MaxDeletedId = id;
+        return true;
     }
 
     /// <summary>Whether XDEL may have left a gap at or after an ID.</summary>

@@ -149,7 +149,9 @@ internal static class BitCommands
     {
         var operation = arguments[1];
         var isNot = Token.Is(operation, "NOT"u8);
-        if (!isNot && !Token.Is(operation, "AND"u8) && !Token.Is(operation, "OR"u8) && !Token.Is(operation, "XOR"u8))
+        var selection = context.HasNewerOptions ? BitSelection.Parse(operation, sources: arguments.Count - 3) : null;
+        if (selection is null && !isNot
+            && !Token.Is(operation, "AND"u8) && !Token.Is(operation, "OR"u8) && !Token.Is(operation, "XOR"u8))
         {
             context.Reply.WriteError(RespErrorText.Syntax);
             return;
@@ -169,9 +171,10 @@ internal static class BitCommands
             context.Reply.WriteInteger(0);
             return;
         }
-        var result = context.Scratch(length);
-        result.Clear();
-        for (var i = 3; i < arguments.Count; i++)
+        var result = selection is null ? context.Scratch(length) : selection.Apply(context, arguments.Slice(3), length);
+        if (selection is null)
+            result.Clear();
+        for (var i = 3; i < arguments.Count && selection is null; i++)
         {
             var source = context.Keys.TryReadString(arguments[i]) ? context.Keys.Record.Value : [];
             Combine(isNot ? (byte)'n' : (byte)(operation[0] | 0x20), source, result, isFirst: i == 3);
@@ -182,7 +185,7 @@ internal static class BitCommands
     }
 
     /// <summary>A shorter source has zeros behind its end.</summary>
-    private static void Combine(byte operation, ReadOnlySpan<byte> source, Span<byte> result, bool isFirst)
+    internal static void Combine(byte operation, ReadOnlySpan<byte> source, Span<byte> result, bool isFirst)
     {
         if (isFirst)
             source.CopyTo(result);

@@ -54,6 +54,18 @@ internal readonly struct ExtendedFloat
         return value.IsFinite;
     }
 
+    /// <summary>The largest finite number.</summary>
+    public static ExtendedFloat MaxValue => new(ulong.MaxValue, ExponentMax - SignificandBits + 1, true);
+
+    public ExtendedFloat Negate() => new(-_significand, _exponent, IsFinite);
+
+    /// <summary>Both numbers must be finite.</summary>
+    public bool IsBelow(ExtendedFloat other)
+    {
+        var low = Math.Min(_exponent, other._exponent);
+        return _significand << (_exponent - low) < other._significand << (other._exponent - low);
+    }
+
     public ExtendedFloat Add(ExtendedFloat other)
     {
         if (!IsFinite || !other.IsFinite)

@@ -59,7 +59,8 @@ internal static class StringCommands
 
     private static void Set(ShardContext context, ArgumentList arguments)
     {
-        if (!SetOptions.TryParse(arguments, 3, isGetEx: false, out var options))
+        if (!SetOptions.TryParse(arguments, 3, isGetEx: false, out var options)
+            || (options.Condition is not null && !context.HasNewerOptions))
         {
             context.Reply.WriteError(RespErrorText.Syntax);
             return;
@@ -72,7 +73,8 @@ internal static class StringCommands
         var exists = needsOld && context.Keys.TryRead(arguments[1]);
         if (options.RepliesOld)
             ReplyValue(context, arguments[1]);
-        if ((options.OnlyNew && exists) || (options.OnlyExisting && !exists))
+        if ((options.OnlyNew && exists) || (options.OnlyExisting && !exists)
+            || options.Condition?.HoldsForKey(context.Keys, arguments[1], arguments[options.OperandIndex]) == false)
         {
             if (!options.RepliesOld)
                 context.Reply.WriteNull();
@@ -219,6 +221,10 @@ internal static class StringCommands
 internal readonly record struct SetOptions(
     bool OnlyNew, bool OnlyExisting, bool KeepsExpiry, bool Persists, bool RepliesOld)
 {
+    public ValueCondition? Condition { get; init; }
+
+    public int OperandIndex { get; init; }
+
     public int TimeIndex { get; init; }
     public ExpiryUnit Unit { get; init; }
 
@@ -242,6 +248,9 @@ internal readonly record struct SetOptions(
             else if (!options.HasTime && !options.KeepsExpiry && !options.Persists && i + 1 < arguments.Count
                 && ExpiryTime.TryUnit(word, out var unit))
                 options = options with { Unit = unit, TimeIndex = ++i };
+            else if (!isGetEx && !options.OnlyNew && !options.OnlyExisting && i + 1 < arguments.Count
+                && ValueCondition.Parse(word) is { } condition && (options.Condition ?? condition) == condition)
+                options = options with { Condition = condition, OperandIndex = ++i };
             else
                 return false;
         }

@@ -25,8 +25,8 @@ internal readonly record struct ShardTarget(int ShardId, int Slot)
                 return OnceCommand.InnerRefused;
             spec = inner;
         }
-        if (spec.Level > map.Level)
-            return $"ERR '{spec.Name}' {CommandLevel.Requirement(spec.Level)}";
+        if (spec.LevelFor(arguments.Count) is var level && level > map.Level)
+            return $"ERR '{spec.Name}' {CommandLevel.Requirement(level)}";
         foreach (var (i, _) in spec.KeysOf(arguments))
         {
             var error = target.Join(map, arguments[i], out target);

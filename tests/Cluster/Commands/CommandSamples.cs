@@ -64,6 +64,11 @@ internal static class CommandSamples
         "json.arrlen J $.a", "json.strlen J $.s", "json.strappend J $.s \"1\"", "json.toggle J $.*",
         "json.numincrby J $.n 1", "json.nummultby J $.n 2", "json.numpowby J $.n 2", "bf.reserve N 0.1 1 expansion 1",
         "bf.insert N capacity 1 error 0.1 items 1 2", "bf.loadchunk B 2 1",
+        "delex K ifne 1", "msetex 2 K 1 N 2 ex 1000",
+        "increx K byint 2 ubound 11 saturate", "hsetex H ex 1000 fields 1 1 2", "hgetex H ex 1000 fields 1 1",
+        "hgetdel H fields 1 1", "xdelex X acked ids 1 1", "xackdel X 1 ids 1 1", "xnack X 1 fail ids 1 1",
+        "xcfgset X idmp-maxsize 1", "clusterscan 0-{a}-0 match no* count 5", "commandlog get 1 slow",
+        "commandlog len large-reply", "commandlog reset large-request", "replconf capa eof",
     ];
 
     private static readonly string[] s_badArguments =

@@ -32,6 +32,8 @@ internal sealed class RestoreTarget : IFuzzTarget
         ["list"] = ["rpop k 9"],
         ["zset"] = ["zpopmin k 9"],
         ["string"] = ["pfadd k e", "pfcount k"],
+        ["ReJSON-RL"] = ["json.del k $..*"],
+        ["MBbloom--"] = ["bf.madd k a b c d e f", "bf.info k maxscaledcapacity", "bf.scandump k 1"],
         ["none"] = [],
     };
 
@@ -39,7 +41,10 @@ internal sealed class RestoreTarget : IFuzzTarget
 
     /// <summary>Our own dumps of the same values use the plain encodings.</summary>
     public IReadOnlyList<byte[]> Corpus { get; } =
-        [.. s_dumps.Select(Convert.FromBase64String).SelectMany(dump => new[] { dump, DumpAgain(dump) })];
+    [
+        .. s_dumps.Select(Convert.FromBase64String).SelectMany(dump => new[] { dump, DumpAfter("restore k 0", dump) }),
+        DumpAfter("json.set k $ [1,{\"a\":2.5}]"), DumpAfter("bf.insert k capacity 1 items a b"),
+    ];
 
     public void Seal(byte[] input)
     {
@@ -67,10 +72,10 @@ internal sealed class RestoreTarget : IFuzzTarget
 
     public bool IsRefusal(Exception error) => false;
 
-    private static byte[] DumpAgain(byte[] dump)
+    private static byte[] DumpAfter(string line, byte[]? dump = null)
     {
         var shard = new FuzzedShard();
-        shard.Run("restore k 0", dump);
+        shard.Run(line, dump);
         return shard.Run("dump k") is { IsNull: false } again
             ? again.Bytes.ToArray() : throw new InvalidOperationException("a valid payload was rejected");
     }

@@ -20,10 +20,12 @@ internal sealed class RedisProcess : IDisposable
     public int Port { get; }
     public static bool IsInstalled => File.Exists(Path);
 
-    public static async Task<RedisProcess> StartAsync(params string[] options)
+    public static Task<RedisProcess> StartAsync(params string[] options) => StartProgramAsync(Path, options);
+
+    public static async Task<RedisProcess> StartProgramAsync(string program, params string[] options)
     {
         var port = Ports.Free(1)[0];
-        var start = new ProcessStartInfo(Path) { RedirectStandardOutput = true };
+        var start = new ProcessStartInfo(program) { RedirectStandardOutput = true };
         foreach (var argument in new[] { "--port", port.ToString(CultureInfo.InvariantCulture), "--bind", "127.0.0.1",
             "--save", "", "--dir", System.IO.Path.GetTempPath() }.Concat(options))
             start.ArgumentList.Add(argument);

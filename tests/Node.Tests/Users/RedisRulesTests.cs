@@ -12,7 +12,7 @@ public sealed class RedisRulesTests(ITestOutputHelper output)
     /// <summary>Each is sent to both servers; the answers must be equal.</summary>
     private static readonly string[] s_script =
     [
-        "acl setuser", "acl foo", "acl cat foo", "acl cat", "acl genpass 0", "acl genpass x", "acl genpass 5000",
+        "acl setuser", "acl foo", "acl cat foo", "acl genpass 0", "acl genpass x", "acl genpass 5000",
         "acl getuser nobody", "acl deluser default", "acl deluser nobody", "acl log 0", "acl log x", "acl whoami",
         "acl setuser a +foo", "acl setuser a +@foo", "acl setuser a -get|x", "acl setuser a +client|foo",
         "acl setuser a foo", "acl setuser a %X~a", "acl setuser a %~a", "acl setuser a \"~a b\"", "acl setuser a #12",
@@ -82,7 +82,9 @@ public sealed class RedisRulesTests(ITestOutputHelper output)
         using var ours = await cluster.ConnectAsync();
         var known = AllCommands.Table.WithSubcommands.Where(spec => spec.IsListed)
             .Select(spec => $"\"{spec.Name}\"").ToHashSet();
-        Assert.All(CategoryNames.All, category =>
+        var categories = Items(theirs.Call("acl cat"));
+        Assert.Equal([.. categories, "\"json\"", "\"bloom\""], Items(ours.Call("acl cat")));
+        Assert.All(categories, category =>
         {
             var expected = Items(theirs.Call($"acl cat {category}")).Where(known.Contains).Order();
             var actual = Items(ours.Call($"acl cat {category}")).Where(name => !IsOurs(name)).Order();
@@ -116,6 +118,8 @@ public sealed class RedisRulesTests(ITestOutputHelper output)
     /// <summary>Newer than the server that this is compared with, or only here.</summary>
     private static bool IsOurs(string name) => name.StartsWith("\"shardstore", StringComparison.Ordinal)
         || name.StartsWith("\"admin|", StringComparison.Ordinal)
+        || AllCommands.Table.WithSubcommands.Any(row => row.Level > CommandLevel.Release12 && name[1..^1] == row.Name)
+        || name.Trim('"').Split('|')[0] is "waitaof" or "clusterscan" or "commandlog" or "json.debug"
         || name.Trim('"') is "hexpire" or "hpexpire" or "hexpireat" or "hpexpireat" or "httl" or "hpttl"
             or "hexpiretime" or "hpexpiretime" or "hpersist"
         || name is "\"client|setinfo\"" or "\"client|no-touch\"" or "\"client|maint_notifications\""

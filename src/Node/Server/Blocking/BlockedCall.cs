@@ -175,7 +175,7 @@ internal sealed class BlockedCall : IRequestOwner
 
     private void Park()
     {
-        if (_timer is null && _plan.TimeoutMs > 0)
+        if (_timer is null && (_plan.TimeoutMs > 0 || _plan.RetryMs is not null))
         {
             _timer = _session.Server.Options.Timers.CreateTimer(
                 _ => CheckTimeout(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -186,7 +186,10 @@ internal sealed class BlockedCall : IRequestOwner
 
     private void CheckTimeout()
     {
-        var leftMs = _plan.TimeoutMs - ((_session.Server.NowMicros - _startedMicros) / 1000);
+        var leftMs = _plan.TimeoutMs == 0 ? long.MaxValue
+            : _plan.TimeoutMs - ((_session.Server.NowMicros - _startedMicros) / 1000);
+        if (_plan.RetryMs is { } retryMs && Interrupt(Interruption.None))
+            leftMs = Math.Min(leftMs, retryMs);
         if (leftMs > 0)
             _timer!.Change(TimeSpan.FromMilliseconds(Math.Min(leftMs, TimerMsMax)), Timeout.InfiniteTimeSpan);
         else

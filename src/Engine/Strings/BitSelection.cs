@@ -1,0 +1,62 @@
+using System.Text;
+using ShardStore.Resp;
+
+namespace ShardStore.Engine;
+
+/// <summary>The operations of BITOP that select bits by which sources have them: DIFF, DIFF1, ANDOR and ONE.</summary>
+/// <param name="Name">As in BITOP.</param>
+/// <param name="FirstMask">Inverts the first source before it is intersected with the union of the others.</param>
+/// <param name="OthersMask">Inverts that union.</param>
+internal sealed record BitSelection(string Name, byte FirstMask = 0, byte OthersMask = 0)
+{
+    private static readonly BitSelection s_one = new("ONE");
+    private static readonly BitSelection[] s_all =
+        [s_one, new("DIFF", OthersMask: 0xFF), new("DIFF1", FirstMask: 0xFF), new("ANDOR")];
+
+    public static BitSelection? Parse(ReadOnlySpan<byte> name, int sources)
+    {
+        foreach (var each in s_all)
+        {
+            if (!Ascii.EqualsIgnoreCase(name, each.Name))
+                continue;
+            return sources > 1 || each == s_one ? each
+                : throw new CommandException($"ERR BITOP {each.Name} must be called with at least two source keys.");
+        }
+        return null;
+    }
+
+    public Span<byte> Apply(ShardContext context, ArgumentList keys, int length)
+    {
+        if (this == s_one)
+            return SetOnce(context, keys, length);
+        var result = context.Scratch(length);
+        result.Clear();
+        for (var i = 1; i < keys.Count; i++)
+            BitCommands.Combine((byte)'o', ValueOf(context, keys[i]), result, isFirst: false);
+        var first = ValueOf(context, keys[0]);
+        for (var at = 0; at < length; at++)
+            result[at] = (byte)(((at < first.Length ? first[at] : 0) ^ FirstMask) & (result[at] ^ OthersMask));
+        return result;
+    }
+
+    private static Span<byte> SetOnce(ShardContext context, ArgumentList keys, int length)
+    {
+        context.CheckMemory(2L * length);
+        var once = context.Scratch(2 * length);
+        once.Clear();
+        var seen = once[length..];
+        for (var i = 0; i < keys.Count; i++)
+        {
+            var source = ValueOf(context, keys[i]);
+            for (var at = 0; at < source.Length; at++)
+            {
+                once[at] = (byte)((once[at] & ~source[at]) | (source[at] & ~seen[at]));
+                seen[at] |= source[at];
+            }
+        }
+        return once[..length];
+    }
+
+    private static ReadOnlySpan<byte> ValueOf(ShardContext context, ReadOnlySpan<byte> key) =>
+        context.Keys.TryReadString(key) ? context.Keys.Record.Value : [];
+}

@@ -1,0 +1,38 @@
+namespace ShardStore.Node.Tests.Commands;
+
+/// <summary>JSON documents and Bloom filters in the features that all types share.</summary>
+public sealed class ModuleTypeTests
+{
+    [Fact]
+    public async Task Scripts_change_them_and_subscribers_are_notified()
+    {
+        await using var cluster = LocalCluster.Start();
+        using var client = await cluster.ConnectAsync();
+        using var events = await cluster.ConnectAsync();
+        client.Call("config set notify-keyspace-events Kd");
+        events.Call("subscribe __keyspace@0__:k");
+
+        var reply = client.Call("eval \"redis.setresp(3) redis.call('json.set', 'k', '$', '[1]') "
+            + "local n = redis.call('json.numincrby', 'k', '$[0]', 2)[1] redis.call('json.del', 'k') "
+            + "return {n, tostring(redis.call('bf.add', 'k', 'a'))}\" 1 k");
+
+        Assert.Equal("[:3, \"true\"]", reply);
+        foreach (var name in (string[])["json.set", "json.numincrby", "json.del", "bloom.reserve", "bloom.add"])
+            Assert.EndsWith($"\"{name}\"]", events.Read());
+    }
+
+    [Theory]
+    [InlineData("+@json", "json.mget a1 a2 $", "bf.add a 1")]
+    [InlineData("+@bloom -@write", "bf.exists a 1", "bf.add a 1")]
+    [InlineData("+@all", "json.mset a1 $ 1 a2 $ 2", "json.mset a1 $ 1 b $ 2")]
+    [InlineData("+@all", "msetex 2 a1 b a2 b ex 1", "msetex 2 a1 1 b 2")]
+    [InlineData("+@all %W~w", "hsetex w fields 1 f 1", "hgetdel w fields 1 f")]
+    public async Task Rules_cover_their_commands_and_keys(string rules, string allowed, string denied)
+    {
+        await using var cluster = LocalCluster.Start();
+        using var client = await cluster.ConnectAsync();
+        client.Call($"acl setuser app ~a* {rules}");
+        Assert.Equal("+OK", client.Call($"acl dryrun app {allowed}"));
+        Assert.Contains("no permissions", client.Call($"acl dryrun app {denied}"));
+    }
+}
