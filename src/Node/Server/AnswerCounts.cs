@@ -49,6 +49,8 @@ internal struct AnswerCounts(ConnectionSession session)
         var live = _server.Live;
         if (micros >= live.SlowMicrosMin && live.SlowMicrosMin >= 0)
             _server.SlowLog.Add(request, session, micros, live.SlowLogLengthMax);
+        live.LargeRequestLog.Offer(request, session, request.Arguments.ByteCount);
+        live.LargeReplyLog.Offer(request, session, request.Reply.Length);
         if (live.LatencyMsMin > 0 && micros / 1000 >= live.LatencyMsMin)
             _server.Latency.Add(request.Called.Has(CommandFlags.Fast) ? "fast-command" : "command", micros / 1000);
     }

@@ -106,10 +106,12 @@ public sealed class ConfigValues
             static text => KeyEventLetters.TryParse(text, out _) ? null
                 : "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.",
             text => live.Events.Kinds = KeyEventLetters.TryParse(text, out var kinds) ? kinds : default),
-        ConfigRow.Number("slowlog-log-slower-than", (-1, long.MaxValue), () => live.SlowMicrosMin,
-            value => live.SlowMicrosMin = value),
-        ConfigRow.Number("slowlog-max-len", (0, SlowLogLengthMax), () => live.SlowLogLengthMax,
-            value => live.SlowLogLengthMax = (int)value),
+        .. ((string[])["slowlog-log-slower-than", "commandlog-execution-slower-than"]).Select(name =>
+            ConfigRow.Number(name, (-1, long.MaxValue), () => live.SlowMicrosMin, value => live.SlowMicrosMin = value)),
+        .. ((string[])["slowlog-max-len", "commandlog-slow-execution-max-len"]).Select(name => ConfigRow.Number(
+            name, (0, SlowLogLengthMax), () => live.SlowLogLengthMax, value => live.SlowLogLengthMax = (int)value)),
+        .. Sizes("request", live.LargeRequestLog),
+        .. Sizes("reply", live.LargeReplyLog),
         ConfigRow.Number("acllog-max-len", (0, AccessLogLengthMax), () => access.LengthMax,
             value => access.LengthMax = (int)value),
         ConfigRow.Number("latency-monitor-threshold", (0, long.MaxValue), () => live.LatencyMsMin,
@@ -123,6 +125,14 @@ public sealed class ConfigValues
                 OutputLimits.TryParse(text, live.Subscribers, out var subscribers);
                 live.Subscribers = subscribers;
             }),
+    ];
+
+    private static IEnumerable<ConfigRow> Sizes(string kind, SizeLog log) =>
+    [
+        ConfigRow.Number($"commandlog-{kind}-larger-than", (-1, long.MaxValue), () => log.BytesMin,
+            value => log.BytesMin = value),
+        ConfigRow.Number($"commandlog-large-{kind}-max-len", (0, SlowLogLengthMax), () => log.LengthMax,
+            value => log.LengthMax = (int)value),
     ];
 
     private static IEnumerable<ConfigRow> Memory(MemoryLimit memory) =>

@@ -26,6 +26,10 @@ public sealed class LiveSettings(KeyEvents events, MemoryLimit memory)
     /// <summary>slowlog-max-len.</summary>
     public int SlowLogLengthMax { get; set; } = 128;
 
+    public SizeLog LargeRequestLog { get; } = new();
+
+    public SizeLog LargeReplyLog { get; } = new();
+
     /// <summary>latency-monitor-threshold. Unit: ms; 0 = nothing is recorded.</summary>
     public long LatencyMsMin { get; set; }
 

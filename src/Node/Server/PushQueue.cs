@@ -14,7 +14,16 @@ internal sealed class PushQueue(ConnectionSession session)
     private long _behindSinceMs;
 
     /// <summary>What the connection had not yet sent at the end of its last visit.</summary>
-    public long UnsentBytes { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    public long UnsentBytes
+    {
+        get => Volatile.Read(ref field);
+        set
+        {
+            Volatile.Write(ref field, value);
+            if (value == 0 && Commands.SyncCommands.TransferOf(session) is { } transfer && _messages.IsEmpty)
+                transfer.Continue();
+        }
+    }
 
     /// <summary>Returns false if the client has exceeded the hard limit.</summary>
     public bool TryAdd(byte[] head, byte[] tail)
@@ -32,7 +41,7 @@ internal sealed class PushQueue(ConnectionSession session)
         {
             Interlocked.Add(ref _bytes, -(message.Head.Length + message.Tail.Length));
             // A RESP2 client that has unsubscribed would mistake it for a reply.
-            if (session.Protocol < 3 && !session.IsObserver)
+            if (session.Protocol < 3 && !session.IsObserver && Commands.SyncCommands.TransferOf(session) is null)
                 continue;
             replies.Add(message.Head);
             replies.Add(message.Tail);

@@ -28,10 +28,12 @@ internal sealed record ServerCommand(
 public static class AllCommands
 {
     public static CommandTable Table { get; } = new(
-        ShardCommands.Table, ("generic", ScanCommands.All), ("transactions", TransactionCommands.All),
+        ShardCommands.Table, ("generic", [.. ScanCommands.All, ClusterScanCommand.Row]),
+        ("transactions", TransactionCommands.All),
         ("connection", [.. ConnectionCommands.All, .. ClientCommands.All, .. LoginCommands.All]),
         ("server", [.. ServerCommands.All, .. ConfigCommands.All, .. SlowLogCommands.All]),
-        ("server", [.. CommandCommands.All, .. AclCommands.All]), ("cluster", ClusterCommands.All),
+        ("server", [.. CommandCommands.All, .. AclCommands.All, .. SyncCommands.All, BuiltInModules.Container]),
+        ("cluster", ClusterCommands.All),
         ("scripting", [ScriptCacheCommands.Container, FunctionCommands.Container]),
         ("pubsub", [.. PubSubCommands.All, .. PubSubStateCommands.All]));
 }

@@ -20,6 +20,8 @@ internal static class ServerCommands
             { Categories = Administration },
         Row("wait", 3, CommandFlags.NoScript, Wait, "Count the replicas known to have the preceding writes") with
             { Categories = CommandCategories.Connection },
+        Row("waitaof", 4, CommandFlags.NoScript, WaitForDisks, "Count the replicas that have the writes on disk")
+            with { Categories = CommandCategories.Connection | CommandCategories.Blocking },
         Row("monitor", 1, (Open & ~CommandFlags.Fast) | CommandFlags.Admin | CommandFlags.NoScript
             | CommandFlags.NoMulti | CommandFlags.ArbitraryKeys, Monitor, "Stream the commands that clients send"),
         Row("lolwut", -1, CommandFlags.ReadOnly | CommandFlags.Fast, LolWut, "Return the version"),
@@ -69,26 +71,43 @@ internal static class ServerCommands
     /// answer holds. It never has to wait.</summary>
     private static void Wait(ConnectionSession session, ClientRequest request)
     {
-        if (!Token.TryInteger(request.Arguments[1], out _))
+        var arguments = request.Arguments;
+        var error = Token.TryInteger(arguments[1], out _) ? CheckTimeout(arguments[2]) : RespErrorText.NotAnInteger;
+        if (error is not null)
         {
-            request.Fail(RespErrorText.NotAnInteger);
+            request.Fail(error);
             return;
         }
-        if (!Token.TryInteger(request.Arguments[2], out var timeoutMs))
-        {
-            request.Fail("ERR timeout is not an integer or out of range");
-            return;
-        }
-        if (timeoutMs < 0)
-        {
-            request.Fail("ERR timeout is negative");
-            return;
-        }
-        var followers = session.Server.Cluster.Map.Shards
-            .Select(shard => shard.Replicas.Count(replica => replica.IsVoter) / 2).DefaultIfEmpty(0).Min();
-        request.Reply.WriteInteger(followers);
+        request.Reply.WriteInteger(FollowersInMajority(session));
         request.Complete();
     }
+
+    /// <summary>Like WAIT, because a majority has synced a write before it is acknowledged. One replica of that
+    /// majority counts as the local one.</summary>
+    private static void WaitForDisks(ConnectionSession session, ClientRequest request)
+    {
+        var arguments = request.Arguments;
+        var error = !Token.TryInteger(arguments[1], out var local) ? RespErrorText.NotAnInteger
+            : local is not (0 or 1) ? "ERR value is out of range, value must between 0 and 1"
+            : !Token.TryInteger(arguments[2], out var replicas) || replicas < 0 ? RespErrorText.NotPositive
+            : CheckTimeout(arguments[3]);
+        if (error is not null)
+        {
+            request.Fail(error);
+            return;
+        }
+        request.Reply.WriteArrayHeader(2);
+        request.Reply.WriteInteger(1);
+        request.Reply.WriteInteger(FollowersInMajority(session));
+        request.Complete();
+    }
+
+    private static string? CheckTimeout(ReadOnlySpan<byte> text) =>
+        !Token.TryInteger(text, out var timeoutMs) ? "ERR timeout is not an integer or out of range"
+        : timeoutMs < 0 ? "ERR timeout is negative" : null;
+
+    private static int FollowersInMajority(ConnectionSession session) => session.Server.Cluster.Map.Shards
+        .Select(shard => shard.Replicas.Count(replica => replica.IsVoter) / 2).DefaultIfEmpty(0).Min();
 
     private static void TestHyperLogLog(ConnectionSession session, ClientRequest request)
     {

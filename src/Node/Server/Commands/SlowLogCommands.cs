@@ -5,7 +5,7 @@ using static ShardStore.Node.Server.Commands.ServerCommand;
 
 namespace ShardStore.Node.Server.Commands;
 
-/// <summary>SLOWLOG and LATENCY: what took long on this node, as clients have met it.</summary>
+/// <summary>SLOWLOG, COMMANDLOG and LATENCY: what took long on this node, as clients have met it.</summary>
 internal static class SlowLogCommands
 {
     private const CommandFlags Flags =
@@ -29,6 +29,20 @@ internal static class SlowLogCommands
                 CommandSpec.Help("slowlog", "GET [<count>]", "LEN", "RESET"),
             ],
         },
+        new("commandlog", -2, Flags, "Inspect the logs of slow commands, large requests and large replies")
+        {
+            Subcommands =
+            [
+                OnLog("commandlog|get", 4, WriteEntries),
+                OnLog("commandlog|len", 3, static (log, request) => Number(request, log.Entries.Length)),
+                OnLog("commandlog|reset", 3, static (log, request) =>
+                {
+                    log.Clear();
+                    ConnectionCommands.Ok(request);
+                }),
+                CommandSpec.Help("commandlog", "GET <count> <type>", "LEN <type>", "RESET <type>"),
+            ],
+        },
         new("latency", -2, Flags, "Report command latencies")
         {
             Subcommands =
@@ -43,6 +57,21 @@ internal static class SlowLogCommands
         },
     ];
 
+    /// <summary>The last argument names the log.</summary>
+    private static CommandSpec OnLog(string name, int arity, Action<SlowLog, ClientRequest> handler) =>
+        Row(name, arity, Flags, (session, request) =>
+        {
+            var type = request.Arguments[arity - 1];
+            if (Token.Is(type, "slow"u8))
+                handler(session.Server.SlowLog, request);
+            else if (Token.Is(type, "large-request"u8))
+                handler(session.Server.Live.LargeRequestLog.Log, request);
+            else if (Token.Is(type, "large-reply"u8))
+                handler(session.Server.Live.LargeReplyLog.Log, request);
+            else
+                request.Fail("ERR type should be one of the following: slow, large-request, large-reply");
+        });
+
     private static void Number(ClientRequest request, int number)
     {
         request.Reply.WriteInteger(number);
@@ -51,18 +80,21 @@ internal static class SlowLogCommands
 
     private static void Get(ConnectionSession session, ClientRequest request)
     {
-        long count = ShownByDefault;
         if (request.Arguments.Count > 3)
-        {
             request.Fail(RespErrorText.WrongArity("slowlog|get"));
-            return;
-        }
-        if (request.Arguments.Count == 3 && (!Token.TryInteger(request.Arguments[2], out count) || count < -1))
+        else
+            WriteEntries(session.Server.SlowLog, request);
+    }
+
+    private static void WriteEntries(SlowLog log, ClientRequest request)
+    {
+        long count = ShownByDefault;
+        if (request.Arguments.Count > 2 && (!Token.TryInteger(request.Arguments[2], out count) || count < -1))
         {
             request.Fail("ERR count should be greater than or equal to -1");
             return;
         }
-        var entries = session.Server.SlowLog.Entries;
+        var entries = log.Entries;
         var shown = count < 0 ? entries.Length : (int)Math.Min(count, entries.Length);
         var reply = request.Reply;
         reply.WriteArrayHeader(shown);

@@ -24,6 +24,7 @@ internal static class StatusReport
         Section("stats", () => StatLines(server));
         Section("replication", () => ReplicationLines(server, session.IsStandalone));
         Section("cpu", CpuLines);
+        Section("modules", () => BuiltInModules.ReportLines(session));
         Section("commandstats", () => server.Calls.Lines(), inDefault: false);
         Section("errorstats", () => server.Errors.Lines());
         Section("cluster", () => [session.IsStandalone ? "cluster_enabled:0" : "cluster_enabled:1"]);
