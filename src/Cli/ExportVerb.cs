@@ -18,7 +18,7 @@ internal static class ExportVerb
         "Leave out the TTLs of hash fields, so that Valkey before 9.0 and Redis before 7.4 can load the file.");
 
     private static readonly Setting<RdbFormat> Format = SettingKinds.Choice("format", RdbFormat.Redis,
-        "Server that will load the file. It matters only for the TTLs of hash fields, which each stores differently.");
+        "Server that will load the file. It matters for the TTLs of hash fields and for Bloom filters.");
 
     public static Command Build(Func<string, string?> environment)
     {
@@ -49,6 +49,8 @@ internal static class ExportVerb
                 + (!export.HasFieldTtls ? "Valkey or Redis 7.0 or later"
                     : format == RdbFormat.Valkey ? "Valkey 9.0 or later, because of field TTLs"
                     : "Redis 7.4 or later, because of field TTLs (for Valkey, use --format valkey)"));
+            if (export.NeedsModules)
+                progress.Say("the file contains JSON documents or Bloom filters, so the server needs those modules");
             return ExitCode.Done;
         }
         finally

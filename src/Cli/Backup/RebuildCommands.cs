@@ -14,7 +14,10 @@ internal static class RebuildCommands
     public static IEnumerable<KvBytes[]> Of(StoredCollection source)
     {
         var key = source.Key;
-        if (source.Bytes <= StoredCollection.PageBytes)
+        // The empty parts of a filter are not stored, but they are in its dump.
+        var bytes = source.Type == KeyType.BloomFilter
+            ? source.Read("BF.INFO", key, "SIZE").Items.Span[0].Integer : source.Bytes;
+        if (bytes <= StoredCollection.PageBytes)
             return [["RESTORE", key, $"{source.ExpireAtMs}", source.Read("DUMP", key).Bytes, "REPLACE", "ABSTTL"]];
         var commands = source.Pages().Where(page => page.Items.Length > 0)
             .SelectMany(page => Adding(source, page.Items)).Prepend(["DEL", key]);
@@ -25,6 +28,8 @@ internal static class RebuildCommands
 
     private static IEnumerable<KvBytes[]> Adding(StoredCollection source, RespReply[] page) => source.Type switch
     {
+        KeyType.Json => [["JSON.SET", source.Key, "$", page[0].Bytes]],
+        KeyType.BloomFilter => [["BF.LOADCHUNK", source.Key, page[0].Text, page[1].Bytes]],
         KeyType.List => [["RPUSH", source.Key, .. Words(page)]],
         KeyType.Set => [["SADD", source.Key, .. Words(page)]],
         // ZSCAN returns each score after its member, and ZADD expects it before.
@@ -59,11 +64,10 @@ internal static class RebuildCommands
         for (var from = "-"; ;)
         {
             var pending = source.Read("XPENDING", source.Key, group, from, "+", $"{PendingPerPage}").Items.ToArray();
-            var claims = pending.Select(entry => entry.Items.ToArray()).Select(KvBytes[] (entry) =>
-            [
-                "XCLAIM", source.Key, group, entry[1].Bytes, "0", entry[0].Bytes, "IDLE", entry[2].Text, "RETRYCOUNT",
-                entry[3].Text, "FORCE", "JUSTID",
-            ]);
+            var claims = pending.Select(entry => entry.Items.ToArray()).Select(KvBytes[] (entry) => entry[2].Integer < 0
+                ? ["XNACK", source.Key, group, "FAIL", "IDS", "1", entry[0].Bytes, "RETRYCOUNT", entry[3].Text, "FORCE"]
+                : ["XCLAIM", source.Key, group, entry[1].Bytes, "0", entry[0].Bytes, "IDLE", entry[2].Text,
+                    "RETRYCOUNT", entry[3].Text, "FORCE", "JUSTID"]);
             foreach (var command in Together(source.Key, claims))
                 yield return command;
             if (pending.Length < PendingPerPage)

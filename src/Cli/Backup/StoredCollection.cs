@@ -21,7 +21,30 @@ internal sealed record StoredCollection(ShardStateMachine Shard, KvBytes Key, Ke
     public RespReply Read(params KvBytes[] words) => Parse(Execute(words));
 
     /// <summary>Reads all elements, and returns each page with the command that has read it.</summary>
-    public IEnumerable<(KvBytes[] Command, RespReply Reply, RespReply[] Items)> Pages()
+    public IEnumerable<(KvBytes[] Command, RespReply Reply, RespReply[] Items)> Pages() => Type switch
+    {
+        KeyType.Json => Document(),
+        KeyType.BloomFilter => FilterChunks(),
+        _ => ElementPages(),
+    };
+
+    private IEnumerable<(KvBytes[], RespReply, RespReply[])> Document()
+    {
+        var text = Read("JSON.GET", Key);
+        yield return (["JSON.GET", Key], text, [text]);
+    }
+
+    private IEnumerable<(KvBytes[], RespReply, RespReply[])> FilterChunks()
+    {
+        KvBytes[] command = ["BF.SCANDUMP", Key, "0"];
+        while (Read(command) is var reply && reply.Items.ToArray() is [{ Integer: > 0 } cursor, _] items)
+        {
+            yield return (command, reply, items);
+            command = ["BF.SCANDUMP", Key, cursor.Text];
+        }
+    }
+
+    private IEnumerable<(KvBytes[], RespReply, RespReply[])> ElementPages()
     {
         var isScan = Type is not (KeyType.List or KeyType.Stream);
         for (var (cursor, count, hasMore) = ("0", 64, true); hasMore;)

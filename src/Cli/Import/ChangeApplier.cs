@@ -125,7 +125,7 @@ internal sealed class ChangeApplier(ImportRun run, SourceServer server, long unc
                 records.Add(record);
                 continue;
             }
-            Skip("keys " + obstacle);
+            Skip(record.IsFilter() ? $"the filter {record.Name} {obstacle}" : "keys " + obstacle);
             if (record.Key.Length <= Engine.ShardCommands.KeyBytesMax)
                 records.Add(record with { Value = default });
         }

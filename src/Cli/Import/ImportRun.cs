@@ -56,6 +56,8 @@ internal sealed record ImportRun(ImportOptions Options, ImportTarget Target, Imp
         foreach (var record in files.SelectMany(file => file.Records()))
         {
             stop.ThrowIfCancellationRequested();
+            if (record.IsFilter() && record.Obstacle() is not null)
+                Progress.Say($"cannot import the filter {record.Name}; add its items to a new filter instead");
             if (ObstacleOf(record) is { } obstacle)
                 obstacles[obstacle] = (obstacles.GetValueOrDefault(obstacle).Count + 1, record.Name);
             else

@@ -18,12 +18,15 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
 {
     private const int RecordsPerStep = 2048;
     private const int Valkey9 = 80;
+    private const int FilterBytesMax = 500 << 20;
 
     private readonly List<StoredCollection> _collections = [];
     private readonly long _nowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
     private ShardStateMachine? _shard;
 
     public long KeyCount { get; private set; }
+    public bool NeedsModules { get; private set; }
+
     public bool HasFieldTtls { get; private set; }
 
     /// <summary>The shards are unpacked in the backup's directory, one at a time.</summary>
@@ -77,11 +80,23 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
         {
             stop.ThrowIfCancellationRequested();
             cursor = store.Scan(cursor, RecordsPerStep, this);
-            foreach (var each in _collections)
+            foreach (var each in _collections.Where(CanExport))
                 Write(RdbRecord.OfDump(each.Key, each.Read("DUMP", each.Key), each.ExpireAtMs));
             _collections.Clear();
         }
         while (cursor != 0);
+    }
+
+    private bool CanExport(StoredCollection collection)
+    {
+        if (collection.Type != KeyType.BloomFilter || collection.IsExpired(_nowMs))
+            return true;
+        var problem = format == RdbFormat.Valkey ? "valkey-bloom uses other hash functions"
+            : collection.Read("BF.INFO", collection.Key, "SIZE").Items.Span[0].Integer > FilterBytesMax
+                ? $"it is larger than {FilterBytesMax >> 20} MiB; copy it with BF.SCANDUMP" : null;
+        if (problem is not null)
+            progress.Say($"cannot export the filter '{Resp.RespErrorText.Show(collection.Key.Span)}': {problem}");
+        return problem is null;
     }
 
     private void Write(RdbRecord record)
@@ -104,6 +119,7 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
         output.Write(head.Written);
         output.Write(record.Value.Span);
         HasFieldTtls |= record.Type is RdbType.ExpiringHash or RdbType.ValkeyExpiringHash;
+        NeedsModules |= record.Type == RdbType.Module;
         KeyCount++;
     }
 

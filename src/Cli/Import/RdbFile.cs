@@ -188,7 +188,7 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
                 Libraries.Add(reader.ReadString().ToArray());
                 break;
             case RdbOpcode.ModuleState:
-                Modules.Add(RdbRecord.ModuleName(SkipModule(ref reader)));
+                Modules.Add(RdbModules.NameOf(SkipModule(ref reader)));
                 break;
             case RdbOpcode.Property:
                 var property = Encoding.Latin1.GetString(reader.ReadString());

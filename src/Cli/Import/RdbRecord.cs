@@ -17,6 +17,10 @@ internal sealed record RdbRecord(KvBytes Key, RdbType Type, ReadOnlyMemory<byte>
 
     public string Name => $"'{RespErrorText.Show(Key.Span)}'";
 
+    /// <summary>The record must have no <see cref="Obstacle"/>.</summary>
+    public KeyType KeyType =>
+        (Type == RdbType.Module ? RdbModules.TypeOf(Value.Span) : null) ?? RdbValueParser.TypeOf(Type);
+
     /// <summary>Takes the reply of DUMP.</summary>
     public static RdbRecord OfDump(KvBytes key, RespReply dump, long expireAtMs) =>
         dump.Bytes.Length <= DumpFormat.TailBytes ? new(key, default, default, 0)
@@ -37,7 +41,10 @@ internal sealed record RdbRecord(KvBytes Key, RdbType Type, ReadOnlyMemory<byte>
     public T Visit<T>(T visitor) where T : RdbVisitor
     {
         var reader = new RdbReader(Value.Span, StringBytesMax);
-        new RdbValueParser(Type, visitor).Read(ref reader);
+        if (Type == RdbType.Module)
+            RdbModules.Read(ref reader, visitor);
+        else
+            new RdbValueParser(Type, visitor).Read(ref reader);
         return visitor;
     }
 
@@ -52,21 +59,39 @@ internal sealed record RdbRecord(KvBytes Key, RdbType Type, ReadOnlyMemory<byte>
 
     /// <summary>Completes "keys ..." with the reason why this one cannot be imported, or returns null.</summary>
     public string? Obstacle() =>
-        Type == RdbType.Module ? $"of the module type {ModuleName(new RdbReader(Value.Span).ReadLength())}"
+        Type == RdbType.Module && ModuleObstacle() is { } obstacle ? obstacle
         : !Enum.IsDefined(Type) ? $"of the unknown RDB type {(byte)Type}"
         : Key.Length > ShardCommands.KeyBytesMax ? $"with names of more than {ShardCommands.KeyBytesMax} bytes"
         : Type == RdbType.String && Value.Length > StringBytesMax && Size().TotalBytes > StringBytesMax
             ? $"with a value of more than {StringBytesMax >> 20} MiB"
-        : Type != RdbType.String && MayExpandTo(ShardCommands.ElementBytesMax)
+        : Type is not (RdbType.String or RdbType.Module) && MayExpandTo(ShardCommands.ElementBytesMax)
             && Size().LargestBytes + Key.Length + OtherWordsBytes > ShardCommands.ElementBytesMax
             ? $"with an element of more than {ShardCommands.ElementBytesMax >> 20} MiB"
         : Type == RdbType.ValkeyExpiringHash && Visit(new FieldTimes()).LatestMs > ShardCommands.FieldExpireAtMsMax
             ? $"with a field that expires after {ShardCommands.FieldExpireAtMsMax} (Unix time in milliseconds)"
         : null;
 
-    /// <summary>A module type's ID consists of nine characters of six bits each, and a version.</summary>
-    public static string ModuleName(ulong id) => string.Concat(Enumerable.Range(1, 9).Select(place =>
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"[(int)(id >> (64 - (6 * place))) & 63]));
+    /// <summary>Whether it is a filter of RedisBloom or valkey-bloom.</summary>
+    public bool IsFilter() => Type == RdbType.Module && ModuleName() is "MBbloom--" or "MBbloomCF" or "bloomfltr";
+
+    private string ModuleName() => RdbModules.NameOf(new RdbReader(Value.Span).ReadLength());
+
+    private string? ModuleObstacle()
+    {
+        if (RdbModules.TypeOf(Value.Span) is not { } type)
+            return $"of the module type {ModuleName()}";
+        try
+        {
+            Size();
+            return null;
+        }
+        catch (CommandException)
+        {
+            return type == KeyType.BloomFilter ? "with a Bloom filter that is too large or has 32-bit hashes"
+                : $"with JSON that is invalid, larger than {JsonLimits.DocumentBytesMax >> 20} MiB or deeper than "
+                    + $"{JsonLimits.DepthMax} levels";
+        }
+    }
 
     private sealed class FieldTimes : RdbVisitor
     {

@@ -42,14 +42,23 @@ internal sealed record ReplicatedCommand(KvBytes[] Words, KvBytes[]? Keys, long 
             "MSET" or "MSETNX" or "SETNX" => words[1..].Chunk(2).Select(pair => Single(["SET", .. pair])),
             "PEXPIREAT" => [Single(words[..3])],
             "RENAMENX" => [new(["RENAME", .. keys], [.. keys], offset, CanReplay: true)],
-            "SET" when words.Length > 4 && Token.Is(arguments[3], "PXAT"u8) => [Single(words[..5])],
-            "SET" when words[3..].All(word => Token.Is(word.Span, "NX"u8) || Token.Is(word.Span, "XX"u8)) =>
-                [Single(words[..3])],
-            "SET" => [Single(words) with { CanReplay = false }],
+            "SET" => [Setting(words[1..3], words[3..])],
+            "MSETEX" => words[2..].Chunk(2).Take(keys.Count)
+                .Select(pair => Setting(pair, words[(2 + (2 * keys.Count))..])),
+            "HSETEX" when Token.IndexOf(arguments, 2, "FIELDS"u8) is > 0 and var at => SettingFields(at),
+            "XADD" => [Single(WithoutProducer(words))],
             _ => [new(words, [.. keys], offset, spec.IsWrite && !DependsOnTimeOrOtherKeys(name))],
         };
 
         ReplicatedCommand Single(params KvBytes[] single) => new(single, [single[1]], offset, CanReplay: true);
+
+        ReplicatedCommand Setting(KvBytes[] pair, KvBytes[] options) => FixedExpiry(options) is { } expiry
+            ? Single(["SET", .. pair, .. expiry]) : Single(["SET", .. pair]) with { CanReplay = false };
+
+        ReplicatedCommand[] SettingFields(int at) =>
+            words[at..] is [_, var count, .. var pairs] && $"{count}" == $"{pairs.Length / 2.0}"
+            && FixedExpiry(words[2..at]) is { } expiry
+                ? [Single([.. words[..2], .. expiry, .. words[at..]])] : [Single(words) with { CanReplay = false }];
     }
 
     /// <summary>Returns the new expiry of the key, or null if the command does not change it.</summary>
@@ -60,6 +69,7 @@ internal sealed record ReplicatedCommand(KvBytes[] Words, KvBytes[]? Keys, long 
         "PEXPIREAT" => before with { KeyMs = NumberAt(2) },
         "PERSIST" => before with { KeyMs = Expiry.Never },
         "HPEXPIREAT" => before with { FieldMs = Math.Min(before.FieldMs, NumberAt(2)) },
+        "HSETEX" when Words[2] == "PXAT" => before with { FieldMs = Math.Min(before.FieldMs, NumberAt(3)) },
         _ => null,
     };
 
@@ -75,7 +85,37 @@ internal sealed record ReplicatedCommand(KvBytes[] Words, KvBytes[]? Keys, long 
     private static bool DependsOnTimeOrOtherKeys(string name) => name.EndsWith("STORE", StringComparison.Ordinal)
         || name is "EXPIRE" or "PEXPIRE" or "EXPIREAT" or "SETEX" or "PSETEX" or "GETEX" or "COPY" or "SORT" or "BITOP"
             or "PFMERGE" or "GEORADIUS" or "GEORADIUSBYMEMBER" or "HEXPIRE" or "HPEXPIRE" or "HEXPIREAT" or "GETSET"
-            or "HINCRBYFLOAT";
+            or "HINCRBYFLOAT" or "HGETEX" or "INCREX" or "DELEX" or "DELIFEQ";
+
+    /// <summary>Drops the conditions among the options. Returns null if anything but PXAT remains.</summary>
+    private static KvBytes[]? FixedExpiry(KvBytes[] options)
+    {
+        KvBytes[] expiry = [];
+        for (var at = 0; at < options.Length; at++)
+        {
+            var option = $"{options[at]}".ToUpperInvariant();
+            if (option == "PXAT" && ++at < options.Length)
+                expiry = [option, options[at]];
+            else if (option is "IFEQ" or "IFNE" or "IFDEQ" or "IFDNE")
+                at++;
+            else if (option is not ("NX" or "XX" or "FNX" or "FXX"))
+                return null;
+        }
+        return expiry;
+    }
+
+    /// <summary>Redis sends IDMP together with the ID that it has generated, which a client may not do.</summary>
+    private static KvBytes[] WithoutProducer(KvBytes[] add)
+    {
+        for (var at = 2; at + 3 < add.Length && add[at].Span is [>= (byte)'A', ..]; at++)
+        {
+            if (Token.Is(add[at].Span, "IDMP"u8) || Token.Is(add[at].Span, "IDMPAUTO"u8))
+                return [.. add[..at], .. add[(at + (Token.Is(add[at].Span, "IDMP"u8) ? 3 : 2))..]];
+            if ($"{add[at]}".ToUpperInvariant() is "MAXLEN" or "MINID" or "LIMIT")
+                at += add[at + 1].Span is [(byte)'=' or (byte)'~'] ? 2 : 1;
+        }
+        return add;
+    }
 
     private long NumberAt(int index) => Token.TryInteger(Words[index].Span, out var number) ? number : 0;
 }

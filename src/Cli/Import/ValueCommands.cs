@@ -17,10 +17,11 @@ internal sealed class ValueCommands(KvBytes key, KeyType type) : RdbVisitor
     private readonly List<KvBytes> _elements = [];
     private (KvBytes Group, KvBytes Consumer) _owner;
     private int _elementBytes;
+    private long _filterCursor = 1;
 
     public static IEnumerable<KvBytes[]> Of(RdbRecord record)
     {
-        var builder = record.Visit(new ValueCommands(record.Key, RdbValueParser.TypeOf(record.Type)));
+        var builder = record.Visit(new ValueCommands(record.Key, record.KeyType));
         builder.EndCommand();
         var commands = builder._commands.Concat(builder._fieldExpiries);
         return CommandScripts.Together(record.Key,
@@ -31,6 +32,21 @@ internal sealed class ValueCommands(KvBytes key, KeyType type) : RdbVisitor
     {
         for (var at = 0; at < value.Length; at += StringPartBytes)
             _commands.Add(["APPEND", key, value[at..Math.Min(value.Length, at + StringPartBytes)].ToArray()]);
+    }
+
+    public override void OnJson(ReadOnlySpan<byte> text) =>
+        _commands.Add(["JSON.SET", key, "$", RdbModules.Normalize(text).ToArray()]);
+
+    public override void OnFilter(ReadOnlySpan<byte> header) =>
+        _commands.Add(["BF.LOADCHUNK", key, "1", header.ToArray()]);
+
+    public override void OnFilterBits(int layer, ReadOnlySpan<byte> bits)
+    {
+        for (var at = 0; at < bits.Length; at += StoredCollection.PageBytes)
+        {
+            var chunk = bits.Slice(at, Math.Min(bits.Length - at, StoredCollection.PageBytes));
+            _commands.Add(["BF.LOADCHUNK", key, $"{_filterCursor += chunk.Length}", chunk.ToArray()]);
+        }
     }
 
     public override void OnElement(ReadOnlySpan<byte> element) => Add(element.ToArray());
@@ -62,14 +78,18 @@ internal sealed class ValueCommands(KvBytes key, KeyType type) : RdbVisitor
             ["XGROUP", "CREATE", key, _owner.Group, Text(lastDeliveredId), "ENTRIESREAD", $"{readCount ?? -1}"]);
     }
 
-    public override void OnConsumer(ReadOnlySpan<byte> name, long seenMs) =>
-        _commands.Add(["XGROUP", "CREATECONSUMER", key, _owner.Group, _owner.Consumer = name.ToArray()]);
+    public override void OnConsumer(ReadOnlySpan<byte> name, long seenMs)
+    {
+        _owner.Consumer = name.ToArray();
+        if (!name.IsEmpty || seenMs != 0)
+            _commands.Add(["XGROUP", "CREATECONSUMER", key, _owner.Group, _owner.Consumer]);
+    }
 
     public override void OnPending(StreamId id, long deliveredMs, long deliveryCount) => _commands.Add(
-    [
-        "XCLAIM", key, _owner.Group, _owner.Consumer, "0", Text(id), "TIME", $"{deliveredMs}", "RETRYCOUNT",
-        $"{deliveryCount}", "FORCE", "JUSTID",
-    ]);
+        _owner.Consumer.Length == 0 && deliveredMs == 0
+            ? ["XNACK", key, _owner.Group, "FAIL", "IDS", "1", Text(id), "RETRYCOUNT", $"{deliveryCount}", "FORCE"]
+            : ["XCLAIM", key, _owner.Group, _owner.Consumer, "0", Text(id), "TIME", $"{deliveredMs}", "RETRYCOUNT",
+                $"{deliveryCount}", "FORCE", "JUSTID"]);
 
     private static string Text(StreamId id) => $"{id.Ms}-{id.Sequence}";
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text.Json;
 using ShardStore.Engine;
 using ShardStore.Resp;
 
@@ -14,9 +15,18 @@ internal sealed class ValueDigest(KeyType type, long nowMs) : RdbVisitor
     private ulong _consumer;
 
     public static ulong Of(RdbRecord record, long nowMs) =>
-        record.ExistsAt(nowMs) ? record.Visit(new ValueDigest(RdbValueParser.TypeOf(record.Type), nowMs))._sum : 0;
+        record.ExistsAt(nowMs) ? record.Visit(new ValueDigest(record.KeyType, nowMs))._sum : 0;
 
     public override void OnString(ReadOnlySpan<byte> value) => Add(Hash(value));
+
+    public override void OnJson(ReadOnlySpan<byte> text)
+    {
+        var reader = new Utf8JsonReader(RdbModules.Normalize(text), new() { MaxDepth = JsonLimits.DepthMax });
+        reader.Read();
+        AddJson(ref reader, path: 0);
+    }
+
+    public override void OnFilterBits(int layer, ReadOnlySpan<byte> bits) => Add((ulong)layer, Hash(bits));
 
     public override void OnElement(ReadOnlySpan<byte> element) =>
         Add(Hash(element), type == KeyType.List ? (ulong)_listIndex++ : 0);
@@ -48,6 +58,21 @@ internal sealed class ValueDigest(KeyType type, long nowMs) : RdbVisitor
         Add(_group, _consumer, id.Ms, id.Sequence);
 
     public static ulong Hash(ReadOnlySpan<byte> bytes) => DumpFormat.Checksum(bytes, ulong.MaxValue);
+
+    /// <summary>The order of members is left out, because RedisJSON changes it when it deletes one.</summary>
+    private void AddJson(ref Utf8JsonReader reader, ulong path)
+    {
+        Add(path, (ulong)reader.TokenType, Hash(reader.ValueSpan));
+        if (reader.TokenType is not (JsonTokenType.StartObject or JsonTokenType.StartArray))
+            return;
+        for (ulong i = 1, depth = (ulong)reader.CurrentDepth; reader.Read() && (ulong)reader.CurrentDepth > depth; i++)
+        {
+            var step = reader.TokenType == JsonTokenType.PropertyName ? Hash(reader.ValueSpan) : i;
+            if (reader.TokenType == JsonTokenType.PropertyName)
+                reader.Read();
+            AddJson(ref reader, Hash(MemoryMarshal.AsBytes([path, step])));
+        }
+    }
 
     /// <summary>A CRC is linear, so it is mixed before the sum. Otherwise, swapped values could cancel out.</summary>
     private void Add(params ReadOnlySpan<ulong> parts)

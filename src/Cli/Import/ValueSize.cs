@@ -13,6 +13,10 @@ internal sealed class ValueSize : RdbVisitor
 
     public override void OnString(ReadOnlySpan<byte> value) => Add(value.Length);
 
+    public override void OnJson(ReadOnlySpan<byte> text) => Add(RdbModules.Normalize(text).Length);
+
+    public override void OnFilterBits(int layer, ReadOnlySpan<byte> bits) => Add(bits.Length);
+
     public override void OnElement(ReadOnlySpan<byte> element) => Add(element.Length);
 
     public override void OnScored(ReadOnlySpan<byte> member, double score) => Add(member.Length);

@@ -78,6 +78,7 @@ public sealed class ImportExpiryTests(StandaloneNodes nodes) : ImportTestBase(no
     [InlineData("HPEXPIREAT expiring 1000 FIELDS 1 b", "HPEXPIREAT expiring 9999999998000 FIELDS 1 b")]
     [InlineData("PEXPIREAT expiring 9999999999000", "HPEXPIREAT expiring 1000 FIELDS 2 a b", "HSET expiring c 1")]
     [InlineData("HSETEX expiring PXAT 9999999998000 FIELDS 1 b 7")]
+    [InlineData("HSETEX expiring KEEPTTL FIELDS 1 b 7")]
     public async Task A_hash_of_valkey_is_copied_again_if_a_write_cannot_be_replayed(params string[] writes)
     {
         using var client = await Nodes.ConnectToEmptyAsync();

@@ -45,6 +45,57 @@ public sealed class ImportTests(StandaloneNodes nodes) : ImportTestBase(nodes)
             """);
     }
 
+    [Fact]
+    public async Task Documents_and_filters_are_exported_and_imported()
+    {
+        using var client = await Nodes.ConnectToEmptyAsync();
+        client.Pipeline("""json.set doc $ '{"b":[1.0,{}],"a":9007199254740993}'""", "bf.add small a",
+            "bf.insert large capacity 7000000 items a");
+        var path = Path.Combine(Folder, "out.rdb");
+        Assert.Equal(0, (await NodeProcess.RunAsync("export", "--admin", Admin, "--to", path)).ExitCode);
+        client.Call("flushall");
+
+        Assert.Contains("verified 3 keys", (await ImportAsync(path, "--verify")).Checked());
+
+        Expect(client, """
+            json.get doc -> "{"b":[1.0,{}],"a":9007199254740993}"
+            bf.mexists small a b -> [:1, :0]
+            bf.mexists large a b -> [:1, :0]
+            """);
+    }
+
+    [Fact]
+    public async Task A_filter_of_valkey_is_reported_by_name()
+    {
+        var path = Path.Combine(Folder, "filter.rdb");
+        byte[] module = [0x81, .. Convert.FromBase64String("bloomfltrAE="), 0];
+        File.WriteAllBytes(path, [.. "REDIS0011"u8, 7, 4, .. "seen"u8, .. module, 0xFF, .. new byte[8]]);
+
+        var import = await ImportAsync(path);
+
+        Assert.NotEqual(0, import.ExitCode);
+        Assert.Contains("cannot import the filter 'seen'", import.Output);
+    }
+
+    /// <summary>This source has no dumps, so a key that was copied instead of replayed would be lost.</summary>
+    [Fact]
+    public async Task Newer_commands_are_replayed()
+    {
+        using var client = await Nodes.ConnectToEmptyAsync();
+        using var source = new ScriptedSource(
+            "MSETEX 2 a 1 b 2 XX PXAT 9999999999000", "SET a 3 IFEQ PXAT", "XADD stream MAXLEN = 9 IDMP p 1 9-0 f v",
+            "HSETEX hash FNX PXAT 9999999999000 FIELDS 1 b 2", "XACKDEL stream group IDS 1 1-1");
+
+        (await ImportAsync(source.Url)).Checked();
+
+        Expect(client, """
+            mget a b -> ["3", "2"]
+            expiretime b -> :9999999999
+            hexpiretime hash fields 2 a b -> [:-1, :9999999999]
+            xrange stream - + -> [["3-3", ["e", "f"]], ["9-0", ["f", "v"]]]
+            """);
+    }
+
     [ToolFact(RedisProcess.Path)]
     public async Task A_server_is_followed_across_a_crash_of_the_import_and_the_export_has_the_same_content()
     {
