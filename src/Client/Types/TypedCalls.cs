@@ -36,6 +36,14 @@ public static class TypedCalls
     public static GeoKey Geo(this ShardStoreClient client, KvBytes key, TimeSpan? deadline = null) =>
         new(client.CallsOn(key, deadline));
 
+    /// <summary>Refers to a JSON document.</summary>
+    public static JsonKey Json(this ShardStoreClient client, KvBytes key, TimeSpan? deadline = null) =>
+        new(client.CallsOn(key, deadline));
+
+    /// <summary>Refers to a Bloom filter.</summary>
+    public static BloomFilterKey BloomFilter(this ShardStoreClient client, KvBytes key, TimeSpan? deadline = null) =>
+        new(client.CallsOn(key, deadline));
+
     /// <summary>Runs a Lua script atomically. It needs at least one key, and all on the same shard.</summary>
     public static ValueTask<KvResult<RespReply>> EvaluateAsync(
         this ShardStoreClient client, KvBytes script, IReadOnlyList<KvBytes> keys,

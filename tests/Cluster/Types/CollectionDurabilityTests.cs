@@ -75,6 +75,9 @@ public sealed class CollectionDurabilityTests
         await Task.WhenAll(elements.Select(async each => (await stream.AddAsync([new("f", each)])).EnsureDone()));
         (await stream.Group("g").CreateAsync()).EnsureDone();
         (await stream.Group("g").WaitAndReadAsync("c", s_patience, count / 2)).EnsureDone();
+        (await client.Json($"{name}:json").SetAsync("$", $"[\"{string.Join("\",\"", elements)}\"]")).EnsureDone();
+        (await client.BloomFilter($"{name}:filter").CreateAsync(0.01, 150 * count)).EnsureDone();
+        (await client.BloomFilter($"{name}:filter").AddManyAsync(elements)).EnsureDone();
     }
 
     private static async Task<string> ContentAsync(ShardStoreClient client)
@@ -82,7 +85,8 @@ public sealed class CollectionDurabilityTests
         string[] reads =
         [
             "hgetall hash", "hpexpiretime hash fields 1 f", "smembers set", "lrange list 0 -1", "pexpiretime list",
-            "zrange zset 0 -1 withscores", "xrange stream - +", "xpending stream g",
+            "zrange zset 0 -1 withscores", "xrange stream - +", "xpending stream g", "json.get json",
+            "bf.debug filter", "bf.scandump filter 1",
         ];
         var replies = await Task.WhenAll(
             from size in s_sizes

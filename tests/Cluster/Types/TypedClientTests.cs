@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using ShardStore.Client;
 using ShardStore.Cluster.Tests.Clients;
 
@@ -31,6 +33,34 @@ public sealed class TypedClientTests(ThreeNodes nodes) : IDisposable
         Assert.Equal([await hash.GetAsync("c"), default], await hash.GetManyAsync(["c", "b"]));
         Assert.Equal((2, false), (await hash.CountAsync(), await hash.ContainsAsync("b")));
         Assert.Equal("WRONGTYPE", (await _client.List("typed:hash").PopAsync()).Error?.ErrorCode);
+    }
+
+    [Fact]
+    public async Task Documents()
+    {
+        var json = _client.Json("typed:json");
+        var numbers = (JsonTypeInfo<long[]>)JsonSerializerOptions.Default.GetTypeInfo(typeof(long[]));
+        Assert.Empty(await json.QueryAsync("$", numbers));
+        await Returns(true, json.SetAsync("$", """{"n":1,"old":true}"""));
+        await Returns(false, json.SetAsync("$.n", "2", SetCondition.IfAbsent));
+        await Returns(true, json.SetValueAsync("$.list", [long.MaxValue], numbers));
+        await Returns(true, json.MergeAsync("$", """{"old":null}"""));
+        await Returns([null, 2], json.AppendAsync("$.*", ["5"]));
+        Assert.Equal(3, (await json.IncrementAsync("$.n", 2)).EnsureDone()[0].GetInt32());
+        Assert.Equal([[long.MaxValue, 5]], await json.QueryAsync("$.list", numbers));
+        await Returns(1, json.RemoveAsync("$.list"));
+        Assert.Equal("""{"n":3}""", $"{await json.GetAsync()}");
+    }
+
+    [Fact]
+    public async Task Filters()
+    {
+        var filter = _client.BloomFilter("typed:filter");
+        await Returns(true, filter.CreateAsync(0.00001, capacity: 2, expansion: 0));
+        await Returns(true, filter.AddAsync("a"));
+        await Returns([false, true], filter.AddManyAsync(["a", "b", "c"]));
+        Assert.True(await filter.MayContainManyAsync(["b", "c"]) is [true, false]);
+        Assert.Equal((2, true), (await filter.CountAsync(), await filter.MayContainAsync("a")));
     }
 
     [Fact]
