@@ -23,7 +23,7 @@ public static class ShardCommands
         ("string", [.. ConditionalCommands.All, BoundedIncrement.Row]),
         ("bitmap", BitCommands.All), ("generic", DumpCommands.All),
         ("generic", ExpiryCommands.All), ("generic", KeyspaceCommands.All), ("generic", WholeShardCommands.All),
-        ("generic", OnceCommand.All), ("transactions", [ExecCommand.Row]),
+        ("generic", OnceCommand.All), ("transactions", [ExecCommand.Row, .. TransactionStep.All]),
         ("scripting", EvalCommands.All), ("scripting", EffectsCommand.All),
         ("hash", HashCommands.All), ("hash", FieldExpiryCommands.All),
         ("hash", FieldAccessCommands.All), ("set", SetCommands.All),
@@ -48,11 +48,17 @@ public static class ShardCommands
     public static bool MayGrow(CommandSpec? spec, ArgumentList arguments) => spec switch
     {
         null => false,
+        TransactionStep step => step.Kind == StepKind.Prepare && Claim.Of(arguments).MayGrow,
         { InnerAt: > 0 } => MayGrow(arguments.Slice(spec.InnerAt)),
         { Name: ExecCommand.Name } => ExecCommand.Any(arguments, MayGrow),
         _ when arguments[0].SequenceEqual(Deliveries.ConfirmName) => false,
         _ => spec.Has(CommandFlags.DenyOutOfMemory | CommandFlags.Internal),
     };
+
+    /// <summary>Whether a validated command or transaction deletes all keys.</summary>
+    public static bool MayFlush(CommandSpec spec, ArgumentList arguments) => spec.Name == ExecCommand.Name
+        ? ExecCommand.Any(arguments, static command => MayFlush(Table.Resolve(command)!, command))
+        : spec is { Scope: CommandScope.Node, IsWrite: true };
 
     /// <summary>Whether a command, which has been validated, uses only keys of a range.</summary>
     public static bool StaysIn(ShardRange range, ArgumentList arguments)

@@ -32,6 +32,7 @@ public sealed class Simulator
     private readonly PlayBook _plays;
     private readonly CounterClient _counters;
     private readonly PipelinePlan _pipelines;
+    private readonly TransactionPlan _transactions;
     private readonly QueueClient _queue;
     private readonly List<SimulatedClient> _clients;
 
@@ -49,6 +50,7 @@ public sealed class Simulator
             new SimulatedClient(_cluster, _history, _draw, number) { UsesCollections = number <= CollectionClients })];
         _counters = new CounterClient(_cluster);
         _pipelines = new PipelinePlan(_cluster, plan);
+        _transactions = new TransactionPlan(_cluster);
         _queue = new QueueClient(_cluster, $"jobs-{plan.Seed % 16}");
         _moves = new MovePlan(_cluster);
         _reshards = new ReshardPlan(_cluster);
@@ -169,6 +171,7 @@ public sealed class Simulator
             client.Start();
         _counters.Start();
         _pipelines.Start();
+        _transactions.Start();
         _queue.Start();
         _world.Events.RunUntil(_safetyMicros);
         _world.Note("all faults end");
@@ -177,13 +180,14 @@ public sealed class Simulator
         _moves.Stop();
         _reshards.Stop();
         _membership.Stop();
-        _probe.IsOver = _counters.Stopping = _pipelines.Stopping = _queue.Stopping = true;
+        _probe.IsOver = _counters.Stopping = _pipelines.Stopping = _transactions.Stopping = _queue.Stopping = true;
         foreach (var client in _clients)
             client.Stopping = true;
         ComeToRest();
         var restMicros = _world.NowMicros;
         ReadEverything();
         _pipelines.ReadEverything();
+        _transactions.Check();
         CheckExpiry();
         // A job can come back only after its timeout, which is too long to wait for in every run.
         var drainMicros = _withFaults && _world.Seed % 8 == 0 ? Deliveries.TimeoutMs * 1_500 : 0;
@@ -206,7 +210,7 @@ public sealed class Simulator
         {
             _world.Events.RunUntil(_world.NowMicros + LookMicros);
             missing = _counters.IsIdle && _pipelines.IsIdle && _clients.All(client => client.IsIdle)
-                ? _membership.Missing ?? convergence.Missing()
+                ? _membership.Missing ?? _transactions.Missing ?? convergence.Missing()
                 : "clients wait for answers";
             if (missing is null)
                 return;

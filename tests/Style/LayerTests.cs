@@ -14,8 +14,8 @@ public class LayerTests
     private static readonly string[] Order =
     [
         "Hosting", "Surroundings", "Admin", "Server", "Users", "Balancing", "Migration", "Ordering", "Scrubbing",
-        "Forwarding", "Eviction", "Cluster", "Metadata", "Events", "Backup", "Serving", "Replication", "Requests",
-        "Channels", "Telemetry", "Routing", "Transport", "Tls", "Sockets", "Clocks",
+        "Transactions", "Forwarding", "Eviction", "Cluster", "Metadata", "Events", "Backup", "Serving", "Replication",
+        "Requests", "Channels", "Telemetry", "Routing", "Transport", "Tls", "Sockets", "Clocks",
     ];
 
     private static readonly SourceFile[] Files = [.. SourceTree.Files.Where(file => file.IsIn("src/Node"))];

@@ -45,6 +45,8 @@ public static class Deliveries
         return bulk.Slice(digits + 2, (int)Token.Integer(bulk[..digits]));
     }
 
+    internal static ReadOnlySpan<byte> KeyOfRecord(ReadOnlySpan<byte> record) => KeyIn(record[HeadBytes..]);
+
     internal static int SlotOf(ReadOnlySpan<byte> recordKey) => BinaryPrimitives.ReadUInt16BigEndian(recordKey);
 
     /// <summary>Puts back the elements of the record that was read last, and deletes it. They are dropped if their key
@@ -56,7 +58,7 @@ public static class Deliveries
         var record = keys.Record.Value.ToArray();
         keys.DeleteRecord(KeySpace.Delivery, recordKey);
         var (type, expireAtMs) = ((KeyType)record[1], BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(3)));
-        var key = KeyIn(record.AsSpan(HeadBytes));
+        var key = KeyOfRecord(record);
         if (keys.TryRead(key) ? keys.Record.Type != type : keys.IsExpired(expireAtMs))
             return;
         var collection = context.Open(key, type);

@@ -11,6 +11,8 @@ public static class CommandExecutor
     /// caught, because the replicas may differ after it.</summary>
     public static void Execute(CommandSpec spec, ShardContext context, ArgumentList arguments)
     {
+        if (context.Keys.Transaction?.TryBeginCommand(spec, arguments) == false)
+            return;
         if (!spec.IsWrite)
         {
             CallGuarded(spec, context, arguments);

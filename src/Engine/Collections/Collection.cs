@@ -59,6 +59,14 @@ internal sealed class Collection
         return Varint.Read(head, ref at);
     }
 
+    public static long DueAtMsOf(ReadOnlySpan<byte> head)
+    {
+        var at = 0;
+        for (var skipped = Varint.Read(head, ref at) > 0 ? 3 : 0; skipped > 0; skipped--)
+            Varint.Read(head, ref at);
+        return Varint.Read(head, ref at);
+    }
+
     public CountedTree Tree(int index)
     {
         for (; _treeCount <= index; _treeCount++)

@@ -12,6 +12,8 @@ internal readonly record struct CollectionId(int Slot, ulong Version, int Ordina
     public static CollectionId OfKey(ReadOnlySpan<byte> key) => new(BinaryPrimitives.ReadUInt16LittleEndian(key),
         BinaryPrimitives.ReadUInt64LittleEndian(key[2..]), BinaryPrimitives.ReadInt32LittleEndian(key[10..]));
 
+    public static long PageOf(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt64LittleEndian(key[14..]);
+
     /// <summary>The key of a page: slot (u16), version (u64), ordinal (i32) and page number (i64).</summary>
     public ReadOnlySpan<byte> KeyOf(long page, Span<byte> into)
     {

@@ -19,8 +19,9 @@ internal static class PageReclaimer
             PushChildren(stack, tree.Root);
         // The number of pages is not stored, and their last number also counts those that have been freed.
         var count = Math.Max(stack.Count, Math.Min(pages.LastNumber, pages.Bytes / UsualPageBytesMin));
-        var stackBytes = Store(keys, pages.Id, stack);
-        keys.Abandoned?.Add(pages.Id, stackBytes + pages.Bytes + (count * CollectionId.KeyBytes));
+        var bytes = Store(keys, pages.Id, stack) + pages.Bytes + (count * CollectionId.KeyBytes);
+        keys.Abandoned?.Add(pages.Id, bytes);
+        keys.Transaction?.OnAbandoned(pages.Id, bytes);
     }
 
     public static void Step(Keyspace keys, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored, int pagesMax)

@@ -21,7 +21,8 @@ public static class EvictCommand
         for (var i = 1; i + 1 < arguments.Count; i += 2)
         {
             var version = context.Keys.VersionOf(arguments[i]);
-            if (version == 0 || version != (ulong)Token.Integer(arguments[i + 1]))
+            if (version == 0 || version != (ulong)Token.Integer(arguments[i + 1])
+                || context.Intents?.HolderOf(arguments[i]) is not null)
                 continue;
             context.Keys.DeleteLastRead(arguments[i]);
             context.Notify(KeyEventKinds.Evicted, "evicted"u8, arguments[i]);

@@ -63,8 +63,12 @@ public static class ExecCommand
             CommandExecutor.Execute(spec, context, command);
     }
 
+    /// <summary>The watched keys, each followed by its version.</summary>
+    internal static ArgumentList Watched(ArgumentList arguments) =>
+        arguments.Slice(2, 2 * (int)Token.Integer(arguments[1]));
+
     /// <summary>Whether any command of the transaction matches.</summary>
-    internal static bool Any(ArgumentList arguments, Predicate<ArgumentList> matches)
+    public static bool Any(ArgumentList arguments, Predicate<ArgumentList> matches)
     {
         foreach (var command in new Queued(arguments))
         {

@@ -41,7 +41,8 @@ internal sealed class KeyCollector : IRecordVisitor
     {
         if (_keys.Buffer.IsBuffering)
             _keys.Budget.Charge((long)recordsMax * WorkBudget.Element);
-        cursor = _keys.Store.Scan(cursor, recordsMax, this);
+        _keys.Transaction?.Records.VisitKeys(_pattern ?? [(byte)'*'], this);
+        cursor = _keys.Transaction is null ? _keys.Store.Scan(cursor, recordsMax, this) : 0;
         if (cursor == 0)
             _keys.Buffer.VisitPending(Add);
         return cursor;

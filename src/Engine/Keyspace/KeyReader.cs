@@ -18,6 +18,9 @@ public class KeyReader(IRecordReader records, WorkBudget? budget = null)
     /// <summary>The effective time. Unit: Unix milliseconds.</summary>
     public long NowMs { get; internal set; }
 
+    /// <summary>During a read, the time that the log has reached.</summary>
+    internal long AgreedMs => _agreedMs;
+
     /// <summary>The record of the last successful read.</summary>
     public RecordBuffer Record { get; } = new();
 

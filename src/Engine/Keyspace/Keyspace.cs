@@ -10,7 +10,8 @@ public sealed class Keyspace : KeyReader
     private Collection? _displaced;
     private int _collectionIds;
 
-    public Keyspace(IKeyValueStore store) : this(new WriteBuffer(store, new WorkBudget()))
+    /// <param name="records">A store, unless the writes stay in the buffer.</param>
+    public Keyspace(IRecordReader records) : this(new WriteBuffer(records, new WorkBudget()))
     {
     }
 
@@ -36,6 +37,9 @@ public sealed class Keyspace : KeyReader
 
     /// <summary>Null if the writes never reach the store.</summary>
     internal AbandonedPages? Abandoned { get; init; }
+
+    /// <summary>Is set if the records were fetched from several shards.</summary>
+    internal TransactionRun? Transaction { get; init; }
 
     /// <summary>Stores a string in place of whatever the key holds.</summary>
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs) =>

@@ -8,6 +8,7 @@ namespace ShardStore.Engine;
 public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : ReadContext(keys, seed)
 {
     private readonly RecordBuffer _scratch = new();
+    private readonly long _incarnation = (long)(seed | (1 << 30)) << 32;
 
     public new Keyspace Keys => (Keyspace)base.Keys;
 
@@ -21,7 +22,10 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
     /// <summary>Is set only while a <see cref="ScriptBatch"/> runs a request with scripts.</summary>
     internal ScriptRun? ScriptRun { get; set; }
 
-    /// <summary>The context belongs to a <see cref="WriteTrial"/>.</summary>
+    /// <summary>Null unless the context belongs to a replica.</summary>
+    internal ShardIntents? Intents { get; init; }
+
+    /// <summary>The context belongs to a <see cref="WriteTrial"/> or a <see cref="TransactionRun"/>.</summary>
     internal bool IsTrial { get; init; }
 
     /// <summary>Why the trial has failed.</summary>
@@ -48,6 +52,13 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
     {
         if (!IsTentative)
             Reply.Require(bytes);
+    }
+
+    /// <summary>Changes whenever the key is deleted. It differs between replicas, so only reads may use it.</summary>
+    internal long DeletionsOf(ReadOnlySpan<byte> key)
+    {
+        var counts = Keys.Buffer.Deletions ??= new uint[256];
+        return _incarnation | counts[HashSlot.Of(key) % counts.Length];
     }
 
     /// <summary>Room to build a value in; valid until the next call.</summary>

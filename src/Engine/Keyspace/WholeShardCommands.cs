@@ -3,14 +3,17 @@ using ShardStore.Resp;
 namespace ShardStore.Engine;
 
 /// <summary>Commands that cover all keys of a shard. A node sends them to each shard that it leads.</summary>
-internal static class WholeShardCommands
+public static class WholeShardCommands
 {
+    /// <summary>Stands for SCAN in a transaction or script, and returns all matching keys as one page.</summary>
+    public static ReadOnlySpan<byte> ScanAllName => "shardstore.scanall"u8;
+
     private const int RandomRecords = 32;
     private const int ScanSliceRecords = 1024;
     private const CommandFlags Read = CommandFlags.ReadOnly | CommandFlags.AllShards;
     private const CommandFlags Internal = CommandFlags.ReadOnly | CommandFlags.Internal;
 
-    public static CommandSpec[] All =>
+    internal static CommandSpec[] All =>
     [
         new("dbsize", 1, Read | CommandFlags.Fast, "Return the number of keys on this node")
             { OnShard = DbSize, Group = "server", Categories = CommandCategories.Keyspace },
@@ -21,6 +24,7 @@ internal static class WholeShardCommands
         new("randomkey", 1, Read | CommandFlags.ArbitraryKeys, "Return a random key") { OnShard = RandomKey },
         new("shardstore.keycount", 1, Internal) { OnShard = KeyCount },
         new("shardstore.scan", -2, Internal) { OnShard = ScanShard },
+        new("shardstore.scanall", -2, Read | Internal) { OnShard = ScanAll, Level = Features.Transactions.Level },
         new("shardstore.slotkeys", 3, Internal) { OnShard = SlotKeys },
     ];
 
@@ -34,7 +38,8 @@ internal static class WholeShardCommands
         };
 
     private static void DbSize(ShardContext context, ArgumentList arguments) =>
-        context.Reply.WriteInteger(context.Keys.Buffer.CountKeys(context.Keys.Record));
+        context.Reply.WriteInteger(context.Keys.Buffer.CountKeys(
+            context.Keys.Transaction?.Records.CountKeys() ?? context.Keys.Store.KeyCount, context.Keys.Record));
 
     private static void KeyCount(ShardContext context, ArgumentList arguments)
     {
@@ -62,10 +67,23 @@ internal static class WholeShardCommands
         collector.WriteTo(context.Reply);
     }
 
-    private static void Keys(ShardContext context, ArgumentList arguments)
+    private static void ScanAll(ShardContext context, ArgumentList arguments)
+    {
+        CommandException.ThrowIf(!Token.TryCursor(arguments[1], out _), RespErrorText.InvalidCursor);
+        if (ScanOptions.TryParse(arguments, out var options) is { } error)
+            throw new CommandException(error);
+        context.Reply.WriteArrayHeader(2);
+        context.Reply.WriteBulkInteger(0);
+        WriteKeys(context, arguments, options);
+    }
+
+    private static void Keys(ShardContext context, ArgumentList arguments) =>
+        WriteKeys(context, arguments, new ScanOptions(PatternIndex: 1));
+
+    private static void WriteKeys(ShardContext context, ArgumentList arguments, ScanOptions options)
     {
         context.IsReplyLocal = true;
-        var collector = new KeyCollector(context.Keys, arguments, new ScanOptions(PatternIndex: 1));
+        var collector = new KeyCollector(context.Keys, arguments, options);
         ulong cursor = 0;
         do
         {

@@ -1,3 +1,4 @@
+using ShardStore.Resp;
 using ShardStore.Storage;
 
 namespace ShardStore.Engine;
@@ -5,7 +6,7 @@ namespace ShardStore.Engine;
 /// <summary>Stands between the commands and a store. While it is buffering, writes stay in memory, where reads see
 /// them, until they are committed or rolled back. A commit stores only the last write to each record. Otherwise, all
 /// calls go straight to the store.</summary>
-internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRecordReader
+internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IRecordReader
 {
     /// <summary>The memory that <see cref="Coalesce"/> may use.</summary>
     public const int CoalescedBytesMax = 64 << 20;
@@ -28,7 +29,13 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
     private bool _isCoalescing;
     private IStoreReader? _probe;
 
-    public IKeyValueStore Store => store;
+    /// <summary>Only a buffer that is committed needs one.</summary>
+    public IKeyValueStore Store { get; } = (records as IKeyValueStore)!;
+
+    /// <summary>Counts the deleted keys by groups of slots, unless it is null.</summary>
+    public uint[]? Deletions { get; set; }
+
+    public bool IsCleared => _clearedAt >= 0;
     public WorkBudget Budget => budget;
     public IRecordMirror? Mirror { get; set; }
     public IKeyWatcher? Watcher { get; set; }
@@ -127,7 +134,7 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
             Add(new(space, IsDeletion: false, expireAtMs, sequence), key, value);
             return;
         }
-        store.Put(space, key, value, expireAtMs, sequence);
+        Store.Put(space, key, value, expireAtMs, sequence);
         Mirror?.Put(space, key, value, expireAtMs, sequence);
         if (space == KeySpace.User)
             Watcher?.OnWritten(key, KeyTypes.Of(sequence));
@@ -140,7 +147,7 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
         if (!IsBuffering)
         {
             Mirror?.Put(KeySpace.User, key, value, expireAtMs, sequence);
-            var hadTag = store.Exchange(key, value, expireAtMs, sequence, tagged);
+            var hadTag = Store.Exchange(key, value, expireAtMs, sequence, tagged);
             Watcher?.OnWritten(key, KeyTypes.Of(sequence));
             return hadTag;
         }
@@ -151,13 +158,15 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
 
     public void Delete(KeySpace space, ReadOnlySpan<byte> key, ulong sequence)
     {
+        if (Deletions is not null && space == KeySpace.User)
+            Deletions[HashSlot.Of(key) % Deletions.Length]++;
         if (IsBuffering)
         {
             AvoidDisk(space, key);
             Add(new(space, IsDeletion: true, ExpireAtMs: 0, sequence), key, []);
             return;
         }
-        store.Delete(space, key, sequence);
+        Store.Delete(space, key, sequence);
         Mirror?.Delete(space, key);
         if (space == KeySpace.User)
             Watcher?.OnDeleted(key);
@@ -165,6 +174,8 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
 
     public void Clear(ulong sequence)
     {
+        foreach (ref var count in Deletions.AsSpan())
+            count++;
         if (IsBuffering)
         {
             // Later writes must not take the place of earlier ones, which this one hides.
@@ -172,18 +183,18 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
             Add(new(Cleared, IsDeletion: true, ExpireAtMs: 0, sequence), [], []);
             return;
         }
-        store.Clear(sequence);
+        Store.Clear(sequence);
         Mirror?.Clear();
         Watcher?.OnCleared();
     }
 
     /// <summary>The number of clients' keys, including the pending changes.</summary>
-    public long CountKeys(RecordBuffer scratch)
+    public long CountKeys(long storedCount, RecordBuffer scratch)
     {
-        var count = _clearedAt < 0 ? store.KeyCount : 0;
+        var count = _clearedAt < 0 ? storedCount : 0;
         foreach (var write in ChangedKeys())
         {
-            var wasStored = _clearedAt < 0 && store.TryRead(KeySpace.User, write.Key, scratch);
+            var wasStored = _clearedAt < 0 && records.TryRead(KeySpace.User, write.Key, scratch);
             count += (write.Change.IsDeletion ? 0 : 1) - (wasStored ? 1 : 0);
         }
         return count;
@@ -199,6 +210,11 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
             visit(write.Key, write.Change.ExpireAtMs, write.Change.Sequence);
     }
 
+    /// <summary>The last pending write to each record since the last <see cref="Clear"/>.</summary>
+    public IEnumerable<PendingWrites.Write> Changes() =>
+        Enumerable.Range(_clearedAt + 1, _pending.Count - _clearedAt - 1)
+            .Where(_pending.IsNewest).Select(i => _pending[i]);
+
     private bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into, bool needsString)
     {
         var index = _pending.Find(space, key);
@@ -207,7 +223,7 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
         if (index < 0)
         {
             AvoidDisk(space, key);
-            return store.TryRead(space, key, into);
+            return records.TryRead(space, key, into);
         }
         ref readonly var write = ref _pending[index];
         var (_, isDeletion, expireAtMs, sequence) = write.Change;
@@ -218,8 +234,7 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
     }
 
     private IEnumerable<PendingWrites.Write> ChangedKeys() =>
-        Enumerable.Range(_clearedAt + 1, _pending.Count - _clearedAt - 1)
-            .Where(i => _pending[i].Space == KeySpace.User && _pending.IsNewest(i)).Select(i => _pending[i]);
+        Changes().Where(static write => write.Space == KeySpace.User);
 
     private void Add(PendingWrites.Change change, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
@@ -240,10 +255,10 @@ internal sealed class WriteBuffer(IKeyValueStore store, WorkBudget budget) : IRe
     /// <summary>The keys that a command names are prefetched, but the pages and keys that it finds are not.</summary>
     private void AvoidDisk(KeySpace space, ReadOnlySpan<byte> key)
     {
-        if (!budget.IsLimited || !(IsBuffering || space == KeySpace.Page) || store.IsInMemory)
+        if (!budget.IsLimited || !(IsBuffering || space == KeySpace.Page) || Store is not { IsInMemory: false })
             return;
         if (_probe is not { IsClosed: false })
-            _probe = store.OpenReader();
+            _probe = Store.OpenReader();
         if (_probe.IsOnDisk(space, key))
             WorkBudget.Exceed();
     }

@@ -17,6 +17,7 @@ public sealed class ExpiredKeys : IRecordVisitor
     private readonly List<(KeySpace Space, byte[] Key)> _keys = [];
     private readonly long _timeMs;
     private readonly long _deliveryDelayMs;
+    private readonly ShardIntents _intents;
     private int _bytes;
     private bool _hasPostponed;
 
@@ -24,10 +25,10 @@ public sealed class ExpiredKeys : IRecordVisitor
     /// <paramref name="deliveryDelayMs"/> after they have expired.</summary>
     public ExpiredKeys(ShardStateMachine shard, long timeMs, int keysMax, long deliveryDelayMs = 0)
     {
-        (_timeMs, _deliveryDelayMs) = (timeMs, deliveryDelayMs);
+        (_timeMs, _deliveryDelayMs, _intents) = (timeMs, deliveryDelayMs, shard.Intents);
         HasMore = shard.Store.FindExpired(timeMs, keysMax, this) || _bytes >= BytesMax
             || _keys.Exists(static key => ExpiryStep.IsIncremental(key.Space));
-        // The next search would find the same postponed deliveries.
+        // The next search would find the same postponed records.
         HasMore &= _keys.Count > 0 || !_hasPostponed;
         // Deleted collections do not count toward maxmemory, so nothing slows down the writers that replace them. A
         // record takes one step for each time that it is named, which lets the deletion keep up.
@@ -47,7 +48,9 @@ public sealed class ExpiredKeys : IRecordVisitor
     public void Visit(
         KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
-        var isPostponed = space == KeySpace.Delivery && _timeMs - expireAtMs < _deliveryDelayMs;
+        var isPostponed = space == KeySpace.Delivery
+            ? _timeMs - expireAtMs < _deliveryDelayMs
+            : _intents.HolderOf(key) is not null;
         _hasPostponed |= isPostponed;
         if (isPostponed || _bytes >= BytesMax)
             return;

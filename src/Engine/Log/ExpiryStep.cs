@@ -21,6 +21,10 @@ internal readonly ref struct ExpiryStep(KeySpace space, ReadOnlySpan<byte> key, 
         var keys = context.Keys;
         if (!keys.Buffer.TryRead(space, _key, keys.Record) || !keys.IsExpired(keys.Record.ExpireAtMs))
             return;
+        // A transaction has validated the key, and will overwrite whatever happens to it now.
+        var changedKey = space == KeySpace.Delivery ? Deliveries.KeyOfRecord(keys.Record.Value) : _key;
+        if (space is not (KeySpace.Page or KeySpace.Session) && context.Intents!.HolderOf(changedKey) is not null)
+            return;
         var deletionsMax = Math.Max(DeletionsMin, DeletionsPerEntry / recordsOfEntry);
         switch (space)
         {

@@ -23,6 +23,9 @@ public static class Features
         CommandLevel.Release13,
         "Replicas enforce the memory limit of a write also if the leader underestimated it.");
 
+    public static Feature Transactions { get; } = new(
+        CommandLevel.Release13, "Transactions, scripts and multi-key commands on the standalone port may span shards.");
+
     public static Feature LargeMessages { get; } = new(
         CommandLevel.Release13, "Published messages may be larger than 1 MiB.");
 

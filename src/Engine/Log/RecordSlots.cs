@@ -18,7 +18,7 @@ public static class RecordSlots
         KeySpace.User or KeySpace.Deadline => HashSlot.Of(key),
         KeySpace.Page => CollectionId.OfKey(key).Slot,
         KeySpace.Delivery => Deliveries.SlotOf(key),
-        KeySpace.Session => key.SequenceEqual(ShardLifecycle.Key) ? None : Every,
+        KeySpace.Session => key.SequenceEqual(ShardLifecycle.Key) || ShardIntents.IsKey(key) ? None : Every,
         _ => throw new ArgumentOutOfRangeException(nameof(space), space, "The key space has no rule for splits."),
     };
 }

@@ -40,6 +40,9 @@ internal sealed class RoundLedger(ShardContext context)
     private readonly byte[] _key = new byte[sizeof(ulong)];
     private (ulong Lane, long Round)? _open;
     private int _highest;
+
+    // Saves the search for the usual predecessor. A promoted script has yet to run, so nothing may follow it.
+    private int _lastApplied;
     private ulong _changedVersion;
 
     public static bool IsRecord(ReadOnlySpan<byte> session) => session[0] == Format;
@@ -61,7 +64,8 @@ internal sealed class RoundLedger(ShardContext context)
             reply.WriteRaw(recorded);
             return false;
         }
-        if (isOpen && (ticket.After == 0 || ticket.After == _highest || TryFind(ticket.After, out _)))
+        if (isOpen && (ticket.After == 0 || ticket.After == _lastApplied
+            || (TryFind(ticket.After, out var earlier) && !earlier.SequenceEqual(TransactionStep.Promoted))))
         {
             context.IsReplyLocal = false;
             return true;
@@ -78,6 +82,7 @@ internal sealed class RoundLedger(ShardContext context)
         Varint.Write(_record, ticket.Ordinal);
         Varint.Write(_record, reply.Length);
         _record.WriteRaw(reply);
+        _lastApplied = reply.SequenceEqual(TransactionStep.Promoted) ? 0 : ticket.Ordinal;
         (_highest, _changedVersion) = (Math.Max(_highest, ticket.Ordinal), context.Keys.Version);
     }
 
@@ -96,7 +101,7 @@ internal sealed class RoundLedger(ShardContext context)
 
     public void Discard()
     {
-        (_open, _highest, _changedVersion) = (null, 0, 0);
+        (_open, _highest, _lastApplied, _changedVersion) = (null, 0, 0, 0);
         _record.Clear();
     }
 

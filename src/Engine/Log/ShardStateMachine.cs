@@ -40,7 +40,8 @@ public sealed class ShardStateMachine
         Store = store;
         ClockMs = clockMs;
         Abandoned = new AbandonedPages(store);
-        _context = new ShardContext(new Keyspace(store) { Abandoned = Abandoned }, seed, ValueBytesMax);
+        Intents = new ShardIntents(store);
+        _context = new(new Keyspace(store) { Abandoned = Abandoned }, seed, ValueBytesMax) { Intents = Intents };
         _steps = new BoundedSteps(_context);
     }
 
@@ -52,6 +53,8 @@ public sealed class ShardStateMachine
     public IRecordMirror? Mirror { get => _context.Keys.Mirror; set => _context.Keys.Mirror = value; }
 
     public AbandonedPages Abandoned { get; }
+
+    public ShardIntents Intents { get; }
 
     /// <summary>Receives the keyspace notifications of the entries that this replica proposed.</summary>
     public IKeyEvents? Events { get; set; }

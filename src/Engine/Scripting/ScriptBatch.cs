@@ -23,7 +23,10 @@ public sealed class ScriptBatch
     public ScriptBatch(ShardStateMachine machine, int seed)
     {
         Machine = machine;
-        _context = new ShardContext(new Keyspace(machine.Store), seed, ShardStateMachine.ValueBytesMax);
+        _context = new ShardContext(new Keyspace(machine.Store), seed, ShardStateMachine.ValueBytesMax)
+        {
+            Intents = machine.Intents,
+        };
         _run = new ScriptRun(_context);
         _ledger = new RoundLedger(_context);
     }
@@ -72,7 +75,7 @@ public sealed class ScriptBatch
             if (request.Script is { } call)
                 _run.Begin(call, attempt, startMicros);
             if (IsAdmitted(request.Ticket) && !TryRun(request, attempt.Budget))
-                return new ScriptOutcome(count, IsOverBudget: request.Script is not null, _needsEntry);
+                return new ScriptOutcome(count, IsOverBudget: request.Script is { AwaitedIntent: null }, _needsEntry);
             bytes += EncodedBytes(request.Logged);
             if (count > 0 && bytes >= attempt.EntryBytesMax)
                 break;
@@ -96,7 +99,7 @@ public sealed class ScriptBatch
             return false;
         if (request.Ticket.IsNone)
             return true;
-        _ledger.Record(request.Ticket, []);
+        _ledger.Record(request.Ticket, request.Script is not null && _run.IsPromoted ? TransactionStep.Promoted : []);
         if (request.Script is { } call)
             EffectsCommand.EndWithReply(call.Effects, request.Reply.Written);
         return true;
@@ -116,6 +119,9 @@ public sealed class ScriptBatch
         request.Reply.Clear();
         (_context.Reply, _context.ScriptRun, Keys.Buffer.OnBuffered) = (request.Reply, _run, _run.Writes.OnBuffered);
         Keys.BeginRead(request, Keys.NowMs, Machine.ClockMs);
+        // Only the standalone port gives scripts a ticket.
+        _run.MayPromote = !request.Ticket.IsNone && request.Spec.InnerAt == 0
+            && Features.Transactions.IsEnabledAt(request.Level);
         var isComplete = TryExecute(request);
         _needsEntry |= !Keys.EndRead(request);
         request.Failure = _context.Failure;
@@ -127,7 +133,10 @@ public sealed class ScriptBatch
             call.BeginRun(Keys.Version);
             request.Reply.Clear();
             var isTransaction = request.Spec.Name == ExecCommand.Name;
-            request.Reply.WriteError(isTransaction ? RespErrorText.ExecAbortedBy(error) : error);
+            if (_run.IsPromoted)
+                request.Reply.WriteRaw(TransactionStep.Promoted);
+            else
+                request.Reply.WriteError(isTransaction ? RespErrorText.ExecAbortedBy(error) : error);
             return true;
         }
         if (Keys.Buffer.Begin() == savepoint)

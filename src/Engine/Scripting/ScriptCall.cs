@@ -24,6 +24,24 @@ public abstract class ScriptCall
     /// <summary>Any thread may set this to stop the request.</summary>
     public bool IsKilled { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>The transaction whose lock has ended the last run.</summary>
+    public long? AwaitedIntent { get; internal set; }
+
+    /// <summary>The widest reach among the programs. A program that has needed other shards once keeps that reach.
+    /// </summary>
+    public ScriptReach Reach
+    {
+        get => Programs.Max(static each => each.Program?.Reach ?? ScriptReach.OwnShard);
+        set
+        {
+            foreach (var (program, _) in Programs)
+            {
+                if (program is { Reach: not ScriptReach.OtherShards })
+                    program.Reach = value;
+            }
+        }
+    }
+
     public bool HasWrites => !EffectsCommand.IsEmpty(Effects);
 
     /// <summary>The <see cref="EffectsCommand"/> that takes the request's place in the log.</summary>
@@ -47,7 +65,7 @@ public abstract class ScriptCall
     internal void BeginRun(ulong version)
     {
         EffectsCommand.Begin(Effects, version);
-        (_deferred, DeferredBytes, Slots) = (null, 0, (HashSlot.Count, -1));
+        (_deferred, DeferredBytes, Slots, AwaitedIntent) = (null, 0, (HashSlot.Count, -1), null);
     }
 
     internal void Use(int slot) => Slots = (Math.Min(Slots.Lowest, slot), Math.Max(Slots.Highest, slot));

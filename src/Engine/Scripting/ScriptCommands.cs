@@ -27,7 +27,7 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
         _isReadOnly = isReadOnly || flags.HasFlag(ScriptFlags.NoWrites);
         _memoryRefusal = flags.HasFlag(ScriptFlags.AllowOutOfMemory) ? null : run.Attempt.MemoryRefusal;
         _diskRefusal = run.Attempt.DiskRefusal;
-        if (flags.HasFlag(ScriptFlags.NoCluster))
+        if (flags.HasFlag(ScriptFlags.NoCluster) && !run.MayPromote && context.Keys.Transaction is null)
             throw new CommandException("ERR Can not run script on cluster, 'no-cluster' flag is set.");
         if (declared is null || flags.HasFlag(ScriptFlags.NoWrites))
             return;
@@ -110,6 +110,8 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
             return "ERR Write commands are not allowed from read-only scripts.";
         if (spec.Has(CommandFlags.Unsupported))
             run.Reject(NotSupported(spec.Name));
+        if (spec.Name == "scan")
+            spec = ShardCommands.Table.Find(WholeShardCommands.ScanAllName)!;
         if (!spec.RunsOnShard)
         {
             ExecuteOnNode(spec, arguments);
@@ -117,20 +119,21 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
         }
         if (spec.Level > context.Level)
             run.Reject($"ERR '{spec.Name}' {CommandLevel.Requirement(spec.Level)}");
-        if (CheckKeys(spec, arguments) is { } outside)
-            run.Reject(outside);
+        CheckKeys(spec, arguments);
         if (CheckRoom(spec) is { } refusal)
             return refusal;
         ExecuteOnShard(spec, arguments);
         return null;
     }
 
-    private string? CheckKeys(CommandSpec spec, ArgumentList arguments)
+    private void CheckKeys(CommandSpec spec, ArgumentList arguments)
     {
         if (spec.Scope == CommandScope.Node)
         {
-            if (!ShardCommands.StaysIn(run.Call.Range, arguments))
-                return $"ERR '{spec.Name}' covers several shards and is not allowed from script";
+            var name = spec.IsListed ? spec.Name : "scan";
+            if (run.Call.Range is not { FirstSlot: 0, LastSlot: HashSlot.Count - 1 })
+                run.PromoteOrReject($"ERR '{name}' covers several shards and is not allowed from script");
+            run.WaitFor(context.Intents?.AnyHolder());
             if (context.Keys.Budget.IsLimited)
                 WorkBudget.Exceed();
             run.Call.Use(0);
@@ -140,12 +143,12 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
         {
             var slot = HashSlot.Of(arguments[index]);
             if (!run.Call.Range.Holds(slot))
-                return run.Call.OtherShardError;
+                run.PromoteOrReject(run.Call.OtherShardError);
             if (arguments.LengthOf(index) > ShardCommands.KeyBytesMax)
-                return ShardCommands.KeyTooLong(arguments.LengthOf(index));
+                run.Reject(ShardCommands.KeyTooLong(arguments.LengthOf(index)));
+            run.WaitFor(context.Intents?.HolderOf(arguments[index]));
             run.Call.Use(slot);
         }
-        return null;
     }
 
     /// <summary>A script that has begun to write may finish even above maxmemory, as in Redis. On a full disk it must

@@ -32,13 +32,18 @@ internal sealed class ScriptRun
     /// the request needs a larger budget.</summary>
     public string? Error { get; private set; }
 
+    /// <summary>The sender can repeat the request as a transaction across shards.</summary>
+    public bool MayPromote { get; set; }
+
+    public bool IsPromoted { get; private set; }
+
     private bool IsOnLoop => Attempt.Budget == ScriptBudget.Short;
 
     public static string Rejection(string error) => $"{error.TrimEnd('.')}; no changes were made";
 
     public void Begin(ScriptCall call, ScriptAttempt attempt, long startMicros)
     {
-        (Call, Attempt, Error, _programsUsed) = (call, attempt, null, 0);
+        (Call, Attempt, Error, _programsUsed, IsPromoted) = (call, attempt, null, 0, false);
         _deadlineMicros = startMicros + attempt.Budget.MicrosMax;
         call.BeginRun(_context.Keys.Version);
         Writes.Begin();
@@ -109,6 +114,21 @@ internal sealed class ScriptRun
     /// between two of its writes.</summary>
     [DoesNotReturn]
     public void Reject(string error) => Fail(Rejection(error));
+
+    /// <summary>Ends a request that needs other shards.</summary>
+    [DoesNotReturn]
+    public void PromoteOrReject(string error)
+    {
+        IsPromoted = MayPromote;
+        Reject(error);
+    }
+
+    /// <summary>Ends the request if there is an intent, so that it runs again after that transaction.</summary>
+    public void WaitFor(Intent? intent)
+    {
+        if ((Call.AwaitedIntent = intent?.Id) is not null)
+            Fail(null);
+    }
 
     /// <summary>Only with the last budget does a request run alone, and beside few other scripts on its node.</summary>
     [DoesNotReturn]

@@ -10,9 +10,9 @@ namespace ShardStore.Node.Forwarding;
 
 /// <summary>Takes the requests of one connection to the leaders of their shards, one batch at a time. An attempt submits
 /// the requests for this node directly and sends one call to each other node, and whatever it leaves unanswered is
-/// attempted again. Three rules keep the order across attempts. A write names its predecessor in the shard, which
-/// enforces that. A read's reply counts only if everything before it is answered. A write is not in the same batch as
-/// an earlier read of its slot, because that read might be repeated. Owned by the connection's loop.</summary>
+/// attempted again. To keep the order across attempts, a write names its predecessor in the shard, which enforces that,
+/// and a read's reply counts only if everything before it is answered. <see cref="BatchRules"/> does the rest. A request
+/// that spans shards runs while nothing else does. Owned by the connection's loop.</summary>
 public sealed class ForwardedClient
 {
     public const int BatchRequestsMax = 4096;
@@ -22,7 +22,7 @@ public sealed class ForwardedClient
 
     private readonly Forwarder _forwarder;
     private readonly Func<bool> _isBackedUp;
-    private readonly Queue<ClientRequest> _queued = new();
+    private readonly List<ClientRequest> _queued = [];
     private readonly List<Attempt> _batch = [];
     private readonly RequestSource _source;
     private readonly Action _onLocalEnded;
@@ -37,7 +37,7 @@ public sealed class ForwardedClient
     internal ForwardedClient(Forwarder forwarder, Func<bool> isBackedUp)
     {
         (_forwarder, _isBackedUp) = (forwarder, isBackedUp);
-        _source = new RequestSource(forwarder.Router, Loop.Options.Loop);
+        _source = new RequestSource(forwarder.Gateway.Router, Loop.Options.Loop);
         Action onCallEnded = OnCallEnded;
         _onLocalEnded = () =>
         {
@@ -58,7 +58,7 @@ public sealed class ForwardedClient
             _batch.Insert(_insertAt++, new Attempt(request));
         else if (request.Level < CommandLevel.Release12)
             request.Fail("CLUSTERDOWN The standalone port requires all nodes to have started with 1.2.0 or later");
-        else if (!_isActive && _source.TryRead(request))
+        else if (!_isActive && !request.IsCrossShard && _source.TryRead(request))
             request.Complete();
         else
             Enqueue(request);
@@ -75,11 +75,15 @@ public sealed class ForwardedClient
             _forwarder.Schedule(this, afterPause: true);
             return;
         }
-        if (_batch.Count == 0)
-            StartBatch();
         var map = _forwarder.Map;
-        if (!map.Retired.IsEmpty)
+        var isTransaction = _batch.Count == 0 && StartBatch();
+        if (!isTransaction && !map.Retired.IsEmpty)
             FollowSplits(map);
+        if (isTransaction || _batch is [{ Request.IsCrossShard: true }, ..])
+        {
+            RunAcrossShards([.. _batch.Take(isTransaction ? _batch.Count : 1).Select(static each => each.Request)]);
+            return;
+        }
         Route(map);
         for (var i = 0; i < _batch.Count; i++)
         {
@@ -116,42 +120,56 @@ public sealed class ForwardedClient
 
     private void Enqueue(ClientRequest request)
     {
-        _queued.Enqueue(request);
+        _queued.Add(request);
         if (!_isActive)
             _forwarder.Schedule(this);
         _isActive = true;
     }
 
-    private void StartBatch()
+    /// <summary>Returns true if the whole batch is one transaction across shards.</summary>
+    private bool StartBatch()
     {
         (_isRetry, _progressMicros) = (false, Loop.NowMicros);
-        var (readSlots, examined, readsMany) = (_forwarder.ReadSlots, 0, false);
-        readSlots.Clear();
-        while (_batch.Count < BatchRequestsMax && _queued.TryPeek(out var next))
-        {
-            for (; next.IsWrite && examined < _batch.Count; examined++)
-            {
-                if (_batch[examined].Request is not { IsWrite: false } read)
-                    continue;
-                readSlots.Add(read.Slot);
-                readsMany |= !read.Spec.HasSingleKey;
-            }
-            if (next.IsWrite && readSlots.Count > 0
-                && (readsMany || !next.Spec.HasSingleKey || readSlots.Contains(next.Slot)))
-                break;
-            _batch.Add(new Attempt(_queued.Dequeue()));
-        }
+        var queued = CollectionsMarshal.AsSpan(_queued);
+        var (rules, order) = (_forwarder.Rules, _forwarder.Gateway.Hooks.PipelineOrder);
+        var together = rules.CountTransaction(queued, order);
+        foreach (var request in queued[..(together > 0 ? together : rules.CountBatch(queued, order))])
+            _batch.Add(new Attempt(request));
+        _queued.RemoveRange(0, _batch.Count);
+        return together > 0;
     }
+
+    private void RunAcrossShards(ClientRequest[] requests) =>
+        _forwarder.Gateway.RunAcrossShards(requests, () => Loop.Post(() =>
+        {
+            var isSkipped = requests[0].Outcome == RequestOutcome.Skipped;
+            if (!isSkipped || requests.Length > 1)
+                _batch.RemoveRange(0, requests.Length);
+            if (isSkipped && requests.Length > 1)
+                _queued.InsertRange(0, requests);
+            foreach (var request in requests)
+            {
+                request.RunsAlone = isSkipped;
+                if (!isSkipped)
+                    request.Complete();
+            }
+            _progressMicros = Loop.NowMicros;
+            Continue(afterPause: false);
+        }));
 
     private void FollowSplits(ShardMap map)
     {
         for (var i = 0; i < _batch.Count; i++)
         {
             var request = _batch[i].Request;
-            if (map.Shard(request.ShardId) is not null || !map.Retired.ContainsKey(request.ShardId))
+            if (request.IsCrossShard || map.Shard(request.ShardId) is not null
+                || !map.Retired.ContainsKey(request.ShardId))
                 continue;
             var successors = map.Successors(request.ShardId).Select(shard => shard.Range);
             if (ShardTarget.Reassign(request, [.. successors]) is not { } outcome)
+                continue;
+            request.IsCrossShard = request is { MayCrossShards: true, MayHaveRun: false };
+            if (request.IsCrossShard)
                 continue;
             _batch.RemoveAt(_insertAt = i--);
             // The write may have been applied before the split, so it must not be sent again in parts.
@@ -167,6 +185,8 @@ public sealed class ForwardedClient
         foreach (ref var attempt in Batch[..Math.Min(_batch.Count, BatchRequestsMax)])
         {
             var request = attempt.Request;
+            if (request.IsCrossShard)
+                return;
             if ((attempt.Shard = map.Shard(request.ShardId)) is { } shard)
                 attempt.Node = _forwarder.Leaders.NodeFor(shard);
             if (!request.IsWrite)
@@ -233,15 +253,20 @@ public sealed class ForwardedClient
             _progressMicros = Loop.NowMicros;
         else if (Loop.NowMicros - _progressMicros > PatienceMicros)
             GiveUp();
+        _forwarder.RetryCount += _batch.Count;
+        Continue(afterPause: _isRetry && !hasProgress);
+    }
+
+    private void Continue(bool afterPause)
+    {
         if (_batch.Count == 0 && _lane is not null)
         {
             _forwarder.Lanes.Leave(_lane);
             _lane = null;
         }
-        _forwarder.RetryCount += _batch.Count;
         _isActive = _batch.Count + _queued.Count > 0;
         if (_isActive)
-            _forwarder.Schedule(this, afterPause: _isRetry && !hasProgress);
+            _forwarder.Schedule(this, afterPause);
         _isRetry = true;
     }
 
@@ -252,7 +277,12 @@ public sealed class ForwardedClient
         {
             var request = attempt.Request;
             var outcome = attempt.IsSent ? request.Outcome : RequestOutcome.Skipped;
-            if (outcome.IsFinal && (request.IsWrite || left == 0))
+            if (outcome == RequestOutcome.Answered && request.Script is { } script)
+            {
+                request.IsCrossShard = request.Reply.Written.SequenceEqual(TransactionStep.Promoted);
+                script.Reach = request.IsCrossShard ? ScriptReach.OtherShards : ScriptReach.OwnShard;
+            }
+            if (outcome.IsFinal && !request.IsCrossShard && (request.IsWrite || left == 0))
             {
                 request.WasForwarded = attempt.Node != 0;
                 request.Complete();

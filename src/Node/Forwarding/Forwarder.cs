@@ -40,13 +40,13 @@ internal sealed class Forwarder
     public WriteLanes Lanes { get; }
     public LeaderFinder Leaders { get; }
     public ShardMap Map => _gateway.Cluster.Map;
-    public IRequestRouter Router => _gateway.Router;
+    public Gateway Gateway => _gateway;
 
     public long ForwardedCount { get; private set; }
     public long RetryCount { get; set; }
 
     // The clients share these, and use them only within one step.
-    public HashSet<int> ReadSlots { get; } = [];
+    public BatchRules Rules { get; } = new();
     public Dictionary<int, int> LastWriteOfShard { get; } = [];
 
     /// <summary>Lets the client send in this turn, or at the next tick if it is to pause.</summary>

@@ -10,6 +10,8 @@ namespace ShardStore.Node.Forwarding;
 /// <summary>The parts of forwarding that depend on users, scripts and statistics. Called on any loop.</summary>
 public interface IForwardingHooks
 {
+    PipelineOrder PipelineOrder { get; }
+
     /// <summary>Describes the scripts of a request for another node. Their source code is sent only after an attempt
     /// without it has failed.</summary>
     void DescribeScripts(ClientRequest request, bool withSources, RespArguments into);
@@ -20,6 +22,10 @@ public interface IForwardingHooks
     /// <summary>A request from another node is complete.</summary>
     void OnServed(ClientRequest request, long nowMicros);
 }
+
+/// <summary>Runs requests of one connection in order, as a transaction across shards. It sets their outcomes, and then
+/// calls back on any thread. Requests that it has skipped must be repeated one by one.</summary>
+internal delegate void RunAcrossShards(ClientRequest[] requests, Action done);
 
 /// <summary>Lets a node's clients use all shards without redirects. Each loop has a <see cref="Forwarder"/> for its
 /// connections, and a <see cref="CallServer"/> for the calls of other nodes.</summary>
@@ -56,6 +62,9 @@ public sealed class Gateway
     internal IClusterView Cluster { get; }
 
     internal IRequestRouter Router { get; }
+
+    /// <summary>Must be set before the loops start.</summary>
+    internal RunAcrossShards RunAcrossShards { get; set; } = null!;
 
     internal Forwarder ForwarderOf(int loop) => _forwarders[loop];
 

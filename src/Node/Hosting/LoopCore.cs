@@ -3,6 +3,7 @@ using ShardStore.Node.Cluster;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Scrubbing;
 using ShardStore.Node.Serving;
+using ShardStore.Node.Transactions;
 using ShardStore.Raft;
 
 namespace ShardStore.Node.Hosting;
@@ -42,6 +43,8 @@ public sealed class LoopCore
 
     public ReplicaHost Host { get; }
     internal RequestDispatcher Requests { get; init; } = null!;
+
+    internal IntentRecovery Intents { get; init; } = null!;
 
     public Handover Handover { get; }
     public ReplicaCatchUp CatchUp { get; }

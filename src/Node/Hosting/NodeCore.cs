@@ -10,6 +10,7 @@ using ShardStore.Node.Requests;
 using ShardStore.Node.Scrubbing;
 using ShardStore.Node.Serving;
 using ShardStore.Node.Telemetry;
+using ShardStore.Node.Transactions;
 using ShardStore.Node.Transport;
 
 namespace ShardStore.Node.Hosting;
@@ -43,6 +44,9 @@ public sealed class NodeCore
         Router = new RequestRouter([.. Hosts.All.Select(host => host.Mailbox)], first.Reads);
         Messenger = new PeerMessenger(options.Node, first.Transport, first.Post);
         Gateway = new Gateway(Hosts.All, Routing, Messenger, Router);
+        // The first loop already has the metadata group.
+        Transactions = new TransactionCoordinator(Hosts.All[^1], Gateway.ForwarderOf(seams.Count - 1), first.Events);
+        Gateway.RunAcrossShards = Transactions.Submit;
         Eviction = new EvictionCoordinator(Hosts, Routing, Messenger);
         var legacy = new LegacyCalls(first, Control, Routing, Router);
         Control.Handler = new ControlHandler(Hosts, Meta, _levels, SlotHistory, legacy.Execute).Handle;
@@ -82,6 +86,8 @@ public sealed class NodeCore
     public IRequestRouter Router { get; }
     public PeerMessenger Messenger { get; }
     public Gateway Gateway { get; }
+    internal TransactionCoordinator Transactions { get; }
+
     public EvictionCoordinator Eviction { get; }
     public MigrationRunner Migrations { get; }
 
@@ -102,8 +108,14 @@ public sealed class NodeCore
         var moved = new MovedShards(Gateway.ForwarderOf(host.Options.Loop), legacy);
         var requests = new RequestDispatcher(host, new Redirector(host, Routing, Router, moved.Forward));
         host.Requests = requests;
+        var recovery = new IntentRecovery(Gateway.ForwarderOf(host.Options.Loop));
+        host.Ticked += now => recovery.Tick(now, host.TickedGroups);
         var log = host == Hosts.First ? new LogRepair(Hosts) : null;
-        return new LoopCore(new MetaLink(host, _records, Control), Routing, founding, tally, log) { Requests = requests };
+        return new LoopCore(new MetaLink(host, _records, Control), Routing, founding, tally, log)
+        {
+            Requests = requests,
+            Intents = recovery,
+        };
     }
 
     /// <summary>What a node has once.</summary>

@@ -25,6 +25,7 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
     // One for each loop, and the last for what is read beside them.
     private readonly LeasedReader?[] _readers = new LeasedReader?[loops + 1];
     private IKeyValueStore? _store;
+    private ShardIntents? _intents;
     private long _untilMicros;
     private long _clockMs;
     private long _aheadMs;
@@ -34,11 +35,11 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
     private bool _wasRead;
 
     /// <summary>The lease as it stands; 0 = none. Shard's loop.</summary>
-    public void Publish(long untilMicros, IGroupMachine machine)
+    public void Publish(long untilMicros, ShardReplica machine)
     {
         if (untilMicros != 0)
             OpenIfNew(machine.Store);
-        (_clockMs, _aheadMs) = (machine.ClockMs, machine.AheadMs);
+        (_clockMs, _aheadMs, _intents) = (machine.ClockMs, machine.AheadMs, machine.Commands.Intents);
         Volatile.Write(ref _untilMicros, untilMicros);
     }
 
@@ -69,7 +70,7 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
     {
         var version = Volatile.Read(ref _version);
         if (Volatile.Read(ref _untilMicros) == 0 || (version & 1) != 0
-            || Volatile.Read(ref _readers[loop]) is not { } reader)
+            || Volatile.Read(ref _readers[loop]) is not { } reader || _intents!.Blocks(request))
             return LeasedRead.Refused;
         var start = clock.MonotonicMicros;
         var isAnswered = reader.TryRead(request, TimeAt(start), Volatile.Read(ref _clockMs));

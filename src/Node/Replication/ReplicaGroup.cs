@@ -133,7 +133,7 @@ public sealed class ReplicaGroup
         // What is committed but not applied here, because the own disk is slow, another replica may have shown already.
         var mayRead = !Stopped && IsReadyLeader && !Applier.IsBehind && Raft.AppliedIndex >= Raft.Commit
             && IsServing && _host.Damage.IsSound(this);
-        Leased.Publish(mayRead ? Raft.LeaseUntil(_host.NowMicros) : 0, Machine);
+        Leased.Publish(mayRead ? Raft.LeaseUntil(_host.NowMicros) : 0, Shard!);
     }
 
     /// <summary>Works off all that the core has ready. True when there was something.</summary>

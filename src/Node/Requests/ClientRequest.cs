@@ -65,9 +65,20 @@ public sealed class ClientRequest : Invocation
     /// <summary>The write has waited for the entries before it, so that its trial sees them.</summary>
     internal bool HasAwaitedLog { get; set; }
 
+    internal bool HasAwaitedLock { get; set; }
+
     /// <summary>Latency and deadlines count from here. For a client's command, it includes the wait behind the others
     /// that its loop found at the same time. Unit: microseconds of the monotonic clock.</summary>
     public long SubmittedMicros { get; internal set; }
+
+    /// <summary>The request may run in a transaction across shards.</summary>
+    internal bool MayCrossShards { get; set; }
+
+    /// <summary>The request needs such a transaction.</summary>
+    internal bool IsCrossShard { get; set; }
+
+    /// <summary>A transaction that it shared with other requests was refused.</summary>
+    internal bool RunsAlone { get; set; }
 
     /// <summary>Null if the request need not keep any order.</summary>
     internal RequestSource? Source { get; set; }
@@ -87,7 +98,7 @@ public sealed class ClientRequest : Invocation
     /// <summary>The shard has checked whether its keys are on disk.</summary>
     internal bool IsExamined { get; set; }
 
-    /// <summary>The read depends on this node's clock, so a log entry has to record the time.</summary>
+    /// <summary>The read must follow the entries in the log, or an entry has to record its time.</summary>
     internal bool NeedsLog { get; set; }
 
     /// <summary>When it was read from its connection; same clock.</summary>
@@ -193,9 +204,10 @@ public sealed class ClientRequest : Invocation
         ShardId = 0;
         Slot = -1;
         Asking = FollowsMoves = WatchesKeys = IsNoTouch = WasForwarded = MayHaveRun = false;
+        MayCrossShards = IsCrossShard = RunsAlone = false;
         Ticket = default;
         Outcome = RequestOutcome.Answered;
-        IsSlow = HasAwaitedLog = Reply.MayOverdraw = false;
+        IsSlow = HasAwaitedLock = HasAwaitedLog = Reply.MayOverdraw = false;
         Level = MemoryBytesMax = 0;
         SubmittedMicros = ReceivedMicros = CpuTicks = 0;
         KeysFound = KeysMissed = 0;

@@ -28,8 +28,7 @@ public class RequestOutcome
         + "it may still be applied; read the key, or retry with SHARDSTORE.ONCE");
 
     internal const string StandaloneCrossShard = "CROSSSLOT Keys in request belong to different shards, so they cannot "
-        + "be used atomically; give them the same hash tag, as in {user1}:a and {user1}:b, or use a cluster of one "
-        + "shard";
+        + "be used atomically; give them the same hash tag, as in {user1}:a and {user1}:b";
 
     private readonly string _text;
 

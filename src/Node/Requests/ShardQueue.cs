@@ -23,6 +23,9 @@ internal enum WaitReason
     /// <summary>Its keys are being fetched.</summary>
     Disk,
 
+    /// <summary>A transaction across shards has locked one of its keys, or a new leader does not know yet.</summary>
+    Lock,
+
     /// <summary>The leader is renewing its lease, or applying committed entries.</summary>
     Lease,
 

@@ -15,10 +15,17 @@ internal readonly record struct ShardTarget(int ShardId, int Slot)
     /// <summary>The lowest and the highest slot of the keys. A split between them would break the command.</summary>
     public (int Lowest, int Highest) Span { get; private init; } = (ShardMap.SlotCount, -1);
 
+    /// <summary>Keys of other shards are allowed. The shard and the slot remain those of the first key.</summary>
+    public bool MayCross { get; init; }
+
+    public bool IsCross { get; init; }
+
     /// <summary>Null when there is one; else the error to answer.</summary>
-    public static RequestOutcome? Find(ShardMap map, CommandSpec spec, ArgumentList arguments, out ShardTarget target)
+    public static RequestOutcome? Find(
+        ShardMap map, CommandSpec spec, ArgumentList arguments, out ShardTarget target, bool mayCross = false)
     {
-        target = default;
+        // The session record of SHARDSTORE.ONCE lives in one shard.
+        target = new() { MayCross = mayCross && (spec.InnerAt == 0 || spec.Name == "shardstore.deliver") };
         if (spec.InnerAt > 0)
         {
             if (ShardCommands.Table.Unwrap(spec, ref arguments) is not { Keys.Length: > 0 } inner)
@@ -64,19 +71,30 @@ internal readonly record struct ShardTarget(int ShardId, int Slot)
         var shard = map.ShardOfSlot(slot);
         if (shard == null)
             return RespErrorText.SlotNotServed;
-        if (ShardId != 0 && ShardId != shard.Id)
+        if (ShardId != 0 && ShardId != shard.Id && !MayCross)
             return RequestOutcome.CrossShard;
         joined = Join(new ShardTarget(shard.Id, slot) { Span = (slot, slot) });
         return null;
     }
 
-    /// <summary>Adds the keys of another command for the same shard.</summary>
-    public ShardTarget Join(ShardTarget other) => ShardId == 0 ? other : new(ShardId, Slot < 0 ? other.Slot : Slot)
+    /// <summary>Adds the keys of another command.</summary>
+    public ShardTarget Join(ShardTarget other) => ShardId == 0 ? other with { MayCross = MayCross } : this with
     {
+        Slot = Slot < 0 ? other.Slot : Slot,
         Span = (Math.Min(Span.Lowest, other.Span.Lowest), Math.Max(Span.Highest, other.Span.Highest)),
+        IsCross = IsCross || other.IsCross || other.ShardId != ShardId,
     };
 
-    /// <summary>For a command without keys that covers the only shard of a cluster.</summary>
-    public static ShardTarget OfAllSlots(ShardMap map) =>
-        new(map.Shards.IsEmpty ? 0 : map.Shards[0].Id, -1) { Span = (0, ShardMap.SlotCount - 1) };
+    public void Address(ClientRequest request)
+    {
+        (request.ShardId, request.Slot, request.MayCrossShards) = (ShardId, Slot, MayCross);
+        request.IsCrossShard = IsCross || (MayCross && request.Script?.Reach == ScriptReach.OtherShards);
+    }
+
+    /// <summary>For a command that covers all keys.</summary>
+    public static ShardTarget OfAllSlots(ShardMap map) => new(map.Shards.IsEmpty ? 0 : map.Shards[0].Id, -1)
+    {
+        Span = (0, ShardMap.SlotCount - 1),
+        IsCross = map.Shards.Length > 1,
+    };
 }

@@ -16,7 +16,7 @@ public sealed class ClusterParameters(MetadataAccess access, ILogger log)
         access.Routing.Map.Level >= CommandLevel.Release12 && name.ToLowerInvariant() switch
         {
             "maxmemory" or "maxmemory-policy" or "maxmemory-samples" or "lfu-log-factor" or "lfu-decay-time"
-                or "split-transactions" => true,
+                or "split-transactions" or "pipeline-order" => true,
             "notify-keyspace-events" => isStandalone,
             _ => false,
         };

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Microsoft.Extensions.Logging;
 using ShardStore.Node.Channels;
+using ShardStore.Node.Forwarding;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Users;
@@ -93,6 +94,10 @@ public sealed class ConfigValues
     [
         ConfigRow.Number("timeout", (0, int.MaxValue), () => live.IdleSecondsMax,
             value => live.IdleSecondsMax = (int)value),
+        ConfigRow.Of("pipeline-order", () => live.PipelineOrder.ToString().ToLowerInvariant(),
+            static text => text.ToLowerInvariant() is "shard" or "queues" or "strict"
+                ? null : "argument must be 'shard', 'queues' or 'strict'",
+            text => live.PipelineOrder = Enum.Parse<PipelineOrder>(text, ignoreCase: true)),
         ConfigRow.Of("split-transactions", () => live.SplitsTransactions ? "yes" : "no",
             static text => text.ToLowerInvariant() is "yes" or "no" ? null : "argument must be 'yes' or 'no'",
             text => live.SplitsTransactions = text.Equals("yes", StringComparison.OrdinalIgnoreCase)),

@@ -62,6 +62,8 @@ public sealed class ConnectionSession
     /// <summary>The client uses the standalone port, where the cluster looks like a single server.</summary>
     public bool IsStandalone { get; init; }
 
+    internal bool MayCrossShards => IsStandalone && Features.Transactions.IsEnabledAt(Server.Cluster.Map.Level);
+
     /// <summary>Takes the place of the router on the standalone port.</summary>
     internal ForwardedClient? Forwarding { get; init; }
 
@@ -172,9 +174,9 @@ public sealed class ConnectionSession
     /// <summary>Sends a request to the shard of its keys.</summary>
     internal void Submit(ClientRequest request, ShardTarget target)
     {
-        if (target.Span.Lowest < target.Span.Highest)
+        if (target.Span.Lowest < target.Span.Highest && !target.MayCross)
             Server.Options.Crossings.Add(target.Span.Lowest, target.Span.Highest);
-        (request.ShardId, request.Slot) = (target.ShardId, target.Slot);
+        target.Address(request);
         if (Blocked is null)
             Tracking?.Track(request);
         Submit(request);

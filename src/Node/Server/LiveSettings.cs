@@ -1,4 +1,5 @@
 using ShardStore.Node.Channels;
+using ShardStore.Node.Forwarding;
 using ShardStore.Node.Requests;
 
 namespace ShardStore.Node.Server;
@@ -19,6 +20,8 @@ public sealed class LiveSettings(KeyEvents events, MemoryLimit memory)
 
     /// <summary>slowlog-log-slower-than. Unit: microseconds; below 0 = nothing is slow.</summary>
     public long SlowMicrosMin { get; set; } = 10_000;
+
+    public PipelineOrder PipelineOrder { get; set; } = PipelineOrder.Queues;
 
     /// <summary>split-transactions.</summary>
     public bool SplitsTransactions { get; set; }

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Text;
+using ShardStore.Engine;
 using ShardStore.Node.Channels;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Forwarding;
@@ -152,12 +153,14 @@ public sealed class ServerState
     internal void Route(ClientRequest request, ForwardedClient? forwarding)
     {
         var map = Cluster.Map;
-        if (ShardTarget.Find(map, request.Spec, request.Arguments.List, out var target) is { } error)
+        var mayCross = forwarding is not null && Features.Transactions.IsEnabledAt(map.Level);
+        if (ShardTarget.Find(map, request.Spec, request.Arguments.List, out var target, mayCross) is { } error)
         {
             request.Fail(error);
             return;
         }
-        (request.ShardId, request.Slot, request.Level) = (target.ShardId, target.Slot, map.Level);
+        target.Address(request);
+        request.Level = map.Level;
         if (forwarding is null)
             Router.Submit(request);
         else

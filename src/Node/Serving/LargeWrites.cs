@@ -15,10 +15,12 @@ namespace ShardStore.Node.Serving;
 internal sealed class LargeWrites(IShardLoop loop, ReplicaGroup group, ShardRequests requests, ShardProposals proposals)
 {
     private (Term Term, LogIndex Index) _awaited;
-    private bool _isPreparing;
+
+    /// <summary>A request has started, but is not in the log yet.</summary>
+    public bool IsPreparing { get; private set; }
 
     public bool IsInProgress =>
-        _isPreparing || (group.Raft.Term == _awaited.Term && group.Raft.AppliedIndex < _awaited.Index);
+        IsPreparing || (group.Raft.Term == _awaited.Term && group.Raft.AppliedIndex < _awaited.Index);
 
     /// <summary>A write that may already have been applied gets no trial, because it must not be refused.</summary>
     public bool IsLarge(ClientRequest request, out bool needsTrial)
@@ -42,7 +44,8 @@ internal sealed class LargeWrites(IShardLoop loop, ReplicaGroup group, ShardRequ
         if (IsInProgress)
             return WaitReason.LargeWrite;
         queue.Start(request, ShardQueue.Alone);
-        _isPreparing = true;
+        requests.Locks.OnStarted(request);
+        (IsPreparing, _awaited) = (true, (group.Raft.Term, default));
         var timeMs = proposals.TimeMs;
         if (needsTrial)
             group.Applier.WhenFree(() => Try(request, timeMs));
@@ -94,14 +97,14 @@ internal sealed class LargeWrites(IShardLoop loop, ReplicaGroup group, ShardRequ
         {
             if (failure is not null)
                 ExceptionDispatchInfo.Throw(failure);
-            var index = proposals.Propose(batch, parts);
+            var index = proposals.Propose(batch, _awaited.Term, parts);
             End(holdsUpOthers ? index : default);
         });
     }
 
     private void End(LogIndex awaited = default)
     {
-        (_isPreparing, _awaited) = (false, (group.Raft.Term, awaited));
+        (IsPreparing, _awaited) = (false, (group.Raft.Term, awaited));
         requests.Activate();
     }
 }

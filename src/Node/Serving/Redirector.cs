@@ -49,7 +49,13 @@ internal sealed class Redirector(IRequestLoop loop, IClusterView cluster, IReque
         if (queue.Started > 0)
             return WaitReason.Predecessors;
         queue.Remove(request);
-        if (ShardTarget.Reassign(request, successors) is { } outcome)
+        // The successors may open only after this transaction has ended in the other parent of a merge.
+        if (request.Spec is TransactionStep)
+        {
+            request.Reply.WriteRaw(TransactionStep.Gone);
+            request.Complete();
+        }
+        else if (ShardTarget.Reassign(request, successors) is { } outcome)
             request.Fail(outcome);
         else
             router.Submit(request);

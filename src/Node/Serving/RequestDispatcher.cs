@@ -52,6 +52,8 @@ internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector) 
 
     public long HeldTotal { get; private set; }
 
+    public long LockWaitCount { get; set; }
+
     /// <summary>The latencies of the shards that have left this node.</summary>
     public LatencyCounts LatencyBefore { get; } = new();
 

@@ -30,7 +30,7 @@ internal sealed class ShardProposals
     public bool IsLogApplied => _open is null && _group.Raft.AppliedIndex == _group.Raft.LastIndex
         && !_group.Applier.IsBehind && !_large.IsInProgress;
 
-    public long TimeMs => _requests.Shard.Commands.TimeAt(_loop.Clock.WallMs);
+    public long TimeMs => Math.Max(_requests.Locks.TimeMsMin, _requests.Shard.Commands.TimeAt(_loop.Clock.WallMs));
 
     private bool HasOpenScripts => _scripts is not null && _open?.Requests[0].Script is not null;
 
@@ -44,6 +44,10 @@ internal sealed class ShardProposals
             _scripts ??= new ShardScripts(_loop, _group, _requests, this);
         if (!HasOpenScripts && _scripts?.Admit(queue, request) is { } reason and not WaitReason.None)
             return reason;
+        // A batch of scripts runs twice, and a large write has passed the locks before it reaches the log.
+        if (request.Spec is TransactionStep step
+            && (HasOpenScripts || (step.Kind == StepKind.Prepare && _large.IsPreparing)))
+            return HasOpenScripts ? WaitReason.Script : WaitReason.LargeWrite;
         request.MemoryBytesMax = _loop.Admission.SmallestHeap.WriteBytesMax;
         if (request.Script is null && _large.IsLarge(request, out var needsTrial))
             return HasOpenScripts ? WaitReason.Script : _large.Start(queue, request, needsTrial);
@@ -57,6 +61,7 @@ internal sealed class ShardProposals
             return WaitReason.None;
         }
         queue.Start(request, path);
+        _requests.Locks.OnStarted(request);
         (_open ??= NewBatch()).Requests.Add(request);
         _openBytes += request.PayloadBytes;
         _requests.Activate();
@@ -78,7 +83,7 @@ internal sealed class ShardProposals
         var payload = _requests.Dispatcher.EntryBuffer;
         payload.ResetWrittenCount();
         ShardStateMachine.Encode(batch.Requests, TimeMs, payload);
-        Propose(batch, EntryMemory.Copy(payload.WrittenSpan));
+        Propose(batch, _group.Raft.Term, EntryMemory.Copy(payload.WrittenSpan));
     }
 
     /// <summary>May run in the background.</summary>
@@ -94,14 +99,16 @@ internal sealed class ShardProposals
 
     /// <summary>Returns the index at which the requests take effect, or 0 if their queues have taken them back.
     /// </summary>
-    public LogIndex Propose(ClientBatch batch, params ReadOnlySpan<ReadOnlyMemory<byte>> parts)
+    public LogIndex Propose(ClientBatch batch, Term admittedIn, params ReadOnlySpan<ReadOnlyMemory<byte>> parts)
     {
-        var isAccepted = _group.AcceptsWrites;
+        var isAccepted = _group.AcceptsWrites && _group.Raft.Term == admittedIn;
         for (var i = 0; isAccepted && i < parts.Length - 1; i++)
             isAccepted = _group.Raft.Propose(parts[i], out _) == ProposeResult.Ok;
-        if (isAccepted && _group.Propose(parts[^1], batch, out var index) == ProposeResult.Ok)
-            return index;
-        batch.OnLost();
-        return default;
+        LogIndex index = default;
+        isAccepted = isAccepted && _group.Propose(parts[^1], batch, out index) == ProposeResult.Ok;
+        _requests.Locks.OnProposed(batch, index = isAccepted ? index : default);
+        if (!isAccepted)
+            batch.OnLost();
+        return index;
     }
 }

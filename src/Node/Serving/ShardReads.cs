@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using ShardStore.Engine;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
 using ShardStore.Storage;
@@ -71,6 +72,8 @@ internal sealed class ShardReads(IShardLoop loop, ReplicaGroup group, ShardRepli
     /// </summary>
     private LeasedRead TryReadQuickly(ClientRequest request)
     {
+        if (request.Spec is TransactionStep)
+            return request.IsSlow ? LeasedRead.Slow : LeasedRead.Refused;
         var result = request.Spec.ReadsKeysOnly ? _leased.TryRead(loop.Options.Loop, request) : LeasedRead.Slow;
         return result == LeasedRead.Refused ? _leased.Probe(loop.Options.Loop, request) : result;
     }
@@ -144,12 +147,14 @@ internal sealed class ShardReads(IShardLoop loop, ReplicaGroup group, ShardRepli
 
     private void End(ShardQueue queue, ClientRequest request, bool? isValid, bool mayRead)
     {
-        request.NeedsLog = isValid == false;
+        // A step of a transaction fails only if it takes too long for the loop.
+        request.NeedsLog = isValid == false && (request.IsSlow || request.Spec is not TransactionStep);
+        request.IsSlow |= isValid == false && !request.NeedsLog;
         if (isValid is null && group.Raft.Configuration.Voters.Length == 1)
             request.Fail(Damaged);
         else if (isValid is null || !mayRead)
             queue.Retry(request);
-        else if (request.NeedsLog)
+        else if (isValid == false)
             queue.TakeBack(request);
         else
             Complete(request);

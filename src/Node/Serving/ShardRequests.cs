@@ -1,3 +1,4 @@
+using ShardStore.Engine;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
 using ShardStore.Raft;
@@ -23,6 +24,8 @@ internal sealed class ShardRequests
     {
         (Dispatcher, _loop, Group, Shard) = (dispatcher, dispatcher.Loop, group, group.Shard!);
         Cold = new ColdKeys(dispatcher, group);
+        Locks = new ShardLocks(_loop, group, Activate);
+        group.Sealer.TryDrain = Locks.TryDrain;
         _reads = new ShardReads(_loop, group, Shard, Activate);
         _followerReads = new FollowerReads(_loop, group);
         _proposals = new ShardProposals(_loop, group, this);
@@ -39,6 +42,8 @@ internal sealed class ShardRequests
 
     public ColdKeys Cold { get; }
 
+    public ShardLocks Locks { get; }
+
     public ShardOutages Outages => _expiry.Outages;
 
     public bool CanServe(ClientRequest request) => Group.Raft.Role == RaftRole.Leader
@@ -49,11 +54,18 @@ internal sealed class ShardRequests
     /// <summary>Starts or completes the next request of a queue, or returns why it has to wait.</summary>
     public WaitReason Start(ShardQueue queue, ClientRequest request)
     {
-        var wouldRestartCopy = request is { Slot: < 0, IsWrite: true } && Group.CopyOut?.MustNotRestart == true;
+        var wouldRestartCopy = request is { Slot: < 0, IsWrite: true, Spec: not TransactionStep }
+            && Group.CopyOut?.MustNotRestart == true;
         if (queue.NeedsPause || wouldRestartCopy || !_loop.Clock.IsSettled)
             return WaitReason.Leader;
         Cold.Fetch(request);
-        if (Group.Raft.Role != RaftRole.Leader)
+        // A new leader knows all intents only once it has applied an entry of its term.
+        var isLeader = Group.Raft.Role == RaftRole.Leader;
+        if (isLeader && !Group.IsReadyLeader)
+            return WaitForLock(request);
+        if (!Locks.Admits(request))
+            return OnLocked(queue, request);
+        if (!isLeader)
             return StartOnFollower(queue, request);
         if (Cold.IsFetching(request))
             return WaitReason.Disk;
@@ -78,6 +90,12 @@ internal sealed class ShardRequests
     /// </summary>
     public void RetryWaiting()
     {
+        // Those that wait for different keys must not hold up each other.
+        if (_waiting[WaitReason.Lock - WaitReason.Disk] is { Count: > 0 } locked && Locks.TakeChange())
+        {
+            while (locked.First?.Value is { } queue)
+                Dispatcher.Wake(queue);
+        }
         foreach (var list in _waiting)
         {
             for (ShardQueue? tried = null; list?.First?.Value is { } first && first != tried; tried = first)
@@ -100,7 +118,7 @@ internal sealed class ShardRequests
         _proposals.Flush();
         _followerReads.Ask(Dispatcher.TurnNumber);
         _expiry.Continue();
-        if (_expiry.CanContinue)
+        if (_expiry.CanContinue || (Locks.HasChanged && _waiting[WaitReason.Lock - WaitReason.Disk]?.Count > 0))
             Activate();
     }
 
@@ -108,8 +126,30 @@ internal sealed class ShardRequests
     public void Poll()
     {
         _expiry.Poll();
+        Locks.Poll();
         OnProcessed();
     }
+
+    private WaitReason OnLocked(ShardQueue queue, ClientRequest request)
+    {
+        if (request.Spec is not TransactionStep { Kind: StepKind.Prepare })
+        {
+            Dispatcher.LockWaitCount += request.HasAwaitedLock ? 0 : 1;
+            request.HasAwaitedLock = true;
+            return WaitForLock(request);
+        }
+        if (queue.Started > 0)
+            return WaitReason.Predecessors;
+        request.Reply.WriteRaw(TransactionStep.No);
+        request.Complete();
+        return WaitReason.None;
+    }
+
+    /// <summary>An intent stays while its home shard has no majority. A request that is held this late fails.</summary>
+    private WaitReason WaitForLock(ClientRequest request) =>
+        _loop.NowMicros - request.SubmittedMicros > _loop.Options.ProposalMsMax * 1000L
+            ? WaitReason.Leader
+            : WaitReason.Lock;
 
     private WaitReason StartOnFollower(ShardQueue queue, ClientRequest request)
     {

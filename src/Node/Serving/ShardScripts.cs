@@ -119,10 +119,10 @@ internal sealed class ShardScripts(IShardLoop loop, ReplicaGroup group, ShardReq
         else
         {
             Shorten(batch, outcome.Count);
-            if (!outcome.NeedsEntry && group.Raft.HoldsLease(loop.NowMicros))
+            if (outcome.Count == 0 || (!outcome.NeedsEntry && group.Raft.HoldsLease(loop.NowMicros)))
                 Answer(batch);
             else
-                proposals.Propose(batch, round.Parts);
+                proposals.Propose(batch, round.Term, round.Parts);
         }
     }
 

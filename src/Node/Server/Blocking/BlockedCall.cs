@@ -29,13 +29,14 @@ internal sealed class BlockedCall : IRequestOwner
     private BlockedCall(ConnectionSession session, ClientRequest request, WaitPlan plan)
     {
         (_session, _request, _arguments, _plan) = (session, request, request.Arguments, plan);
-        (Slot, _startedMicros) = (request.Slot, request.ReceivedMicros);
+        (Slot, _startedMicros) = (plan.KeyCount > 1 && session.IsStandalone ? -1 : request.Slot, request.ReceivedMicros);
         _deliveryId = session.Server.Options.Random.NextInt64();
         _attempt = new ClientRequest(this);
         if (NeedsConfirmation)
             session.TrackDeliveries();
     }
 
+    /// <summary>It is -1 if the keys may be in several shards.</summary>
     public int Slot { get; }
 
     // BlockedClients changes these under its lock.

@@ -195,12 +195,18 @@ internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
         }
     }
 
-    private Leadership LeadershipOf(int slot) => cluster.Map.ShardOfSlot(slot) is { } shard
-        ? new Leadership(shard.Id, shard.LeaderTerm, cluster.LedShards.BinarySearch(shard.Id) >= 0) : default;
+    private Leadership LeadershipOf(int slot)
+    {
+        var (map, led) = (cluster.Map, cluster.LedShards);
+        if (slot < 0)
+            return new Leadership(map.Retired.Count, (ulong)map.Shards.Sum(each => (long)each.LeaderTerm), led.Length);
+        return map.ShardOfSlot(slot) is { } shard
+            ? new Leadership(shard.Id, shard.LeaderTerm, led.BinarySearch(shard.Id) >= 0 ? 1 : 0) : default;
+    }
 }
 
 /// <summary>Changes whenever a slot gets another shard or leader.</summary>
-internal readonly record struct Leadership(int ShardId, ulong Term, bool IsHere);
+internal readonly record struct Leadership(int ShardId, ulong Term, int LedHere);
 
 /// <summary>Why a wait ends without an element. A later reason in this list overrides an earlier one.</summary>
 internal enum Interruption

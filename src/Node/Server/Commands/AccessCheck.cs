@@ -46,7 +46,7 @@ internal static class AccessCheck
     {
         var refusal = rights.Check(spec, arguments);
         // KEYS answers for all keys then; alone, the forbidden ones are left out.
-        return refusal.IsNone && isNested && spec.Name == "keys" && !rights.HasAllKeys
+        return refusal.IsNone && isNested && spec.Name is "keys" or "scan" && !rights.HasAllKeys
             ? new Refusal(RefusalKind.Key, 1) : refusal;
     }
 

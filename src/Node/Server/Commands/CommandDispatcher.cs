@@ -28,7 +28,7 @@ internal static class CommandDispatcher
         || (next is ServerCommand && next.Name switch
         {
             "exec" => session.Transaction.HasWatches,
-            "publish" => session.IsStandalone,
+            "publish" or "spublish" => session.IsStandalone && !session.Transaction.IsOpen,
             var name => name is "subscribe" or "psubscribe" or "ssubscribe" or "monitor",
         });
 
@@ -119,7 +119,7 @@ internal static class CommandDispatcher
     {
         if (request.Spec is ServerCommand command)
             command.Handler(session, request);
-        else if (session.IsStandalone && KeyFanOut.Covers(session.Map, request.Spec, request.Arguments.List))
+        else if (session.IsStandalone && KeyFanOut.Covers(session, request.Spec, request.Arguments.List))
             new KeyFanOut(session, request).Start();
         else if (request.Spec.Scope == CommandScope.Shard)
             Route(session, request);
@@ -131,7 +131,8 @@ internal static class CommandDispatcher
 
     private static void Route(ConnectionSession session, ClientRequest request)
     {
-        var error = ShardTarget.Find(session.Map, request.Spec, request.Arguments.List, out var target);
+        var error = ShardTarget.Find(
+            session.Map, request.Spec, request.Arguments.List, out var target, session.MayCrossShards);
         if (error != null)
         {
             request.Fail(error);

@@ -43,7 +43,7 @@ internal static class TransactionCommands
     private static RequestOutcome? WhyNotQueued(ConnectionSession session, ClientRequest request)
     {
         var spec = request.Spec;
-        if (spec.Has(CommandFlags.NoMulti))
+        if (spec.Has(CommandFlags.NoMulti) && !(spec.Name == "scan" && session.MayCrossShards))
             return "ERR Command not allowed inside a transaction";
         var limits = session.Server.Options.Limits;
         if (session.Transaction.Queue.Count >= limits.QueuedCommandsMax)
@@ -52,12 +52,12 @@ internal static class TransactionCommands
             return $"ERR a transaction can contain at most {limits.QueuedBytesMax} bytes";
         var map = session.Map;
         if (spec.Scope == CommandScope.Node)
-            return map.Shards.Length == 1
+            return map.Shards.Length == 1 || session.MayCrossShards
                 ? null : "ERR Command covers several shards: not allowed inside a transaction";
         if (spec.Scope == CommandScope.Connection
-            || (SplitTransaction.IsAllowed(session) && KeyFanOut.Covers(map, spec, request.Arguments.List)))
+            || (SplitTransaction.IsAllowed(session) && KeyFanOut.Covers(session, spec, request.Arguments.List)))
             return null;
-        return ShardTarget.Find(map, spec, request.Arguments.List, out var target)
+        return ShardTarget.Find(map, spec, request.Arguments.List, out var target, session.MayCrossShards)
             ?? CommandDispatcher.MovedElsewhere(session, target);
     }
 
@@ -102,7 +102,7 @@ internal static class TransactionCommands
             return;
         }
         var arguments = request.Arguments.List;
-        var error = ShardTarget.Find(session.Map, request.Spec, arguments, out var target);
+        var error = ShardTarget.Find(session.Map, request.Spec, arguments, out var target, session.MayCrossShards);
         if (error == null && transaction.Watched.Count + arguments.Count > session.Server.Options.Limits.WatchedKeysMax)
             error = $"ERR at most {session.Server.Options.Limits.WatchedKeysMax} keys can be watched";
         if (error != null)

@@ -19,8 +19,9 @@ internal static class TransactionExec
             request.Fail(RespErrorText.ExecWithoutMulti);
             return;
         }
-        var error = transaction.IsBroken ? RespErrorText.ExecAborted : FindTarget(session, out _);
-        if (error == RequestOutcome.CrossShard && SplitTransaction.IsAllowed(session)
+        ShardTarget target = default;
+        var error = transaction.IsBroken ? RespErrorText.ExecAborted : FindTarget(session, out target);
+        if ((error is null ? target.IsCross : error == RequestOutcome.CrossShard) && SplitTransaction.IsAllowed(session)
             && transaction.Queue.All(SplitTransaction.Covers))
         {
             new SplitTransaction(session, request).Start();
@@ -32,7 +33,6 @@ internal static class TransactionExec
             request.Fail(error);
             return;
         }
-        FindTarget(session, out var target);
         Send(session, request, target);
     }
 
@@ -94,7 +94,8 @@ internal static class TransactionExec
         if (refusal is null && command.Spec.Scope != CommandScope.Connection)
         {
             arguments.Add(command.Arguments.Count);
-            arguments.AddAll(command.Arguments.List);
+            arguments.Add(command.Spec.Name == "scan" ? WholeShardCommands.ScanAllName : command.Arguments[0]);
+            arguments.AddAll(command.Arguments.List.Slice(1));
             ClientScriptCall.Attach(session, request, command.Spec, command.Arguments.List);
             return;
         }
@@ -131,27 +132,21 @@ internal static class TransactionExec
         return request.Reply;
     }
 
-    /// <summary>Null when all keys of the queue and the watches are on one shard; none at all is shard 0.</summary>
+    /// <summary>Finds the shard of the queued and the watched keys. It is 0 if there are none.</summary>
     private static RequestOutcome? FindTarget(ConnectionSession session, out ShardTarget target)
     {
-        target = default;
+        target = new() { MayCross = session.MayCrossShards };
         var map = session.Map;
         foreach (var command in session.Transaction.Queue)
         {
             if (command.Spec.Scope == CommandScope.Connection)
                 continue;
             var found = ShardTarget.OfAllSlots(map);
-            // The only shard may have been split since the command was queued.
-            var error = command.Spec.Scope == CommandScope.Node
-                ? (map.Shards.Length > 1 ? RequestOutcome.CrossShard : null)
-                : ShardTarget.Find(map, command.Spec, command.Arguments.List, out found);
-            if (error == null && found.ShardId == 0 && command.Spec.IsScript)
-                continue;
-            if (error == null && target.ShardId != 0 && found.ShardId != target.ShardId)
-                error = RequestOutcome.CrossShard;
-            if (error != null)
+            if (command.Spec.Scope == CommandScope.Shard
+                && ShardTarget.Find(map, command.Spec, command.Arguments.List, out found, target.MayCross) is { } error)
                 return error;
-            target = target.Join(found);
+            if (found.ShardId != 0 && (target = target.Join(found)) is { IsCross: true, MayCross: false })
+                return RequestOutcome.CrossShard;
         }
         foreach (var watch in session.Transaction.Watched)
         {

@@ -6,7 +6,8 @@ using ShardStore.Resp;
 namespace ShardStore.Node.Server.FanOuts;
 
 /// <summary>Runs a command with several independent keys as one part for each shard, and merges the replies. A part
-/// whose shard is split meanwhile is divided again.</summary>
+/// whose shard is split meanwhile is divided again. This is not atomic, so it serves only split-transactions and
+/// upgrades that are not finalized.</summary>
 internal sealed class KeyFanOut(ConnectionSession session, ClientRequest parent) : FanOut(session, parent)
 {
     private readonly int _step = parent.Spec.Keys[0].Step;
@@ -15,9 +16,10 @@ internal sealed class KeyFanOut(ConnectionSession session, ClientRequest parent)
     private readonly Part?[] _partOf = new Part?[parent.Arguments.Count];
 
     /// <summary>Invalid arguments are left to the ordinary path, which reports them.</summary>
-    public static bool Covers(ShardMap map, CommandSpec spec, ArgumentList arguments)
+    public static bool Covers(ConnectionSession session, CommandSpec spec, ArgumentList arguments)
     {
-        if (spec.HasSingleKey || spec.Name is not ("mget" or "mset" or "del" or "unlink" or "exists" or "touch"))
+        if (spec.HasSingleKey || spec.Name is not ("mget" or "mset" or "del" or "unlink" or "exists" or "touch")
+            || (session.MayCrossShards && !session.Server.Live.SplitsTransactions))
             return false;
         var (keys, rest) = Math.DivRem(arguments.Count - 1, spec.Keys[0].Step);
         foreach (var (index, _) in spec.KeysOf(arguments))
@@ -25,7 +27,7 @@ internal sealed class KeyFanOut(ConnectionSession session, ClientRequest parent)
             if (arguments.LengthOf(index) > ShardTarget.KeyBytesMax)
                 return false;
         }
-        return keys > 1 && rest == 0 && !map.Shards.IsEmpty;
+        return keys > 1 && rest == 0 && !session.Map.Shards.IsEmpty;
     }
 
     public void Start()

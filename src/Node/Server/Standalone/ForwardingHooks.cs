@@ -17,6 +17,8 @@ internal sealed class ForwardingHooks(ServerState server) : IForwardingHooks
 {
     private readonly ConditionalWeakTable<Account, ConnectionSession> _sessions = [];
 
+    public PipelineOrder PipelineOrder => server.Live.PipelineOrder;
+
     public void DescribeScripts(ClientRequest request, bool withSources, RespArguments into)
     {
         into.Add(Encoding.UTF8.GetBytes(((ClientScriptCall)request.Script!).UserName));

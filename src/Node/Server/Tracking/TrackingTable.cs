@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using ShardStore.Engine;
 using ShardStore.Node.Routing;
 using ShardStore.Resp;
 

@@ -1,7 +1,7 @@
-namespace ShardStore.Node.Server;
+namespace ShardStore.Engine;
 
 /// <summary>Compares keys by content, and lets a dictionary look them up by span.</summary>
-internal sealed class KeyComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
+public sealed class KeyComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
 {
     public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);
 

@@ -1,0 +1,127 @@
+using ShardStore.Resp;
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>Returns the records that a transaction needs from a shard, including expired ones.
+/// <code>details: needs-value for each key, [page-key radius], [[argument]], (is-count pattern)*
+/// reply: 1 time log-time epoch, (0 deletions | sequence expiry has-value value) for each key,
+///        (1 page-key page)* 0, ((sequence expiry key)* 0 digest)*</code></summary>
+internal static class FetchCommand
+{
+    /// <summary>A shorter string is returned even if only its existence is needed so far.</summary>
+    private const int UnaskedBytesMax = 256;
+
+    private const int RehearsalBytesMax = 32 << 20;
+
+    public static void Run(ShardContext context, ArgumentList step)
+    {
+        var (keys, reply) = (context.Keys, context.Reply);
+        var details = new FieldReader(step[2]);
+        reply.Flag(true);
+        reply.Number(keys.NowMs);
+        reply.Number(keys.AgreedMs);
+        reply.Number(context.Intents!.Epoch);
+        for (var i = TransactionStep.FirstKey; i < step.Count; i++)
+        {
+            var (needsValue, exists, record) = (details.Flag(), TryRead(keys, KeySpace.User, step[i]), keys.Record);
+            reply.Number(exists ? (long)record.Sequence : 0);
+            reply.Number(exists ? record.ExpireAtMs : context.DeletionsOf(step[i]));
+            if (!exists)
+                continue;
+            needsValue |= record.Type != KeyType.String || record.Length <= UnaskedBytesMax;
+            reply.Flag(needsValue);
+            WriteValue(context, needsValue ? record.Value : []);
+        }
+        WritePages(context, ref details);
+        while (details.HasMore)
+        {
+            var digest = KeyListing.Run(context, ref details, reply);
+            reply.Number(0);
+            reply.Number(digest);
+        }
+    }
+
+    public static bool TryRead(Keyspace keys, KeySpace space, ReadOnlySpan<byte> key)
+    {
+        var exists = keys.Buffer.TryRead(space, key, keys.Record);
+        keys.Budget.Charge((4 * WorkBudget.Element) + (exists ? keys.Record.Length : 0));
+        return exists;
+    }
+
+    private static void WriteValue(ShardContext context, ReadOnlySpan<byte> value)
+    {
+        context.Reply.Number(value.Length);
+        context.Reply.WriteRaw(value);
+        context.CheckReply();
+    }
+
+    private static void WritePages(ShardContext context, ref FieldReader details)
+    {
+        Span<byte> room = stackalloc byte[CollectionId.KeyBytes];
+        for (var left = details.Number(); left > 0; left--)
+        {
+            var key = details.Bytes();
+            var (id, middle, radius) = (CollectionId.OfKey(key), CollectionId.PageOf(key), details.Number());
+            for (var page = Math.Max(1, middle - radius); page <= middle + radius; page++)
+                WritePage(context, id.KeyOf(page, room));
+        }
+        if (details.Number() is > 0 and var commands)
+        {
+            foreach (var key in Rehearse(context, commands, ref details))
+                WritePage(context, key);
+        }
+        context.Reply.Flag(false);
+    }
+
+    private static void WritePage(ShardContext context, ReadOnlySpan<byte> key)
+    {
+        if (!TryRead(context.Keys, KeySpace.Page, key))
+            return;
+        context.Reply.Flag(true);
+        context.Reply.Bytes(key);
+        WriteValue(context, context.Keys.Record.Value);
+    }
+
+    /// <summary>Finds the pages that commands need by running them on a buffer that is then discarded. Otherwise, each
+    /// level of each tree would take a round trip.</summary>
+    private static HashSet<byte[]> Rehearse(ShardContext context, long commands, ref FieldReader details)
+    {
+        if (context.Keys.Budget.IsLimited && !context.Keys.Store.IsInMemory)
+            WorkBudget.Exceed();
+        var (pages, arguments) = (new PageRecorder(context.Keys.Buffer), new RespArguments());
+        var keys = new Keyspace(pages) { NowMs = context.NowMs, Version = TransactionRun.FirstVersion };
+        var rehearsal = new ShardContext(keys, seed: 0, RehearsalBytesMax) { Reply = { Budget = ReplyBudget.None } };
+        rehearsal.MemoryBytesMax = RehearsalBytesMax;
+        keys.Budget.Reset(context.Keys.Budget.IsLimited);
+        keys.Buffer.Begin();
+        for (; commands > 0; commands--)
+        {
+            arguments.Clear();
+            for (var left = details.Number(); left > 0; left--)
+                arguments.Add(details.Bytes());
+            if (!pages.IsFull)
+                CommandExecutor.Execute(ShardCommands.Table.Resolve(arguments.List)!, rehearsal, arguments.List);
+        }
+        keys.Buffer.Discard();
+        return pages.Keys;
+    }
+
+    private sealed class PageRecorder(IRecordReader records) : IRecordReader
+    {
+        private long _bytes;
+
+        public HashSet<byte[]> Keys { get; } = new(new KeyComparer());
+
+        public bool IsFull => _bytes > RehearsalBytesMax;
+
+        public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)
+        {
+            CommandException.ThrowIf(IsFull, "ERR the remaining pages are fetched later");
+            var exists = records.TryRead(space, key, into);
+            if (exists && space == KeySpace.Page && Keys.Add(key.ToArray()))
+                _bytes += into.Length;
+            return exists;
+        }
+    }
+}

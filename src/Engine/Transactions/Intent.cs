@@ -1,0 +1,89 @@
+using System.Buffers;
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>A shard's promise to apply its part of a transaction if the home shard commits it. Its keys are locked
+/// until then. After the commit, the home keeps the header as its decision.
+/// <code>record: is-decision hold-ms has-all-keys [key] header change*
+/// header: id home home-epoch [participant]
+/// change: put space key value expiry tag abandoned-bytes | delete space key | clear | event kind name key</code>
+/// </summary>
+/// <param name="Id">Is unique for each attempt.</param>
+/// <param name="Home">The shard that decides.</param>
+/// <param name="HomeEpoch">At the home, its <see cref="ShardIntents.Epoch"/> at the fetch. It is 0 elsewhere.</param>
+/// <param name="Participants">At the home, the other shards.</param>
+public sealed record Intent(long Id, int Home, long HomeEpoch, int[] Participants)
+{
+    internal enum Change
+    {
+        Put = 1,
+        Delete = 2,
+        Clear = 3,
+        Event = 4,
+    }
+
+    public bool IsDecision { get; private init; }
+
+    /// <inheritdoc cref="Claim.HoldMs"/>
+    public int HoldMs { get; private init; }
+
+    public KeySet Keys { get; private init; } = null!;
+
+    internal int Bytes { get; private init; }
+
+    /// <summary>Reads a record up to its changes.</summary>
+    internal static Intent Read(ref FieldReader record)
+    {
+        var (isDecision, holdMs, keys) = (record.Flag(), (int)record.Number(), new KeySet { HasAll = record.Flag() });
+        for (var left = record.Number(); left > 0; left--)
+            keys.Add(record.Bytes());
+        var intent = new Intent(record.Number(), (int)record.Number(), record.Number(), new int[record.Number()]);
+        foreach (ref var participant in intent.Participants.AsSpan())
+            participant = (int)record.Number();
+        return intent with { IsDecision = isDecision, HoldMs = holdMs, Keys = keys, Bytes = record.Length };
+    }
+
+    /// <summary>The records get the shard's current version, so its versions keep increasing.</summary>
+    internal static void Apply(FieldReader changes, Keyspace keys)
+    {
+        while (changes.HasMore)
+        {
+            switch ((Change)changes.Number())
+            {
+                case Change.Put:
+                    var space = (KeySpace)changes.Number();
+                    var key = changes.Bytes();
+                    keys.PutRecord(space, key, changes.Bytes(), changes.Number(), (KeyType)changes.Number());
+                    if (changes.Number() is > 0 and var abandonedBytes)
+                        keys.Abandoned!.Add(CollectionId.OfKey(key), abandonedBytes);
+                    break;
+                case Change.Delete:
+                    keys.DeleteRecord((KeySpace)changes.Number(), changes.Bytes());
+                    break;
+                case Change.Clear:
+                    keys.Clear();
+                    break;
+                case Change.Event:
+                    Notify(keys.Events, (KeyEventKinds)changes.Number(), changes.Bytes(), changes.Bytes());
+                    break;
+                case var unknown:
+                    throw new InvalidDataException($"An intent contains a change of the unknown kind {unknown}.");
+            }
+        }
+    }
+
+    internal void WriteHeader(IBufferWriter<byte> fields)
+    {
+        fields.Number(Id);
+        fields.Number(Home);
+        fields.Number(HomeEpoch);
+        fields.Number(Participants.Length);
+        foreach (var participant in Participants)
+            fields.Number(participant);
+    }
+
+    private static void Notify(
+        IKeyEvents? events, KeyEventKinds kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) =>
+        events?.Notify(kind, name, key);
+}

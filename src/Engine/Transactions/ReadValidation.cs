@@ -1,0 +1,82 @@
+using ShardStore.Resp;
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>Decides whether what a transaction has fetched from a shard still holds. Every write renews the head of a
+/// collection, so its version also covers the pages.
+/// <code>details: (sequence deletions) for each key, (is-count pattern digest)*</code></summary>
+internal static class ReadValidation
+{
+    /// <summary>A transaction that locks its keys needs them to be equal now. One that does not needs them to have been
+    /// equal ever since the fetch, so a missing key must not have come and gone.</summary>
+    public static bool Holds(ShardContext context, ArgumentList step, bool locks)
+    {
+        var (keys, claim) = (context.Keys, Claim.Of(step));
+        var details = new FieldReader(step[2]);
+        if (claim.HasAllKeys && context.Intents!.AnyHolder() is not null)
+            return false;
+        for (var i = TransactionStep.FirstKey; i < step.Count; i++)
+        {
+            var (sequence, deletions) = ((ulong)details.Number(), details.Number());
+            var isUnchanged = FetchCommand.TryRead(keys, KeySpace.User, step[i])
+                ? keys.Record.Sequence == sequence && !ExpiresBetween(keys.Record, claim.TimeMs, keys.NowMs)
+                : sequence == 0 && (locks || deletions == context.DeletionsOf(step[i]));
+            if (!isUnchanged || context.Intents!.HolderOf(step[i]) is not null)
+                return false;
+        }
+        while (details.HasMore)
+        {
+            if (KeyListing.Run(context, ref details, into: null) != details.Number())
+                return false;
+        }
+        return true;
+    }
+
+    /// <summary>Other clients may already have seen the absence of what the transaction has read.</summary>
+    private static bool ExpiresBetween(RecordBuffer record, long fromMs, long toMs)
+    {
+        var dueAtMs = record.Type == KeyType.String ? 0 : Collection.DueAtMsOf(record.Value);
+        return (record.ExpireAtMs > fromMs && record.ExpireAtMs <= toMs) || (dueAtMs > fromMs && dueAtMs <= toMs);
+    }
+}
+
+/// <summary>Counts a shard's keys, or lists those that match a pattern. The digest of the result is the same on all
+/// replicas, although their order is not.</summary>
+internal sealed class KeyListing(ShardContext context, byte[] pattern, RespWriter? into) : IRecordVisitor
+{
+    private const int SliceRecords = 1024;
+    private const long FnvPrime = 0x100000001B3;
+
+    private long _digest;
+
+    public static long Run(ShardContext context, ref FieldReader query, RespWriter? into)
+    {
+        // The store lacks the buffered writes of an event loop.
+        if (context.Keys.Budget.IsLimited)
+            WorkBudget.Exceed();
+        var (isCount, listing) = (query.Flag(), new KeyListing(context, query.Bytes().ToArray(), into));
+        if (isCount)
+            return context.Keys.Store.KeyCount;
+        for (ulong cursor = 0; (cursor = context.Keys.Store.Scan(cursor, SliceRecords, listing)) != 0;)
+        {
+        }
+        return listing._digest;
+    }
+
+    public void Visit(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
+    {
+        if (space != KeySpace.User || (pattern is not [(byte)'*'] && !Glob.IsMatch(pattern, key)))
+            return;
+        var hash = (expireAtMs << 8) + RecordTag.Of(sequence) + 1;
+        foreach (var letter in key)
+            hash = long.RotateLeft((hash ^ letter) * FnvPrime, 29);
+        _digest += (hash ^ (hash >>> 32)) * FnvPrime;
+        if (into is null)
+            return;
+        into.Number((long)sequence);
+        into.Number(expireAtMs);
+        into.Bytes(key);
+        context.CheckReply();
+    }
+}

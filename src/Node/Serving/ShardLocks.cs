@@ -1,0 +1,193 @@
+using ShardStore.Engine;
+using ShardStore.Node.Replication;
+using ShardStore.Node.Requests;
+using ShardStore.Raft;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Serving;
+
+/// <summary>Keeps requests away from the keys of transactions across shards. An <see cref="Intent"/> blocks reads and
+/// writes, and on the leader it does so from the moment at which it is proposed. Before that, a reservation blocks only
+/// writes. Reservations prevent retries but are not needed for safety, so they stay in memory, expire, and are ignored
+/// by older transactions. Preparing never waits for a lock, so there is no deadlock. Owned by the loop.</summary>
+internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action activate)
+{
+    private const int SlotGroups = 64;
+
+    /// <summary>Whoever needs a shard without intents repeats its request within this time.</summary>
+    private const long DrainMicros = 1_000_000;
+
+    private readonly List<Reservation> _reservations = [];
+
+    // About the index of the last write to each group of slots. It is null until the first transaction.
+    private ulong[]? _written;
+    private long _drainsUntilMicros;
+    private (Intent[] Intents, bool IsReady, bool AcceptsWrites) _seen;
+
+    /// <summary>An intent's entry must not be earlier than its transaction, which may have seen keys expire.</summary>
+    public long TimeMsMin { get; private set; }
+
+    public int ReservationCount => _reservations.Count;
+
+    private ShardIntents Intents => group.Shard!.Commands.Intents;
+
+    private bool IsDraining => _drainsUntilMicros != 0 && loop.NowMicros < _drainsUntilMicros;
+
+    /// <summary>A lock may have ended since the last <see cref="TakeChange"/>.</summary>
+    public bool HasChanged => _seen != (Intents.All, group.IsReadyLeader, group.AcceptsWrites);
+
+    public bool TakeChange()
+    {
+        RemoveEnded();
+        var hasChanged = HasChanged;
+        _seen = (Intents.All, group.IsReadyLeader, group.AcceptsWrites);
+        return hasChanged;
+    }
+
+    /// <summary>Makes the waiting requests check their locks and deadlines again.</summary>
+    public void Poll()
+    {
+        RemoveEnded();
+        _seen = default;
+    }
+
+    /// <summary>Keeps new transactions away for a moment, and returns whether all earlier ones have ended.</summary>
+    public bool TryDrain()
+    {
+        RemoveEnded();
+        var isDrained = Intents.All.Length == 0 && !_reservations.Exists(static each => each.IsPrepared);
+        _drainsUntilMicros = isDrained ? 0 : loop.NowMicros + DrainMicros;
+        return isDrained;
+    }
+
+    /// <summary>Returns false if the request has to wait, or if it is a prepare step that has to fail.</summary>
+    public bool Admits(ClientRequest request)
+    {
+        if (group.Raft.Role != RaftRole.Leader)
+            return !Intents.Blocks(request);
+        RemoveEnded();
+        if (request.Spec is TransactionStep step)
+            return step.Kind > StepKind.Prepare || Admits(request, step.Kind, Claim.Of(request.Arguments.List));
+        if (Intents.All.Length + _reservations.Count > 0 && IsBlocked(request))
+            return false;
+        if (_written is not null && request.IsWrite)
+        {
+            var groups = request.Spec.HasSingleKey ? _written.AsSpan(request.Slot % SlotGroups, 1) : _written;
+            groups.Fill(group.Raft.LastIndex.Value + 1);
+        }
+        return true;
+    }
+
+    /// <summary>A prepare step is on its way into the log, so no request for its keys may follow it there.</summary>
+    public void OnStarted(ClientRequest request)
+    {
+        if (request.Spec is not TransactionStep { Kind: StepKind.Prepare })
+            return;
+        var claim = Claim.Of(request.Arguments.List);
+        Release(claim);
+        Reserve(request, claim).Prepare = request;
+        TimeMsMin = Math.Max(TimeMsMin, claim.TimeMs);
+    }
+
+    /// <summary>The index is 0 if the entry was refused.</summary>
+    public void OnProposed(ClientBatch batch, LogIndex index)
+    {
+        foreach (var reservation in _reservations)
+        {
+            if (reservation is { Prepare: { } prepare, Index: null } && batch.Requests.Contains(prepare))
+                reservation.Index = index;
+        }
+    }
+
+    private bool IsBlocked(ClientRequest request)
+    {
+        if (ShardCommands.MayFlush(request.Spec, request.Arguments.List) && !TryDrain())
+            return true;
+        foreach (var reservation in _reservations)
+        {
+            if ((request.IsWrite || reservation.IsPrepared) && reservation.Keys.Overlaps(request))
+                return true;
+        }
+        return Intents.Blocks(request);
+    }
+
+    private bool Admits(ClientRequest step, StepKind kind, Claim claim)
+    {
+        var reserves = claim.Owner != 0 && kind != StepKind.Check;
+        if (kind == StepKind.Check)
+            Release(claim);
+        if (reserves && IsDraining && Find(claim) is null)
+            return false;
+        // A whole shard might never be free unless the younger transactions wait.
+        if (kind == StepKind.Fetch && reserves && claim.HasAllKeys)
+            Reserve(step, claim);
+        if (Intents.Blocks(step) || (claim.HasAllKeys && Intents.AnyHolder() is not null)
+            || _reservations.Exists(other => (other.IsPrepared || (reserves && other.Owner < claim.Owner))
+                && (claim.HasAllKeys || other.Keys.Overlaps(step))))
+            return false;
+        if (kind != StepKind.Fetch || !reserves)
+            return true;
+        Reserve(step, claim);
+        _written ??= new ulong[SlotGroups];
+        // The prepare step would fail if a write that is already in the log changed a key.
+        for (var i = TransactionStep.FirstKey; i < step.Arguments.Count; i++)
+            step.NeedsLog |= _written[HashSlot.Of(step.Arguments[i]) % SlotGroups] > group.Raft.AppliedIndex.Value;
+        return true;
+    }
+
+    private void NoteChange()
+    {
+        _seen = default;
+        activate();
+    }
+
+    private Reservation? Find(Claim claim) => _reservations.Find(each => each.Owner == claim.Owner && !each.IsPrepared);
+
+    private Reservation Reserve(ClientRequest step, Claim claim)
+    {
+        if (Find(claim) is not { } reservation)
+            _reservations.Add(reservation = new Reservation(claim.Owner, group.Raft.Term));
+        reservation.UntilMicros = loop.NowMicros + (claim.HoldMs * 1000L);
+        reservation.Keys.HasAll |= claim.HasAllKeys;
+        for (var i = TransactionStep.FirstKey; i < step.Arguments.Count; i++)
+            reservation.Keys.Add(step.Arguments[i]);
+        return reservation;
+    }
+
+    private void Release(Claim claim)
+    {
+        if (Find(claim) is { } reservation && _reservations.Remove(reservation))
+            NoteChange();
+    }
+
+    private void RemoveEnded()
+    {
+        for (var i = _reservations.Count - 1; i >= 0; i--)
+        {
+            var each = _reservations[i];
+            var hasEnded = each.IsPrepared ? each.Index <= group.Raft.AppliedIndex : loop.NowMicros > each.UntilMicros;
+            if (!hasEnded && each.Term == group.Raft.Term)
+                continue;
+            _reservations.RemoveAt(i);
+            NoteChange();
+        }
+    }
+
+    private sealed class Reservation(long owner, Term term)
+    {
+        public long Owner => owner;
+
+        public Term Term => term;
+
+        public KeySet Keys { get; } = new();
+
+        public long UntilMicros { get; set; }
+
+        public ClientRequest? Prepare { get; set; }
+
+        /// <summary>The intent takes over once this entry is applied.</summary>
+        public LogIndex? Index { get; set; }
+
+        public bool IsPrepared => Prepare is not null;
+    }
+}

@@ -1,0 +1,79 @@
+using ShardStore.Engine;
+using ShardStore.Node.Forwarding;
+using ShardStore.Node.Requests;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Transactions;
+
+/// <summary>Sends one step of a transaction to several shards, and calls back when all have ended. The steps are
+/// forwarded like the requests of a client, so they follow leaders and are applied once. Owned by a loop.</summary>
+internal sealed class StepRound(Forwarder forwarder, StepKind kind) : IRequestOwner
+{
+    private Action<StepRound>? _done;
+    private int _open = 1;
+
+    public List<ClientRequest> Steps { get; } = [];
+
+    public bool IsGone => false;
+
+    public ReplyBudget? ReplyBudget => kind == StepKind.Fetch ? forwarder.Loop.Options.Heap.Replies : null;
+
+    /// <summary>A step that its shard has refused or not answered.</summary>
+    public ClientRequest? Failed => Steps.Find(static step => step.IsError);
+
+    public bool AreAllYes => Steps.TrueForAll(static step => step.Reply.Written.SequenceEqual(TransactionStep.Yes));
+
+    public bool IsAnyGone => Steps.Exists(static step => step.Reply.Written.SequenceEqual(TransactionStep.Gone));
+
+    /// <summary>Sends a step that has only an id.</summary>
+    public static void Send(Forwarder forwarder, StepKind kind, long id, int[] shards, Action<StepRound>? done = null)
+    {
+        var round = new StepRound(forwarder, kind);
+        foreach (var shard in shards)
+            round.Add(shard).Arguments.Add(id);
+        round.Send(done);
+    }
+
+    /// <summary>Commits a transaction that its home has decided. The decision is kept until all have done so.</summary>
+    public static void Finish(Forwarder forwarder, Intent decision, Action<bool> done) =>
+        Send(forwarder, StepKind.Commit, decision.Id, decision.Participants, round =>
+        {
+            if (round is { Failed: null, Steps.Count: > 0 })
+                Send(forwarder, StepKind.Forget, decision.Id, [decision.Home]);
+            done(round.Failed is null);
+        });
+
+    public ClientRequest Add(int shardId)
+    {
+        var step = new ClientRequest(this);
+        step.Prepare(protocol: 2);
+        TransactionStep.Begin(step, kind);
+        (step.ShardId, step.IsNoTouch) = (shardId, true);
+        Steps.Add(step);
+        return step;
+    }
+
+    public void Send(Action<StepRound>? done = null)
+    {
+        (_done, _open) = (done, Steps.Count + 1);
+        Steps.ForEach(new ForwardedClient(forwarder, isBackedUp: static () => false).Submit);
+        Leave();
+    }
+
+    public void OnCompleted(ClientRequest request, int replyBytes)
+    {
+        if (request.Outcome is RequestOutcome.Replaced)
+        {
+            request.Outcome = RequestOutcome.Answered;
+            request.Reply.WriteRaw(TransactionStep.Gone);
+        }
+        forwarder.Gateway.Hooks.OnServed(request, request.SubmittedMicros);
+        Leave();
+    }
+
+    private void Leave()
+    {
+        if (--_open == 0)
+            _done?.Invoke(this);
+    }
+}

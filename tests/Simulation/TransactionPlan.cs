@@ -1,0 +1,100 @@
+using ShardStore.Engine;
+using ShardStore.Resp;
+using ShardStore.Simulation.Clients;
+using ShardStore.Simulation.Nodes;
+using ShardStore.Simulation.World;
+
+namespace ShardStore.Simulation;
+
+/// <summary>Sends bursts of transactions across shards through the standalone ports of several nodes.</summary>
+internal sealed class TransactionPlan(SimulatedCluster cluster)
+{
+    private const int ClientsPerBurst = 4;
+    private const int RequestsPerClient = 7;
+    private const int FinalReadsMax = 20;
+
+    private readonly SimulatedWorld _world = cluster.World;
+    private readonly List<ClientConnection> _connections = [];
+    private readonly TransactionWorkload _workload = new(cluster.World.Random, cluster.World.NextStamp, SimulatedWorld.Fail)
+    {
+        ElementBytes = cluster.World.Chance(0.3) ? 400 : 0,
+    };
+
+    public bool Stopping { get; set; }
+
+    /// <summary>All requests are answered, and have left no reservation, intent or decision behind.</summary>
+    public string? Missing => !_connections.TrueForAll(connection => connection.IsIdle) ? "transactions are in progress"
+        : cluster.Alive.SelectMany(node => node.Core!.Loops).SelectMany(loop => loop.Requests.Shards)
+            .FirstOrDefault(shard => shard.Shard.Commands.Intents.All.Length + shard.Locks.ReservationCount > 0)
+            is { } locked ? $"shard {locked.Group.Id} has locks or intents" : null;
+
+    public void Start() => _world.Events.After(_world.Between(500_000, 4_000_000), Burst);
+
+    public void Check()
+    {
+        var isRead = false;
+        for (var attempt = 0; attempt < FinalReadsMax && !isRead; attempt++)
+        {
+            if (Connect() is { } connection)
+                Send(connection, _workload.ReadEverything(), isAnswered => isRead = isAnswered);
+            _world.Events.RunUntil(_world.NowMicros + 2_000_000, () => isRead);
+        }
+        if (!isRead)
+            SimulatedWorld.Fail("the keys of the transactions cannot be read after all faults are over");
+        var (counters, loops) = (_world.Counters, cluster.Alive.SelectMany(node => node.Core!.Loops));
+        counters.Count("transactions: checked for cycles", _workload.CheckedCount);
+        counters.Count("transactions: across shards", cluster.Alive.Sum(node => node.Core!.Transactions.CompletedCount));
+        counters.Count("transactions: retried", cluster.Alive.Sum(node => node.Core!.Transactions.RetryCount));
+        counters.Count("transactions: lock waits", loops.Sum(loop => loop.Requests.LockWaitCount));
+        counters.Count("transactions: intents recovered", loops.Sum(loop => loop.Intents.RecoveredCount));
+    }
+
+    private ClientConnection? Connect()
+    {
+        if (cluster.Node(cluster.RandomNode()) is not { IsServing: true } node
+            || !Features.Transactions.IsEnabledAt(node.Core!.Routing.Map.Level))
+            return null;
+        _connections.Add(new ClientConnection(node, isStandalone: true));
+        return _connections[^1];
+    }
+
+    private void Burst()
+    {
+        if (Stopping)
+            return;
+        for (var i = 0; i < ClientsPerBurst; i++)
+        {
+            if (Connect() is { } connection)
+                Continue(connection, RequestsPerClient);
+        }
+        Start();
+    }
+
+    private void Continue(ClientConnection connection, int left)
+    {
+        if (!connection.IsOpen || Stopping || left <= 0)
+        {
+            connection.Close();
+            return;
+        }
+        for (; _world.Chance(0.3); left--)
+            Send(connection, _workload.Draw(connection), _ => { });
+        Send(connection, _workload.Draw(connection), _ => Continue(connection, left - 1));
+    }
+
+    private void Send(ClientConnection connection, DrawnRequest request, Action<bool> then)
+    {
+        RespReply? queueError = null;
+        foreach (var line in request.Lines.Length > 1 ? request.Lines.Prepend(["MULTI"]) : [])
+            connection.Send(line, reply => queueError ??= reply is { IsError: true } ? reply : null);
+        connection.Send(request.Lines.Length > 1 ? ["EXEC"] : request.Lines[0], reply =>
+        {
+            var error = (queueError ?? reply) is { IsError: true } failure ? failure.Text : null;
+            if (error is null || ErrorReplies.IsUnknownOutcome(error))
+                request.Check(error is null ? reply : null);
+            else if (!ErrorReplies.IsRefusal(error, cluster))
+                SimulatedWorld.Fail($"a transaction with {request.Lines[0][0]} returned '{error}'");
+            then(reply is { IsError: false });
+        });
+    }
+}
