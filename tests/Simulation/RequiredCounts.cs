@@ -46,7 +46,7 @@ public static class RequiredCounts
         "pipelines: ReadOnly connections answered by a node that does not lead",
         "pipelines: Notified connections answered by a node that does not lead",
         "pipelines: Standalone connections answered by a node that does not lead",
-        "transactions: checked for cycles", "transactions: across shards", "transactions: retried",
+        "transactions: checked for cycles", "transactions: completed", "transactions: retried",
         "transactions: lock waits", "transactions: intents recovered",
         .. OnBothPorts("GET", "MGET", "SET", "GETSET", "MSET", "PSETEX", "EXEC", "EVAL", "RPUSH", "BLPOP"),
     ];

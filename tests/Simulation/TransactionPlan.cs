@@ -15,7 +15,8 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
 
     private readonly SimulatedWorld _world = cluster.World;
     private readonly List<ClientConnection> _connections = [];
-    private readonly TransactionWorkload _workload = new(cluster.World.Random, cluster.World.NextStamp, SimulatedWorld.Fail)
+    private readonly TransactionWorkload _workload = new(
+        cluster.World.Random, cluster.World.NextStamp, SimulatedWorld.Fail)
     {
         ElementBytes = cluster.World.Chance(0.3) ? 400 : 0,
     };
@@ -43,7 +44,7 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
             SimulatedWorld.Fail("the keys of the transactions cannot be read after all faults are over");
         var (counters, loops) = (_world.Counters, cluster.Alive.SelectMany(node => node.Core!.Loops));
         counters.Count("transactions: checked for cycles", _workload.CheckedCount);
-        counters.Count("transactions: across shards", cluster.Alive.Sum(node => node.Core!.Transactions.CompletedCount));
+        counters.Count("transactions: completed", cluster.Alive.Sum(node => node.Core!.Transactions.CompletedCount));
         counters.Count("transactions: retried", cluster.Alive.Sum(node => node.Core!.Transactions.RetryCount));
         counters.Count("transactions: lock waits", loops.Sum(loop => loop.Requests.LockWaitCount));
         counters.Count("transactions: intents recovered", loops.Sum(loop => loop.Intents.RecoveredCount));

@@ -26,6 +26,9 @@ public static class Features
     public static Feature Transactions { get; } = new(
         CommandLevel.Release13, "Transactions, scripts and multi-key commands on the standalone port may span shards.");
 
+    public static Feature SubscriberCounts { get; } = new(
+        CommandLevel.Release13, "PUBLISH and PUBSUB on the standalone port count the subscribers of all nodes.");
+
     public static Feature LargeMessages { get; } = new(
         CommandLevel.Release13, "Published messages may be larger than 1 MiB.");
 

@@ -128,6 +128,8 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
 
     private void CheckKeys(CommandSpec spec, ArgumentList arguments)
     {
+        if (run.MayPromote && SortCommand.HasPatterns(spec, arguments))
+            run.PromoteOrReject(run.Call.OtherShardError);
         if (spec.Scope == CommandScope.Node)
         {
             var name = spec.IsListed ? spec.Name : "scan";

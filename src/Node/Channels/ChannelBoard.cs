@@ -24,7 +24,15 @@ public sealed class ChannelBoard
     /// <summary>Nobody listens to anything.</summary>
     public bool IsEmpty => Volatile.Read(ref _subscriptions) == 0;
 
+    /// <summary>The subscribers of a channel have changed, or those of a pattern if there is no kind.</summary>
+    public event Action<ChannelKind?, string>? Changed;
+
     public int PatternCount => Volatile.Read(ref _patterns).Count;
+
+    public IEnumerable<string> Patterns => Volatile.Read(ref _patterns).Keys;
+
+    public int CountOfPattern(string pattern) =>
+        Volatile.Read(ref _patterns).GetValueOrDefault(pattern)?.Listeners.Length ?? 0;
 
     /// <summary>Names of the channels of a kind that somebody listens to.</summary>
     public ICollection<string> Names(ChannelKind kind) => ListenersOf(kind).Keys;
@@ -41,6 +49,7 @@ public sealed class ChannelBoard
                 name, static (_, added) => [added], static (_, old, added) => old.Add(added), subscriber);
             _subscriptions++;
         }
+        Changed?.Invoke(kind, name);
     }
 
     public void Unsubscribe(ChannelKind kind, string name, ISubscriber subscriber)
@@ -54,6 +63,7 @@ public sealed class ChannelBoard
                 ListenersOf(kind)[name] = left;
             _subscriptions--;
         }
+        Changed?.Invoke(kind, name);
     }
 
     public void SubscribePattern(string pattern, ISubscriber subscriber)
@@ -66,6 +76,7 @@ public sealed class ChannelBoard
                 pattern, known with { Listeners = known.Listeners.Add(subscriber) }));
             _subscriptions++;
         }
+        Changed?.Invoke(null, pattern);
     }
 
     public void UnsubscribePattern(string pattern, ISubscriber subscriber)
@@ -78,6 +89,7 @@ public sealed class ChannelBoard
                 : _patterns.SetItem(pattern, _patterns[pattern] with { Listeners = left }));
             _subscriptions--;
         }
+        Changed?.Invoke(null, pattern);
     }
 
     /// <summary>How many on this node would get a message.</summary>

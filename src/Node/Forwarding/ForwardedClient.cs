@@ -8,11 +8,11 @@ using ShardStore.Storage;
 
 namespace ShardStore.Node.Forwarding;
 
-/// <summary>Takes the requests of one connection to the leaders of their shards, one batch at a time. An attempt submits
-/// the requests for this node directly and sends one call to each other node, and whatever it leaves unanswered is
-/// attempted again. To keep the order across attempts, a write names its predecessor in the shard, which enforces that,
-/// and a read's reply counts only if everything before it is answered. <see cref="BatchRules"/> does the rest. A request
-/// that spans shards runs while nothing else does. Owned by the connection's loop.</summary>
+/// <summary>Takes the requests of one connection to the leaders of their shards, one batch at a time. An attempt
+/// submits the requests for this node directly and sends one call to each other node, and whatever it leaves unanswered
+/// is attempted again. To keep the order across attempts, a write names its predecessor in the shard, which enforces
+/// that, and a read's reply counts only if everything before it is answered. <see cref="BatchRules"/> does the rest. A
+/// request that spans shards runs while nothing else does. Owned by the connection's loop.</summary>
 public sealed class ForwardedClient
 {
     public const int BatchRequestsMax = 4096;

@@ -38,7 +38,8 @@ public sealed class Gateway
     private readonly CallServer[] _servers;
     private readonly SettlementSender[] _settlements;
 
-    public Gateway(IEnumerable<IRequestLoop> loops, IClusterView cluster, PeerMessenger messenger, IRequestRouter router)
+    public Gateway(
+        IEnumerable<IRequestLoop> loops, IClusterView cluster, PeerMessenger messenger, IRequestRouter router)
     {
         (Cluster, Messenger, Router) = (cluster, messenger, router);
         _forwarders = [.. loops.Select(loop => new Forwarder(loop, this))];

@@ -40,6 +40,8 @@ internal readonly record struct ShardTarget(int ShardId, int Slot)
             if (error != null)
                 return error;
         }
+        if (target.MayCross && SortCommand.HasPatterns(spec, arguments))
+            target = target with { IsCross = true };
         // The keys cannot be found if their count is invalid. The handler then reports the error, on any shard.
         return target.ShardId == 0 && spec.Keys.Length > 0 && !spec.IsScript ? target.Join(map, [], out target) : null;
     }

@@ -4,6 +4,7 @@ using ShardStore.Node.Forwarding;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Server.Blocking;
+using ShardStore.Node.Server.Standalone;
 using ShardStore.Node.Server.Tracking;
 using ShardStore.Node.Sockets;
 using ShardStore.Node.Users;
@@ -61,6 +62,8 @@ public sealed class ConnectionSession
 
     /// <summary>The client uses the standalone port, where the cluster looks like a single server.</summary>
     public bool IsStandalone { get; init; }
+
+    internal RemoteSubscribers? RemoteSubscribers => IsStandalone ? Server.Interests!.Subscribers : null;
 
     internal bool MayCrossShards => IsStandalone && Features.Transactions.IsEnabledAt(Server.Cluster.Map.Level);
 

@@ -93,7 +93,8 @@ internal sealed class ShardExpiry(IShardLoop loop, ReplicaGroup group, ShardRepl
         var payload = dispatcher.EntryBuffer;
         payload.ResetWrittenCount();
         keys.Encode(payload);
-        if (group.Propose(payload.WrittenSpan.ToArray(), new ClientBatch(loop.Clock), out var index) == ProposeResult.Ok)
+        var batch = dispatcher.NewBatch(shard.Meter);
+        if (group.Propose(payload.WrittenSpan.ToArray(), batch, out var index) == ProposeResult.Ok)
             _proposed = (index, group.Raft.Term);
         else
             _hasBacklog = false;

@@ -90,7 +90,8 @@ internal sealed class ShardProposals
     public ReadOnlyMemory<byte>[] Encode(List<ClientRequest> requests, long timeMs)
     {
         var bytes = requests.Sum(request => request.Logged.ByteCount + (2 * request.Logged.Count));
-        var (payload, slowBytes) = (new ArrayBufferWriter<byte>(bytes + EntryHeadBytesMax), _loop.Options.SlowEntryBytes);
+        var payload = new ArrayBufferWriter<byte>(bytes + EntryHeadBytesMax);
+        var slowBytes = _loop.Options.SlowEntryBytes;
         ShardStateMachine.Encode(requests, timeMs, payload);
         return requests is [{ Level: >= CommandLevel.Release12 }] && payload.WrittenCount >= slowBytes
             ? EntryParts.Split(payload.WrittenSpan, slowBytes / PartsPerSlowEntry)

@@ -12,7 +12,8 @@ namespace ShardStore.Node.Serving;
 /// has read. So a script waits until the whole log is applied, all requests for the log wait behind it, and they then
 /// run as one <see cref="ScriptBatch"/>. The result is discarded if the log has grown meanwhile. A batch starts on the
 /// loop, and is repeated in the background if it takes too long. Owned by the loop.</summary>
-internal sealed class ShardScripts(IShardLoop loop, ReplicaGroup group, ShardRequests requests, ShardProposals proposals)
+internal sealed class ShardScripts(
+    IShardLoop loop, ReplicaGroup group, ShardRequests requests, ShardProposals proposals)
 {
     private readonly LinkedList<ShardQueue> _waiting = requests.WaitingFor(WaitReason.Script);
     private readonly Func<long> _nowMicros = () => loop.NowMicros;

@@ -50,7 +50,8 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
             _records.Want(earlier);
         _id = (long)(_loop.NextSeed() >> 1);
         var reserves = _conflicts > 0 || requests.Exists(static request => request.IsWrite);
-        _claim = new Claim { Owner = reserves ? _owner : 0, HoldMs = HoldMsMin << Math.Min(_conflicts, HoldDoublingsMax) };
+        var holdMs = HoldMsMin << Math.Min(_conflicts, HoldDoublingsMax);
+        _claim = new Claim { Owner = reserves ? _owner : 0, HoldMs = holdMs };
         Fetch();
     }
 
@@ -86,7 +87,8 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
             Refuse(failed);
         else if (_fetches.Sum(static step => (long)step.Reply.Length) > bytesMax)
             Refuse(TransactionRun.Exceeded($"read at most {bytesMax >> 20} MiB on this node"));
-        else if (!round.IsAnyGone && round.Steps.TrueForAll(step => _records.TryAdd(step.ShardId, step.Reply.WrittenMemory)))
+        else if (!round.IsAnyGone
+            && round.Steps.TrueForAll(step => _records.TryAdd(step.ShardId, step.Reply.WrittenMemory)))
             Execute();
         else
             Retry(round);
@@ -142,8 +144,8 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
             Prepare(run);
         else if (status == RunStatus.Complete)
             Check();
-        else if (status == RunStatus.Refused)
-            Refuse(requests[0].Spec.Name == ExecCommand.Name ? RespErrorText.ExecAbortedBy(run.Refusal!) : run.Refusal!);
+        else if (run.Refusal is { } refusal)
+            Refuse(requests[0].Spec.Name == ExecCommand.Name ? RespErrorText.ExecAbortedBy(refusal) : refusal);
         else if (_budget != ScriptBudget.Short && requests.Count > 1)
             End(RequestOutcome.Skipped);
         else
@@ -188,7 +190,8 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
         var bytes = CopiesOfChanges * used.Sum(static each => (long)each.ChangedBytes);
         if (!_loop.Options.Heap.Replies.TryTake(bytes, bytes))
         {
-            Refuse(TransactionRun.Exceeded($"not change {bytes / CopiesOfChanges} bytes while the node lacks the memory"));
+            Refuse($"SHARDSTORE.OVERLOADED this node has no memory for {bytes / CopiesOfChanges} bytes of changes "
+                + "across shards; retry later, or use smaller requests");
             return;
         }
         _chargedBytes = bytes;
@@ -225,8 +228,8 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
     {
         if (home.AreAllYes)
         {
-            StepRound.Finish(
-                coordinator.Forwarder, intent, isDone => End(isDone ? RequestOutcome.Answered : RequestOutcome.Unknown));
+            StepRound.Finish(coordinator.Forwarder, intent,
+                isDone => End(isDone ? RequestOutcome.Answered : RequestOutcome.Unknown));
         }
         else if (home.Failed is not null || (home.IsAnyGone && home.Steps[0].MayHaveRun))
         {
@@ -255,8 +258,8 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
             return;
         }
         FreeRecords();
-        coordinator.RetryCount += requests.Count;
-        _conflicts += round.IsAnyGone ? 0 : 1;
+        if (!round.IsAnyGone)
+            (_conflicts, coordinator.RetryCount) = (_conflicts + 1, coordinator.RetryCount + requests.Count);
         // The successors of a sealed shard appear in the map a little later.
         if (round.IsAnyGone || _conflicts > HoldDoublingsMax)
             coordinator.AfterPause(Start);

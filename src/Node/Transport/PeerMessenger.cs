@@ -14,6 +14,7 @@ public enum MessageTopic : byte
     Eviction = 6,
     Monitor = 7,
     KeysRead = 8,
+    Subscribers = 9,
 }
 
 /// <summary>Exchanges messages of any size with other nodes. They arrive in order, and are lost only together with the

@@ -107,7 +107,7 @@ internal sealed class SelectorRights
 
     private Refusal CheckKeys(CommandSpec spec, ArgumentList arguments)
     {
-        if (spec.Has(CommandFlags.ArbitraryKeys))
+        if (spec.Has(CommandFlags.ArbitraryKeys) || SortCommand.HasPatterns(spec, arguments))
         {
             return MayUseEvery(spec.IsWrite ? KeyPermissions.Write : KeyPermissions.Read)
                 ? Refusal.None : new Refusal(RefusalKind.Key, 0);

@@ -7,13 +7,11 @@ namespace ShardStore.Cluster.Tests.Standalone;
 [Collection(nameof(StandaloneNodes))]
 public sealed class StandalonePortTests(StandaloneNodes nodes)
 {
-    private const string CrossShard = "-CROSSSLOT Keys in request belong to different shards";
-
     [Fact]
     public async Task The_cluster_looks_like_one_server()
     {
         using var client = await nodes.ConnectToEmptyAsync();
-        Expect(client, $$"""
+        Expect(client, """
             mset a 1 b 2 c 3 a 4 -> +OK
             mget a missing b c a -> ["4", nil, "2", "3", "4"]
             get a -> "4"
@@ -23,9 +21,9 @@ public sealed class StandalonePortTests(StandaloneNodes nodes)
             dbsize -> :3
             keys b* -> ["b"]
             mset a 1 b -> -
-            rename a b -> {{CrossShard}}
-            msetnx a 1 b 2 -> {{CrossShard}}
-            eval "return redis.call('get','b')" 1 a -> {{CrossShard}}
+            renamenx a b -> :0
+            msetnx a 1 b 2 -> :0
+            eval "return redis.call('get','b')" 1 a -> "2"
             eval "return redis.error_reply('MOVED 1 x:1')" 1 a -> -MOVED 1 x:1
             watch a -> +OK
             multi -> +OK
@@ -42,20 +40,18 @@ public sealed class StandalonePortTests(StandaloneNodes nodes)
     }
 
     [Fact]
-    public async Task A_transaction_spans_shards_only_if_the_operator_allows_it()
+    public async Task Split_transactions_gives_the_same_replies()
     {
         const string queue = "multi -> +OK\nset a 1 -> +QUEUED\nincr b -> +QUEUED";
         using var client = await nodes.ConnectToEmptyAsync();
         Expect(client, $"""
-            {queue}
-            exec -> {CrossShard}
             config set split-transactions yes -> +OK
             {queue}
             mget a b -> +QUEUED
             exec -> [+OK, :1, ["1", "1"]]
             watch a -> +OK
             {queue}
-            exec -> {CrossShard}
+            exec -> [+OK, :2]
             config set split-transactions no -> +OK
             """);
     }
@@ -89,6 +85,8 @@ public sealed class StandalonePortTests(StandaloneNodes nodes)
             auth scripter secret -> +OK
             eval "return redis.call('set',KEYS[1],1)" 1 own -> +OK
             eval "return redis.call('set','{own}x',1)" 1 own -> -ERR The user executing the script can't access
+            eval "return redis.call('scan',0)" 0 -> -ERR The user executing the script can't access
+            sort own by nosort get other* -> -NOPERM
             mget own other -> -NOPERM
             monitor -> -NOPERM
             """);
@@ -112,6 +110,28 @@ public sealed class StandalonePortTests(StandaloneNodes nodes)
             ["\"get\" \"seen\"", "\"auth\" \"(redacted)\"", "\"set\" \"seen\" \"a\\r\\n\\xff\""],
             Enumerable.Range(0, 3).Select(_ => monitor.Read().Split("] ")[1]).ToArray());
         Expect(client, "config set notify-keyspace-events \"\" -> +OK");
+    }
+
+    [Fact]
+    public async Task Subscriber_counts_cover_all_nodes()
+    {
+        using var client = await nodes.Cluster.ConnectStandaloneAsync(0);
+        using var first = await nodes.Cluster.ConnectStandaloneAsync(1);
+        using var second = await nodes.Cluster.ConnectAsync(2);
+        Expect(first, "subscribe counted -> [");
+        Expect(second, "subscribe counted -> [\npsubscribe count* -> [");
+        await WaitForAsync(":3");
+        Expect(client, """
+            pubsub numsub counted -> ["counted", :2]
+            pubsub channels count* -> ["counted"]
+            pubsub numpat -> :1
+            eval "return redis.call('publish','counted',1)" 0 -> :3
+            """);
+        second.Dispose();
+        await WaitForAsync(":1");
+
+        Task WaitForAsync(string receivers) => Waiting.UntilAsync(
+            () => client.Call("publish counted x") == receivers, Waiting.EndTimeout, () => $"expected {receivers}");
     }
 
     [Fact]

@@ -109,6 +109,7 @@ def use_sidekiq() -> Write:
         if reply == 'disconnected\n':
             raise redis.ConnectionError()
         assert reply == 'queued\n', reply
+        assert number != 29 or client.scard('processes') > 0, 'the heartbeat is missing'
     return write
 
 

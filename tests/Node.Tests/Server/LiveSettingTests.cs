@@ -54,7 +54,8 @@ public sealed class LiveSettingTests
             [
                 "acllog-max-len", "busy-reply-threshold", "latency-monitor-threshold", "lfu-decay-time",
                 "lfu-log-factor", "lua-time-limit", "maxmemory", "maxmemory-policy", "maxmemory-samples",
-                "notify-keyspace-events", "slowlog-log-slower-than", "slowlog-max-len", "split-transactions", "timeout",
+                "notify-keyspace-events", "pipeline-order", "slowlog-log-slower-than", "slowlog-max-len",
+                "split-transactions", "timeout",
             ], changeable);
     }
 

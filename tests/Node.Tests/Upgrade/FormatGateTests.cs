@@ -23,7 +23,14 @@ public sealed class FormatGateTests
         ["command increx"] = Features.NewerCommands,
         ["command json"] = Features.Json,
         ["command msetex"] = Features.NewerCommands,
+        ["command shardstore.abort"] = Features.Transactions,
+        ["command shardstore.check"] = Features.Transactions,
+        ["command shardstore.commit"] = Features.Transactions,
+        ["command shardstore.fetch"] = Features.Transactions,
+        ["command shardstore.forget"] = Features.Transactions,
+        ["command shardstore.prepare"] = Features.Transactions,
         ["command shardstore.records"] = Features.NewerCommands,
+        ["command shardstore.scanall"] = Features.Transactions,
         ["command xackdel"] = Features.NewerCommands,
         ["command xcfgset"] = Features.NewerCommands,
         ["command xdelex"] = Features.NewerCommands,
@@ -36,9 +43,11 @@ public sealed class FormatGateTests
         ["tag KeyType 6"] = Features.Json,
         ["tag KeyType 7"] = Features.BloomFilters,
         ["tag MessageTopic 8"] = Features.FollowerKeyUses,
+        ["tag MessageTopic 9"] = Features.SubscriberCounts,
         ["tag PublishMarker 4"] = Features.LargeMessages,
         ["version NodeDirectory 3"] = Features.ReleaseCheck,
         ["version PeerGreeting 3"] = Features.ReleaseCheck,
+        ["version ShardIntents 1"] = Features.Transactions,
     };
 
     /// <summary>Optional fields of messages, which are never stored and which release 1.2.0 ignores.</summary>

@@ -66,7 +66,7 @@ public static class ListAppendChecker
             var next = candidates.FirstOrDefault(
                 each => !before[each].Exists(earlier => earlier != each && before.ContainsKey(earlier)));
             if (next is null)
-                return "transactions form a cycle, because none of these can be next:\n" + string.Join('\n', candidates);
+                return "transactions form a cycle; none of these can be next:\n" + string.Join('\n', candidates);
             before.Remove(next);
             byCall.Remove(next);
             byReturn.Remove(next);

@@ -60,7 +60,8 @@ internal sealed class TransactionWorkload(Random random, Func<long> nextStamp, A
             if (reply?.Items.ToArray() is not { } items)
                 return;
             CheckTotal(items[^1]);
-            if (ListAppendChecker.FindViolation(_history, _lists.Zip(items.Select(Elements)).ToDictionary()) is { } found)
+            var lists = _lists.Zip(items.Select(Elements)).ToDictionary();
+            if (ListAppendChecker.FindViolation(_history, lists) is { } found)
                 fail(found);
         });
 
@@ -107,7 +108,8 @@ internal sealed class TransactionWorkload(Random random, Func<long> nextStamp, A
     private DrawnRequest UseToken()
     {
         const string create = "if redis.call('exists', unpack(KEYS)) == 0 then redis.call('set', KEYS[1], 1) end";
-        const string move = "if redis.pcall('rename', KEYS[1], KEYS[2]).err then redis.call('rename', KEYS[2], KEYS[1]) end";
+        const string move =
+            "if redis.pcall('rename', KEYS[1], KEYS[2]).err then redis.call('rename', KEYS[2], KEYS[1]) end";
         if (!_hasToken || random.Next(2) == 0)
             return new([["EVAL", _hasToken ? move : create, "2", .. _tokens]], reply => _hasToken |= reply is not null);
         return new([["EXISTS", .. _tokens]], reply =>

@@ -29,7 +29,8 @@ internal sealed class BlockedCall : IRequestOwner
     private BlockedCall(ConnectionSession session, ClientRequest request, WaitPlan plan)
     {
         (_session, _request, _arguments, _plan) = (session, request, request.Arguments, plan);
-        (Slot, _startedMicros) = (plan.KeyCount > 1 && session.IsStandalone ? -1 : request.Slot, request.ReceivedMicros);
+        Slot = plan.KeyCount > 1 && session.IsStandalone ? -1 : request.Slot;
+        _startedMicros = request.ReceivedMicros;
         _deliveryId = session.Server.Options.Random.NextInt64();
         _attempt = new ClientRequest(this);
         if (NeedsConfirmation)

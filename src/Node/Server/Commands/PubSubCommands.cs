@@ -37,7 +37,7 @@ internal static class PubSubCommands
     public static bool MayCallWhileListening(CommandSpec spec) =>
         (spec.Has(CommandFlags.PubSub) && spec.Has(CommandFlags.NoScript)) || spec.Name is "ping" or "quit" or "reset";
 
-    /// <summary>Sends it off; returns how many on this node have got it, as Redis tells.</summary>
+    /// <summary>Returns the number of receivers. The cluster port counts only those on this node.</summary>
     public static int Send(ConnectionSession session, ArgumentList arguments)
     {
         var channel = arguments[1];
@@ -53,7 +53,8 @@ internal static class PubSubCommands
             if (!relay.Publish(nodes.Where(node => node != cluster.SelfNode), kind, channel, message))
                 session.PauseFor(relay);
         }
-        return session.Server.Channels.Publish(kind, channel, message);
+        return session.Server.Channels.Publish(kind, channel, message)
+            + (session.RemoteSubscribers?.Reach(kind, channel) ?? 0);
     }
 
     /// <summary>Null when the message may be sent here; else the error to answer.</summary>
@@ -169,8 +170,9 @@ internal static class PubSubCommands
         var arguments = command.Arguments;
         send = () => Send(session, arguments.List);
         var refusal = WhyNotSent(session, command.Spec, arguments.List);
+        var elsewhere = session.RemoteSubscribers?.Reach(KindOf(arguments.List), arguments[1]) ?? 0;
         if (refusal is null)
-            reply.WriteInteger(session.Server.Channels.Reach(KindOf(arguments.List), arguments[1]));
+            reply.WriteInteger(session.Server.Channels.Reach(KindOf(arguments.List), arguments[1]) + elsewhere);
         return refusal;
     }
 

@@ -7,7 +7,7 @@ using static ShardStore.Node.Server.Commands.ServerCommand;
 
 namespace ShardStore.Node.Server.Commands;
 
-/// <summary>PUBSUB: who listens to what on this node.</summary>
+/// <summary>PUBSUB covers this node on the cluster port, and all nodes on the standalone port.</summary>
 internal static class PubSubStateCommands
 {
     private const CommandFlags Flags = CommandFlags.PubSub | CommandFlags.Loading | CommandFlags.Stale;
@@ -22,7 +22,8 @@ internal static class PubSubStateCommands
                     Names(session, request, ChannelKind.Plain)),
                 Row("pubsub|numpat", 2, Flags, static (session, request) =>
                 {
-                    request.Reply.WriteInteger(session.Server.Channels.PatternCount);
+                    var elsewhere = session.RemoteSubscribers?.Names(kind: null) ?? [];
+                    request.Reply.WriteInteger(session.Server.Channels.Patterns.Union(elsewhere).Count());
                     request.Complete();
                 }),
                 Row("pubsub|numsub", -2, Flags, static (session, request) =>
@@ -45,8 +46,8 @@ internal static class PubSubStateCommands
             return;
         }
         var pattern = request.Arguments.Count == 3 ? request.Arguments[2].ToArray() : [.. "*"u8];
-        var names = session.Server.Channels.Names(kind).Select(Encoding.Latin1.GetBytes)
-            .Where(name => Glob.IsMatch(pattern, name)).ToArray();
+        var names = session.Server.Channels.Names(kind).Union(session.RemoteSubscribers?.Names(kind) ?? [])
+            .Select(Encoding.Latin1.GetBytes).Where(name => Glob.IsMatch(pattern, name)).ToArray();
         request.Reply.WriteArrayHeader(names.Length);
         foreach (var name in names)
             request.Reply.WriteBulk(name);
@@ -59,9 +60,10 @@ internal static class PubSubStateCommands
         request.Reply.WriteArrayHeader((arguments.Count - 2) * 2);
         for (var i = 2; i < arguments.Count; i++)
         {
+            var name = Encoding.Latin1.GetString(arguments[i]);
             request.Reply.WriteBulk(arguments[i]);
             request.Reply.WriteInteger(
-                session.Server.Channels.CountOf(kind, Encoding.Latin1.GetString(arguments[i])));
+                session.Server.Channels.CountOf(kind, name) + (session.RemoteSubscribers?.CountOf(kind, name) ?? 0));
         }
         request.Complete();
     }

@@ -24,6 +24,7 @@ internal sealed class PeerInterests
     public PeerInterests(ServerState server, PeerMessenger messenger)
     {
         (_server, _messenger) = (server, messenger);
+        Subscribers = new RemoteSubscribers(server.Channels, server.Cluster, messenger);
         messenger.Handle(MessageTopic.Interest, OnInterest);
         messenger.Handle(MessageTopic.KeyChanged, (_, key) => server.KeyChanges.OnRemoteChange(key));
         messenger.Handle(MessageTopic.AllKeysChanged, (_, _) => server.KeyChanges.OnRemoteLoss());
@@ -38,6 +39,8 @@ internal sealed class PeerInterests
 
     /// <summary>The other nodes that have a monitor on their standalone port.</summary>
     public int[] Monitoring { get; private set; } = [];
+
+    public RemoteSubscribers Subscribers { get; }
 
     public IKeyListener ListenerFor(int node) => PeerOf(node);
 
@@ -67,6 +70,7 @@ internal sealed class PeerInterests
     /// <summary>Repeats the announcement after a reconnect. Changes may have been missed until then.</summary>
     public void Tick()
     {
+        Subscribers.Tick();
         if (_own != s_nothing && AnnounceToAll())
             _server.KeyChanges.OnRemoteLoss();
         foreach (var (_, peer) in _peers)

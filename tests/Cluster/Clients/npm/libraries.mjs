@@ -5,13 +5,17 @@ import { once } from 'node:events';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FlowProducer, Queue, QueueEvents, Worker } from 'bullmq';
-import { Cluster } from 'ioredis';
+import { Cluster, Redis } from 'ioredis';
 import { RateLimiterRedis } from 'rate-limiter-flexible';
 
 const nodes = process.argv.slice(2).map(port => ({ host: '127.0.0.1', port: Number(port) }));
 const report = error => process.stderr.write(`${error.message}\n`);
-const connect = () => new Cluster(nodes, { redisOptions: { maxRetriesPerRequest: null } }).on('error', report);
-const options = () => ({ connection: connect(), prefix: '{bull}' });
+// A single port is a standalone port, where the default prefix works.
+const redisOptions = { maxRetriesPerRequest: null };
+const connect = () =>
+  (nodes.length > 1 ? new Cluster(nodes, { redisOptions }) : new Redis({ ...nodes[0], ...redisOptions }))
+    .on('error', report);
+const options = () => ({ connection: connect(), ...(nodes.length > 1 ? { prefix: '{bull}' } : {}) });
 
 const done = new Set();
 const queue = new Queue('jobs', options()).on('error', report);

@@ -1,0 +1,115 @@
+using System.Collections.Concurrent;
+using System.Text;
+using ShardStore.Engine;
+using ShardStore.Node.Channels;
+using ShardStore.Node.Routing;
+using ShardStore.Node.Transport;
+
+namespace ShardStore.Node.Server.Standalone;
+
+/// <summary>Counts the subscribers of other nodes for the standalone port. Each node sends every change of its counts,
+/// and all of them again after a message may have been lost. A null kind stands for patterns. Thread-safe.
+/// <code>is-complete (kind name count)*</code></summary>
+internal sealed class RemoteSubscribers
+{
+    private static readonly ChannelKind?[] s_kinds = [null, ChannelKind.Plain, ChannelKind.Sharded];
+
+    private readonly Lock _gate = new();
+    private readonly ChannelBoard _own;
+    private readonly IClusterView _cluster;
+    private readonly PeerMessenger _messenger;
+    private readonly ConcurrentDictionary<int, ConcurrentDictionary<string, int>[]> _countsByNode = new();
+
+    // The nodes that know this node's counts, with the epoch of their connection.
+    private readonly Dictionary<int, int> _informed = [];
+    private volatile bool _hasHadSubscribers;
+
+    public RemoteSubscribers(ChannelBoard own, IClusterView cluster, PeerMessenger messenger)
+    {
+        (_own, _cluster, _messenger) = (own, cluster, messenger);
+        own.Changed += OnChanged;
+        messenger.Handle(MessageTopic.Subscribers, OnMessage);
+        messenger.Disconnected += node => _countsByNode.TryRemove(node, out _);
+    }
+
+    public IEnumerable<string> Names(ChannelKind? kind) => CountsOf(kind).SelectMany(static counts => counts.Keys);
+
+    public int CountOf(ChannelKind kind, string name) => CountsOf(kind).Sum(counts => counts.GetValueOrDefault(name));
+
+    /// <summary>How many times the other nodes would deliver a message.</summary>
+    public int Reach(ChannelKind kind, ReadOnlySpan<byte> channel)
+    {
+        var reach = CountOf(kind, Encoding.Latin1.GetString(channel));
+        foreach (var (pattern, count) in kind == ChannelKind.Plain ? CountsOf(null).SelectMany(each => each) : [])
+            reach += Glob.IsMatch(Encoding.Latin1.GetBytes(pattern), channel) ? count : 0;
+        return reach;
+    }
+
+    public void Tick()
+    {
+        if (_hasHadSubscribers)
+            Announce(change: null);
+    }
+
+    private IEnumerable<ConcurrentDictionary<string, int>> CountsOf(ChannelKind? kind) =>
+        _countsByNode.Select(node => node.Value[(int)(kind ?? 0)]);
+
+    private void OnChanged(ChannelKind? kind, string name)
+    {
+        _hasHadSubscribers = true;
+        Announce((kind, name));
+    }
+
+    /// <summary>The counts are read under the lock, so the last message has the latest ones.</summary>
+    private void Announce((ChannelKind? Kind, string Name)? change)
+    {
+        var map = _cluster.Map;
+        lock (_gate)
+        {
+            foreach (var entry in map.Nodes)
+            {
+                var (node, epoch) = (entry.Number, _messenger.EpochOf(entry.Number));
+                var isInformed = _informed.Remove(node, out var before) && before == epoch;
+                if (node == _messenger.Self || !Features.SubscriberCounts.IsEnabledAt(map.Level)
+                    || !_messenger.IsConnected(node) || _messenger.IsBackedUp(node))
+                    continue;
+                _informed[node] = epoch;
+                if (!isInformed)
+                    Send(node, isComplete: true, s_kinds.SelectMany(OwnNames, (kind, name) => (kind, name)));
+                else if (change is { } changed)
+                    Send(node, isComplete: false, [changed]);
+            }
+        }
+    }
+
+    private IEnumerable<string> OwnNames(ChannelKind? kind) => kind is null ? _own.Patterns : _own.Names(kind.Value);
+
+    private void Send(int node, bool isComplete, IEnumerable<(ChannelKind? Kind, string Name)> names)
+    {
+        var message = new FrameBuffer();
+        message.WriteNumber(isComplete ? 1 : 0);
+        foreach (var (kind, name) in names)
+        {
+            message.WriteNumber((int)(kind ?? 0));
+            message.WriteBytes(Encoding.Latin1.GetBytes(name));
+            message.WriteNumber(kind is null ? _own.CountOfPattern(name) : _own.CountOf(kind.Value, name));
+        }
+        _messenger.Send(node, MessageTopic.Subscribers, message.Written, isUrgent: false);
+    }
+
+    private void OnMessage(int node, ReadOnlySpan<byte> bytes)
+    {
+        var message = new MessageReader(bytes);
+        if (message.ReadInt(1) == 1 || !_countsByNode.TryGetValue(node, out var counts))
+            counts = Array.ConvertAll(s_kinds, static _ => new ConcurrentDictionary<string, int>());
+        while (message.HasMore)
+        {
+            var (kind, name) = (message.ReadInt(s_kinds.Length - 1), Encoding.Latin1.GetString(message.ReadBytes()));
+            if (message.ReadInt() is > 0 and var count)
+                counts[kind][name] = count;
+            else
+                counts[kind].TryRemove(name, out _);
+        }
+        _countsByNode[node] = counts;
+    }
+}
