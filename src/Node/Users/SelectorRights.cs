@@ -107,7 +107,9 @@ internal sealed class SelectorRights
 
     private Refusal CheckKeys(CommandSpec spec, ArgumentList arguments)
     {
-        if (spec.Has(CommandFlags.ArbitraryKeys) || SortCommand.HasPatterns(spec, arguments))
+        if (SortCommand.HasPatterns(spec, arguments) && !MayUseEvery(KeyPermissions.Read))
+            return new Refusal(RefusalKind.Key, 0);
+        if (spec.Has(CommandFlags.ArbitraryKeys))
         {
             return MayUseEvery(spec.IsWrite ? KeyPermissions.Write : KeyPermissions.Read)
                 ? Refusal.None : new Refusal(RefusalKind.Key, 0);
