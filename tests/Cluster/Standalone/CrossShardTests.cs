@@ -21,7 +21,7 @@ public sealed class CrossShardTests(StandaloneNodes nodes)
             sdiffstore @c @a @b;sunionstore @a @b @c;sort @a alpha;zadd @d {{Elements(i => $"{i} m{3 * i}")}}
             zunionstore @c 2 @a @d;zrangestore @b @c 2 -2;zinter 2 @b @d withscores;lmove @a @b left left
             multi;zincrby @d 9 m0;zpopmin @b 2;incr @a;zremrangebyrank @c 1 2000;zrank @d m0;exec;zrange @c 0 -1
-            unlink @a @b @c @d;hset @a {{Elements(i => $"f{i} {i}")}};hpexpireat @a 99999999999999 fields 1 f1
+            unlink @a @b @c @d;hset @a {{Elements(i => $"f{i} {i}")}};hpexpireat @a 9999999999999 fields 1 f1
             pexpireat @a 99999999999998;rename @a @b;hpexpiretime @b fields 1 f1;pexpiretime @b;hlen @b
             setrange @a {{100 * size}} x;mset @b 1 @c 2;bitop or @d @a @b;bitcount @d;lcs @b @c;exists @a @d @e
             multi;set @a 1 get;get @a;append @d y;exec;del @a @b @c @d;pfadd @a 1;pfadd @b 2;pfmerge @c @a @b;pfcount @c
