@@ -68,6 +68,9 @@ public sealed class PipelinedReadTests
                     .Any(shard => shard.WaitingFor(WaitReason.Lease).Count > 0);
                 leader.Pause(250_000);
             });
+            // Otherwise, a heartbeat could renew the lease before the read is examined again.
+            _calm.Cluster.Network.Mute.Add((leader.Number, group.Id));
+            _calm.World.Events.After(280_000, _calm.Cluster.Network.Mute.Clear);
         });
         var replies = client.Send(read, write);
         _calm.WaitUntil(() => client.IsIdle);
