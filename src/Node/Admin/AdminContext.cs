@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using ShardStore.Node.Admin.Access;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Admin.Views;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Metadata;
 
@@ -51,16 +50,11 @@ internal sealed class AdminContext(IAdminSource source, AccessGate gate, Control
             throw AdminProblem.Later(WhyNoRound(reading));
     }
 
-    /// <summary>What lies ahead, as the controller's node says it in its own answer to the same request.</summary>
-    public async Task<OutlookView> OutlookAsync(HttpContext http, ClusterReading reading)
-    {
-        if (Source.LatestRound is { } round)
-            return OutlookViews.Of(reading, round);
-        var there = ControllerRelay.Applies(http, reading) && reading.Find(reading.View.LeaderNode) is { } leader
+    /// <summary>The controller's summary of the cluster, or null if it is this node or does not answer.</summary>
+    public async Task<ClusterView?> ControllerSummaryAsync(HttpContext http, ClusterReading reading) =>
+        ControllerRelay.Applies(http, reading) && reading.Find(reading.View.LeaderNode) is { } leader
             ? await Relay.ReadAsync(http, leader, AdminJson.Default.ClusterView)
             : null;
-        return there?.Outlook ?? OutlookViews.Without(reading);
-    }
 
     /// <summary>Changes the cluster's state and waits until this node has seen the change too, so that who asks here
     /// next finds what was answered.</summary>

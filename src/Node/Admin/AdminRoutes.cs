@@ -70,9 +70,10 @@ internal sealed class AdminRoutes
             Operate("POST", $"{Api}/nodes/{{name}}/drain", "Move all shards off a node.", cluster.DrainAsync),
             Operate("DELETE", $"{Api}/nodes/{{name}}/drain", "Stop draining a node.", cluster.UndrainAsync),
             View("GET", $"{Api}/shards",
-                "List the shards with their slots, leaders, replicas and demand.", cluster.ShardsAsync),
+                "List the shards with their slots, leaders, replicas and demand: ?shards=ID,ID", cluster.ShardsAsync),
             Backup("GET", $"{Api}/shards/{{shard}}/backup",
                 "Stream the contents of a shard that this node leads.", backup.StreamAsync),
+            View("GET", $"{Api}/backups", "List when each shard was last sent to a backup client.", backup.ListAsync),
             Backup("GET", $"{Api}/users", "List all users with their rules and password hashes.", users.GetAsync),
             Operate("POST", $"{Api}/users", "Restore users. This also requires +acl|setuser.", users.RestoreAsync),
             Backup("GET", $"{Api}/functions", "List the source code of all function libraries.", functions.GetAsync),
@@ -80,12 +81,14 @@ internal sealed class AdminRoutes
                 functions.RestoreAsync),
             View("GET", $"{Api}/events", "List events: ?after=SEQUENCE&limit=COUNT", cluster.EventsAsync),
             View("GET", $"{Api}/alerts", "List the alerts that are firing.", cluster.AlertsAsync),
+            View("GET", $"{Api}/runbook", "List what each alert means and what to do.", ClusterEndpoints.RunbookAsync),
             View("GET", $"{Api}/series", SeriesQuery.Help, loads.SeriesAsync),
             Operate("POST", $"{Api}/series", "Import a load history.", imports.ImportAsync),
-            View("GET", $"{Api}/forecasts", "Get the demand forecasts of all shards.", loads.ForecastsAsync),
-            View("GET", $"{Api}/forecasts/nodes", "Get the load forecasts of all nodes.", loads.NodeForecastsAsync),
+            View("GET", $"{Api}/forecasts", "Get the demand forecasts of shards: ?shards=ID,ID", loads.ForecastsAsync),
+            View("GET", $"{Api}/forecasts/nodes",
+                "Get the load forecasts of all nodes: ?parts=COUNT", loads.NodeForecastsAsync),
             View("GET", $"{Api}/forecasts/nodes/{{name}}",
-                "Get the load forecast of one node.", loads.NodeForecastAsync),
+                "Get the load forecast of one node: ?parts=COUNT", loads.NodeForecastAsync),
             View("GET", $"{Api}/forecasts/{{shard}}", "Get the demand forecast of one shard.", loads.ForecastAsync),
             View("GET", $"{Api}/costs", "Get the estimated CPU cost of requests.", loads.CostsAsync),
         ];
@@ -101,6 +104,8 @@ internal sealed class AdminRoutes
             View("GET", $"{Api}/slowlog",
                 "List the slow commands of all nodes. This also requires +slowlog|get: ?limit=COUNT",
                 new SlowLogEndpoints(context).GetAsync),
+            View("GET", $"{Api}/commands", "Get the calls, errors and latency of each command, summed over all nodes.",
+                new CommandEndpoints(context).GetAsync),
         ];
     }
 
@@ -109,6 +114,7 @@ internal sealed class AdminRoutes
         var maintenance = new MaintenanceEndpoints(context);
         var replicas = new ReplicaCountEndpoints(context);
         var reshards = new ReshardEndpoints(context);
+        var replication = new ReplicationEndpoints(context);
         var upgrade = new UpgradeEndpoints(context);
         return
         [
@@ -126,8 +132,9 @@ internal sealed class AdminRoutes
             View("GET", $"{Api}/replicas",
                 "Get the replica count and the number of shards that differ from it.", replicas.GetAsync),
             Operate("PUT", $"{Api}/replicas", "Change the replica count.", replicas.PutAsync),
-            View("GET", $"{Api}/replication", "Get the health of the replicas in each zone.",
-                new ReplicationEndpoints(context).GetAsync),
+            View("GET", $"{Api}/replication", "Get the health of the replicas in each zone.", replication.GetAsync),
+            View("GET", $"{Api}/shards/{{shard}}/replicas", "Get the health of the replicas of one shard.",
+                replication.ShardAsync),
             View("GET", $"{Api}/reshards", "List running, finished and proposed splits and merges.", reshards.AllAsync),
             Operate("POST", $"{Api}/reshards", "Split a shard, or merge two shards.", reshards.StartAsync),
             View("GET", $"{Api}/reshards/{{id}}", "Get one split or merge.", reshards.OneAsync),

@@ -32,6 +32,8 @@ public interface IAdminSource
 
     ScriptDirectory Scripts { get; }
 
+    CommandCalls Calls { get; }
+
     ClusterTelemetry Telemetry { get; }
 
     LoadKeeper Loads { get; }

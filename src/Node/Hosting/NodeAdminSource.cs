@@ -47,6 +47,7 @@ public sealed class NodeAdminSource : IAdminSource
     public long StartedMs { get; }
     public UserDirectory Users => _node.Resp.State.Users;
     public ScriptDirectory Scripts => _node.Resp.State.Scripts;
+    public CommandCalls Calls => _node.Resp.State.Calls;
     public ClusterTelemetry Telemetry => _node.Telemetry;
     public LoadKeeper Loads => _node.Loads;
     public ControllerRound? LatestRound => _node.Balancer.Latest;

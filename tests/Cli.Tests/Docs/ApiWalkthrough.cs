@@ -144,6 +144,10 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         await api.GetAsync<BigKeysView>("keys/big");
         await api.GetAsync<SlowLogView>("slowlog");
         await api.GetAsync<ReplicationView>("replication");
+        await api.GetAsync<IReadOnlyList<ReplicaHealthView>>("shards/1/replicas");
+        await api.GetAsync<CommandsView>("commands");
+        await api.GetAsync<BackupsView>("backups");
+        await api.GetAsync<IReadOnlyList<RunbookEntryView>>("runbook");
     }
 
     private async Task AccessAsync()

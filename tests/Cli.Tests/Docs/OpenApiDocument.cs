@@ -108,7 +108,7 @@ internal sealed class OpenApiDocument(JsonNode? stored)
             ["name"] = pair[0],
             ["in"] = "query",
             ["description"] = pair[1],
-            ["schema"] = new JsonObject { ["type"] = pair[1].Contains('|') ? "string" : "integer" },
+            ["schema"] = new JsonObject { ["type"] = pair[1].ContainsAny('|', ',') ? "string" : "integer" },
         });
 
     private JsonObject Content(string contentType, Type? type, JsonNode? example)

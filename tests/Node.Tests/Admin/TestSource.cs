@@ -28,6 +28,7 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
     public long StartedMs { get; set; }
     public UserDirectory Users { get; init; } = UserDirectory.Alone(AllCommands.Table);
     public ScriptDirectory Scripts { get; } = new();
+    public CommandCalls Calls { get; } = new();
     public ClusterTelemetry Telemetry => cluster.Telemetry;
     public LoadKeeper Loads => cluster.Loads;
     public ControllerRound? LatestRound => cluster.LeaderNode == node ? cluster.Round : null;

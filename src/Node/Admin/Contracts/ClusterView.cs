@@ -41,6 +41,9 @@ public sealed record ClusterView
 
     public required int AlertsActive { get; init; }
 
+    /// <summary>The alerts grouped by cause, the worst first. Releases before 1.3.0 do not report it.</summary>
+    public IReadOnlyList<AlertGroupView>? Problems { get; init; }
+
     /// <summary>What lies ahead; null in answers of older releases.</summary>
     public OutlookView? Outlook { get; init; }
 

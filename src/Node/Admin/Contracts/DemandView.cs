@@ -5,6 +5,9 @@ namespace ShardStore.Node.Admin.Contracts;
 /// <summary>What clients ask of a shard and what it costs its leader.</summary>
 public sealed record DemandView
 {
+    /// <summary>An older sample is not shown as current. Nodes repeat an unchanged one only every 10 s.</summary>
+    public const long CurrentAgeMsMax = 30_000;
+
     public required long AgeMs { get; init; }
     public required double ReadsPerSecond { get; init; }
     public required double WritesPerSecond { get; init; }

@@ -17,6 +17,9 @@ public sealed record NodeForecastView
     /// <summary>Load of the last second, as GET /api/v1/nodes has it; null: not known.</summary>
     public double? Measured { get; init; }
 
+    /// <summary>The age of the node's latest sample. Releases before 1.3.0 do not report it.</summary>
+    public long? SampleAgeMs { get; init; }
+
     /// <summary>Load that lasts, which is planned with: the middle of the last seconds, moves in flight counted as
     /// done.</summary>
     public required double Current { get; init; }

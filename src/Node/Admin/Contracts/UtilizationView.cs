@@ -5,6 +5,9 @@ namespace ShardStore.Node.Admin.Contracts;
 /// <summary>A node's latest sample and how old it is.</summary>
 public sealed record UtilizationView
 {
+    /// <summary>An older sample is not shown as current. Nodes take one every second.</summary>
+    public const long CurrentAgeMsMax = 5_000;
+
     public required long Sequence { get; init; }
     public required long AgeMs { get; init; }
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Mime;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
+using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Backup;
 using ShardStore.Node.Routing;
 using ShardStore.Storage;
@@ -19,9 +20,21 @@ internal sealed class BackupEndpoints(AdminContext context)
     /// <summary>Streams at a time; each holds one chunk and the files of one checkpoint.</summary>
     private const int StreamsMax = 4;
 
+    private readonly BackupLedger _ledger = new();
     private int _streams;
 
     public static string TagOf(ulong contentHash) => $"\"{contentHash:x16}\"";
+
+    public async Task ListAsync(HttpContext http)
+    {
+        var reading = await context.ReadAsync(http.RequestAborted);
+        var (others, missing) = await OtherNodes.AskAsync(context, http, reading, AdminJson.Default.BackupsView);
+        var latest = _ledger.Shards.Concat(others.SelectMany(view => view.Shards))
+            .Where(sent => reading.View.Map.Shard(sent.Shard) is not null)
+            .OrderByDescending(sent => sent.UnixMs).DistinctBy(sent => sent.Shard).Reverse();
+        await AdminContext.WriteAsync(
+            http, new BackupsView { Shards = [.. latest], MissingNodes = missing }, AdminJson.Default.BackupsView);
+    }
 
     public async Task StreamAsync(HttpContext http)
     {
@@ -60,6 +73,8 @@ internal sealed class BackupEndpoints(AdminContext context)
         if (source is null)
         {
             http.Response.StatusCode = StatusCodes.Status304NotModified;
+            if (HttpMethods.IsGet(http.Request.Method))
+                _ledger.Record(reading, shard.Id, bytes: null);
             return;
         }
         http.Response.ContentType = MediaTypeNames.Application.Octet;
@@ -69,6 +84,7 @@ internal sealed class BackupEndpoints(AdminContext context)
         {
             await BackupWriter.WriteAsync(
                 http.Response.Body, HeadOf(reading, shard, answer.ConfirmedIndex, source), source, http.RequestAborted);
+            _ledger.Record(reading, shard.Id, source.TotalBytes);
         }
         catch (Exception failure) when (failure is StorageCorruptException or IOException)
         {

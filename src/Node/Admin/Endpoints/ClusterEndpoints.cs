@@ -11,10 +11,14 @@ internal sealed class ClusterEndpoints(AdminContext context)
     public async Task ClusterAsync(HttpContext http)
     {
         var reading = await context.ReadAsync(http.RequestAborted);
-        var alerts = context.AlertsOf(reading).Count;
-        var view = ClusterViews.Of(reading, context.Source.DefaultPolicy, alerts) with
+        var alerts = context.AlertsOf(reading);
+        var controller = await context.ControllerSummaryAsync(http, reading);
+        var view = ClusterViews.Of(reading, context.Source.DefaultPolicy, alerts.Count) with
         {
-            Outlook = await context.OutlookAsync(http, reading),
+            Outlook = context.Source.LatestRound is { } round
+                ? OutlookViews.Of(reading, round)
+                : controller?.Outlook ?? OutlookViews.Without(reading),
+            Problems = AlertGroups.Of(reading, alerts, controller?.Problems ?? []),
         };
         await AdminContext.WriteAsync(http, view, AdminJson.Default.ClusterView);
     }
@@ -50,11 +54,12 @@ internal sealed class ClusterEndpoints(AdminContext context)
 
     public async Task ShardsAsync(HttpContext http)
     {
+        var isWanted = Query.Filter(http, "shards");
         var reading = await context.ReadAsync(http.RequestAborted);
         // The demand of every shard is known where the history is kept.
         if (await context.TryRelayAsync(http, reading))
             return;
-        var views = ShardViews.All(reading, context.Source.Telemetry);
+        var views = ShardViews.All(reading, context.Source.Telemetry).Where(shard => isWanted(shard.Id)).ToArray();
         await AdminContext.WriteAsync(http, views, AdminJson.Default.IReadOnlyListShardView);
     }
 
@@ -75,6 +80,9 @@ internal sealed class ClusterEndpoints(AdminContext context)
             return;
         await AdminContext.WriteAsync(http, context.AlertsOf(reading), AdminJson.Default.IReadOnlyListAlertView);
     }
+
+    public static Task RunbookAsync(HttpContext http) =>
+        AdminContext.WriteAsync(http, Runbook.Entries, AdminJson.Default.IReadOnlyListRunbookEntryView);
 
     private async Task SetDrainingAsync(HttpContext http, bool draining)
     {

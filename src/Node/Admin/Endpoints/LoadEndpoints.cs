@@ -20,7 +20,8 @@ internal sealed class LoadEndpoints(AdminContext context)
     }
 
     public Task ForecastsAsync(HttpContext http) => context.WithRoundAsync(http, (_, round) =>
-        AdminContext.WriteAsync(http, ForecastViews.All(round), AdminJson.Default.IReadOnlyListForecastView));
+        AdminContext.WriteAsync(
+            http, ForecastViews.All(round, Query.Filter(http, "shards")), AdminJson.Default.IReadOnlyListForecastView));
 
     public async Task ForecastAsync(HttpContext http)
     {
@@ -39,7 +40,8 @@ internal sealed class LoadEndpoints(AdminContext context)
 
     public Task NodeForecastsAsync(HttpContext http) => context.WithRoundAsync(http, (reading, round) =>
         AdminContext.WriteAsync(
-            http, NodeForecastViews.All(reading, round), AdminJson.Default.IReadOnlyListNodeForecastView));
+            http, [.. NodeForecastViews.All(reading, round).Select(view => LimitParts(http, view))],
+            AdminJson.Default.IReadOnlyListNodeForecastView));
 
     public async Task NodeForecastAsync(HttpContext http)
     {
@@ -50,10 +52,14 @@ internal sealed class LoadEndpoints(AdminContext context)
         {
             var view = NodeForecastViews.One(now, round, node)
                 ?? throw AdminProblem.Later($"node {name}: the controller has not received a load sample from it yet");
-            return AdminContext.WriteAsync(http, view, AdminJson.Default.NodeForecastView);
+            return AdminContext.WriteAsync(http, LimitParts(http, view), AdminJson.Default.NodeForecastView);
         });
     }
 
     public Task CostsAsync(HttpContext http) => context.WithRoundAsync(http, (reading, round) =>
         AdminContext.WriteAsync(http, CostViews.Of(reading, round), AdminJson.Default.CostView));
+
+    /// <summary>A forecast has a part for every replica of its node, which can be most of the response.</summary>
+    private static NodeForecastView LimitParts(HttpContext http, NodeForecastView view) =>
+        view with { Parts = [.. view.Parts.Take((int)Query.Number(http, "parts", int.MaxValue, (0, int.MaxValue)))] };
 }

@@ -21,6 +21,18 @@ internal static class Query
         throw AdminProblem.BadQuery(name, given.ToString(), allowed);
     }
 
+    /// <summary>Matches the ids in a comma-separated list, or all ids if the parameter is not given.</summary>
+    public static Func<long, bool> Filter(HttpContext http, string name)
+    {
+        if (!http.Request.Query.TryGetValue(name, out var given))
+            return _ => true;
+        return given.ToString().Split(',')
+            .Select(text => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id)
+                ? id
+                : throw AdminProblem.BadQuery(name, given.ToString(), "comma-separated whole numbers, such as 3,7"))
+            .ToHashSet().Contains;
+    }
+
     /// <summary>One of a few words; null when the parameter is not given.</summary>
     public static T? Word<T>(HttpContext http, string name, IReadOnlyList<(string Word, T Value)> words)
         where T : struct

@@ -20,7 +20,23 @@ internal sealed class ReplicationEndpoints(AdminContext context)
     public async Task GetAsync(HttpContext http)
     {
         var reading = await context.ReadAsync(http.RequestAborted);
-        ShardEntry[] shards = [.. reading.View.Map.Shards];
+        var health = await CheckAsync(http, reading, [.. reading.View.Map.Shards]);
+        await AdminContext.WriteAsync(http, ZoneViews.Of(reading, health), AdminJson.Default.ReplicationView);
+    }
+
+    public async Task ShardAsync(HttpContext http)
+    {
+        var reading = await context.ReadAsync(http.RequestAborted);
+        var id = Path.Number(http, "shard");
+        var shard = reading.View.Map.Shards.FirstOrDefault(shard => shard.Id == id)
+            ?? throw AdminProblem.UnknownShard(Path.Text(http, "shard"), reading.View.Map);
+        var views = (await CheckAsync(http, reading, [shard]))[0].Replicas.Select(replica => new ReplicaHealthView(
+            reading.NameOf(replica.Node), replica.IsVoter, Words.Camel(replica.State.ToString()), replica.LagEntries));
+        await AdminContext.WriteAsync(http, [.. views], AdminJson.Default.IReadOnlyListReplicaHealthView);
+    }
+
+    private async Task<ShardHealth[]> CheckAsync(HttpContext http, ClusterReading reading, ShardEntry[] shards)
+    {
         var first = await AskAsync(reading, shards, http.RequestAborted);
         var health = shards.Select((shard, at) => new ShardHealth(reading, shard, first[at], first[at])).ToArray();
         int[] lagging = [.. Enumerable.Range(0, shards.Length).Where(at => health[at].HasLag)];
@@ -31,7 +47,7 @@ internal sealed class ReplicationEndpoints(AdminContext context)
             foreach (var (at, status) in lagging.Zip(second))
                 health[at] = new ShardHealth(reading, shards[at], first[at], status);
         }
-        await AdminContext.WriteAsync(http, ZoneViews.Of(reading, health), AdminJson.Default.ReplicationView);
+        return health;
     }
 
     private async Task<ShardStatus?[]> AskAsync(ClusterReading reading, ShardEntry[] shards, CancellationToken aborted)

@@ -12,7 +12,7 @@ internal sealed record SeriesQuery(SeriesKind Kind, LoadMeasure Measure, int? Id
 {
     public const string Help =
         "Get the load history: ?kind=shard|node&metric=readsPerSecond|…&id=NUMBER&step=SECONDS&points=COUNT"
-        + "&last=SECONDS";
+        + "&last=SECONDS&ago=SECONDS&top=COUNT";
 
     private const int PointsUsual = 120;
     private const int PointsMax = RollupLevel.StepBucketsMax;
@@ -26,9 +26,17 @@ internal sealed record SeriesQuery(SeriesKind Kind, LoadMeasure Measure, int? Id
     /// and the number of points.</summary>
     private int LastSeconds { get; init; }
 
+    /// <summary>Moves the end of that range into the past.</summary>
+    private int AgoSeconds { get; init; }
+
+    /// <summary>Limits the response to the series with the highest peaks, unless it is 0.</summary>
+    private int Top { get; init; }
+
     public static SeriesQuery Of(HttpContext http, LoadKeeper loads)
     {
-        Query.Only(http, "kind", "metric", "id", "step", "points", "last");
+        Query.Only(http, "kind", "metric", "id", "step", "points", "last", "ago", "top");
+        if (!http.Request.Query.ContainsKey("last") && http.Request.Query.TryGetValue("ago", out var ago))
+            throw AdminProblem.BadQuery("ago", ago.ToString(), "omitted unless last is given");
         if (http.Request.Query.ContainsKey("last") && http.Request.Query.TryGetValue("step", out var step))
             throw AdminProblem.BadQuery("step", step.ToString(), "omitted if last is given");
         var kind = Query.Word(http, "kind", Kinds) ?? SeriesKind.Shard;
@@ -38,6 +46,8 @@ internal sealed record SeriesQuery(SeriesKind Kind, LoadMeasure Measure, int? Id
             (int)Query.Number(http, "points", PointsUsual, (1, PointsMax)))
         {
             LastSeconds = (int)Query.Number(http, "last", 0, (1, LastSecondsMax)),
+            AgoSeconds = (int)Query.Number(http, "ago", 0, (0, LastSecondsMax)),
+            Top = (int)Query.Number(http, "top", 0, (1, ClusterTelemetry.ShardsMax)),
         };
     }
 
@@ -47,9 +57,12 @@ internal sealed record SeriesQuery(SeriesKind Kind, LoadMeasure Measure, int? Id
             .Where(key => key.Kind == Kind && Measure.Has(key.Metric) && (Id is null || key.Id == Id))
             .Select(key => key.Id).Distinct().ToArray();
         var points = Math.Clamp(ValuesMax / Math.Max(1, ids.Length), 1, Points);
-        var range = LastSeconds > 0 ? new SeriesRange(loads, nowUnixMs, LastSeconds, points) : null;
-        return [.. ids.Select(id => new MeasureKey(Kind, id, Measure))
-            .Select(key => ViewOf(key.Id, range?.Read(key) ?? loads.Series(key, StepSeconds, points)))];
+        var range = LastSeconds > 0 ? new SeriesRange(loads, nowUnixMs, LastSeconds, points, AgoSeconds) : null;
+        var found = ids.Select(id => new MeasureKey(Kind, id, Measure))
+            .Select(key => (key.Id, Series: range?.Read(key) ?? loads.Series(key, StepSeconds, points)));
+        if (Top > 0)
+            found = found.OrderByDescending(one => one.Series.Values.DefaultIfEmpty().Max()).Take(Top);
+        return [.. found.Select(one => ViewOf(one.Id, one.Series))];
     }
 
     private static LoadMeasure MeasureOf(HttpContext http, SeriesKind kind)

@@ -7,8 +7,8 @@ namespace ShardStore.Node.Admin.Views;
 /// <summary>The controller's forecasts, with each model's record.</summary>
 internal static class ForecastViews
 {
-    public static IReadOnlyList<ForecastView> All(ControllerRound round) =>
-        [.. round.Forecasts.Series.Select(series => Of(round, series))];
+    public static IReadOnlyList<ForecastView> All(ControllerRound round, Func<long, bool> isWanted) =>
+        [.. round.Forecasts.Series.Where(series => isWanted(series.Id.Value)).Select(series => Of(round, series))];
 
     public static ForecastView? One(ControllerRound round, int shard) =>
         round.Forecasts.Series.FirstOrDefault(series => series.Id.Value == shard) is { } series

@@ -28,6 +28,7 @@ internal static class NodeForecastViews
             StepSeconds = outlook.StepSeconds,
             StartUnixMs = round.AtMs,
             Measured = reading.Known(node.Number)?.Utilization.CpuShare,
+            SampleAgeMs = reading.SilentMs(node.Number),
             Current = outlook.CurrentFraction,
             Threshold = outlook.Threshold,
             Median = outlook.Median,

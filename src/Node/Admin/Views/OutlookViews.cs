@@ -15,7 +15,8 @@ internal static class OutlookViews
     {
         if (OfDisks(reading) is { } full)
             return full;
-        var outlooks = round.Decision.Outlooks.Select(node => node.Worst).ToArray();
+        var outlooks = round.Decision.Outlooks.Where(node => !reading.IsDown(node.Node.Value))
+            .Select(node => node.Worst).ToArray();
         var late = outlooks.Where(IsEndangered).OrderBy(node => FromMs(node) ?? 0)
             .ThenByDescending(node => node.CurrentFraction).ToArray();
         if (late.Length > 0)
@@ -37,7 +38,7 @@ internal static class OutlookViews
     private static OutlookView? OfDisks(ClusterReading reading)
     {
         var full = reading.View.Nodes.FirstOrDefault(
-            node => reading.Known(node.Number)?.Utilization.IsDiskLow == true);
+            node => !reading.IsDown(node.Number) && reading.Known(node.Number)?.Utilization.IsDiskLow == true);
         return full is null ? null : new OutlookView
         {
             State = "short",

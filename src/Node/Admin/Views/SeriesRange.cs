@@ -3,7 +3,7 @@ using ShardStore.Node.Telemetry;
 
 namespace ShardStore.Node.Admin.Views;
 
-/// <summary>Reads the load history of a time range that ends now. All series get the same steps, each of which is the
+/// <summary>Reads the load history of a time range. All series get the same steps, each of which is the
 /// mean of one or more stored buckets, so that 15 days need no more points than five minutes.</summary>
 internal sealed class SeriesRange
 {
@@ -16,17 +16,17 @@ internal sealed class SeriesRange
     private readonly long _startMs;
     private readonly int _steps;
 
-    public SeriesRange(LoadKeeper loads, long nowUnixMs, int seconds, int pointsMax)
+    public SeriesRange(LoadKeeper loads, long nowUnixMs, int seconds, int pointsMax, int agoSeconds = 0)
     {
         var levels = RollupLevel.ForStep(loads.StepSeconds);
-        var level = levels.FirstOrDefault(level => level.KeptSeconds >= seconds)
+        var level = levels.FirstOrDefault(level => level.KeptSeconds >= seconds + agoSeconds)
             ?? levels.MaxBy(level => level.KeptSeconds)!;
         _loads = loads;
         _levelSeconds = level.WidthSeconds;
         _stepSeconds = _levelSeconds * (int)Math.Ceiling(seconds / ((double)pointsMax * _levelSeconds));
         _steps = (int)Math.Ceiling(seconds / (double)_stepSeconds);
         // Steps start at multiples of their length, so that their values stay the same from one request to the next.
-        _startMs = Math.Max(0, (nowUnixMs / StepMs) + 1 - _steps) * StepMs;
+        _startMs = Math.Max(0, ((nowUnixMs - (agoSeconds * 1000L)) / StepMs) + 1 - _steps) * StepMs;
     }
 
     private long StepMs => _stepSeconds * 1000L;

@@ -23,6 +23,7 @@ internal static class ShardViews
         Id = shard.Id,
         FirstSlot = shard.FirstSlot,
         LastSlot = shard.LastSlot,
+        IsAvailable = reading.Conflict is not { IsSuspended: true } && !ClusterViews.IsUnserved(reading, shard),
         Leader = shard.LeaderNode == 0 ? null : reading.NameOf(shard.LeaderNode),
         LeaderTerm = (long)shard.LeaderTerm,
         Replicas = [.. shard.Replicas.Select(replica => new ReplicaView(
