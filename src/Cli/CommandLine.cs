@@ -22,7 +22,7 @@ public static partial class CommandLine
 
     internal static async Task<int> RunAsync(string[] args, RootCommand root, TextWriter output, TextWriter errors)
     {
-        var parsed = root.Parse(Array.ConvertAll(args, Spelled));
+        var parsed = Parse(root, Array.ConvertAll(args, Spelled));
         if (parsed.Errors.Count > 0 && parsed.Action is not Examples.HelpWithExamples)
             return Fail(ExitCode.BadUsage, UsageText.Of(parsed));
         using var stop = new CancellationTokenSource();
@@ -82,6 +82,15 @@ public static partial class CommandLine
         };
         Examples.Show(root);
         return root;
+    }
+
+    /// <summary>The word "help" means --help wherever it is not the value of an argument or option.</summary>
+    private static ParseResult Parse(RootCommand root, string[] args)
+    {
+        var parsed = root.Parse(args);
+        return parsed.UnmatchedTokens is ["help", ..]
+            ? root.Parse([.. args.Where(argument => argument != "help"), "--help"])
+            : parsed;
     }
 
     /// <summary>--Memory_MB as --memory-mb.</summary>

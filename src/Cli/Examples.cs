@@ -162,6 +162,7 @@ internal static class Examples
             var exitCode = help.Invoke(parsed);
             var command = parsed.CommandResult.Command;
             var name = command is RootCommand ? "shardstore" : command.Name;
+            ColumnHelp.Write(name, parsed.InvocationConfiguration.Output);
             var isVerb = parsed.CommandResult.Parent == parsed.RootCommandResult;
             if (!(isVerb && ByCommand.TryGetValue("shardstore " + name, out var lines))
                 && !ByCommand.TryGetValue(name, out lines))

@@ -9,9 +9,16 @@ internal static class UsageText
     {
         var command = parsed.CommandResult.Command;
         var complaint = parsed.Errors[0].Message.TrimEnd('.');
+        var advice = Allowed(command);
         if (parsed.UnmatchedTokens.Count > 0)
-            complaint = $"'{WithoutValue(parsed.UnmatchedTokens[0])}' is not recognized";
-        return $"{complaint}; {Allowed(command)} (see shardstore {PathOf(parsed)}--help)";
+        {
+            var typed = WithoutValue(parsed.UnmatchedTokens[0]);
+            complaint = $"'{typed}' is not recognized";
+            var names = command.Subcommands.Concat<Symbol>(OptionsOf(command)).Where(symbol => !symbol.Hidden);
+            if (Suggestion.For(typed, names.Select(symbol => symbol.Name)) is [_, ..] meant)
+                advice = $"did you mean '{string.Join("' or '", meant)}'?";
+        }
+        return $"{complaint}; {advice} (see shardstore {PathOf(parsed)}--help)";
     }
 
     /// <summary>The value of an unknown option may be a password.</summary>

@@ -28,7 +28,7 @@ public sealed class CtlForecastTests : IAsyncLifetime
             """);
         var run = await CtlAsync("forecast", "7");
         var lines = run.Output.Split('\n').Select(line => line.TrimEnd()).ToArray();
-        Assert.Equal("shard 7, opsPerSecond, model lstm, ok; 400 steps of history", lines[0]);
+        Assert.Equal("shard 7, requests/s, model lstm, ok; 400 steps of history", lines[0]);
         // Columns of the drawing are fortyseventh parts of the highest value, 60.
         Assert.EndsWith(" 50  " + Blank(4) + "▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒┃▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒   ●", Row(lines, "07:50:00"));
         Assert.EndsWith(" -  " + Blank(5) + "▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒┃▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒", Row(lines, "07:55:00"));
@@ -52,7 +52,7 @@ public sealed class CtlForecastTests : IAsyncLifetime
              "parts":[{"shard":3,"leads":true,"share":0.4},{"shard":9,"leads":false,"share":0.25}]}
             """);
         var run = await CtlAsync("forecast", "n2");
-        Assert.StartsWith("node n2, cpuShare, now 80 %, limit 80 %\nthe planner assumes 50 %: the median of the last "
+        Assert.StartsWith("node n2, CPU, now 80 %, limit 80 %\nthe planner assumes 50 %: the median of the last "
             + "few seconds, adjusted for moves in progress\nprobability of exceeding the limit at any time within 10 "
             + "min: 34 %; reaches the alert probability by 01-15 08:06:40\n",
             run.Output);

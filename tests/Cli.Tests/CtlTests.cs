@@ -178,7 +178,7 @@ public sealed class CtlTests : IAsyncLifetime
             Row(6, "vetoed", 0, "\"vetoedUntilUnixMs\":1790000000000,"));
         var approve = await CtlAsync("approve", "5");
         Assert.Equal(
-            "recommendation 5 (leaderTransfer of shard 7 from n1 to n2) is approved until 09-21 14:13:20\n",
+            "recommendation 5 (leader transfer of shard 7 from n1 to n2) is approved until 09-21 14:13:20\n",
             approve.Output);
         var veto = await CtlAsync("veto", "6", "--minutes", "90");
         Assert.Equal("recommendation 6 is vetoed: shard 7 stays until 09-21 14:13:20\n", veto.Output);

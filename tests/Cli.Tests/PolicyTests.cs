@@ -30,7 +30,7 @@ public sealed class PolicyTests : IAsyncLifetime
         var run = await CtlAsync("policy", "check", _file);
         Assert.Equal(0, run.ExitCode);
         Assert.Matches("\\$.mode +\"predictive\" +\"reactive\"", run.Output);
-        Assert.Contains("no longer proposed: leaderTransfer of shard 7 from n1 to n2, urgency 61.4", run.Output);
+        Assert.Contains("no longer proposed: leader transfer of shard 7 from n1 to n2, urgency 61.4", run.Output);
     }
 
     [Fact]

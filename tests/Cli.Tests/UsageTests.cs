@@ -15,7 +15,13 @@ public class UsageTests
     public static TheoryData<string, string> BadUsages => new()
     {
         { "", "expected one of node, dev, demo, ctl, bench, import, export, forecast" },
-        { "nodee", "'nodee' is not recognized; expected one of node, dev, demo, ctl, bench, import, export, forecast" },
+        { "nodee", "'nodee' is not recognized; did you mean 'node'? (see shardstore --help)" },
+        { "xyzzy", "'xyzzy' is not recognized; expected one of node, dev, demo, ctl, bench, import, export, forecast" },
+        { "ctl stauts", "'stauts' is not recognized; did you mean 'status'? (see shardstore ctl --help)" },
+        { "ctl migr", "did you mean 'migrations' or 'migrate'?" },
+        { "ctl status --jsno", "did you mean '--json'?" },
+        { "node --join-exsting=a:1", "'--join-exsting' is not recognized; did you mean '--join-existing'?" },
+        { "ctl why help", "SHARD|MIGRATION 'help': must be" },
         { "dev --nodes 0", "--nodes '0' (from the command line): must be a whole number from 1 to 32" },
         { "dev --nodes -3", "--nodes" },
         { "dev --nodes 2 --replicas 3", "--replicas '3' (from the command line): must be at most --nodes 2" },
@@ -99,6 +105,10 @@ public class UsageTests
     [InlineData("demo --help")]
     [InlineData("node -h")]
     [InlineData("ctl --help")]
+    [InlineData("help")]
+    [InlineData("ctl help")]
+    [InlineData("help ctl")]
+    [InlineData("ctl help backup")]
     [InlineData("bench --help")]
     [InlineData("forecast --help")]
     [InlineData("forecast evaluate --help")]

@@ -10,7 +10,8 @@ internal static class ApproveCommand
     private static readonly CtlView View = new("approve", "", "", (client, json, screen) =>
     {
         var row = client.Parse(json, AdminJson.Default.RecommendationView);
-        screen.Say($"recommendation {row.Id} ({row.Kind} of shard {row.Shard} from {row.From} to {row.To}) is "
+        screen.Say(
+            $"recommendation {row.Id} ({Terms.Of(row.Kind)} of shard {row.Shard} from {row.From} to {row.To}) is "
             + $"{row.State} until {Quantity.Time(row.ApprovedUntilUnixMs)}{MoveViews.OtherHalf(row)}");
     });
 

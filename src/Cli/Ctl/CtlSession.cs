@@ -51,5 +51,7 @@ internal sealed class CtlSession(AdminClient client, bool asJson, bool watch, Te
         if (Watch && _isTerminal)
             screen.Clear();
         view.Draw(Client, json, screen);
+        if (_isTerminal && ColumnHelp.Covers(view.Name))
+            screen.Say($"Run `shardstore ctl help {view.Name}` for the meaning of the columns.");
     }
 }

@@ -10,6 +10,7 @@ namespace ShardStore.Cli.Ctl;
 internal static class CtlViews
 {
     private const int StallsShown = 3;
+    private const int SimilarAlertsShown = 3;
 
     public static CtlView Status { get; } = new(
         "status",
@@ -41,14 +42,17 @@ internal static class CtlViews
     private static void DrawStatus(AdminClient client, string json, IAnsiConsole screen)
     {
         var cluster = client.Parse(json, AdminJson.Default.ClusterView);
-        if (cluster.Outlook is { } outlook)
+        foreach (var line in ProblemLines.Of(cluster, client.Root))
+            screen.Say(line);
+        // A cluster that rejects requests has little load, which would read as good news.
+        if (cluster is { State: not "unavailable", Outlook: { } outlook })
             screen.Say(outlook.Sentence);
         if (cluster.Overloads is { } overloads)
             screen.Say(overloads.Sentence);
         var table = new FittedTable(["what", "value"]) { HasNames = false };
         table.Row(Text("cluster"), Text(cluster.ClusterId));
         table.Row(Text("state"), Text(cluster.State, StyleOf(cluster.State)));
-        foreach (var reason in cluster.Reasons)
+        foreach (var reason in cluster is { State: "unavailable", Problems.Count: > 0 } ? [] : cluster.Reasons)
             table.Row(Text(""), Text(reason));
         table.Row(Text("nodes"), Text($"{cluster.NodesUp} of {cluster.NodeCount} up"));
         table.Row(Text("shards"), Text(
@@ -76,9 +80,12 @@ internal static class CtlViews
             "net in>", "net out>", "fsync p99>", "ops>", "p99>", "leads>", "replicas>", "age>", "frames>");
         table.DropWhenNarrow(
             "frames", "shards", "net in", "net out", "disk out", "fsync p99", "cores", "age", "zone", "clients", "p99");
-        foreach (var node in client.Parse(json, AdminJson.Default.IReadOnlyListNodeView))
+        var nodes = client.Parse(json, AdminJson.Default.IReadOnlyListNodeView);
+        // Only the controller records changes of leadership.
+        var hasController = nodes.Any(node => node is { IsMetaLeader: true, State: not "down" });
+        foreach (var node in nodes)
         {
-            var load = node.Utilization;
+            var load = node.Utilization is { AgeMs: <= UtilizationView.CurrentAgeMsMax } current ? current : null;
             table.Row(
                 Text(node.IsMetaLeader ? node.Name + "*" : node.Name), StateOf(node),
                 Text($"{node.Host}:{node.Port}"), Text(node.Zone), Text(Quantity.Number(node.CapacityCores)),
@@ -87,8 +94,9 @@ internal static class CtlViews
                 Text(Of(load?.NetworkInBytesPerSecond, Quantity.Bytes)),
                 Text(Of(load?.NetworkOutBytesPerSecond, Quantity.Bytes)), Text(Of(load?.FsyncMsP99, Quantity.Ms)),
                 Text(Of(load?.OpsPerSecond, Quantity.Rate)), Text(Of(load?.RequestMsP99, Quantity.Ms)),
-                Text($"{node.ShardsLed}"), Text($"{node.ReplicasHeld}"),
-                Text(Of(load?.AgeMs, ageMs => Quantity.Seconds(ageMs / 1000))), Text($"{node.InConsensusFrames}"));
+                Text(hasController && node.State != "down" ? $"{node.ShardsLed}" : null), Text($"{node.ReplicasHeld}"),
+                Text(Of(node.Utilization?.AgeMs, ageMs => Quantity.Seconds(ageMs / 1000))),
+                Text($"{node.InConsensusFrames}"));
         }
         screen.Write(table);
     }
@@ -103,10 +111,11 @@ internal static class CtlViews
             "bytes out>", "cores>", "p99>", "size>", "moving>");
         foreach (var shard in client.Parse(json, AdminJson.Default.IReadOnlyListShardView))
         {
-            var demand = shard.Demand;
+            var leader = shard.IsAvailable == false ? null : shard.Leader;
+            var demand = leader is not null && shard.Demand?.AgeMs <= DemandView.CurrentAgeMsMax ? shard.Demand : null;
             table.Row(
                 Text($"{shard.Id}"), Text($"{shard.FirstSlot}-{shard.LastSlot}"),
-                Text(shard.Leader ?? "none", shard.Leader is null ? "red" : ""), Text($"{shard.LeaderTerm}"),
+                Text(leader ?? "none", leader is null ? "red" : ""), Text($"{shard.LeaderTerm}"),
                 Text(string.Join(',', shard.Replicas.Select(copy => copy.IsVoter ? copy.Node : copy.Node + "?"))),
                 Text(Of(demand?.ReadsPerSecond, Quantity.Rate)), Text(Of(demand?.WritesPerSecond, Quantity.Rate)),
                 Text(Of(demand?.BytesInPerSecond, Quantity.Bytes)), Text(Of(demand?.BytesOutPerSecond, Quantity.Bytes)),
@@ -125,11 +134,19 @@ internal static class CtlViews
             return;
         }
         var table = Table("since", "severity", "kind", "node", "shard>", "text");
-        foreach (var alert in alerts)
+        foreach (var alert in screen.IsPipe() ? alerts : alerts.GroupBy(alert => alert.Kind).SelectMany(Collapsed))
             table.Row(Text(Quantity.Time(alert.SinceUnixMs)), Text(alert.Severity, StyleOf(alert.Severity)),
                 Text(alert.Kind), Text(alert.Node), Text(alert.Shard?.ToString()), Text(alert.Text));
         screen.Write(table);
+        if (!screen.IsPipe())
+            screen.Say("`shardstore ctl status` groups these alerts by cause and says what to do.");
     }
+
+    private static IEnumerable<AlertView> Collapsed(IEnumerable<AlertView> same) => same.ToArray() switch
+    {
+        { Length: > SimilarAlertsShown } all => [all[0] with { Text = $"{all[0].Text} (and {all.Length - 1} more)" }],
+        var few => few,
+    };
 
     private static void DrawEvents(AdminClient client, string json, IAnsiConsole screen)
     {

@@ -22,7 +22,8 @@ internal static class ForecastViews
     public static void DrawShard(AdminClient client, string json, IAnsiConsole screen)
     {
         var forecast = client.Parse(json, AdminJson.Default.ForecastView);
-        screen.Say($"shard {forecast.Shard}, {forecast.Metric}, model {forecast.Method}, {forecast.State}"
+        screen.Say($"shard {forecast.Shard}, {Terms.Of(forecast.Metric)}, model {forecast.Method}, "
+            + Terms.Of(forecast.State)
             + (forecast.Reason is { } reason ? $": {reason}" : "") + $"; {forecast.HistorySteps} steps of history");
         var past = forecast.Past.Skip(Math.Max(0, forecast.Past.Count - PastRowsMax)).ToList();
         var top = forecast.Values.SelectMany(row => row)
@@ -51,12 +52,18 @@ internal static class ForecastViews
     public static void DrawNode(AdminClient client, string json, IAnsiConsole screen)
     {
         var forecast = client.Parse(json, AdminJson.Default.NodeForecastView);
+        if (forecast.SampleAgeMs is { } ageMs && ageMs > UtilizationView.CurrentAgeMsMax)
+        {
+            screen.Say($"{forecast.Node} has not reported its load for {Quantity.Seconds(ageMs / 1000.0)}, so it "
+                + "has no current forecast. See `shardstore ctl status`.");
+            return;
+        }
         foreach (var line in Summary(forecast))
             screen.Say(line);
         foreach (var other in forecast.Resources ?? [])
         {
-            screen.Say($"{other.Resource}: now {Quantity.Share(other.Current)}, peak {Quantity.Share(other.Peak)}, "
-                + $"limit {Quantity.Share(other.Threshold)}"
+            screen.Say($"{Terms.Of(other.Resource)}: now {Quantity.Share(other.Current)}, "
+                + $"peak {Quantity.Share(other.Peak)}, limit {Quantity.Share(other.Threshold)}"
                 + (other.BreachUnixMsP50 is { } breachMs ? ", expected to exceed it by "
                     + $"{Quantity.Time(breachMs)}" : ""));
         }
@@ -128,7 +135,7 @@ internal static class ForecastViews
     {
         var lasting = Quantity.Share(forecast.Current);
         var measured = forecast.Measured is { } share ? Quantity.Share(share) : lasting;
-        yield return $"node {forecast.Node}, {forecast.Metric}, now {measured}, limit "
+        yield return $"node {forecast.Node}, {Terms.Of(forecast.Metric)}, now {measured}, limit "
             + Quantity.Share(forecast.Threshold);
         if (measured != lasting)
         {

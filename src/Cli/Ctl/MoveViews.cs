@@ -23,8 +23,9 @@ internal static class MoveViews
         foreach (var move in migrations)
         {
             table.Row(
-                Text($"{move.Id}"), Text($"{move.Shard}"), Text(move.From), Text(move.To), Text(move.Kind),
-                Text(move.Stage, move.Stage is "Failed" or "RollingBack" ? "red" : ""),
+                Text($"{move.Id}"), Text($"{move.Shard}"), Text(move.From), Text(move.To),
+                Text(Terms.InTable(screen, move.Kind)),
+                Text(Terms.InTable(screen, move.Stage), move.Stage is "Failed" or "RollingBack" ? "red" : ""),
                 Text($"{Quantity.Bytes(move.BytesMoved)} of {Quantity.Bytes(move.BytesTotal)}"),
                 Text(Quantity.Bytes(move.BytesOnWire)), Text(Quantity.Bytes(move.BytesPerSecond) + "/s"),
                 Text($"{move.ReadPercent} %"), Text(move.HeldMs is { } heldMs ? Quantity.Ms(heldMs) : "-"),
@@ -50,7 +51,8 @@ internal static class MoveViews
                 Text(row.Id?.ToString()), Text(StateOf(row), row.NeedsApproval ? "yellow" : ""),
                 Text(row.Rank == 0 ? "-" : $"{row.Rank}"),
                 Text(Quantity.Number(row.Urgency), row.Urgency >= 70 ? "red" : ""),
-                Text($"{row.Shard}"), Text(row.From), Text(row.To), Text(KindOf(row.Kind, row.SwappedFor)),
+                Text($"{row.Shard}"), Text(row.From), Text(row.To),
+                Text(KindOf(Terms.InTable(screen, row.Kind), row.SwappedFor)),
                 Text(Quantity.Time(row.BreachUnixMsP50)), Text(Quantity.Time(row.BreachUnixMsAct)),
                 Text(Quantity.Seconds(row.MoveSeconds)), Text(Quantity.Time(row.DeadlineUnixMs)),
                 Text(Quantity.Time(row.ExecuteUnixMs)), Text($"{row.Rejected.Count}"), Text(row.Reason));

@@ -25,7 +25,7 @@ internal static class OutcomeViews
                 Text($"{row.Id}"), Text(Quantity.Time(row.EndedUnixMs)),
                 Text(row.State, row.State == "failed" ? "red" : ""),
                 Text(row.MigrationId is { } migration ? $"m{migration}" : null), Text($"{row.Shard}"), Text(row.From),
-                Text(row.To), Text(MoveViews.KindOf(row.Kind, row.SwappedFor)),
+                Text(row.To), Text(MoveViews.KindOf(Terms.InTable(screen, row.Kind), row.SwappedFor)),
                 Text(HelpOf(row), row.Help?.Verdict == "no" ? "red" : ""),
                 Text(Pair(row.Source?.ForecastWithout, row.Source?.CameWithout, Quantity.Share)),
                 Text(Pair(row.Source?.ForecastWith, row.Source?.Came, Quantity.Share)),

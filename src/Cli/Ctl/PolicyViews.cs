@@ -59,5 +59,6 @@ internal static class PolicyViews
     }
 
     private static string Move(RecommendationView row) =>
-        $"{row.Kind} of shard {row.Shard} from {row.From} to {row.To}, urgency {Quantity.Number(row.Urgency)}";
+        $"{Terms.Of(row.Kind)} of shard {row.Shard} from {row.From} to {row.To}, "
+        + $"urgency {Quantity.Number(row.Urgency)}";
 }

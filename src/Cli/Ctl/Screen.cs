@@ -29,6 +29,8 @@ internal static class Screen
             screen.WriteLine(line);
     }
 
+    public static bool IsPipe(this IAnsiConsole screen) => screen.Profile.Width == PipeColumns;
+
     public static FittedTable Table(params string[] columns) => new(columns);
 
     public static Cell Text(string? text, string style = "") => new(text ?? "-", style);

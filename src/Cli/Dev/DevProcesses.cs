@@ -54,7 +54,7 @@ public sealed class DevProcesses(IReadOnlyList<NodeOptions> nodes)
         .. node.Demands.ControlPlane is { } asked
             ? ["--control-plane", asked.ToString().ToLowerInvariant()] : Array.Empty<string>(),
         "--capacity-cores", node.CapacityCores.ToString(CultureInfo.InvariantCulture),
-        "--loops", Text(node.Loops), "--memory-mb", Text(node.MemoryMb),
+        "--event-loops", Text(node.Loops), "--memory-mb", Text(node.MemoryMb),
         "--forecast-step-seconds", Text(node.ForecastStepSeconds),
         "--forecast-season-steps", Text(node.ForecastSeasonSteps),
         "--balancer", node.Balancer.ToString().ToLowerInvariant(),

@@ -104,7 +104,7 @@ public static class NodeOptionsReader
         }
         if (values.TryGet(NodeSettings.Enter, out _))
             throw new UsageException(values.Refusal(NodeSettings.FoundingNodes,
-                "cannot be combined with --join-existing (--enter)"));
+                "cannot be combined with --join-existing"));
         return source is not null || count == Math.Max(1, join.Count) ? count : throw new UsageException(values.Refusal(
             NodeSettings.FoundingNodes, $"must be {Math.Max(1, join.Count)}, as many as --join lists"));
     }

@@ -29,7 +29,7 @@ internal static class ClusterEntry
             catch (Exception problem) when (problem is AdminProblemException or IOException)
             {
                 if (problem is AdminProblemException { IsFinal: true } || began.Elapsed > s_patience)
-                    throw new IOException($"--enter {options.Enter}: {problem.Message}", problem);
+                    throw new IOException($"--join-existing {options.Enter}: {problem.Message}", problem);
             }
             // The nonce makes a second try the same entry, and members may have other addresses by then.
             await Task.Delay(s_pause, stop);

@@ -50,7 +50,7 @@ public sealed class ApprovalTests(ITestOutputHelper output) : IDisposable
         Assert.True(proposed.NeedsApproval);
         Assert.Empty(await api.MigrationsAsync());
         var approved = await Ctl.RunAsync(cluster.AdminPorts[1], "approve", $"{proposed.Id}");
-        Assert.Contains($"recommendation {proposed.Id} (leaderTransfer of shard {proposed.Shard} from {hot.Name} to "
+        Assert.Contains($"recommendation {proposed.Id} (leader transfer of shard {proposed.Shard} from {hot.Name} to "
             + $"{proposed.To}) is approved until ", approved);
         var ended = await EndedAsync(api, proposed.Id!.Value);
         Assert.Equal(("done", proposed.Shard, proposed.To), (ended.State, ended.Shard, ended.To));
