@@ -41,6 +41,7 @@ public sealed class CtlOutageTests : IAsyncLifetime
         Assert.Contains("300 /s", shards[3]);
         Assert.Matches(" none .*( +-){8}$", shards[4]);
         Assert.StartsWith("n4 has not reported its load for 30 s", Assert.Single(await LinesAsync("forecast", "n4")));
+        Assert.DoesNotContain(await LinesAsync("costs"), line => line.Contains("n4"));
     }
 
     [Fact]

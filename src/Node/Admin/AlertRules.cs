@@ -155,7 +155,7 @@ internal static class AlertRules
 
     private static IEnumerable<AlertView> OfForecast(ClusterReading reading, ControllerRound round)
     {
-        foreach (var outlook in round.Decision.Outlooks)
+        foreach (var outlook in round.Decision.Outlooks.Where(outlook => !reading.IsDown(outlook.Node.Value)))
         {
             if (OfOutlook(reading, outlook.Worst) is { } alert)
                 yield return alert;

@@ -86,7 +86,7 @@ public sealed class KeyStatisticsTests(ThreeNodes nodes) : IClassFixture<ThreeNo
         const string big = "<b id=planted>big</b>";
         await using var client = await ConnectAsync();
         await client.SetAsync(big, new byte[100_000]);
-        await using var page = await BrowserPage.OpenAsync(nodes.Cluster.AdminPorts[0]);
+        await using var page = await BrowserPage.OpenAsync(nodes.Cluster.AdminPorts[0], "/workload");
         await page.WaitTextAsync("3 of 3 nodes up");
 
         await UntilShownAsync(

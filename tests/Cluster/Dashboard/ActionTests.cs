@@ -15,7 +15,7 @@ public sealed class ActionTests
     {
         await using var cluster = await ClusterProcess.StartAsync(Shape);
         using var api = new AdminApi(cluster.AdminPorts);
-        await using var page = await BrowserPage.OpenAsync(cluster.AdminPorts[0]);
+        await using var page = await BrowserPage.OpenAsync(cluster.AdminPorts[0], "/nodes");
 
         await page.ClickButtonAsync("Drain n3");
         await page.WaitTextAsync("Its 2 replicas move to other nodes");
@@ -31,6 +31,7 @@ public sealed class ActionTests
         await page.WaitTextAsync("n3 is active: it leads 0 shards and holds 0 replicas.");
         await page.ClickButtonAsync("Close");
 
+        await page.GoAsync("/balancing");
         await page.ClickButtonAsync("Move a shard …");
         await page.ChooseAsync("Shard", "4");
         await page.ChooseAsync("To", "n3");
@@ -46,7 +47,7 @@ public sealed class ActionTests
     {
         await using var cluster = await ClusterProcess.StartAsync(Shape);
         using var api = new AdminApi(cluster.AdminPorts);
-        await using var page = await BrowserPage.OpenAsync(cluster.AdminPorts[0]);
+        await using var page = await BrowserPage.OpenAsync(cluster.AdminPorts[0], "/balancing");
         await page.ClickButtonAsync("Move a shard …");
         var from = (await api.ShardAsync(1)).Leader!;
         var to = from == "n1" ? "n2" : "n1";

@@ -1,6 +1,7 @@
 using System.Net.WebSockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using ShardStore.Cluster.Tests.Support;
 
 namespace ShardStore.Cluster.Tests.Dashboard;
@@ -30,31 +31,77 @@ internal sealed class BrowserPage : IAsyncDisposable
     private readonly DirectoryInfo _profile;
     private readonly ToolProcess _browser;
     private readonly ClientWebSocket _socket = new();
+    private readonly int _adminPort;
     private int _calls;
 
-    private BrowserPage()
+    private BrowserPage(int adminPort)
     {
+        _adminPort = adminPort;
         _profile = Directory.CreateTempSubdirectory("shardstore-browser-");
         // Its own sandbox needs a user that is not root.
         _browser = ToolProcess.Start(
             Browser, "--headless", "--no-sandbox", "--disable-gpu", "--window-size=1400,1000",
+            "--disable-background-networking", "--disable-component-update", "--no-first-run",
             "--remote-debugging-port=0", $"--user-data-dir={_profile.FullName}", "about:blank");
     }
 
-    public static async Task<BrowserPage> OpenAsync(int adminPort)
+    public static async Task<BrowserPage> OpenAsync(int adminPort, string path = "/")
     {
-        var page = new BrowserPage();
+        var page = new BrowserPage(adminPort);
         try
         {
             await page.ConnectAsync();
-            // Answers once the page is there: what was asked before would be lost with the empty one.
-            await page.CallAsync("Page.navigate", new JsonObject { ["url"] = $"http://127.0.0.1:{adminPort}/" });
+            await page.GoAsync(path);
             return page;
         }
         catch
         {
             await page.DisposeAsync();
             throw;
+        }
+    }
+
+    /// <summary>Returns once the new document has replaced the old one.</summary>
+    public Task GoAsync(string path) =>
+        CallAsync("Page.navigate", new JsonObject { ["url"] = $"http://127.0.0.1:{_adminPort}{path}" });
+
+    public Task ResizeAsync(int width, int height) => CallAsync(
+        "Emulation.setDeviceMetricsOverride",
+        new JsonObject { ["width"] = width, ["height"] = height, ["deviceScaleFactor"] = 1, ["mobile"] = false });
+
+    /// <summary>Waits until every panel has loaded and the text of the page matches all patterns.</summary>
+    public async Task<string> WaitMatchAsync(params string[] patterns)
+    {
+        const string loadedText = "document.querySelector('[aria-busy]') ? '' : document.body?.innerText ?? ''";
+        var (seen, missing) = ("", patterns);
+        await Waiting.UntilAsync(
+            async () =>
+            {
+                seen = await ReadAsync(loadedText);
+                missing = [.. patterns.Where(pattern => !Regex.IsMatch(seen, pattern))];
+                return missing.Length == 0;
+            },
+            Patience, () => $"the page does not match '{string.Join("', '", missing)}':\n{seen}");
+        return seen;
+    }
+
+    /// <summary>Drags the mouse across the middle half of an element.</summary>
+    public async Task DragAcrossAsync(string selector)
+    {
+        var box = JsonNode.Parse(
+            await RunAsync($"JSON.stringify(document.querySelector('{selector}').getBoundingClientRect())"))!;
+        (string, double)[] steps =
+            [("mouseMoved", 0.25), ("mousePressed", 0.25), ("mouseMoved", 0.75), ("mouseReleased", 0.75)];
+        foreach (var (type, share) in steps)
+        {
+            await CallAsync("Input.dispatchMouseEvent", new JsonObject
+            {
+                ["type"] = type,
+                ["x"] = (double)box["x"]! + (share * (double)box["width"]!),
+                ["y"] = (double)box["y"]! + ((double)box["height"]! / 2),
+                ["button"] = "left",
+                ["clickCount"] = 1,
+            });
         }
     }
 
@@ -84,6 +131,8 @@ internal sealed class BrowserPage : IAsyncDisposable
 
     public Task ClickButtonAsync(string name) => ClickAsync("button", name);
 
+    public Task ClickLinkAsync(string name) => ClickAsync("link", name);
+
     /// <summary>Fills in a field, whatever it held.</summary>
     public async Task FillAsync(string name, string value, string role = "textbox")
     {
@@ -100,16 +149,18 @@ internal sealed class BrowserPage : IAsyncDisposable
             await CallAsync("Input.dispatchKeyEvent", new JsonObject { ["type"] = "char", ["text"] = $"{letter}" });
     }
 
-    public async Task PressEnterAsync()
+    public Task PressEnterAsync() => PressKeyAsync("Enter", 13);
+
+    public async Task PressKeyAsync(string key, int code)
     {
         foreach (var type in new[] { "keyDown", "keyUp" })
         {
             await CallAsync("Input.dispatchKeyEvent", new JsonObject
             {
                 ["type"] = type,
-                ["key"] = "Enter",
-                ["windowsVirtualKeyCode"] = 13,
-                ["text"] = type == "keyDown" ? "\r" : "",
+                ["key"] = key,
+                ["windowsVirtualKeyCode"] = code,
+                ["text"] = type == "keyDown" && key == "Enter" ? "\r" : "",
             });
         }
     }

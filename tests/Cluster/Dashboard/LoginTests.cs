@@ -14,7 +14,7 @@ public sealed class LoginTests
     public async Task Whoever_logs_in_goes_on_where_the_page_was_and_takes_it_along()
     {
         await using var cluster = await ClusterProcess.StartAsync(Shape);
-        await using var page = await BrowserPage.OpenAsync(cluster.AdminPorts[0]);
+        await using var page = await BrowserPage.OpenAsync(cluster.AdminPorts[0], "/nodes");
         await page.ClickButtonAsync("Drain n1");
         await page.WaitTextAsync("Drain n1?");
         using (var client = await cluster.ConnectAsync())
@@ -33,6 +33,33 @@ public sealed class LoginTests
         await page.WaitTextAsync("Asking this node …");
         await page.WaitTextAsync("Log in to ShardStore");
         Assert.DoesNotContain("n1", await page.TextAsync(), StringComparison.Ordinal);
+    }
+
+    [ToolFact(BrowserPage.Browser)]
+    public async Task A_viewer_sees_only_permitted_data_and_sees_it_as_text()
+    {
+        const string key = "public<img/src=x>";
+        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        using var client = await cluster.ConnectAsync();
+        string[] commands =
+        [
+            "config set slowlog-log-slower-than 0", "client setname <b>shop</b>", $"set {key} 1", "set private 1",
+            "acl setuser viewer on >pw +admin|view +get ~public*", "config set requirepass secret",
+        ];
+        Assert.All(commands, command => Assert.Equal("+OK", client.Call(command)));
+        await using var page = await BrowserPage.OpenAsync(cluster.AdminPorts[0], "/nodes");
+        await page.FillAsync("User", "viewer");
+        await page.FillAsync("Password", "pw");
+        await page.PressEnterAsync();
+        Assert.DoesNotContain("Drain", await page.WaitMatchAsync(@"n1\tup"));
+
+        await page.GoAsync("/workload");
+        await page.ClickButtonAsync("Find the biggest keys");
+        Assert.DoesNotContain("private", await page.WaitMatchAsync(key, "may not read this key", "slow log is hidden"));
+
+        Assert.Equal("+OK", client.Call("acl setuser viewer +slowlog|get"));
+        await page.WaitMatchAsync($"set {key} 1", "<b>shop</b>");
+        Assert.Equal("0", await page.RunAsync("document.querySelectorAll('img, b').length"));
     }
 
     /// <summary>What the node says to the same login.</summary>

@@ -42,7 +42,7 @@ public sealed class VetoTests
         await Waiting.UntilAsync(
             async () => (await api.RecommendationsAsync()).Any(row => row.NeedsApproval && row.Id is not null),
             Patience, () => $"no proposal to take load off {Hot}");
-        await using var page = await BrowserPage.OpenAsync(cluster.AdminPorts[0]);
+        await using var page = await BrowserPage.OpenAsync(cluster.AdminPorts[0], "/balancing");
 
         await page.WaitTextAsync("waits for approval");
         var veto = await page.RunAsync("document.querySelector('[data-action=veto]').ariaLabel");
@@ -53,9 +53,10 @@ public sealed class VetoTests
         await page.WaitTextAsync(" stays until ");
         await page.ClickButtonAsync("Close");
 
+        await page.GoAsync("/events");
         await page.WaitTextAsync(Reason);
         Assert.Equal("0", await page.RunAsync("document.querySelectorAll('img, b').length"));
-        Assert.Equal("ShardStore", await page.RunAsync("document.title"));
+        Assert.Equal("Events · ShardStore", await page.RunAsync("document.title"));
         var vetoed = (await api.OutcomesAsync()).Single(row => row.State == "vetoed");
         Assert.Equal($"Veto shard {vetoed.Shard}, {vetoed.From} to {vetoed.To}", veto);
         Assert.Equal(Reason, vetoed.Reason);

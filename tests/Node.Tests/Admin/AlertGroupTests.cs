@@ -52,6 +52,16 @@ public sealed class AlertGroupTests : IAsyncLifetime
         Assert.Equal("clear", cluster.Outlook!.State);
     }
 
+    [Fact]
+    public async Task A_silent_node_is_a_warning_before_it_counts_as_down()
+    {
+        _bench.Cluster.Pass(7, heard: [1, 2, 3]);
+
+        var problem = Assert.Single((await SummaryAsync()).Problems!);
+
+        Assert.Equal(("warning", "n4 has not responded for 7 s."), (problem.Severity, problem.Summary));
+    }
+
     private async Task<ClusterView> SummaryAsync()
     {
         await _bench.SetAsync("default", "nopass");

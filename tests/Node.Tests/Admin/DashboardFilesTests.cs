@@ -19,14 +19,16 @@ public sealed partial class DashboardFilesTests : IAsyncLifetime
         {
             var (status, text) = await _bench.TextAsync(path);
             Assert.True(status == 200, $"{path}: {status}");
-            foreach (var name in References().Matches(text).Select(match => $"/{match.Groups[1].Value}"))
+            foreach (Match match in References().Matches(text))
             {
+                var name = new Uri(new Uri($"http://node{path}"), match.Groups[1].Value).AbsolutePath;
                 if (asked.Add(name))
                     next.Enqueue(name);
             }
         }
         Assert.Contains("/dashboard.css", asked);
         Assert.Contains("/heatmap.js", asked);
+        Assert.Contains("/vendor/uPlot.iife.min.js", asked);
     }
 
     [Fact]
@@ -39,6 +41,6 @@ public sealed partial class DashboardFilesTests : IAsyncLifetime
     }
 
     /// <summary>Files of the page and modules of its scripts.</summary>
-    [GeneratedRegex("""["']\.?/([a-z]+\.(?:js|css))["']""")]
+    [GeneratedRegex("""["'](\.{0,2}/[\w./-]+\.(?:js|css))["']""")]
     private static partial Regex References();
 }

@@ -4,12 +4,18 @@ using Microsoft.AspNetCore.Routing;
 
 namespace ShardStore.Node.Admin.Dashboard;
 
-/// <summary>The dashboard: a page at `/` and the files it asks for, all of them in the program. It reads the same API
+/// <summary>The dashboard: its pages and the files they ask for, all of them in the program. It reads the same API
 /// as everybody else.</summary>
 internal static class DashboardFiles
 {
     private const string Prefix = "dashboard/";
     private const string Page = "index.html";
+
+    /// <summary>All of these serve the same document, which loads the module that routes.js names.</summary>
+    private static readonly string[] s_pagePaths =
+    [
+        "/", "/nodes/{name?}", "/shards/{id?}", "/balancing", "/workload", "/backups", "/events", "/runbook/{alert?}",
+    ];
 
     public static void Map(IEndpointRouteBuilder routes)
     {
@@ -17,9 +23,9 @@ internal static class DashboardFiles
         {
             if (!resource.StartsWith(Prefix, StringComparison.Ordinal))
                 continue;
-            var (name, content) = (resource[Prefix.Length..], Read(resource));
-            routes.MapMethods(
-                name == Page ? "/" : $"/{name}", AdminRoutes.Reading, http => WriteAsync(http, TypeOf(name), content));
+            var (name, content) = (resource[Prefix.Length..].Replace('\\', '/'), Read(resource));
+            foreach (var path in name == Page ? s_pagePaths : [$"/{name}"])
+                routes.MapMethods(path, AdminRoutes.Reading, http => WriteAsync(http, TypeOf(name), content));
         }
     }
 
@@ -34,6 +40,7 @@ internal static class DashboardFiles
         ".html" => "text/html; charset=utf-8",
         ".css" => "text/css; charset=utf-8",
         ".js" => "text/javascript; charset=utf-8",
+        ".txt" => "text/plain; charset=utf-8",
         var other => throw new InvalidOperationException($"{name}: the dashboard has no files of type '{other}'"),
     };
 

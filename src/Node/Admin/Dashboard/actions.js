@@ -2,7 +2,7 @@
 
 import { change, read } from './api.js';
 import { element } from './elements.js';
-import { moment, move } from './format.js';
+import { moment, move, words } from './format.js';
 import { askMigration, holds } from './migration.js';
 import { ask, labelled, refuse } from './question.js';
 import { may } from './session.js';
@@ -71,7 +71,7 @@ async function askCancel(id) {
     deed: 'Cancel the move',
     run: async () => {
       const { stage } = await change('POST', `migrations/${id}/cancel`);
-      return `Move ${id} is being canceled; its stage is ${stage}.`;
+      return `Move ${id} is being canceled; its stage is ${words(stage)}.`;
     },
   });
 }

@@ -1,46 +1,65 @@
-// Numbers and times as people read them.
+// Numbers and times for people, in the same units as in `shardstore ctl`. All times are in UTC.
 
-const UNITS = ['', 'k', 'M', 'G', 'T'];
+/** @typedef {(value: number | null | undefined) => string} Format */
 
-export const percent = share => (share == null ? '–' : `${Math.round(100 * share)} %`);
+const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
 
-/** Hardly ever is not never, and nearly sure is not sure. */
+/** @param {number} value */
+const digits = value => `${Number(value.toFixed(value >= 100 ? 0 : value >= 10 ? 1 : 2))}`;
+
+/** @type {(format: (value: number) => string) => Format} */
+const orDash = format => value => (value == null ? '–' : format(value));
+
+export const percent = orDash(share => `${Math.round(100 * share)} %`);
+
+export const milliseconds = orDash(ms => `${digits(ms)} ms`);
+
+/** Without requests there is no latency, which the API reports as 0.
+ * @param {{ requestMsP99: number } | undefined} load */
+export const latency = load => milliseconds(load?.requestMsP99 || null);
+
+export const count = orDash(value => {
+  if (value >= 1e6) return `${digits(value / 1e6)} M`;
+  return value >= 1e4 ? `${digits(value / 1e3)} k` : digits(value);
+});
+
+export const bytes = orDash(value => {
+  const unit = Math.min(BYTE_UNITS.length - 1, Math.floor(Math.log2(Math.max(1, value)) / 10));
+  return `${digits(value / 1024 ** unit)} ${BYTE_UNITS[unit]}`;
+});
+
+export const span = orDash(ms => {
+  const seconds = ms / 1000;
+  if (seconds < 120) return `${seconds < 10 ? digits(seconds) : Math.round(seconds)} s`;
+  return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${digits(seconds / 3600)} h`;
+});
+
+/** A probability is never rounded to impossible or certain.
+ * @param {number} probability */
 export function chance(probability) {
   if (probability > 0 && probability < 0.01) return 'under 1 %';
   return probability > 0.99 && probability < 1 ? 'over 99 %' : percent(probability);
 }
 
-/** 950, 1.2 k, 34 k, 5.6 M. */
-export function count(value, of = '') {
-  if (value == null) return '–';
-  let unit = 0;
-  while (value >= 999.5 && unit < UNITS.length - 1) {
-    value /= 1000;
-    unit++;
-  }
-  const number = value < 9.95 && value % 1 !== 0 ? value.toFixed(1) : Math.round(value);
-  return `${number} ${UNITS[unit]}${of}`.trimEnd();
-}
+/** @type {(number: number, noun: string) => string} */
+export const plural = (number, noun) => `${number} ${noun}${number === 1 ? '' : 's'}`;
 
-export const bytes = value => count(value, 'B');
+/** Turns an identifier such as CatchingUp into words.
+ * @param {string} identifier */
+export const words = identifier => identifier.replace(/(?<=[a-z])(?=[A-Z])/g, ' ').toLowerCase();
 
-export const clock = unixMs => new Date(unixMs).toLocaleTimeString();
+/** @param {number} unixMs */
+export const clock = unixMs => new Date(unixMs).toISOString().slice(11, 19);
 
-/** With its date where it is not of today. */
-export function moment(unixMs) {
-  const time = new Date(unixMs);
-  return time.toDateString() === new Date().toDateString() ? clock(unixMs) : time.toLocaleString();
-}
+/** @param {number} unixMs */
+export const day = unixMs => new Date(unixMs).toISOString().slice(5, 10);
 
-/** 0.4 s, 12 s, 3 min, 5 h. */
-export function span(ms) {
-  const seconds = ms / 1000;
-  if (seconds < 10) return `${seconds.toFixed(1)} s`;
-  if (seconds < 90) return `${Math.round(seconds)} s`;
-  return seconds < 5400 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
-}
+/** The time, with the date unless it is today.
+ * @param {number} unixMs */
+export const moment = unixMs => (day(unixMs) === day(Date.now()) ? clock(unixMs) : `${day(unixMs)} ${clock(unixMs)}`);
 
-/** What moves where: "leadership of shard 7, n1 to n2". */
+/** What moves where: "leadership of shard 7, n1 to n2".
+ * @param {{ kind: string, shard: number, from: string, to: string }} what */
 export function move({ kind, shard, from, to }) {
   if (kind === 'addReplica') return `new replica of shard ${shard} on ${to}`;
   if (kind === 'removeReplica') return `removal of shard ${shard} from ${from}`;

@@ -2,53 +2,55 @@
 // forecast is on the right, on a time scale of its own. Everything is placed by its time on the cluster's clock.
 
 import { count, moment, span } from './format.js';
-import { isMeasured, pointsOf, timeLabel } from './range.js';
+import { isMeasured, pointsOf } from './series.js';
 import { marksOf } from './reshards.js';
 
-/** @typedef {import('./range.js').Point} Point */
+/** @typedef {import('./series.js').Point} Point */
 /** @typedef {import('./reshards.js').Mark} Mark */
 /** @typedef {import('./reshards.js').Slots & { leader?: string }} Shard */
 /** @typedef {{ shard: number, startUnixMs: number, stepSeconds: number, levels: number[],
  *   values: number[][] }} Forecast */
 /** @typedef {{ shard: number, from: string, to: string, endedUnixMs: number }} Move */
 /** @typedef {{ shard: Shard, past: Point[], coming: Point[], moves: Move[], marks: Mark[], peak: number }} Row */
-/** @typedef {{ rows: Row[], hidden: number, highest: number, fromMs: number, nowMs: number,
+/** @typedef {{ rows: Row[], isLive: boolean, highest: number, fromMs: number, nowMs: number,
  *   toMs: number }} DemandMap */
 /** @typedef {{ width: number, height: number, row: number, now: number, x: (unixMs: number) => number }} Place */
 
 /** More rows cannot be told apart: then the busiest are shown. */
-const ROWS_MAX = 64;
-const [LABEL, LABEL_NARROW, NARROW] = [92, 56, 600];
+export const ROWS_MAX = 64;
+const [LABEL, LABEL_NARROW, NARROW] = [92, 70, 600];
 const AXIS = 18;
-const [ROW_MIN, ROW_MAX] = [9, 20];
+const [ROW_MIN, ROW_MAX] = [13, 20];
 const FORECAST_SHARE = 0.2;
 const MARK = 9;
 
 /** What there is to draw, from the API's resources.
- * @param {{ shards: Shard[], series: import('./range.js').Series[], forecasts: Forecast[] | null, moves: Move[],
+ * @param {{ shards: Shard[], series: Api.SeriesView[], forecasts: Forecast[] | null, moves: Move[],
  *   reshards: import('./reshards.js').Reshards }} resources
  * @param {import('./range.js').Period} period
  * @returns {DemandMap} */
-export function demandMap({ shards, series, forecasts, moves, reshards }, { fromMs, nowMs }) {
+export function demandMap({ shards, series, forecasts, moves, reshards }, { fromMs, toMs: nowMs, isLive }) {
   const history = new Map(series.map(one => [one.id, pointsOf(one)]));
   const medians = new Map((forecasts ?? []).map(one => [one.shard, medianOf(one)]));
-  const marks = marksOf(reshards, shards, nowMs).filter(mark => mark.unixMs >= fromMs);
+  /** @param {number} unixMs */
+  const isShown = unixMs => unixMs >= fromMs && (isLive || unixMs <= nowMs);
+  const marks = marksOf(reshards, shards, isLive ? nowMs : Date.now())
+    .filter(mark => isShown(mark.unixMs));
   let rows = shards.map(shard => {
     const past = (history.get(shard.id) ?? []).filter(point => isMeasured(point) && point.endMs > fromMs);
-    const coming = (medians.get(shard.id) ?? []).filter(point => point.endMs > nowMs);
+    const coming = (medians.get(shard.id) ?? []).filter(point => shard.leader && point.endMs > nowMs);
     return {
       shard, past, coming,
-      moves: moves.filter(move => move.shard === shard.id && move.endedUnixMs >= fromMs),
+      moves: moves.filter(move => move.shard === shard.id && isShown(move.endedUnixMs)),
       marks: marks.filter(({ slots }) =>
         slots.some(one => one.firstSlot <= shard.lastSlot && one.lastSlot >= shard.firstSlot)),
       peak: Math.max(0, ...[...past, ...coming].map(point => point.value ?? 0)),
     };
   });
-  const hidden = Math.max(0, rows.length - ROWS_MAX);
-  if (hidden > 0) rows = rows.sort((a, b) => b.peak - a.peak).slice(0, ROWS_MAX);
+  rows = rows.sort((a, b) => b.peak - a.peak).slice(0, ROWS_MAX);
   rows.sort((a, b) => a.shard.firstSlot - b.shard.firstSlot);
   const toMs = Math.max(nowMs, ...rows.map(row => row.coming.at(-1)?.endMs ?? nowMs));
-  return { rows, hidden, highest: Math.max(0, ...rows.map(row => row.peak)), fromMs, nowMs, toMs };
+  return { rows, isLive, highest: Math.max(0, ...rows.map(row => row.peak)), fromMs, nowMs, toMs };
 }
 
 /** @param {HTMLCanvasElement} canvas
@@ -100,9 +102,9 @@ export function pointedAt(canvas, map, { offsetX, offsetY }) {
 
 /** @param {Forecast} forecast
  * @returns {Point[]} */
-function medianOf({ shard, startUnixMs, stepSeconds, levels, values }) {
+function medianOf({ startUnixMs, stepSeconds, levels, values }) {
   const level = levels.indexOf(0.5);
-  return level < 0 ? [] : pointsOf({ id: shard, startUnixMs, stepSeconds, values: values.map(step => step[level]) });
+  return level < 0 ? [] : pointsOf({ startUnixMs, stepSeconds, values: values.map(step => step[level]) });
 }
 
 /** @param {HTMLCanvasElement} canvas
@@ -111,7 +113,7 @@ function medianOf({ shard, startUnixMs, stepSeconds, levels, values }) {
 function placeOf(canvas, { rows, fromMs, nowMs, toMs }) {
   const width = canvas.clientWidth;
   const left = width < NARROW ? LABEL_NARROW : LABEL;
-  const now = Math.round(width - FORECAST_SHARE * (width - left));
+  const now = Math.round(width - (toMs > nowMs ? FORECAST_SHARE * (width - left) : 1));
   const row = Math.min(ROW_MAX, Math.max(ROW_MIN, Math.floor(480 / Math.max(1, rows.length))));
   /** @param {number} unixMs */
   const x = unixMs => (unixMs <= nowMs
@@ -162,7 +164,7 @@ function drawMark(pen, { rows }, place, { mark, colour, ground }) {
  * @param {DemandMap} map
  * @param {Place} place
  * @param {string} colour */
-function drawAxis(pen, { fromMs, nowMs, toMs }, place, colour) {
+function drawAxis(pen, { fromMs, nowMs, toMs, isLive }, place, colour) {
   const end = place.height - AXIS;
   pen.fillStyle = colour;
   pen.fillRect(place.now - 0.5, 0, 1, end + 4);
@@ -175,9 +177,9 @@ function drawAxis(pen, { fromMs, nowMs, toMs }, place, colour) {
   for (let i = 0; i < labels; i++) {
     const unixMs = fromMs + (nowMs - fromMs) * i / labels;
     pen.fillRect(place.x(unixMs), end - 1, 1, 4);
-    write(timeLabel(unixMs, nowMs - fromMs), place.x(unixMs), i === 0 ? 'left' : 'center');
+    write(moment(unixMs), place.x(unixMs), i === 0 ? 'left' : 'center');
   }
-  write('now', place.now, 'center');
+  write(isLive ? 'now' : moment(nowMs), place.now, toMs > nowMs ? 'center' : 'right');
   if (toMs > nowMs) write(`+${span(toMs - nowMs)}`, place.width, 'right');
   pen.textAlign = 'left';
 }

@@ -1,120 +1,82 @@
-// The charts of throughput, latency, errors and resources in the selected time range.
-import { chartOf } from './chart.js';
-import { show } from './elements.js';
-import { bytes, count, percent, span } from './format.js';
-import { pointsOf, readSeries } from './range.js';
+// Panels with charts of the load history in the selected time range.
+import { showCharts } from './chart.js';
+import { isMarked, readEvents } from './events.js';
+import { bytes, count, milliseconds, percent } from './format.js';
+import { byRangeLength, selectedPeriod } from './range.js';
+import { combined, pointsOf, readSeries, sum } from './series.js';
 
-/** @typedef {import('./range.js').Series} Series */
-/** @typedef {import('./range.js').Period} Period */
-/** @typedef {import('./chart.js').Line} Line */
-/** @typedef {{ number: number, name: string }} Member */
+/** @typedef {import('./panels.js').State} State */
+/** @typedef {{ title: string, format: (value: number) => string, topMin: number,
+ *   metrics: Record<string, string> }} Measure Its metrics are listed by the name of their line. */
+/** @typedef {{ kind: 'node' | 'shard', id: number, concerns: (event: Api.EventView) => boolean }} Subject */
 
-/** The style sheet has this many line colors. A larger cluster is shown as its highest and its average node. */
-const LINES_MAX = 6;
+/** A cluster with more nodes than colors is shown as its highest and its average node. */
+const COLORS = ['past', 'pink', 'well', 'reshard', 'teal', 'faint'];
+const [POINTS_MIN, POINTS_MAX, VALUES_PER_METRIC] = [40, 180, 2000];
 
-/** @param {number} micros */
-const milliseconds = micros => `${(micros / 1000).toFixed(micros < 9950 ? 1 : 0)} ms`;
+/** @type {(title: string, format: Measure['format'], topMin: number, metrics: Measure['metrics']) => Measure} */
+const measure = (title, format, topMin, metrics) => ({ title, format, topMin, metrics });
 
-/** @param {number} rate */
-const perSecond = rate => (rate > 0 && rate < 0.05 ? 'under 0.1' : count(rate));
+export const MEASURES = {
+  requests: measure('Requests/s', count, 1, { reads: 'readsPerSecond', writes: 'writesPerSecond' }),
+  latency: measure('Latency, p99', micros => milliseconds(micros / 1000), 1000, { p99: 'requestMicrosP99' }),
+  errors: measure('Errors/s', count, 1, { errors: 'errorsPerSecond' }),
+  cpu: measure('CPU', percent, 0.1, { CPU: 'cpuShare' }),
+  memory: measure('Memory', bytes, 2 ** 20, { memory: 'memoryBytes' }),
+  stored: measure('Stored data', bytes, 1024, { stored: 'storedBytes' }),
+  diskSpace: measure('Disk space used', percent, 1, { used: 'diskShare' }),
+  diskTraffic: measure('Disk I/O per second', bytes, 2 ** 16, { disk: 'diskBytesPerSecond' }),
+  network: measure('Network I/O per second', bytes, 2 ** 16, { network: 'networkBytesPerSecond' }),
+};
 
-/** The charts that have a line for each node. The scale reaches at least `topMin`, so that noise stays flat. */
-const NODE_CHARTS = [
-  { metric: 'requestMicrosP99', title: 'Latency, p99', format: milliseconds, topMin: 1000 },
-  { metric: 'errorsPerSecond', title: 'Errors/s', format: perSecond, topMin: 1 },
-  { metric: 'cpuShare', title: 'CPU', format: percent, topMin: 0.1 },
-  { metric: 'memoryBytes', title: 'Memory', format: bytes, topMin: 1e6 },
-  { metric: 'storedBytes', title: 'Stored data', format: bytes, topMin: 1e3 },
-  { metric: 'diskShare', title: 'Disk space used', format: percent, topMin: 1 },
-  { metric: 'diskBytesPerSecond', title: 'Disk I/O per second', format: bytes, topMin: 1e5 },
+export const SHARD_MEASURES = [
+  MEASURES.requests,
+  measure('Traffic per second', bytes, 1024, { in: 'bytesInPerSecond', out: 'bytesOutPerSecond' }),
+  measure('CPU cores', micros => `${Number((micros / 1e6).toPrecision(3))}`, 1e4, { cores: 'cpuMicrosPerSecond' }),
 ];
-const METRICS = ['readsPerSecond', 'writesPerSecond', ...NODE_CHARTS.map(chart => chart.metric)];
 
-/** @type {{ charts: import('./chart.js').Chart[], period: Period } | null} */
-let shown = null;
-
-/** The position of the pointer, from 0 at the left edge of a chart to 1 at its right edge.
- * @type {number | null} */
-let pointed = null;
-
-/** @param {number} seconds
- * @param {number} forecastStepSeconds
- * @returns {Promise<Series[][]>} */
-export function readHistory(seconds, forecastStepSeconds) {
-  return Promise.all(METRICS.map(metric => readSeries(`kind=node&metric=${metric}`, seconds, forecastStepSeconds)));
+/** @param {Measure[]} measures
+ * @param {(state: State) => Subject} [subjectOf] Selects one node or shard instead of all nodes.
+ * @returns {import('./panels.js').PanelSpec} */
+export function historyPanel(measures, subjectOf) {
+  /** @param {State} state */
+  async function refresh(state) {
+    const subject = subjectOf?.(state);
+    const period = await selectedPeriod(state.cluster);
+    const events = (await readEvents()).filter(event => isMarked(event) && (subject?.concerns(event) ?? true));
+    showCharts('history', await Promise.all(measures.map(
+      async one => ({ ...one, period, events, lines: await readLines(one, period, state, subject) }))));
+  }
+  return { id: 'history', everyMs: byRangeLength, refresh };
 }
 
-/** @param {Series[][]} history The result of `readHistory`.
- * @param {Member[]} nodes
- * @param {Period} period */
-export function showHistory(history, nodes, period) {
-  const [reads, writes, ...others] = history;
-  const lines = [combined('reads', reads, sum), combined('writes', writes, sum)];
-  const charts = [
-    { title: 'Requests/s', format: perSecond, topMin: 1, lines },
-    ...NODE_CHARTS.map((chart, i) => ({ ...chart, lines: linesOf(others[i], nodes) })),
-  ];
-  const stepSeconds = history.flat()[0]?.stepSeconds;
-  show('history-note',
-    stepSeconds ? `Each point is an average over ${span(1000 * stepSeconds)}. ` : '',
-    'Latency is the average of the 99th percentile of each second. Errors are error replies other than redirects.',
-    reads.length === 0 ? ' Only CPU and disk I/O are recorded until all nodes run release 1.2.0 or later.' : '');
-  shown = { charts, period };
-  draw();
-}
-
-function draw() {
-  if (!shown) return;
-  const { charts, period } = shown;
-  const pointedMs = pointed === null ? null : period.fromMs + pointed * (period.nowMs - period.fromMs);
-  show('history', ...charts.map(chart => chartOf(chart, period, pointedMs)));
+/** @param {Measure} measure
+ * @param {import('./range.js').Period} period
+ * @param {State} state
+ * @param {Subject | undefined} subject */
+async function readLines({ metrics }, period, { cluster, nodes }, subject) {
+  const scope = subject ? `kind=${subject.kind}&id=${subject.id}` : 'kind=node';
+  const affordable = Math.floor(VALUES_PER_METRIC / (subject ? 1 : nodes.length));
+  const options = { nowMs: cluster.unixMs, points: Math.min(POINTS_MAX, Math.max(POINTS_MIN, affordable)) };
+  const found = await Promise.all(
+    Object.values(metrics).map(metric => readSeries(`${scope}&metric=${metric}`, period, options)));
+  const lines = subject || found.length > 1 || nodes.length === 0
+    ? Object.keys(metrics).map((name, i) => ({ name, points: combined(found[i], sum) }))
+    : linesByNode(found[0], nodes);
+  return lines.map((line, i) => ({ ...line, color: COLORS[i] }));
 }
 
 /** A node has the same position, and therefore the same color, in every chart.
- * @param {Series[]} series
- * @param {Member[]} nodes
- * @returns {Line[]} */
-function linesOf(series, nodes) {
+ * @param {Api.SeriesView[]} series
+ * @param {Api.NodeView[]} nodes */
+function linesByNode(series, nodes) {
   const removed = series.filter(one =>
     !nodes.some(node => node.number === one.id) && one.values.some(value => value !== null));
   const members = [...nodes, ...removed.map(one => ({ number: one.id, name: `removed node ${one.id}` }))];
-  if (members.length > LINES_MAX) {
-    return [combined('highest node', series, values => Math.max(...values)),
-      combined('average', series, values => sum(values) / values.length)];
+  if (members.length > COLORS.length) {
+    return [{ name: 'highest node', points: combined(series, values => Math.max(...values)) },
+      { name: 'average', points: combined(series, values => sum(values) / values.length) }];
   }
   return members.map(({ number, name }) =>
     ({ name, points: series.filter(one => one.id === number).flatMap(pointsOf) }));
 }
-
-/** @param {string} name
- * @param {Series[]} series
- * @param {(values: number[]) => number} combine
- * @returns {Line} */
-function combined(name, series, combine) {
-  /** @type {Map<number, { endMs: number, values: number[] }>} */
-  const steps = new Map();
-  for (const { unixMs, endMs, value } of series.flatMap(pointsOf)) {
-    if (value === null) continue;
-    const step = steps.get(unixMs) ?? { endMs, values: [] };
-    step.values.push(value);
-    steps.set(unixMs, step);
-  }
-  const points = [...steps].map(([unixMs, { endMs, values }]) => ({ unixMs, endMs, value: combine(values) }));
-  return { name, points: points.sort((a, b) => a.unixMs - b.unixMs) };
-}
-
-/** @param {number[]} values */
-function sum(values) {
-  return values.reduce((total, value) => total + value, 0);
-}
-
-/** @param {PointerEvent} event */
-function point({ type, target, clientX }) {
-  const plot = type !== 'pointerleave' && target instanceof Element ? target.closest('svg') : null;
-  const box = plot?.getBoundingClientRect();
-  pointed = box ? (clientX - box.left) / box.width : null;
-  draw();
-}
-
-for (const type of /** @type {const} */ (['pointermove', 'pointerdown', 'pointerleave']))
-  document.getElementById('history')?.addEventListener(type, point);

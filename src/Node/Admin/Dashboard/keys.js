@@ -1,7 +1,8 @@
 // The hottest and the biggest keys. Their names are user data, and are only ever set as text.
 import { read } from './api.js';
 import { element, show, table } from './elements.js';
-import { bytes, count } from './format.js';
+import { bytes, clock, count } from './format.js';
+import { missingNote, nodeLink, note, shardLink } from './text.js';
 
 /** @typedef {{ name?: string, isTruncated: boolean, slot: number, shard: number }} Key */
 /** @typedef {{ key: Key, node: string, readsPerSecond: number, writesPerSecond: number, share: number }} HotKey */
@@ -33,7 +34,7 @@ export async function showBigKeys() {
     while (found.scanningNodes.length > 0);
     const rows = found.keys.map(row => [...cellsOf(row), bytes(row.bytes)]);
     const shown = tableOf([...KEY_COLUMNS, ['Size', 'number']], rows, 'No keys were found.');
-    show('big-keys', shown, missingNote(found.missingNodes));
+    show('big-keys', shown, note(`Scanned at ${clock(Date.now())}.`), missingNote(found.missingNodes));
   } catch (problem) {
     const reason = problem instanceof Error ? problem.message : problem;
     show('big-keys', element('p', { class: 'problem' }, `The scan failed: ${reason}.`));
@@ -46,7 +47,7 @@ function cellsOf({ key, node }) {
   const name = key.name === undefined
     ? element('em', {}, 'hidden, because you may not read this key')
     : element('code', {}, key.isTruncated ? `${key.name} …` : key.name);
-  return [name, `${key.shard}`, node];
+  return [name, shardLink(key.shard), nodeLink(node)];
 }
 
 /** @param {string[][]} columns
@@ -55,16 +56,4 @@ function cellsOf({ key, node }) {
  * @returns {HTMLElement} */
 function tableOf(columns, rows, empty) {
   return rows.length === 0 ? note(empty) : table(columns, rows, () => null, (/** @type {unknown[]} */ row) => row);
-}
-
-/** @param {string[]} nodes
- * @returns {HTMLElement | null} */
-function missingNote(nodes) {
-  return nodes.length === 0 ? null : note(`The keys of nodes that did not respond are missing: ${nodes.join(', ')}.`);
-}
-
-/** @param {string} text
- * @returns {HTMLElement} */
-function note(text) {
-  return element('p', { class: 'note' }, text);
 }

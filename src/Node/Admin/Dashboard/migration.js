@@ -36,7 +36,7 @@ export async function askMigration(first) {
     deed: 'Move',
     run: async () => {
       const begun = await change('POST', 'migrations', { shard: Number(shard.value), from: from.value, to: to.value });
-      return `Move ${begun.id} has started: ${move(begun)}. Its progress is under “Moves”.`;
+      return `Move ${begun.id} has started: ${move(begun)}. Its progress is on the page of the shard.`;
     },
   });
 }

@@ -1,8 +1,11 @@
 // What the balancer would do, does, and did.
 
 import { actionButton, remember, withActions } from './actions.js';
-import { bytes, clock, moment, move, percent, span } from './format.js';
+import { read } from './api.js';
+import { bytes, moment, move, percent, span, words } from './format.js';
 import { element, show, table } from './elements.js';
+import { byClusterSize } from './panels.js';
+import { link } from './text.js';
 
 const ENDED_MAX = 12;
 
@@ -22,10 +25,8 @@ const VERDICTS = {
   cannotTellYet: 'too early to tell whether it helped', cannotTell: 'too few measurements to evaluate it',
 };
 
-/** @param rows Null: no controller has decided yet. */
 export function showRecommendations(rows, nowMs) {
-  remember(rows ?? []);
-  if (rows === null) return show('recommendations', element('p', { class: 'note' }, 'Waiting for the controller.'));
+  remember(rows);
   if (rows.length === 0)
     return show('recommendations', element('p', { class: 'note' }, 'None: no node is overloaded, or no move would help.'));
   return show('recommendations', table(
@@ -37,21 +38,32 @@ export function showRecommendations(rows, nowMs) {
     ]));
 }
 
+/** @param {(move: Api.MigrationView) => boolean} [concerns] Selects the moves of one node or shard.
+ * @returns {import('./panels.js').PanelSpec} */
+export function movesPanel(concerns) {
+  /** @param {import('./panels.js').State} state */
+  async function refresh({ cluster }) {
+    const [migrations, history] = await Promise.all([read('migrations'), read('recommendations/history')]);
+    const begin = concerns ? null : actionButton('migrate', 'Move a shard …');
+    showMoves(concerns ? migrations.filter(concerns) : migrations, history, cluster.unixMs, begin);
+  }
+  return { id: 'moves', title: 'Moves', everyMs: byClusterSize, refresh };
+}
+
 /** @param history Recommendations that ended, with what came of them. */
-export function showMoves(migrations, history, nowMs) {
+function showMoves(migrations, history, nowMs, begin) {
   const outcomes = new Map(history.filter(row => row.migrationId != null).map(row => [row.migrationId, row.help]));
   const running = migrations.filter(one => one.endedUnixMs == null);
   const ended = migrations.filter(one => one.endedUnixMs != null)
     .sort((a, b) => b.endedUnixMs - a.endedUnixMs).slice(0, ENDED_MAX);
-  const begin = actionButton('migrate', 'Move a shard …');
   if (running.length + ended.length === 0) return show('moves', element('p', { class: 'note' }, 'None yet.'), begin);
   return show('moves', table(
     running.length > 0 ? withActions(MOVE_COLUMNS) : MOVE_COLUMNS,
     [...running, ...ended], one => one.id,
     one => [
-      move(one), clock(one.startedUnixMs),
+      link(`/shards/${one.shard}`, move(one)), moment(one.startedUnixMs),
       element('span', { class: one.stage === 'Done' ? 'ok' : one.stage === 'Failed' ? 'problem' : 'warning' }, stageOf(one)),
-      span((one.endedUnixMs ?? nowMs) - one.startedUnixMs),
+      span(Math.max(0, (one.endedUnixMs ?? nowMs) - one.startedUnixMs)),
       COPYING.includes(one.kind) ? bytes(one.bytesMoved) : '–',
       reasonOf(one, outcomes.get(one.id)),
       COPYING.includes(one.kind) && CANCELLED_IN.includes(one.stage)
@@ -78,7 +90,7 @@ function whenOf(row, nowMs) {
 
 function stageOf(one) {
   const part = one.bytesTotal > 0 && one.stage === 'Seeding' ? ` ${percent(one.bytesMoved / one.bytesTotal)}` : '';
-  return `${one.stage}${part}`;
+  return `${words(one.stage)}${part}`;
 }
 
 function reasonOf(one, help) {

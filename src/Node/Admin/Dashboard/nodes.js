@@ -1,61 +1,64 @@
-// Each node now, what it used, and what its CPU will be asked for.
-
+// The table of nodes, with their current load and the forecast of their CPU.
 import { actionButton, withActions } from './actions.js';
-import { bytes, chance, clock, count, percent, span } from './format.js';
-import { element, show, table } from './elements.js';
+import { hasController, loadOf } from './current.js';
+import { element, table } from './elements.js';
+import { bytes, chance, clock, count, latency, percent, span } from './format.js';
 import { frameOf, lineOf } from './line.js';
+import { colored, nodeLink } from './text.js';
 
-const COLUMNS = [['Node', 'name'], ['CPU now', 'number'], ['CPU history and forecast', 'line'], ['Likely peak', 'number'],
-  ['Overload'], ['Requests/s', 'number'], ['p99, ms', 'number'], ['Leads', 'number'], ['Stored', 'number']];
+const BRIEF = [['Node', 'name'], ['State'], ['CPU', 'number'], ['CPU history and forecast', 'line'],
+  ['Requests/s', 'number']];
+const FULL = [...BRIEF, ['Latency, p99', 'number'], ['Likely peak', 'number'], ['Chance of overload'],
+  ['Leads', 'number'], ['Replicas', 'number'], ['Stored', 'number']];
 
 /** A smaller excess of the current CPU share over the forecast is noise. */
 const BURST_MIN = 0.1;
 
-/** @param outlooks Of the controller; null while there is none. */
-export function showNodes(nodes, outlooks) {
-  const byName = new Map((outlooks ?? []).map(outlook => [outlook.node, outlook]));
-  const frame = frameOf(outlooks ?? []);
-  document.getElementById('nodes-note').textContent = frame
-    ? `CPU as a share of each node's capacity. History is blue, the forecast for the next ${span(frame.toMs - frame.nowMs)} `
-      + 'and its range are orange, and the limit is dashed. Red marks are moves: ▼ outgoing, ▲ incoming.'
-    : 'CPU as a share of each node\'s capacity. There is no forecast yet.';
-  show('nodes', table(
-    withActions(COLUMNS), nodes, node => node.name, node => row(node, byName.get(node.name), frame)));
+/** @param {Api.NodeView[]} nodes
+ * @param {Api.NodeForecastView[]} forecasts */
+export function nodeTable(nodes, forecasts, isBrief = false) {
+  const frame = frameOf(forecasts);
+  return table(isBrief ? BRIEF : withActions(FULL), nodes, (/** @type {Api.NodeView} */ node) => node.name,
+    (/** @type {Api.NodeView} */ node) => {
+      const load = loadOf(node);
+      const forecast = load && forecasts.find(one => one.node === node.name);
+      return [
+        nodeLink(node.name), stateOf(node),
+        colored(forecast && load.cpuShare > forecast.threshold ? 'problem' : '', percent(load?.cpuShare)),
+        forecast && lineOf(forecast, frame), count(load?.opsPerSecond), latency(load),
+        forecast ? peakOf(forecast, load) : '–', forecast ? dangerOf(forecast) : '–',
+        ledBy(node, nodes), `${node.replicasHeld}`, bytes(load?.storedBytes), drainButton(node),
+      ];
+    });
 }
 
-function row(node, outlook, frame) {
-  const use = node.utilization;
-  return [
-    element('span', { class: node.state === 'active' ? null : 'problem', title: node.drainProblem }, labelOf(node)),
-    element('span', { class: use?.cpuShare > outlook?.threshold ? 'problem' : null }, percent(use?.cpuShare)),
-    outlook && lineOf(outlook, frame),
-    peakOf(outlook, use),
-    outlook && element('span', { class: outlook.overloadProbability > 0.5 ? 'problem' : null }, danger(outlook)),
-    count(use?.opsPerSecond),
-    use ? use.requestMsP99.toFixed(1) : '–',
-    `${node.shardsLed} of ${node.replicasHeld}`,
-    bytes(use?.storedBytes ?? 0),
-    node.state === 'draining'
-      ? actionButton('undrain', 'End drain', node.name) : actionButton('drain', 'Drain', node.name),
-  ];
+/** @param {Api.NodeView} node */
+export function stateOf(node) {
+  const silence = node.utilization ? ` for ${span(1000 * Math.round(node.utilization.ageMs / 1000))}` : '';
+  if (node.state === 'down') return colored('problem', `down${silence}`);
+  if (!loadOf(node)) return colored('warning', `no report${silence}`);
+  if (node.state !== 'active') return element('span', { class: 'warning', title: node.drainProblem }, node.state);
+  return node.maintenanceUntilUnixMs ? colored('warning', 'in maintenance') : colored('ok', 'up');
 }
+
+/** @type {(node: Api.NodeView, nodes: Api.NodeView[]) => string} */
+export const ledBy = (node, nodes) => (hasController(nodes) && node.state !== 'down' ? `${node.shardsLed}` : '–');
+
+/** @param {Api.NodeView} node */
+export const drainButton = ({ state, name }) =>
+  (state === 'draining' ? actionButton('undrain', 'End drain', name) : actionButton('drain', 'Drain', name));
 
 /** The forecast starts from the load of the last several seconds, so it does not contain a burst that has just begun.
- * @param {{ peak?: number } | undefined} outlook
- * @param {{ cpuShare: number } | undefined} use */
-function peakOf(outlook, use) {
-  if (outlook?.peak == null || !(use?.cpuShare > outlook.peak)) return percent(outlook?.peak);
-  const [now, later] = [percent(use.cpuShare), percent(outlook.peak)];
-  return use.cpuShare - outlook.peak < BURST_MIN ? now : `${now} now, then ${later}`;
+ * @param {Api.NodeForecastView} forecast
+ * @param {Api.UtilizationView} load */
+function peakOf({ peak }, { cpuShare }) {
+  if (peak === undefined || cpuShare <= peak) return percent(peak);
+  return cpuShare - peak < BURST_MIN ? percent(cpuShare) : `${percent(cpuShare)} now, then ${percent(peak)}`;
 }
 
-function danger(outlook) {
-  if (outlook.current > outlook.threshold) return 'now';
-  const likely = chance(outlook.overloadProbability);
-  return outlook.breachUnixMsP50 == null ? likely : `${likely}, from ${clock(outlook.breachUnixMsP50)}`;
-}
-
-function labelOf({ name, state, maintenanceUntilUnixMs }) {
-  if (state !== 'active') return `${name} is ${state}`;
-  return maintenanceUntilUnixMs ? `${name} is in maintenance` : name;
+/** @param {Api.NodeForecastView} forecast */
+function dangerOf({ current, threshold, overloadProbability, breachUnixMsP50 }) {
+  if (current > threshold) return colored('problem', 'overloaded now');
+  const likely = chance(overloadProbability);
+  return breachUnixMsP50 === undefined ? likely : colored('problem', `${likely}, from ${clock(breachUnixMsP50)}`);
 }

@@ -1,88 +1,69 @@
-// The time range that the charts and the heat map show. It is kept in the address, so that a link reproduces it.
-import { readOr } from './api.js';
+// The time range that all charts share. It is kept in the address, so that a link reproduces it.
 import { element, show } from './elements.js';
+import { readEvents } from './events.js';
+import { moment } from './format.js';
+import { note } from './text.js';
 
-/** @typedef {{ id: number, stepSeconds: number, startUnixMs: number, values: (number | null)[] }} Series */
-/** @typedef {{ fromMs: number, nowMs: number }} Period */
-/** @typedef {{ name: string, seconds: number }} Range */
+/** @typedef {{ fromMs: number, toMs: number, isLive: boolean }} Period */
 
-const [MINUTE, HOUR, DAY] = [60, 3600, 86400];
-const BAD_REQUEST = 400;
-const POINTS = 180;
+const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
+const [LENGTH_MS_MIN, HISTORY_MS] = [10_000, 15 * DAY];
+const REFRESHES_PER_RANGE = 360;
 
-/** Older releases keep four hours of minutes, and return at most this many forecast steps. */
-const [MINUTES_KEPT, STEPS_KEPT] = [240, 4320];
+const RANGES = Object.entries({
+  '2 min': 2 * MINUTE, '15 min': 15 * MINUTE, '1 h': HOUR, '4 h': 4 * HOUR, '24 h': DAY, '7 d': 7 * DAY,
+  '15 d': HISTORY_MS,
+}).map(([name, ms]) => ({ name, ms, hash: `#range=${name.replace(' ', '')}` }));
 
-/** @type {Range[]} */
-const RANGES = [
-  { name: '2 min', seconds: 2 * MINUTE }, { name: '15 min', seconds: 15 * MINUTE }, { name: '1 h', seconds: HOUR },
-  { name: '4 h', seconds: 4 * HOUR }, { name: '24 h', seconds: DAY }, { name: '7 d', seconds: 7 * DAY },
-  { name: '15 d', seconds: 15 * DAY },
-];
+let lengthMs = HOUR;
 
-/** @type {Range | undefined} */
-let initial;
-
-/** @param {Range} range */
-const hashOf = range => `#range=${range.name.replace(' ', '')}`;
-
-/** Returns the selected range. Without a selection it is an hour, or less for a cluster that is younger.
- * @param {{ unixMs: number, forecastStepSeconds: number }} cluster
- * @returns {Promise<Range>} */
-export async function selectedRange(cluster) {
-  if (!initial) {
-    const series = await readSeries('kind=node', HOUR, cluster.forecastStepSeconds);
-    const firstMs = Math.min(cluster.unixMs, ...series.map(one => pointsOf(one).find(isMeasured)?.unixMs ?? Infinity));
-    initial = RANGES.find(({ seconds }) => seconds >= Math.min(HOUR, (cluster.unixMs - firstMs) / 1000));
+/** Returns the selected period. Without a selection it is the last hour, or less for a cluster that is younger.
+ * @param {Api.ClusterView} cluster
+ * @returns {Promise<Period>} */
+export async function selectedPeriod({ unixMs }) {
+  const zoomed = /^#from=(\d{1,14})&to=(\d{1,14})$/.exec(location.hash);
+  if (zoomed) {
+    const toMs = Math.max(unixMs - HISTORY_MS, Math.min(unixMs, Number(zoomed[2])));
+    lengthMs = Math.min(HISTORY_MS, Math.max(LENGTH_MS_MIN, toMs - Number(zoomed[1])));
+    return { fromMs: toMs - lengthMs, toMs, isLive: false };
   }
-  const selected = RANGES.find(range => hashOf(range) === location.hash) ?? initial ?? RANGES[0];
-  show('ranges', ...RANGES.map(range => element(
-    'button', { type: 'button', 'data-hash': hashOf(range), 'aria-pressed': `${range === selected}` }, range.name)));
-  return selected;
+  const bootstrap = (await readEvents()).find(event => event.kind === 'founded');
+  const ageMs = Math.min(HOUR, unixMs - (bootstrap?.unixMs ?? 0));
+  lengthMs = (RANGES.find(({ hash }) => hash === location.hash) ?? RANGES.find(({ ms }) => ms >= ageMs))?.ms ?? HOUR;
+  return { fromMs: unixMs - lengthMs, toMs: unixMs, isLive: true };
 }
 
-/** Reads the history of the last seconds. It is empty if the controller's release does not record the metric.
- * @param {string} query
- * @param {number} seconds
- * @param {number} forecastStepSeconds
- * @returns {Promise<Series[]>} */
-export async function readSeries(query, seconds, forecastStepSeconds) {
-  // During a rolling upgrade the controller may not know the parameter "last" yet.
-  const step = seconds <= MINUTES_KEPT * MINUTE ? Math.min(MINUTE, forecastStepSeconds) : forecastStepSeconds;
-  const points = Math.min(STEPS_KEPT, Math.ceil(seconds / step));
-  return await readOr(`series?${query}&last=${seconds}&points=${POINTS}`, BAD_REQUEST)
-    ?? await readOr(`series?${query}&step=${step}&points=${points}`, BAD_REQUEST) ?? [];
-}
+/** A long range changes slowly, so it is read less often. */
+export const byRangeLength = () => Math.min(30_000, Math.max(2000, lengthMs / REFRESHES_PER_RANGE));
 
-/** @typedef {{ unixMs: number, endMs: number, value: number | null }} Point */
+/** @type {(fromMs: number, toMs: number) => string} */
+export const zoomHash = (fromMs, toMs) => `#from=${Math.round(fromMs)}&to=${Math.round(toMs)}`;
 
-/** @param {Point} point */
-export const isMeasured = point => point.value !== null;
+/** @type {import('./panels.js').PanelSpec} */
+export const rangePanel = {
+  id: 'ranges',
+  everyMs: 0,
+  async refresh({ cluster }) {
+    const { fromMs, toMs, isLive } = await selectedPeriod(cluster);
+    const [length, half] = [toMs - fromMs, (toMs - fromMs) / 2];
+    const laterMs = Math.min(cluster.unixMs, toMs + half);
+    show('ranges',
+      element('div', { role: 'group', 'aria-label': 'Time range' },
+        ...RANGES.map(({ name, ms, hash }) => button(name, hash, { 'aria-pressed': `${isLive && ms === length}` }))),
+      element('div', { role: 'group', 'aria-label': 'Zoom' },
+        button('←', zoomHash(fromMs - half, toMs - half), { 'aria-label': 'Earlier' }),
+        button('+', zoomHash(fromMs + half / 2, toMs - half / 2), { 'aria-label': 'Zoom in' }),
+        button('−', zoomHash(laterMs - 2 * length, laterMs), { 'aria-label': 'Zoom out' }),
+        button('→', zoomHash(laterMs - length, laterMs), { 'aria-label': 'Later', disabled: isLive ? '' : null })),
+      isLive ? note('Drag across a chart to zoom. ▼ marks an event.')
+        : element('p', { class: 'warning' }, `The charts are paused at ${moment(fromMs)} to ${moment(toMs)} UTC.`));
+  },
+};
 
-/** Samples are taken about once a second, so a single second without one is not a gap.
- * @param {Series} series
- * @returns {Point[]} */
-export function pointsOf({ startUnixMs, stepSeconds, values }) {
-  return values.map((value, i) => ({
-    unixMs: startUnixMs + 1000 * stepSeconds * i,
-    endMs: startUnixMs + 1000 * stepSeconds * (i + 1),
-    value: value ?? (stepSeconds === 1 && values[i + 1] != null ? values[i - 1] ?? null : null),
-  }));
-}
+/** @type {(text: string, hash: string, attributes: object) => HTMLElement} */
+const button = (text, hash, attributes) =>
+  element('button', { type: 'button', 'data-hash': hash, ...attributes }, text);
 
-/** Formats a time as precisely as a period of that length needs.
- * @param {number} unixMs
- * @param {number} lengthMs
- * @returns {string} */
-export function timeLabel(unixMs, lengthMs) {
-  return new Date(unixMs).toLocaleString([], {
-    ...(lengthMs >= 1000 * DAY ? { month: 'short', day: 'numeric' } : {}),
-    hour: 'numeric',
-    minute: '2-digit',
-    second: lengthMs < 1000 * HOUR ? '2-digit' : undefined,
-  });
-}
-
-document.getElementById('ranges')?.addEventListener('click', ({ target }) => {
+document.addEventListener('click', ({ target }) => {
   if (target instanceof HTMLElement && target.dataset.hash) location.hash = target.dataset.hash;
 });

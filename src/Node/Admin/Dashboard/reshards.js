@@ -1,7 +1,7 @@
 // Splits and merges of shards: their list, and their marks on the heat map.
 import { readOr } from './api.js';
 import { element, show, table } from './elements.js';
-import { bytes, moment, span } from './format.js';
+import { bytes, moment, span, words } from './format.js';
 
 /** @typedef {{ id: number, firstSlot: number, lastSlot: number }} Slots */
 /** @typedef {{ id: number, kind: string, stage: string, parents: Slots[], children: Slots[], startedUnixMs: number,
@@ -85,7 +85,7 @@ function proposalRow({ kind, shards, reason, startUnixMs, needsApproval, command
 function reshardRow(one, nowMs) {
   const color = { Done: 'ok', Failed: 'problem' }[one.stage] ?? 'warning';
   return [
-    nameOf(one), element('span', { class: color }, one.stage), moment(one.startedUnixMs),
+    nameOf(one), element('span', { class: color }, words(one.stage)), moment(one.startedUnixMs),
     span(Math.max(0, (one.endedUnixMs ?? nowMs) - one.startedUnixMs)), bytes(one.bytes), one.error ?? one.reason,
   ];
 }

@@ -1,7 +1,8 @@
 // The slow log of all nodes. Its arguments and client names are user data, and are only ever set as text.
 import { readOr } from './api.js';
 import { element, show, table } from './elements.js';
-import { moment } from './format.js';
+import { milliseconds, moment } from './format.js';
+import { missingNote, note } from './text.js';
 
 /** @typedef {{ node: string, id: number, unixMs: number, durationMs: number, arguments: string[], client: string,
  *   clientName: string }} Entry */
@@ -9,7 +10,7 @@ import { moment } from './format.js';
 const FORBIDDEN = 403;
 const ENTRIES_SHOWN = 10;
 const CHARACTERS_SHOWN = 120;
-const COLUMNS = [['Command', 'key'], ['Duration, ms', 'number'], ['Time'], ['Node'], ['Client']];
+const COLUMNS = [['Command', 'key'], ['Duration', 'number'], ['Time'], ['Node'], ['Client']];
 
 /** @returns {Promise<void>} */
 export async function showSlowLog() {
@@ -20,8 +21,7 @@ export async function showSlowLog() {
   return show('slow-log',
     entries.length === 0 ? note('No command has taken longer than slowlog-log-slower-than.')
       : table(COLUMNS, entries, (/** @type {Entry} */ entry) => `${entry.node}/${entry.id}`, cellsOf),
-    missingNodes.length === 0 ? null
-      : note(`The entries of nodes that did not respond are missing: ${missingNodes.join(', ')}.`));
+    missingNote(missingNodes));
 }
 
 /** @param {Entry} entry
@@ -32,7 +32,7 @@ function cellsOf(entry) {
   const shown = characters.length > CHARACTERS_SHOWN
     ? `${characters.slice(0, CHARACTERS_SHOWN).join('')} …` : command;
   return [
-    element('code', { title: command }, shown), entry.durationMs.toFixed(1), moment(entry.unixMs), entry.node,
+    element('code', { title: command }, shown), milliseconds(entry.durationMs), moment(entry.unixMs), entry.node,
     entry.clientName ? `${entry.client} (${entry.clientName.slice(0, CHARACTERS_SHOWN)})` : entry.client,
   ];
 }
@@ -41,9 +41,4 @@ function cellsOf(entry) {
  * @param {string} argument */
 function quoted(argument) {
   return /^[^ "]+$/.test(argument) ? argument : `"${argument.replaceAll('"', '\\"')}"`;
-}
-
-/** @param {string} text */
-function note(text) {
-  return element('p', { class: 'note' }, text);
 }

@@ -22,17 +22,18 @@ internal static class AlertGroups
         var down = alerts.Where(alert => alert.Kind == "nodeDown").Select(alert => alert.Node).ToHashSet();
         bool IsOutage(string kind) => s_outageKinds.Contains(kind) || (down.Count > 0 && kind == "underReplicated");
         var byOutage = alerts.ToLookup(alert => IsOutage(alert.Kind) || down.Contains(alert.Node));
-        var groups = byOutage[false].GroupBy(alert => Runbook.Of(alert.Kind).Title).Select(same => Similar([.. same]))
+        var groups = byOutage[false].GroupBy(alert => Runbook.Of(alert.Kind).Title)
+            .Select(same => Similar(reading, [.. same]))
             .Concat(ofController.Where(group => !IsOutage(group.Kind))).DistinctBy(group => group.Kind).ToList();
-        if (Outage(reading, [.. byOutage[true]]) is { } outage)
+        if ((Outage(reading, [.. byOutage[true]]) ?? Silence(reading)) is { } outage)
             groups.Add(outage);
         return [.. groups.OrderBy(group => Runbook.RankOf(group.Kind))];
     }
 
-    private static AlertGroupView Similar(AlertView[] alerts)
+    private static AlertGroupView Similar(ClusterReading reading, AlertView[] alerts)
     {
         var entry = Runbook.Of(alerts[0].Kind);
-        var texts = alerts.OrderByDescending(alert => alert.SinceUnixMs).Select(alert => alert.Text.TrimEnd('.') + ".");
+        var texts = alerts.OrderByDescending(alert => alert.SinceUnixMs).Select(alert => SentenceOf(reading, alert));
         return new AlertGroupView
         {
             Kind = alerts[0].Kind,
@@ -44,6 +45,28 @@ internal static class AlertGroups
             SinceUnixMs = alerts.Min(alert => alert.SinceUnixMs),
         };
     }
+
+    private static string SentenceOf(ClusterReading reading, AlertView alert)
+    {
+        var text = alert.Text.TrimEnd('.') + ".";
+        var startsWithName = reading.Find(text.Split(' ', ':', '\'')[0]) is not null;
+        return startsWithName ? text : char.ToUpperInvariant(text[0]) + text[1..];
+    }
+
+    /// <summary>A cluster is not called healthy while a node's metrics are already too old to be shown.</summary>
+    private static AlertGroupView? Silence(ClusterReading reading) => reading.View.Nodes
+        .Where(node => node.Number != reading.SelfNode)
+        .Where(node => reading.SilentMs(node.Number) > UtilizationView.CurrentAgeMsMax)
+        .Select(node => new AlertGroupView
+        {
+            Kind = "nodeDown",
+            Severity = "warning",
+            Summary = $"{node.Name} has not responded for {reading.SilentMs(node.Number) / 1000} s.",
+            Details = [],
+            Action = "Check that the node is running.",
+            AlertCount = 0,
+            SinceUnixMs = reading.UnixMs - reading.SilentMs(node.Number),
+        }).FirstOrDefault();
 
     /// <summary>Shards stop serving several seconds before their nodes count as down and alerts fire.</summary>
     private static AlertGroupView? Outage(ClusterReading reading, AlertView[] alerts)

@@ -28,7 +28,7 @@ internal static class CostViews
 
     private static NodeCostView? Of(ClusterReading reading, NodeRecord node)
     {
-        if (reading.Known(node.Number)?.Utilization is not { } used)
+        if (reading.IsDown(node.Number) || reading.Known(node.Number)?.Utilization is not { } used)
             return null;
         var unattributed = Math.Max(0, used.CpuShare - used.CpuAttributedShare);
         return new NodeCostView(

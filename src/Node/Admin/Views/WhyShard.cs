@@ -116,7 +116,7 @@ internal sealed class WhyShard(ClusterReading reading, ControllerRound round, Sh
         if (Policy.Mode == BalancerMode.Off)
             return "It stays: the balancer is off.";
         var outlooks = round.Decision.Outlooks.Where(outlook => holders.Contains(outlook.Node.Value))
-            .Select(outlook => outlook.Worst)
+            .Where(outlook => !reading.IsDown(outlook.Node.Value)).Select(outlook => outlook.Worst)
             .Select(outlook => $"{reading.NameOf(outlook.Node.Value)} peaks at {Words.Percent(outlook.PeakFraction)}"
                 + (outlook.Resource == Resource.Cpu ? "" : $" of its {outlook.Resource.Words()}")
                 + $", chance of exceeding {Words.Percent(outlook.Threshold)}: {Words.Chance(outlook.Probability)}");

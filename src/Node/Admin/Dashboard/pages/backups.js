@@ -1,0 +1,49 @@
+import { read } from '../api.js';
+import { element, show, table } from '../elements.js';
+import { bytes, moment, span } from '../format.js';
+import { byClusterSize } from '../panels.js';
+import { colored, facts, missingNote, nodeLink, note, shardLink, withCode } from '../text.js';
+
+const SHARDS_SHOWN = 10;
+
+/** @returns {import('../panels.js').Page} */
+export default () => ({
+  title: 'Backups',
+  panels: [
+    { id: 'instructions', title: 'Back up and restore', refresh: showInstructions },
+    { id: 'backups', title: 'Shards sent to a backup client', everyMs: byClusterSize, refresh: showBackups },
+  ],
+});
+
+/** @param {import('../panels.js').State} state */
+function showInstructions({ cluster }) {
+  show('instructions',
+    cluster.problems?.some(problem => problem.kind === 'shardWithoutMajority')
+      ? element('p', { class: 'problem' }, 'A backup cannot finish while shards are unavailable.') : null,
+    element('p', {}, 'The cluster does not back itself up. Run the first command regularly, for example from cron.'),
+    element('pre', {}, `shardstore ctl backup --admin ${location.origin} --to DIRECTORY\n`
+      + 'shardstore ctl restore --admin URL --from DIRECTORY --verify'));
+}
+
+/** @param {import('../panels.js').State} state */
+async function showBackups({ cluster }) {
+  /** @type {Api.BackupsView} */
+  const { shards, missingNodes } = await read('backups');
+  /** @param {Api.ShardBackupView} sent */
+  const age = sent => `${span(Math.max(0, cluster.unixMs - sent.unixMs))} ago`;
+  const content = shards.length === 0 ? [element('p', {}, 'No node remembers a backup.')] : [
+    facts([
+      ['Shards with a record',
+        colored(shards.length < cluster.shardCount ? 'warning' : '', `${shards.length} of ${cluster.shardCount}`)],
+      ['Least recent', age(shards[0])], ['Most recent', age(shards[shards.length - 1])],
+    ]),
+    table([['Shard', 'name'], ['Last sent'], ['By'], ['Checkpoint size', 'number']], shards.slice(0, SHARDS_SHOWN),
+      (/** @type {Api.ShardBackupView} */ sent) => sent.shard, (/** @type {Api.ShardBackupView} */ sent) => [
+        shardLink(sent.shard), moment(sent.unixMs), nodeLink(sent.node),
+        sent.bytes === undefined ? 'unchanged' : bytes(sent.bytes)]),
+    shards.length > SHARDS_SHOWN ? note(`The ${SHARDS_SHOWN} least recent shards are listed.`) : null,
+  ];
+  show('backups', note(...withCode('A node forgets these records when it restarts, and cannot know whether the client '
+    + 'stored the data. Only the exit code of `ctl backup` shows that a backup is complete.')),
+  missingNote(missingNodes), ...content);
+}

@@ -1,0 +1,30 @@
+// The pages. To add one, write its module, and add its path here and in DashboardFiles.cs.
+
+/** @typedef {{ default: (parameter: string) => import('./panels.js').Page }} PageModule */
+/** @typedef {{ path: string, name?: string, load: () => Promise<PageModule>,
+ *   loadOne?: () => Promise<PageModule> }} Route */
+
+/** A route with a name appears in the navigation. `loadOne` serves the paths below it, such as /nodes/n1.
+ * @type {Route[]} */
+export const ROUTES = [
+  { path: '/', name: 'Overview', load: () => import('./pages/overview.js') },
+  { path: '/nodes', name: 'Nodes', load: () => import('./pages/nodes.js'), loadOne: () => import('./pages/node.js') },
+  {
+    path: '/shards', name: 'Shards', load: () => import('./pages/shards.js'), loadOne: () => import('./pages/shard.js'),
+  },
+  { path: '/balancing', name: 'Balancing and scaling', load: () => import('./pages/balancing.js') },
+  { path: '/workload', name: 'Workload', load: () => import('./pages/workload.js') },
+  { path: '/backups', name: 'Backups', load: () => import('./pages/backups.js') },
+  { path: '/events', name: 'Events', load: () => import('./pages/events.js') },
+  { path: '/runbook', load: () => import('./pages/runbook.js') },
+];
+
+const [, section, parameter = ''] = location.pathname.split('/');
+
+export const currentRoute = ROUTES.find(route => route.path === `/${section.toLowerCase()}`) ?? ROUTES[0];
+
+/** The names of nodes, shards and alerts need no escaping, so the parameter stays encoded. */
+export async function loadPage() {
+  const load = (parameter && currentRoute.loadOne) || currentRoute.load;
+  return (await load()).default(parameter);
+}
