@@ -11,10 +11,11 @@ public sealed class LintTests
         repository.Write("tools/unused.py", "import os\n");
         repository.Write("tools/untyped.py", "def twice(x):\n    return 2 * x\n");
         repository.Write("tools/mistyped.py", "count: int = 'one'\n");
-        repository.Write("src/undefined.js", "document.title = missing;\n");
+        repository.Write("src/undefined.js", "document.title = missing;\ndocument.title = 1;\n");
         var result = await repository.RunAsync(".ci/lint");
         result.AssertOutcome(1, "3 Python and 2 JavaScript files",
             "SC2086", "unused.py:1:1: F401", "untyped.py:1: error", "mistyped.py:1: error", "'missing' is not defined");
+        Assert.Contains("undefined.js(2,1): error TS2322", result.Output);
         Assert.DoesNotContain("train.py", result.Output);
         Assert.DoesNotContain("'document'", result.Output);
     }
