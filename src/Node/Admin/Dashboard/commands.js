@@ -5,9 +5,10 @@ import { count, milliseconds, percent, span } from './format.js';
 import { sum } from './series.js';
 import { choice, colored, missingNote, note } from './text.js';
 
-const WINDOW_MS = 10_000;
+/** If the nodes respond slowly, the previous reading is used even though it is older than the window. */
+const [WINDOW_MS, WINDOW_MS_MAX] = [10_000, 30_000];
 
-const period = choice('Period', ['Last ten seconds', 'Since the nodes started']);
+const period = choice('Period', ['Current rates', 'Since the nodes started']);
 
 /** @type {Api.CommandsView[]} */
 let readings = [];
@@ -32,7 +33,8 @@ export const commandsPanel = {
  * @param {Api.CommandsView} latest */
 function isComparable(earlier, latest) {
   const ageMs = latest.unixMs - earlier.unixMs;
-  return ageMs > 0 && ageMs <= WINDOW_MS && `${earlier.missingNodes}` === `${latest.missingNodes}`
+  const ageMsMax = earlier === readings.at(-1) ? WINDOW_MS_MAX : WINDOW_MS;
+  return ageMs > 0 && ageMs <= ageMsMax && `${earlier.missingNodes}` === `${latest.missingNodes}`
     && earlier.commands.every(before => latest.commands.some(now => now.name === before.name
       && Object.values(difference(before, now)).every(value => typeof value !== 'number' || value >= 0)));
 }
@@ -83,7 +85,8 @@ function tableOf(commands, seconds) {
   return [
     table([['Command', 'name'], ...headings.map(heading => [heading, 'number'])], rows, () => null,
       (/** @type {unknown[]} */ row) => row),
-    note('Time runs from the arrival of a command to its reply, so it includes replication and blocking. In this '
+    note(seconds ? `These are averages over the last ${span(1000 * Math.round(seconds))}. ` : '',
+      'Time runs from the arrival of a command to its reply, so it includes replication and blocking. In this '
       + 'table, errors include redirects. A rejected command did not run, for example for lack of permission.'),
   ];
 }
