@@ -94,7 +94,6 @@ public sealed class OutageTests
     {
         foreach (var row in rows)
         {
-            await page.ResizeAsync(1366, 768);
             await page.GoAsync(row[0]);
             await page.WaitMatchAsync([onEveryPage, " nodes up · ", .. row[1..]]);
             if (row[0] == "/")
@@ -103,6 +102,7 @@ public sealed class OutageTests
             await Waiting.UntilAsync(
                 async () => await page.RunAsync("document.documentElement.scrollWidth <= 390") == "true",
                 ClusterProcess.ReadyTimeout, () => $"{row[0]} is wider than a phone");
+            await page.ResizeAsync(1366, 768);
         }
     }
 }
