@@ -89,6 +89,12 @@ groups:
           severity: error
         annotations:
           summary: "{{ $labels.instance }} has corrupt data on its disk that is not repaired yet"
+      - alert: ShardStoreIntentUnresolved
+        expr: max by (job, instance) (shardstore_transaction_intent_age_seconds) > 30
+        labels:
+          severity: error
+        annotations:
+          summary: "A transaction on {{ $labels.instance }} waits for an unavailable shard; see `shardstore ctl status`"
       - alert: ShardStoreLogSyncSlow
         expr: max by (job, instance) (shardstore_wal_fsync_duration_seconds{quantile="0.99"}) > 0.5
         for: 5m

@@ -264,6 +264,20 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: "Leaders, replicas or bytes are spread unevenly; see `shardstore ctl recommendations`"
+  - name: an intent whose home shard is unavailable
+    interval: 30s
+    input_series:
+      - series: shardstore_transaction_intent_age_seconds{instance="a"}
+        values: 0+30x4
+    alert_rule_test:
+      - eval_time: 30s
+        alertname: ShardStoreIntentUnresolved
+      - eval_time: 2m
+        alertname: ShardStoreIntentUnresolved
+        exp_alerts:
+          - exp_labels: { instance: a, severity: error }
+            exp_annotations:
+              summary: "A transaction on a waits for an unavailable shard; see `shardstore ctl status`"
   - name: a corrupt and slow disk
     interval: 30s
     input_series:

@@ -1,4 +1,5 @@
 using ShardStore.Balancer;
+using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Backup;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Clocks;
@@ -65,6 +66,8 @@ public interface IAdminSource
 
     /// <summary>The slow log of this node, the newest entry first.</summary>
     IReadOnlyList<SlowLog.Entry> SlowCommands();
+
+    TransactionsView Transactions => new();
 
     /// <summary>Changes the cluster's state, from whichever node.</summary>
     Task<MetaResult> ProposeAsync(MetaCommand command, CancellationToken cancellation);

@@ -1,3 +1,4 @@
+using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Scrubbing;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Transport;
@@ -85,6 +86,7 @@ public readonly record struct ClientFigures(
     public long InternalErrors { get; init; }
     public long KeysEvicted { get; init; }
     public long RequestsForwarded { get; init; }
+    public TransactionsView? Transactions { get; init; }
     public long MessagesDropped { get; init; }
     public long SubscribersDisconnected { get; init; }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using ShardStore.Balancer;
 using ShardStore.Node.Admin;
+using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Backup;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Clocks;
@@ -80,6 +81,14 @@ public sealed class NodeAdminSource : IAdminSource
     public Task<KeyInventory> InventoryAsync() => _node.Resp.State.InventoryAsync();
 
     public IReadOnlyList<SlowLog.Entry> SlowCommands() => _node.Resp.State.SlowLog.Entries;
+
+    public TransactionsView Transactions => new()
+    {
+        Completed = _node.Core.Transactions.CompletedCount,
+        Retries = _node.Core.Transactions.RetryCount,
+        LockWaits = _node.Core.Loops.Sum(loop => loop.Requests.LockWaitCount),
+        OldestIntentMs = _node.Core.Loops.Max(loop => loop.Intents.OldestMicros) / 1000,
+    };
 
     /// <summary>Waits through an election of the controller, which even a planned stop of that node causes.</summary>
     public async Task<MetaResult> ProposeAsync(MetaCommand command, CancellationToken cancellation)
@@ -194,6 +203,7 @@ public sealed class NodeAdminSource : IAdminSource
             InternalErrors = state.Live.Failures.Count,
             KeysEvicted = state.Live.Memory.EvictedCount,
             RequestsForwarded = state.Options.Gateway?.ForwardedCount ?? 0,
+            Transactions = Transactions,
             MessagesDropped = state.Options.Relay?.DroppedCount ?? 0,
             SubscribersDisconnected = state.Options.Relay?.ClosedCount ?? 0,
         };

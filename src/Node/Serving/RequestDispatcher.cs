@@ -46,8 +46,6 @@ internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector) 
 
     public bool HasWorkLeft => _active.Count + _ready.Count > 0;
 
-    public int QueueCount => _queues.Count;
-
     public int HeldNow { get; private set; }
 
     public long HeldTotal { get; private set; }

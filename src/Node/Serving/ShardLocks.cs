@@ -48,7 +48,7 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
     public void Poll()
     {
         RemoveEnded();
-        _seen = default;
+        (_seen, _drainsUntilMicros) = (default, IsDraining ? _drainsUntilMicros : 0);
     }
 
     /// <summary>Keeps new transactions away for a moment, and returns whether all earlier ones have ended.</summary>
@@ -68,7 +68,7 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
         RemoveEnded();
         if (request.Spec is TransactionStep step)
             return step.Kind > StepKind.Prepare || Admits(request, step.Kind, Claim.Of(request.Arguments.List));
-        if (Intents.All.Length + _reservations.Count > 0 && IsBlocked(request))
+        if ((Intents.All.Length + _reservations.Count > 0 || IsDraining) && IsBlocked(request))
             return false;
         if (_written is not null && request.IsWrite)
         {

@@ -39,6 +39,21 @@ public sealed class RedirectTests
         Assert.Matches($"^-MOVED 3300 sim:700[{follower.Number}{other.Number}]$", reply);
     }
 
+    [Fact]
+    public void A_command_for_all_keys_follows_a_shard_that_has_just_left_the_node()
+    {
+        var ((leader, follower, _), group) = (Replicas(), _calm.Leader!);
+        Assert.Equal("+OK", Call(leader, "SET b v"));
+        leader.OnLoopOf(CalmCluster.Shard, host =>
+        {
+            group.Raft.TransferLeadership(follower.Group(CalmCluster.Shard)!.Raft.Self, host.NowMicros);
+            host.MarkDirty(group);
+        });
+        _calm.WaitUntil(() => follower.Group(CalmCluster.Shard)!.IsReadyLeader);
+
+        Assert.Equal(("+OK", ":0"), (Call(leader, "FLUSHALL"), Call(follower, "EXISTS b")));
+    }
+
     private (SimulatedNode Leader, SimulatedNode Follower, SimulatedNode Other) Replicas()
     {
         var leader = _calm.NodeOf(_calm.Leader!);

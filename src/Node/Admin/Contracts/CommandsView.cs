@@ -9,8 +9,34 @@ public sealed record CommandsView
     /// <summary>The most called command is first. Each node counts from its start or from CONFIG RESETSTAT.</summary>
     public required IReadOnlyList<CommandView> Commands { get; init; }
 
+    public required TransactionsView Transactions { get; init; }
+
     /// <summary>Nodes that are not counted, because they are down, did not respond or run an older release.</summary>
     public required IReadOnlyList<string> MissingNodes { get; init; }
+}
+
+/// <summary>The transactions across shards since the start of the nodes.</summary>
+public sealed record TransactionsView
+{
+    /// <summary>The number of requests that were answered.</summary>
+    public long Completed { get; init; }
+
+    /// <summary>How often a request was repeated after a conflict.</summary>
+    public long Retries { get; init; }
+
+    /// <summary>The number of requests of any kind that had to wait for a lock.</summary>
+    public long LockWaits { get; init; }
+
+    /// <summary>The age of the oldest intent that is not resolved yet, or 0.</summary>
+    public long OldestIntentMs { get; init; }
+
+    public static TransactionsView Sum(TransactionsView one, TransactionsView other) => new()
+    {
+        Completed = one.Completed + other.Completed,
+        Retries = one.Retries + other.Retries,
+        LockWaits = one.LockWaits + other.LockWaits,
+        OldestIntentMs = Math.Max(one.OldestIntentMs, other.OldestIntentMs),
+    };
 }
 
 public sealed record CommandView

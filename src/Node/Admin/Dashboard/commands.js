@@ -24,9 +24,22 @@ export const commandsPanel = {
     const latest = await read('commands');
     readings = [...readings.filter(earlier => isComparable(earlier, latest)), latest];
     show('commands', ...(period.selectedIndex === 0 ? rates(readings[0], latest) : tableOf(latest.commands)),
-      missingNote(latest.missingNodes));
+      transactionsNote(period.selectedIndex === 0 ? readings[0] : null, latest), missingNote(latest.missingNodes));
   },
 };
+
+/** @param {Api.CommandsView | null} earlier Without it, the note shows totals.
+ * @param {Api.CommandsView} latest */
+function transactionsNote(earlier, latest) {
+  if (earlier === latest) return '';
+  const seconds = earlier ? (latest.unixMs - earlier.unixMs) / 1000 : 1;
+  const of = (/** @type {'completed' | 'retries' | 'lockWaits'} */ name) =>
+    count(Math.max(0, latest.transactions[name] - (earlier?.transactions[name] ?? 0)) / seconds);
+  const { oldestIntentMs } = latest.transactions;
+  return element('p', {}, `Transactions across shards${earlier ? ', per second' : ''}: ${of('completed')} completed, `
+    + `${of('retries')} retries and ${of('lockWaits')} lock waits. `,
+  oldestIntentMs > WINDOW_MS ? colored('problem', `One has been unresolved for ${span(oldestIntentMs)}.`) : '');
+}
 
 /** Counters cannot be compared if they come from different nodes, or if a node has restarted or reset them.
  * @param {Api.CommandsView} earlier

@@ -16,6 +16,8 @@ internal sealed class CommandEndpoints(AdminContext context)
         {
             UnixMs = reading.UnixMs,
             Commands = [.. CommandViews.Sum(own.Concat(others.SelectMany(other => other.Commands)))],
+            Transactions = others.Select(other => other.Transactions)
+                .Aggregate(context.Source.Transactions, TransactionsView.Sum),
             MissingNodes = missing,
         };
         await AdminContext.WriteAsync(http, view, AdminJson.Default.CommandsView);

@@ -69,6 +69,15 @@ internal static class NodeMetrics
             .Sample(figures.Clients.KeysEvicted);
         set.Counter("requests_forwarded_total", "Requests of the standalone port that were sent to other nodes.")
             .Sample(figures.Clients.RequestsForwarded);
+        var transactions = figures.Clients.Transactions ?? new();
+        set.Counter("transactions_total", "Requests that this node has run as transactions across shards.")
+            .Sample(transactions.Completed);
+        set.Counter("transaction_retries_total", "Repetitions of those requests after a conflict.")
+            .Sample(transactions.Retries);
+        set.Counter("transaction_lock_waits_total", "Requests that waited for the lock of such a transaction.")
+            .Sample(transactions.LockWaits);
+        set.Gauge("transaction_intent_age_seconds", "Age of the oldest unresolved intent in the shards led here.")
+            .Sample(transactions.OldestIntentMs / 1000.0);
         set.Counter("pubsub_messages_dropped_total", "Published messages dropped for an unreachable or slow node.")
             .Sample(figures.Clients.MessagesDropped);
         set.Counter("pubsub_subscribers_disconnected_total", "Subscribers disconnected because they missed messages.")

@@ -1,0 +1,159 @@
+using System.Buffers;
+using System.Text;
+using ShardStore.Resp;
+
+namespace ShardStore.Engine.Tests;
+
+/// <summary>Takes one shard through the steps of a transaction, with other commands in between.</summary>
+public sealed class IntentTests
+{
+    private const string Yes = ":1";
+    private const string No = ":0";
+    private const long Id = 7;
+
+    private readonly FetchedRecords _records = new(_ => new ShardRange(1, 0, HashSlot.Count - 1));
+    private ShardStateMachine _shard = new(new DictionaryStore());
+    private Claim _claim;
+    private ulong _index;
+    private long _nowMs = 1_000;
+
+    private Participant Participant => _records.Participants.Single();
+
+    [Fact]
+    public void An_intent_and_its_decision_survive_a_restart()
+    {
+        Call("set k 1");
+        var version = long.Parse(Call("shardstore.versions k")[5..]);
+        Execute("incr k");
+        Assert.Equal(Yes, Validate(StepKind.Prepare));
+        _shard = new ShardStateMachine(_shard.Store);
+
+        Assert.True(_shard.Intents.Blocks(Request("mget other k")));
+        Assert.True(_shard.Intents.Blocks(Request("shardstore.exec 1 k 0 0")));
+        Assert.False(_shard.Intents.Blocks(Request("get other")));
+        Assert.Equal((Yes, "$1\r\n2"), (Call($"shardstore.commit {Id}"), Call("get k")));
+        Assert.True(long.Parse(Call("shardstore.versions k")[5..]) > version);
+        Call("flushall");
+        _shard = new ShardStateMachine(_shard.Store);
+        Assert.Equal(Yes, Call($"shardstore.abort {Id}"));
+        Call($"shardstore.forget {Id}");
+        Assert.Empty(_shard.Intents.All);
+    }
+
+    [Fact]
+    public void A_transaction_that_was_reported_as_aborted_cannot_prepare_later()
+    {
+        Execute("set k 1");
+        Assert.Equal(No, Call($"shardstore.abort {Id}"));
+        Assert.Equal((No, No), (Validate(StepKind.Prepare), Call($"shardstore.commit {Id}")));
+    }
+
+    [Theory]
+    [InlineData("pexpire k 50")]
+    [InlineData("hpexpire k 50 fields 1 f")]
+    public void What_expires_after_it_was_read_is_a_conflict(string expire)
+    {
+        Call("hset k f 1");
+        Call(expire);
+        Execute("hincrby k f 1");
+        _nowMs += 50;
+        Assert.Equal((No, No), (Validate(StepKind.Check), Validate(StepKind.Prepare)));
+    }
+
+    [Fact]
+    public void A_key_that_came_and_went_is_a_conflict_only_without_a_lock()
+    {
+        Execute("get k");
+        Assert.Equal(Yes, Validate(StepKind.Check));
+        Call("set k 1");
+        Call("del k");
+        Assert.Equal((No, Yes), (Validate(StepKind.Check), Validate(StepKind.Prepare)));
+    }
+
+    [Theory]
+    [InlineData("set other 1", Yes)]
+    [InlineData("set k2 1", No)]
+    [InlineData("rename k1 k2", No)]
+    public void A_listing_conflicts_with_keys_that_match_it(string between, string expected)
+    {
+        Call("set k1 1");
+        Execute("keys k*");
+        Call(between);
+        Assert.Equal(expected, Validate(StepKind.Prepare));
+    }
+
+    [Fact]
+    public void Neither_expiry_nor_eviction_removes_a_locked_key()
+    {
+        Call("set k 1 px 50");
+        var (version, expiry) = (Call("shardstore.versions k")[5..], new ArrayBufferWriter<byte>());
+        new ExpiredKeys(_shard, _nowMs + 50, keysMax: 10).Encode(expiry);
+        Execute("persist k");
+        Assert.Equal(Yes, Validate(StepKind.Prepare));
+
+        Assert.Equal(":0", Call($"shardstore.evict k {version}"));
+        _shard.Apply(++_index, expiry.WrittenSpan, null);
+        Assert.Equal(1, _shard.Store.KeyCount);
+    }
+
+    [Fact]
+    public void A_large_collection_takes_two_fetches_of_few_pages()
+    {
+        Call("zadd k " + string.Join(' ', Enumerable.Range(0, 20_000).Select(i => $"{i} m{i}")));
+        var fetches = Execute("zadd k 5 m19000 19000 m5 10000 new");
+        Assert.Equal(2, fetches.Count);
+        Assert.InRange(fetches.Sum(), 1, _shard.Store.LiveBytes / 10);
+    }
+
+    private static Invocation Request(string line)
+    {
+        var request = new Invocation { Level = CommandLevel.Current };
+        Array.ForEach(line.Split(' '), word => request.Arguments.Add(Encoding.ASCII.GetBytes(word)));
+        request.Spec = ShardCommands.Table.Resolve(request.Arguments.List)!;
+        request.IsWrite = request.Spec.IsWrite;
+        return request;
+    }
+
+    private string Call(string line) => Call(Request(line));
+
+    private string Call(Invocation request)
+    {
+        var entry = new ArrayBufferWriter<byte>();
+        ShardStateMachine.Encode([request], _nowMs, entry);
+        _shard.Apply(++_index, entry.WrittenSpan, [request]);
+        return Encoding.Latin1.GetString(request.Reply.Written).TrimEnd();
+    }
+
+    /// <summary>Returns the sizes of the fetches.</summary>
+    private List<int> Execute(string line)
+    {
+        var (request, fetches) = (Request(line), new List<int>());
+        var attempt = new ScriptAttempt
+        {
+            Index = 0,
+            TimeMs = _nowMs,
+            Budget = ScriptBudget.Full,
+            NowMicros = () => 1,
+            EntryBytesMax = int.MaxValue,
+        };
+        _claim = new Claim { TimeMs = _nowMs };
+        while (new TransactionRun(_records, Id, KeyEventKinds.None).Run([request], attempt) == RunStatus.NeedsRecords)
+        {
+            var fetch = new Invocation();
+            TransactionStep.Begin(fetch, StepKind.Fetch);
+            Participant.WriteFetch(fetch.Arguments, _claim);
+            fetches.Add(Call(fetch).Length);
+            Assert.True(_records.TryAdd(1, fetch.Reply.WrittenMemory));
+        }
+        return fetches;
+    }
+
+    private string Validate(StepKind kind)
+    {
+        var step = new Invocation();
+        TransactionStep.Begin(step, kind);
+        var intent = kind == StepKind.Prepare ? new Intent(Id, Home: 1, Participant.Epoch, Participants: [2]) : null;
+        Participant.WriteValidation(step.Arguments, _claim, intent);
+        return Call(step);
+    }
+}
