@@ -48,6 +48,7 @@ public static class RequiredCounts
         "pipelines: Standalone connections answered by a node that does not lead",
         "transactions: checked for cycles", "transactions: completed", "transactions: retried",
         "transactions: lock waits", "transactions: intents recovered",
+        "transactions: locked keys read after a decision",
         .. OnBothPorts("GET", "MGET", "SET", "GETSET", "MSET", "PSETEX", "EXEC", "EVAL", "RPUSH", "BLPOP"),
     ];
 

@@ -1,3 +1,4 @@
+using System.Text;
 using ShardStore.Engine;
 using ShardStore.Resp;
 using ShardStore.Simulation.Clients;
@@ -11,6 +12,7 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
 {
     private const int ClientsPerBurst = 4;
     private const int RequestsPerClient = 7;
+    private const int WatchesPerBurst = 100;
     private const int FinalReadsMax = 20;
 
     private readonly SimulatedWorld _world = cluster.World;
@@ -68,7 +70,48 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
             if (Connect() is { } connection)
                 Continue(connection, RequestsPerClient);
         }
+        Watch(WatchesPerBurst);
         Start();
+    }
+
+    /// <summary>Between the decision and the last commit, this reads a list of the home shard and then a locked one,
+    /// each at its leader. Random reads rarely meet this moment.</summary>
+    private void Watch(int left)
+    {
+        if (Stopping || left == 0)
+            return;
+        if (FindList((intents, _) => Array.Exists(intents.All, intent => intent.IsDecision)) is not { } decided)
+        {
+            _world.Events.After(_world.Between(1_000, 4_000), () => Watch(left - 1));
+            return;
+        }
+        Read(decided, () =>
+        {
+            if (FindList((intents, key) => intents.HolderOf(Encoding.ASCII.GetBytes(key)) is not null) is { } locked)
+                Read(locked, () => _world.Counters.Count("transactions: locked keys read after a decision"));
+            _world.Events.After(10_000, () => Watch(left - 1));
+        });
+    }
+
+    private (SimulatedNode Node, string Key)? FindList(Func<ShardIntents, string, bool> matches)
+    {
+        foreach (var node in cluster.Alive.Where(node => node.IsServing))
+        {
+            foreach (var key in _workload.Lists)
+            {
+                if (node.GroupOf(key) is { IsReadyLeader: true } group && matches(group.Shard!.Commands.Intents, key))
+                    return (node, key);
+            }
+        }
+        return null;
+    }
+
+    private void Read((SimulatedNode Node, string Key) list, Action then)
+    {
+        var connection = new ClientConnection(list.Node, isStandalone: true);
+        _connections.Add(connection);
+        Send(connection, _workload.ReadList(list.Key), _ => then());
+        connection.Close();
     }
 
     private void Continue(ClientConnection connection, int left)

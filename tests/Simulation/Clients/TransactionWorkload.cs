@@ -41,6 +41,8 @@ internal sealed class TransactionWorkload(Random random, Func<long> nextStamp, A
     /// <summary>Long elements give the lists pages.</summary>
     public int ElementBytes { get; init; }
 
+    public IReadOnlyList<string> Lists => _lists;
+
     public int CheckedCount => _history.Count;
 
     public DrawnRequest Draw(object connection) => random.Next(100) switch
@@ -52,6 +54,8 @@ internal sealed class TransactionWorkload(Random random, Func<long> nextStamp, A
         < 82 => new([["MGET", .. _accounts]], CheckTotal),
         _ => UseToken(),
     };
+
+    public DrawnRequest ReadList(string key) => Record(this, [["LRANGE", key, "0", "-1"]], isScript: false);
 
     /// <summary>Must be sent after all other requests have ended.</summary>
     public DrawnRequest ReadEverything() =>
@@ -83,7 +87,12 @@ internal sealed class TransactionWorkload(Random random, Func<long> nextStamp, A
                 ? ["RPUSH", Pick(_lists), $"{++_lastElement}".PadRight(ElementBytes)]
                 : ["LRANGE", Pick(_lists), "0", "-1"]),
         ];
-        var (isScript, calledAt) = (random.Next(4) == 0, nextStamp());
+        return Record(connection, lines, isScript: random.Next(4) == 0);
+    }
+
+    private DrawnRequest Record(object connection, string[][] lines, bool isScript)
+    {
+        var calledAt = nextStamp();
         string[] script = ["EVAL", Fresh(Batch), "0", .. lines.SelectMany(line => line[1..3])];
         return new(isScript ? [script] : lines, reply =>
         {
@@ -92,7 +101,7 @@ internal sealed class TransactionWorkload(Random random, Func<long> nextStamp, A
             _history.Add(transaction);
             foreach (var (i, line) in lines.Index())
             {
-                var item = isScript || count > 1 ? reply?.Items.Span[i] : reply;
+                var item = isScript || lines.Length > 1 ? reply?.Items.Span[i] : reply;
                 if (line[0] == "RPUSH")
                     transaction.Appends.Add((line[1], line[2].TrimEnd(), long.Parse(item?.Text ?? "0")));
                 else if (item is { } list)
