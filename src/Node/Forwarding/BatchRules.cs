@@ -35,7 +35,7 @@ internal sealed class BatchRules
     /// <summary>Returns how many requests, from the first on, should run as one transaction across shards, or 0. Such a
     /// transaction keeps any order, so it also replaces a long series of batches that would wait for each other.
     /// </summary>
-    public int CountTransaction(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order)
+    public static int CountTransaction(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order)
     {
         var (count, bytes) = (0, 0L);
         while (count < Math.Min(waiting.Length, TransactionRequestsMax) && MayJoin(waiting[count])

@@ -132,7 +132,7 @@ public sealed class ForwardedClient
         (_isRetry, _progressMicros) = (false, Loop.NowMicros);
         var queued = CollectionsMarshal.AsSpan(_queued);
         var (rules, order) = (_forwarder.Rules, _forwarder.Gateway.Hooks.PipelineOrder);
-        var together = rules.CountTransaction(queued, order);
+        var together = BatchRules.CountTransaction(queued, order);
         foreach (var request in queued[..(together > 0 ? together : rules.CountBatch(queued, order))])
             _batch.Add(new Attempt(request));
         _queued.RemoveRange(0, _batch.Count);
