@@ -16,10 +16,10 @@ public sealed class CommandEndpointTests
         var (first, second) = (bench.ControllerSource.Calls, bench.OtherSource.Calls);
         foreach (var (calls, micros) in new[] { (first, 100), (first, 3000), (second, 120) })
         {
-            calls.CountCall(get);
-            calls.CountAnswer(get, micros, isError: micros == 120);
+            calls.CountCall(0, get);
+            calls.CountAnswer(0, get, micros, isError: micros == 120);
         }
-        first.CountRefused(get);
+        first.CountRefused(0, get);
 
         var view = await bench.Other.GetAsync("/api/v1/commands", AdminJson.Default.CommandsView);
 
