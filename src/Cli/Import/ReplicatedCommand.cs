@@ -46,7 +46,7 @@ internal sealed record ReplicatedCommand(KvBytes[] Words, KvBytes[]? Keys, long 
             "MSETEX" => words[2..].Chunk(2).Take(keys.Count)
                 .Select(pair => Setting(pair, words[(2 + (2 * keys.Count))..])),
             "HSETEX" when Token.IndexOf(arguments, 2, "FIELDS"u8) is > 0 and var at => SettingFields(at),
-            "XADD" => [Single(WithoutProducer(words))],
+            "XADD" => WithoutProducer(words) is { } add ? [Single(add)] : [],
             _ => [new(words, [.. keys], offset, spec.IsWrite && !DependsOnTimeOrOtherKeys(name))],
         };
 
@@ -104,15 +104,19 @@ internal sealed record ReplicatedCommand(KvBytes[] Words, KvBytes[]? Keys, long 
         return expiry;
     }
 
-    /// <summary>Redis sends IDMP together with the ID that it has generated, which a client may not do.</summary>
-    private static KvBytes[] WithoutProducer(KvBytes[] add)
+    /// <summary>Redis sends IDMP together with the ID that it has generated, which a client may not do. It also sends
+    /// the duplicates that it has dropped, but without an ID, and for those this returns null.</summary>
+    private static KvBytes[]? WithoutProducer(KvBytes[] add)
     {
-        for (var at = 2; at + 3 < add.Length && add[at].Span is [>= (byte)'A', ..]; at++)
+        for (var at = 2; at + 2 < add.Length; at++)
         {
-            if (Token.Is(add[at].Span, "IDMP"u8) || Token.Is(add[at].Span, "IDMPAUTO"u8))
-                return [.. add[..at], .. add[(at + (Token.Is(add[at].Span, "IDMP"u8) ? 3 : 2))..]];
-            if ($"{add[at]}".ToUpperInvariant() is "MAXLEN" or "MINID" or "LIMIT")
+            var word = $"{add[at]}".ToUpperInvariant();
+            if (word is "IDMP" or "IDMPAUTO")
+                return WithoutProducer([.. add[..at], .. add[(at + (word == "IDMP" ? 3 : 2))..]]);
+            if (word is "MAXLEN" or "MINID" or "LIMIT")
                 at += add[at + 1].Span is [(byte)'=' or (byte)'~'] ? 2 : 1;
+            else if (word is not [>= 'A', ..])
+                return word == "*" ? null : add;
         }
         return add;
     }

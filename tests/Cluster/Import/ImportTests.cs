@@ -84,7 +84,8 @@ public sealed class ImportTests(StandaloneNodes nodes) : ImportTestBase(nodes)
         using var client = await Nodes.ConnectToEmptyAsync();
         using var source = new ScriptedSource(
             "MSETEX 2 a 1 b 2 XX PXAT 9999999999000", "SET a 3 IFEQ PXAT", "XADD stream MAXLEN = 9 IDMP p 1 9-0 f v",
-            "HSETEX hash FNX PXAT 9999999999000 FIELDS 1 b 2", "XACKDEL stream group IDS 1 1-1");
+            "HSETEX hash FNX PXAT 9999999999000 FIELDS 1 b 2", "XACKDEL stream group IDS 1 1-1",
+            "XADD stream IDMP p 1 * f duplicate");
 
         (await ImportAsync(source.Url)).Checked();
 
