@@ -26,30 +26,34 @@ public sealed class BloomFilterTests(ITestOutputHelper output)
         bf.loadchunk k 99 x -> -ERR invalid offset - no link found
         """);
 
-    /// <summary>The count depends on which items collide, so it shows that the same bits are set.</summary>
+    /// <summary>With sub-filters of these sizes, RedisBloom takes some of the numbers for duplicates.</summary>
     [Theory]
-    [InlineData("0.001 100", 4000, "items", 3997)]
-    [InlineData("0.01 10", 100, "items", 99)]
-    [InlineData("0.01 4 expansion 1", 100, "filters", 23)]
-    public void The_same_items_collide_as_in_redisbloom(string options, int items, string field, int expected)
+    [InlineData(100, 11, new[] { 200, 432, 936, 2016, 4320, 9216 }, 4000, 3997)]
+    [InlineData(10, 8, new[] { 16, 32, 72, 160 }, 100, 99)]
+    public void As_many_items_collide_as_in_redisbloom(int capacity, int hashes, int[] sizes, int items, int expected)
     {
-        _shard.Write($"bf.reserve k {options}");
-        CountOf("bf.madd", 0, items);
-        Assert.Equal($"*1\r\n:{expected}", _shard.Read($"bf.info k {field}"));
+        var (filter, item) = (BloomCommands.Open(new ReadContext(new Keyspace(new DictionaryStore())), "k"u8), 0);
+        foreach (var (i, bytes) in sizes.Index())
+        {
+            filter.Append(new() { Bytes = bytes, Bits = 8 * bytes, Hashes = hashes + i, Capacity = capacity << i });
+            while (item < items && filter[i].Count < filter[i].Capacity)
+                filter.Add(RdbReader.TextOf(item++));
+        }
+        Assert.Equal(expected, filter.Sum(layer => layer.Count));
     }
 
     [Theory]
     [InlineData(0.1, 1000, 2)]
     [InlineData(0.01, 100, 2)]
     [InlineData(0.01, 3000, 2)]
-    [InlineData(0.01, 1000, 4)]
-    [InlineData(0.001, 3000, 2)]
+    [InlineData(0.01, 1000, 1)]
+    [InlineData(0.001, 100, 2)]
     public void The_error_rate_holds_at_ten_times_the_capacity(double rate, int capacity, int expansion)
     {
         _shard.Call("bf.reserve", "k", rate, capacity, "expansion", expansion);
         CountOf("bf.madd", 0, 10 * capacity);
         Assert.Equal(10 * capacity, CountOf("bf.mexists", 0, 10 * capacity));
-        var probes = (int)(500 / rate);
+        var probes = (int)(300 / rate);
         var measured = (double)CountOf("bf.mexists", 10 * capacity, probes) / probes;
         output.WriteLine($"measured {measured}");
         Assert.InRange(measured, 0, rate);

@@ -36,7 +36,10 @@ internal record struct BloomLayer
         if (errorRate <= 0)
             return default;
         var bitsPerItem = -PortableMath.Log(errorRate) / Ln2Squared;
-        var bits = ((long)Math.Clamp(capacity * bitsPerItem, 1, 1L << 60) + 63) & -64;
+        // The positions of an item are derived from two hashes. In a small layer they coincide more often than a low
+        // error rate allows, so it gets more bits, up to 64 KiB.
+        var bitsMin = Math.Clamp(Math.Sqrt(1.2 * capacity * bitsPerItem / errorRate), 1, 1 << 19);
+        var bits = ((long)Math.Clamp(capacity * bitsPerItem, bitsMin, 1L << 60) + 63) & -64;
         return new BloomLayer
         {
             Bytes = bits / 8,
@@ -48,6 +51,11 @@ internal record struct BloomLayer
         };
     }
 
-    /// <summary>Each layer has half the error rate of the previous one, which bounds the sum of the rates.</summary>
-    public readonly BloomLayer Next(long expansion) => For(Capacity * expansion, ErrorRate * BloomFilter.Tightening);
+    /// <summary>Each layer has half the error rate of the previous one, which bounds the sum of the rates. That sum
+    /// would leave no margin for chance, so a further layer is sized for half its share.</summary>
+    public readonly BloomLayer Next(long expansion)
+    {
+        var share = ErrorRate * BloomFilter.Tightening;
+        return For(Capacity * expansion, share / 2) with { ErrorRate = share };
+    }
 }
