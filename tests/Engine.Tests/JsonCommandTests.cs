@@ -150,6 +150,15 @@ public sealed class JsonCommandTests
     }
 
     [Fact]
+    public void Every_element_of_a_dense_array_is_found_by_its_index()
+    {
+        var shard = new Replicas();
+        var elements = Enumerable.Range(0, 600).Select(i => i == 300 ? "[1,2]" : $"{i % 13}");
+        shard.Call("json.set", "k", "$", $"[{string.Join(',', elements)}]");
+        Assert.Equal($"[{string.Join(',', elements.Reverse())}]", shard.Call("json.get", "k", "$[::-1]").Text);
+    }
+
+    [Fact]
     public void A_payload_is_rejected_until_the_upgrade_is_finalized()
     {
         var shard = new Replicas();

@@ -6,6 +6,7 @@ namespace ShardStore.Engine;
 /// instance, so that a command does not allocate.</summary>
 internal sealed class JsonCall : IDisposable
 {
+    public const string WrongType = "WRONGTYPE Existing key has wrong Redis type";
     public const string NoKey = "ERR could not perform this operation on a key that doesn't exist";
 
     /// <summary>The work of parsing a byte, in the units of <see cref="WorkBudget"/>.</summary>
@@ -61,8 +62,7 @@ internal sealed class JsonCall : IDisposable
 
     /// <summary>Reads the key's record, without opening its document.</summary>
     public bool Exists(ReadOnlySpan<byte> key) => Context.Keys.TryRead(key)
-        && (Context.Keys.Record.Type == KeyType.Json
-            ? true : throw new CommandException("WRONGTYPE Existing key has wrong Redis type"));
+        && (Context.Keys.Record.Type == KeyType.Json ? true : throw new CommandException(WrongType));
 
     public void Open(Collection collection)
     {

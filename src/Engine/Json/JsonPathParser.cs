@@ -14,6 +14,7 @@ internal ref struct JsonPathParser(ReadOnlySpan<byte> text, JsonPath path)
     private const int ParenthesesMax = 32;
 
     private static readonly SearchValues<byte> s_nameEnds = SearchValues.Create(".[]()*?,'\"\t\r\n"u8);
+    private static readonly SearchValues<byte> s_literalEnds = SearchValues.Create(" )],=!<>&|"u8);
     private static readonly SearchValues<byte> s_wordEnds = SearchValues.Create(".[]()*?,'\"\t\r\n =!<>&|"u8);
 
     /// <summary>In the order of <see cref="PathKind"/>.</summary>
@@ -156,7 +157,7 @@ internal ref struct JsonPathParser(ReadOnlySpan<byte> text, JsonPath path)
 
     private ReadOnlyMemory<byte> ReadLiteral()
     {
-        var length = Next is '[' or '{' ? JsonText.LengthOf(_text[_at..]) : _text[_at..].IndexOfAny(" )],=!<>&|"u8);
+        var length = Next is '[' or '{' ? JsonText.LengthOf(_text[_at..]) : _text[_at..].IndexOfAny(s_literalEnds);
         Require(length > 0, "a value, '@' or '$'");
         try
         {

@@ -26,6 +26,33 @@ internal static class JsonReadCommands
 
     private static void Get(ReadContext context, ArgumentList arguments)
     {
+        var exists = context.Keys.TryRead(arguments[1]);
+        CommandException.ThrowIf(exists && context.Keys.Record.Type != KeyType.Json, JsonCall.WrongType);
+        if (!exists)
+            context.Reply.WriteNull();
+        else if (context.OpenLastRead(arguments[1]) is var document && !TryGetWhole(context, arguments, document))
+            GetMatches(context, arguments, document);
+    }
+
+    /// <summary>Most calls ask for all of a small document, whose stored text is already the reply.</summary>
+    private static bool TryGetWhole(ReadContext context, ArgumentList arguments, Collection document)
+    {
+        if (document.IsPaged || arguments.Count > 3
+            || (arguments.Count == 3 && arguments[2] is not [(byte)'$' or (byte)'.']))
+            return false;
+        var text = new JsonStore(document).Root;
+        if (JsonStore.IsReference(text))
+            return false;
+        var isList = arguments.Count == 3 && arguments[2][0] == '$';
+        context.Reply.WriteBulkHeader(text.Length + (isList ? "[]".Length : 0));
+        context.Reply.WriteRaw(isList ? "["u8 : []);
+        context.Reply.WriteRaw(text);
+        context.Reply.WriteRaw(isList ? "]\r\n"u8 : "\r\n"u8);
+        return true;
+    }
+
+    private static void GetMatches(ReadContext context, ArgumentList arguments, Collection document)
+    {
         using var call = JsonCall.Begin(context);
         var printer = new JsonPrinter(call, context.Reply);
         var (paths, isLegacy) = (0, true);
@@ -35,11 +62,8 @@ internal static class JsonReadCommands
         if (paths > PathsMax)
             throw JsonLimits.Exceeded($"JSON.GET accepts {PathsMax} paths");
         call.Path.Parse(paths > 1 ? "."u8 : path);
-        if (!call.TryFind(arguments[1]))
-        {
-            context.Reply.WriteNull();
-            return;
-        }
+        call.Open(document);
+        call.Evaluate();
         if (paths > 1)
             WriteByPath(call, arguments, ref printer, isLegacy);
         else

@@ -148,6 +148,8 @@ internal sealed class JsonTree
             // A reader on another thread may see pages of different states, which must not make it recurse forever.
             ArgumentOutOfRangeException.ThrowIfGreaterThan(parent.Depth, JsonLimits.DepthMax);
             var (hasSection, start) = (parent.HasSection, _at);
+            if (!hasSection && _kind == JsonKind.Array)
+                SkipScalars();
             while (hasSection ? _index < parent.Section.Count : _kind >= JsonKind.Array && _at < parent.Text.Length - 1)
             {
                 var rest = hasSection
@@ -165,6 +167,15 @@ internal sealed class JsonTree
             }
             tree.Charge((_at - start) / BytesPerStep);
             return false;
+        }
+
+        /// <summary>Where there are no strings and no containers, every comma ends an element.</summary>
+        private void SkipScalars()
+        {
+            const int runBytes = 64;
+            while (first - _index >= runBytes / 2 && _at + runBytes < parent.Text.Length
+                && parent.Span.Slice(_at, runBytes) is var run && !run.ContainsAny("\"[{"u8) && run.Contains((byte)','))
+                (_index, _at) = (_index + run.Count((byte)','), _at + run.LastIndexOf((byte)',') + 1);
         }
     }
 }
