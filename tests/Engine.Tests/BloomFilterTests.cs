@@ -72,6 +72,11 @@ public sealed class BloomFilterTests(ITestOutputHelper output)
         Assert.True(_shard.AreEqual);
     }
 
+    [Fact]
+    public void A_script_gets_booleans_and_numbers_in_resp3() => Assert.Equal(":3", new ScriptedShard().Eval(
+        "redis.setresp(3) redis.call('json.set', '{b}doc', '$', '[1]') "
+        + "return redis.call('bf.add', '{b}', 'a') == true and redis.call('json.numincrby', '{b}doc', '$[0]', 2)[1]"));
+
     private long CountOf(string command, int first, int count) => Enumerable.Range(first, count).Chunk(1000)
         .Sum(items => _shard.Call([command, "k", .. items]).Items.ToArray().Sum(reply => reply.Integer));
 }

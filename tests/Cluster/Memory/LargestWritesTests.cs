@@ -15,6 +15,8 @@ public sealed class LargestWritesTests
     /// <summary>A pop of this many elements of 1 MiB is just within the limit.</summary>
     private const int Elements = 63;
 
+    private const int JsonPathBytesMax = 64 << 10;
+
     private static readonly string s_largest = new('v', ShardCommands.ElementBytesMax - (256 << 10));
 
     private readonly Dictionary<string, long> _sizes = [];
@@ -72,7 +74,8 @@ public sealed class LargestWritesTests
         {
             if (CommandSamples.IsKey(sample[at]) || SendToNewKeys(sample, at, "text").StartsWith('-'))
                 continue;
-            Assert.NotEqual('-', SendToNewKeys(sample, at, s_largest)[0]);
+            var largest = sample[at].StartsWith('$') ? s_largest[..JsonPathBytesMax] : s_largest;
+            Assert.NotEqual('-', SendToNewKeys(sample, at, largest)[0]);
             return true;
         }
         Assert.NotEqual('-', SendToNewKeys(sample, at: 0, sample[0])[0]);

@@ -4,7 +4,7 @@ namespace ShardStore.Node.Tests.Commands;
 public sealed class ModuleTypeTests
 {
     [Fact]
-    public async Task Scripts_change_them_and_subscribers_are_notified()
+    public async Task Transactions_change_them_and_subscribers_are_notified()
     {
         await using var cluster = LocalCluster.Start();
         using var client = await cluster.ConnectAsync();
@@ -12,11 +12,10 @@ public sealed class ModuleTypeTests
         client.Call("config set notify-keyspace-events Kd");
         events.Call("subscribe __keyspace@0__:k");
 
-        var reply = client.Call("eval \"redis.setresp(3) redis.call('json.set', 'k', '$', '[1]') "
-            + "local n = redis.call('json.numincrby', 'k', '$[0]', 2)[1] redis.call('json.del', 'k') "
-            + "return {n, tostring(redis.call('bf.add', 'k', 'a'))}\" 1 k");
+        var replies = client.Pipeline(
+            "multi", "json.set k $ [1]", "json.numincrby k $[0] 2", "json.del k", "bf.add k a", "exec");
 
-        Assert.Equal("[:3, \"true\"]", reply);
+        Assert.Equal("[+OK, \"[3]\", :1, :1]", replies[^1]);
         foreach (var name in (string[])["json.set", "json.numincrby", "json.del", "bloom.reserve", "bloom.add"])
             Assert.EndsWith($"\"{name}\"]", events.Read());
     }
