@@ -81,8 +81,7 @@ internal sealed class LegacyCalls(IRequestLoop first, ControlPlane control, IClu
                 request.Outcome = $"ERR shard {question.Shard} has moved, and its reply is too large to forward; retry";
             request.WriteOutcome();
             var answer = request.Outcome is RequestOutcome.NotLeader || request.Reply.Length > BytesMax
-                ? ControlPlane.Failure(question.Id, "the client must be redirected")
-                    with { MayBeDone = replyBytes > 0 }
+                ? ControlPlane.Failure(question.Id, "ask the shard's leader") with { MayBeDone = replyBytes > 0 }
                 : new ControlReply { Id = question.Id, Ok = true, Reply = request.Reply.Written.ToArray() };
             request.Reply.Clear();
             loop.Post(() => done(answer));

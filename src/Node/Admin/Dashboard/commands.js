@@ -34,8 +34,8 @@ function transactionsNote(earlier, latest) {
   if (earlier === latest) return '';
   const seconds = earlier ? (latest.unixMs - earlier.unixMs) / 1000 : 1;
   const of = (/** @type {'completed' | 'retries' | 'lockWaits'} */ name) =>
-    count(Math.max(0, latest.transactions[name] - (earlier?.transactions[name] ?? 0)) / seconds);
-  const { oldestIntentMs } = latest.transactions;
+    count(Math.max(0, (latest.transactions[name] ?? 0) - (earlier?.transactions[name] ?? 0)) / seconds);
+  const { oldestIntentMs = 0 } = latest.transactions;
   return element('p', {}, `Transactions across shards${earlier ? ', per second' : ''}: ${of('completed')} completed, `
     + `${of('retries')} retries and ${of('lockWaits')} lock waits. `,
   oldestIntentMs > WINDOW_MS ? colored('problem', `One has been unresolved for ${span(oldestIntentMs)}.`) : '');
