@@ -1,7 +1,7 @@
 """Uses the JSON and Bloom filter APIs of redis-py. Arguments: "cluster" or "standalone", and a port."""
 import sys
 
-import redis
+import redis  # type: ignore[import]
 
 kind, port = sys.argv[1], int(sys.argv[2])
 client = (redis.RedisCluster if kind == "cluster" else redis.Redis)(host="127.0.0.1", port=port, decode_responses=True)

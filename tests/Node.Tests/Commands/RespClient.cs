@@ -97,7 +97,7 @@ internal sealed class RespClient : IDisposable
         var count = type is '$' or '*' or '%' or '~' or '>' or '=' ? int.Parse(line, CultureInfo.InvariantCulture) : 0;
         return (char)type switch
         {
-            '+' or '-' or ':' or ',' => (char)type + line,
+            '+' or '#' or '-' or ':' or ',' => (char)type + line,
             '_' => "nil",
             _ when count < 0 => "nil",
             '$' or '=' => "\"" + ReadBulk(count) + "\"",
