@@ -44,19 +44,21 @@ public sealed class CommandCalls
     /// <summary>Drops the counters instead of zeroing them, which a concurrent increment could undo.</summary>
     internal void Reset() => Array.Clear(_parts);
 
+    /// <summary>The counters of each command that has been called or refused.</summary>
+    internal IEnumerable<CommandTotals> Totals() => AllCommands.Table.WithSubcommands
+        .Where(spec => Sum(spec, Calls) + Sum(spec, Refused) > 0)
+        .Select(spec =>
+            new CommandTotals(spec, Sum(spec, Calls), Sum(spec, Refused), Sum(spec, Failed), Sum(spec, Micros)));
+
     internal IEnumerable<string> Lines()
     {
-        foreach (var spec in AllCommands.Table.WithSubcommands)
+        foreach (var (spec, calls, refused, failed, micros) in Totals())
         {
-            var (calls, refused) = (Sum(spec, Calls), Sum(spec, Refused));
-            if (calls + refused == 0)
-                continue;
-            var micros = Sum(spec, Micros);
             var mean = (double)micros / Math.Max(1, calls);
             yield return string.Create(
                 CultureInfo.InvariantCulture,
                 $"cmdstat_{spec.Name}:calls={calls},usec={micros},usec_per_call={mean:F2},"
-                + $"rejected_calls={refused},failed_calls={Sum(spec, Failed)}");
+                + $"rejected_calls={refused},failed_calls={failed}");
         }
     }
 
@@ -92,3 +94,5 @@ public sealed class CommandCalls
         return sum;
     }
 }
+
+internal sealed record CommandTotals(CommandSpec Spec, long Calls, long Refused, long Failed, long Micros);
