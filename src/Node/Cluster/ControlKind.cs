@@ -49,4 +49,13 @@ public enum ControlKind : byte
     /// <summary>Record the level in <see cref="ControlRequest.Index"/> in the data directory. It is sent only once all
     /// nodes are known to support that level.</summary>
     PrepareFinalization = 19,
+
+    /// <summary>Reply once the clients that wait for the key in the only argument have been served.</summary>
+    ServeWaiters = 20,
+
+    /// <summary>The source of the script with that digest, and as the index the version of the last flush.</summary>
+    FindScript = 21,
+
+    /// <summary>Stop the long-running scripts, or the functions if the index is 1.</summary>
+    KillScripts = 22,
 }

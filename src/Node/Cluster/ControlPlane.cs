@@ -21,6 +21,13 @@ public sealed class ControlPlane(int self, IClock clock, IPeerTransport transpor
     public Action<ControlRequest, Action<ControlReply>> Handler { get; set; } =
         (request, done) => done(new ControlReply { Id = request.Id, Ok = false, Error = "this node is starting" });
 
+    /// <summary>Takes some kinds of requests away from the current <see cref="Handler"/>.</summary>
+    public void Handle(ControlKind[] kinds, Action<ControlRequest, Action<ControlReply>> handler)
+    {
+        var others = Handler;
+        Handler = (request, done) => (Array.IndexOf(kinds, request.Kind) >= 0 ? handler : others)(request, done);
+    }
+
     /// <summary>Asks a node, which may be this one. <paramref name="done"/> is called on the loop, exactly once.
     /// </summary>
     public void Ask(int node, ControlRequest request, Action<ControlReply> done)

@@ -26,6 +26,7 @@ internal sealed class ClientFront(NodeCore core, ILogger logger)
             KeyUses = core.Eviction.Uses,
         };
         var server = new ServerState(clients, core.Router, core.Routing);
+        server.Questions.Connect(core.Metadata);
         core.Hosts.First.Ticked += _ => server.Tick();
         return server;
     }

@@ -123,6 +123,9 @@ public sealed class ConnectionSession
     /// <summary>The last command if it is a blocking one, whether or not it still waits.</summary>
     internal BlockedCall? Blocked { get; set; }
 
+    /// <summary>Null unless other clients may have yet to receive what this one has pushed.</summary>
+    internal PushedKeys? Pushed { get; set; }
+
     /// <summary>Null until the first blocking pop.</summary>
     internal PendingDeliveries? Deliveries { get; private set; }
 
@@ -182,6 +185,8 @@ public sealed class ConnectionSession
         target.Address(request);
         if (Blocked is null)
             Tracking?.Track(request);
+        if (request.IsWrite && !Server.Awaited.IsEmpty)
+            PushedKeys.Note(this, request);
         Submit(request);
     }
 

@@ -22,6 +22,7 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
     private readonly ConnectionSession _session = connection.Session;
     private readonly RequestRing _ring = new(server.Options.Limits.RequestsInFlightMax, connection);
     private readonly RespRequestReader _parser = new(server.Options.Limits.Request);
+    private readonly CommandPrerequisites _prerequisites = new(connection);
     private CommandSpec? _nextCommand;
     private long _argumentBytes;
     private long _recentReplyBytesMax;
@@ -34,7 +35,8 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
     /// <summary>No further request will be read.</summary>
     public bool IsInputOver { get; set; }
 
-    /// <summary>The next request is parsed, and starts once all earlier ones are answered.</summary>
+    /// <summary>The next request is parsed, and starts once all earlier ones are answered and its prerequisites are
+    /// met.</summary>
     public bool WaitsForIdle { get; private set; }
 
     /// <summary>When a large request last made progress; 0 unless the connection has or awaits a turn for one.
@@ -49,7 +51,8 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
     public bool IsReceivingLarge => NextBytes > LargeRequests.LargeBytes;
 
     /// <summary>The next request depends on those in progress. After a login, even its size limit does.</summary>
-    public bool MustWait => ((WaitsForIdle || _session.IsHeld) && !IsEmpty) || (IsReceivingLarge && !TryTakeTurn());
+    public bool MustWait => ((WaitsForIdle || _session.IsHeld) && (!IsEmpty || _prerequisites.IsBusy))
+        || (IsReceivingLarge && !TryTakeTurn());
 
     private int NextBytes => _ring.IsFull ? 0 : _ring.Next.Arguments.ByteCount;
 
@@ -79,6 +82,8 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
         if (!WaitsForIdle)
             _nextCommand = AllCommands.Table.Find(request.Arguments[0]);
         WaitsForIdle = !WaitsForIdle && CommandDispatcher.NeedsIdle(_session, _nextCommand);
+        if (!WaitsForIdle && _nextCommand is { } next && (_session.Pushed is not null || next.Group == "scripting"))
+            WaitsForIdle = !_prerequisites.AreMet(next, request.Arguments.List, IsEmpty);
         if (!WaitsForIdle)
             Start(request);
         return true;

@@ -167,7 +167,8 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
     }
 
     private bool IsIdle => _server.Live.IdleSecondsMax is var seconds and > 0 && !Session.IsObserver
-        && _requests.IsEmpty && !_isThrottled && _server.NowMicros - Session.LastUsedMicros > seconds * 1_000_000L;
+        && _requests is { IsEmpty: true, WaitsForIdle: false } && !_isThrottled
+        && _server.NowMicros - Session.LastUsedMicros > seconds * 1_000_000L;
 
     /// <summary>Has the loop visit the connection soon. Any thread.</summary>
     public void Post()

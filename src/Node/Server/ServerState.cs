@@ -36,6 +36,7 @@ public sealed class ServerState
         Config = new ConfigValues(options, Live, Users.Log);
         Channels = Live.Events.Channels;
         Blocked = new BlockedClients(cluster);
+        (Awaited, Questions) = (new AwaitedKeys(cluster, options.Gateway?.Messenger), new NodeQuestions(this));
         Live.Events.Watcher = KeyChanges = new KeyChanges(cluster, Blocked, options.KeyUses);
         Live.Events.Relay = options.Relay;
         (Monitors, Moves, KeyTraffic) = (new Monitors(this), new MoveNotices(this), new KeyTraffic(Clock));
@@ -71,6 +72,8 @@ public sealed class ServerState
     public ChannelBoard Channels { get; }
     public ClientMemory Memory { get; }
     internal BlockedClients Blocked { get; }
+    internal AwaitedKeys Awaited { get; }
+    internal NodeQuestions Questions { get; }
     internal KeyChanges KeyChanges { get; }
     internal MoveNotices Moves { get; }
     internal Monitors Monitors { get; }
@@ -147,6 +150,8 @@ public sealed class ServerState
         Moves.Look();
         KeyChanges.FollowLeaders();
         Interests?.Tick();
+        Awaited.Tick(NowMs);
+        Blocked.EndOverdueBarriers(NowMs);
     }
 
     /// <summary>Sends a request to the shard of its keys, outside the order of any connection. Any thread.</summary>

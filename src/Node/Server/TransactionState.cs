@@ -4,7 +4,11 @@ using ShardStore.Resp;
 namespace ShardStore.Node.Server;
 
 /// <summary>A command kept between MULTI and EXEC.</summary>
-public sealed record QueuedCommand(CommandSpec Spec, RespArguments Arguments);
+public sealed record QueuedCommand(CommandSpec Spec, RespArguments Arguments)
+{
+    /// <summary>Replaces the handler of a command that had to ask the shards when it was queued.</summary>
+    public Action<RespWriter>? WriteReply { get; set; }
+}
 
 /// <summary>A key and the version it had when WATCH saw it; 0 = it did not exist.</summary>
 public sealed record WatchedKey(byte[] Key, ulong Version);

@@ -15,6 +15,7 @@ public enum MessageTopic : byte
     Monitor = 7,
     KeysRead = 8,
     Subscribers = 9,
+    AwaitedKeys = 10,
 }
 
 /// <summary>Exchanges messages of any size with other nodes. They arrive in order, and are lost only together with the

@@ -22,6 +22,7 @@ internal sealed class BlockedCall : IRequestOwner
     private readonly WaitPlan _plan;
     private readonly long _startedMicros;
     private readonly long _deliveryId;
+    private readonly KeyWait[] _waits;
     private RespArguments _arguments;
     private volatile ITimer? _timer;
     private Delivery? _delivery;
@@ -33,6 +34,7 @@ internal sealed class BlockedCall : IRequestOwner
         _startedMicros = request.ReceivedMicros;
         _deliveryId = session.Server.Options.Random.NextInt64();
         _attempt = new ClientRequest(this);
+        _waits = new KeyWait[plan.KeyCount];
         if (NeedsConfirmation)
             session.TrackDeliveries();
     }
@@ -46,6 +48,12 @@ internal sealed class BlockedCall : IRequestOwner
     public Interruption Interruption { get; set; }
     public bool IsWaiting { get; set; }
     public bool IsParked { get; set; }
+
+    /// <summary>The moment at which the current step began.</summary>
+    public long StepAt { get; set; }
+
+    /// <summary>The moment at which the call, or its last empty attempt, began.</summary>
+    public long CurrentAt { get; set; }
 
     /// <summary>Something has happened since the current step began.</summary>
     public bool WasWoken { get; set; }
@@ -82,6 +90,12 @@ internal sealed class BlockedCall : IRequestOwner
         {
             request.Fail(invalid.Message);
             return true;
+        }
+        for (var i = 0; i < call._waits.Length; i++)
+        {
+            var key = arguments[call._plan.FirstKey + i];
+            var isMove = command.Name is "blmove" or "brpoplpush";
+            call._waits[i] = session.Server.Awaited.Enter(key, destination: isMove ? arguments[2] : key);
         }
         call.Clients.Add(call);
         call.PrepareAttempt(isLast: false);
@@ -241,6 +255,8 @@ internal sealed class BlockedCall : IRequestOwner
     {
         _timer?.Dispose();
         Clients.Remove(this);
+        foreach (var wait in _waits)
+            _session.Server.Awaited.Leave(wait);
         _request.TakeResultOf(_attempt);
         _request.IsNoTouch = _attempt.IsNoTouch;
         // The wait makes neither the command slow nor the connection idle.

@@ -10,10 +10,18 @@ namespace ShardStore.Node.Server.Blocking;
 /// belong to keys instead of shards, so they survive splits and merges. Thread-safe.</summary>
 internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
 {
+    /// <summary>A waiting client that reads no replies, or whose other keys are unavailable, delays a pusher only this
+    /// long.</summary>
+    private const long BarrierMsMax = 2_000;
+
     private readonly Lock _gate = new();
     private readonly WaitQueues _queues = new();
     private readonly HashSet<BlockedCall> _calls = [];
     private readonly Queue<BlockedCall> _woken = new();
+    private readonly Queue<ServiceBarrier> _barriers = new();
+
+    // Orders the barriers and the starts of steps.
+    private long _moment;
     private ShardMap? _seenMap;
     private bool _isRunning;
 
@@ -26,6 +34,7 @@ internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
         {
             _calls.Add(call);
             call.Leadership = LeadershipOf(call.Slot);
+            call.CurrentAt = call.StepAt = _moment;
             call.Join(_queues);
         }
     }
@@ -42,6 +51,9 @@ internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
                 queue.Window = place.Previous is null && !call.WasWoken ? 0 : Math.Min(queue.Window, 1);
             if (call.WasWoken)
                 Wake(call);
+            call.CurrentAt = call.StepAt;
+            foreach (var (queue, _) in call.Places)
+                AdvanceBarriers(queue);
         }
         RunWoken();
     }
@@ -60,6 +72,7 @@ internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
                 _queues.Remove(queue, place);
                 if (!queue.IsBroadcast)
                     Wake(queue, queue.Type == BlockedCall.LaneType ? int.MaxValue : queue.Window);
+                AdvanceBarriers(queue);
             }
             call.Places.Clear();
         }
@@ -79,6 +92,35 @@ internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
         }
         RunWoken();
         return true;
+    }
+
+    /// <summary>Calls back once the waiting clients have taken what the key holds now. The report of its last change
+    /// may still be on its way here, so only a new attempt proves that. The callback must only post.</summary>
+    public void Serve(ReadOnlySpan<byte> key, long nowMs, Action done)
+    {
+        lock (_gate)
+        {
+            var queues = _queues.Of(key);
+            var barrier = new ServiceBarrier(++_moment, nowMs + BarrierMsMax, queues.Count + 1, done);
+            _barriers.Enqueue(barrier);
+            foreach (var queue in queues)
+            {
+                queue.Barriers.Enqueue(barrier);
+                Wake(queue, queue.IsBroadcast ? int.MaxValue : 0);
+                AdvanceBarriers(queue);
+            }
+            barrier.PassQueue();
+        }
+        RunWoken();
+    }
+
+    public void EndOverdueBarriers(long nowMs)
+    {
+        lock (_gate)
+        {
+            while (_barriers.TryPeek(out var oldest) && (oldest.IsOver || oldest.DeadlineMs <= nowMs))
+                _barriers.Dequeue().End();
+        }
     }
 
     /// <summary>Wakes the calls whose shard has a new leader or has been replaced. Their attempts are then redirected
@@ -161,6 +203,15 @@ internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
         Wake(queue, queue.Window);
     }
 
+    private void AdvanceBarriers(WaitQueue queue)
+    {
+        BlockedCall? unserved = null;
+        while (queue.Barriers.TryPeek(out var oldest) && (unserved = oldest.FindUnserved(queue)) is null)
+            queue.Barriers.Dequeue().PassQueue();
+        if (unserved is { IsParked: true })
+            Wake(unserved);
+    }
+
     private void Wake(WaitQueue queue, int count)
     {
         for (var place = queue.Calls.First; place is not null && count-- > 0; place = place.Next)
@@ -190,7 +241,7 @@ internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
                 return null;
             _isRunning = _woken.TryDequeue(out var call);
             if (call is not null)
-                (call.WasWoken, call.Leadership) = (false, LeadershipOf(call.Slot));
+                (call.WasWoken, call.StepAt, call.Leadership) = (false, _moment, LeadershipOf(call.Slot));
             return call;
         }
     }

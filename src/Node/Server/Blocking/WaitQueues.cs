@@ -16,6 +16,9 @@ internal sealed class WaitQueue(byte[] key, KeyType type, byte[]? group)
 
     public LinkedList<BlockedCall> Calls { get; } = new();
 
+    /// <summary>Oldest first.</summary>
+    public Queue<ServiceBarrier> Barriers { get; } = new();
+
     /// <summary>How many of the oldest clients may find an element. Each write to the key adds one, so a push wakes one
     /// client, and their number doubles with each round of pops that leaves elements behind.</summary>
     public int Window { get; set; }

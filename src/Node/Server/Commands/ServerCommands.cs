@@ -13,7 +13,7 @@ internal static class ServerCommands
 
     public static CommandSpec[] All =>
     [
-        Row("info", -1, CommandFlags.Loading | CommandFlags.Stale | CommandFlags.NoMulti, StatusReportCommand.Run,
+        Row("info", -1, CommandFlags.Loading | CommandFlags.Stale, StatusReportCommand.Run,
             "Return information and statistics about the node") with { Categories = CommandCategories.Dangerous },
         Row("time", 1, Open, Time, "Return the cluster time, by which keys expire"),
         Row("role", 1, Open | CommandFlags.NoScript, Role, "Return the node's role and its replicas") with

@@ -9,7 +9,22 @@ internal static class StatusReportCommand
 {
     private static readonly string[] Everything = ["all", "everything"];
 
-    public static void Run(ConnectionSession session, ClientRequest request)
+    public static void Run(ConnectionSession session, ClientRequest request) =>
+        Gather(session, request, report => request.Reply.WriteVerbatim(report()));
+
+    /// <summary>The keys are counted now, because counting them in the transaction would lock all shards.</summary>
+    public static void Queue(ConnectionSession session, ClientRequest request, QueuedCommand queued)
+    {
+        session.Hold();
+        queued.WriteReply = static reply => reply.WriteError("ERR INFO failed to count the keys");
+        Gather(session, request, report =>
+        {
+            queued.WriteReply = reply => reply.WriteVerbatim(report());
+            request.Reply.WriteSimple("QUEUED");
+        });
+    }
+
+    private static void Gather(ConnectionSession session, ClientRequest request, Action<Func<string>> answer)
     {
         var wanted = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         for (var i = 1; i < request.Arguments.Count; i++)
@@ -21,7 +36,7 @@ internal static class StatusReportCommand
         bool IsWanted(string name, bool inDefault) => isAll || wanted.Contains(name) || (isDefault && inDefault);
         if (!IsWanted("keyspace", true))
         {
-            request.Reply.WriteVerbatim(StatusReport.Build(session, IsWanted, null));
+            answer(() => StatusReport.Build(session, IsWanted, null));
             request.Complete();
             return;
         }
@@ -31,8 +46,11 @@ internal static class StatusReportCommand
         new ShardFanOut(session, request, command, Merge) { OmitsUnavailable = true }
             .Start(ShardFanOut.OwnShards(session));
 
-        void Merge(ShardFanOut shards, RespWriter reply) =>
-            reply.WriteVerbatim(StatusReport.Build(session, IsWanted, CountKeys(shards)));
+        void Merge(ShardFanOut shards, RespWriter reply)
+        {
+            var counts = CountKeys(shards);
+            answer(() => StatusReport.Build(session, IsWanted, counts));
+        }
     }
 
     private static (long Keys, long Expiring) CountKeys(ShardFanOut shards)

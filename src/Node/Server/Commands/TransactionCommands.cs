@@ -35,7 +35,13 @@ internal static class TransactionCommands
         }
         var arguments = new RespArguments();
         arguments.AddAll(request.Arguments.List);
-        session.Transaction.Add(new QueuedCommand(request.Spec, arguments));
+        var command = new QueuedCommand(request.Spec, arguments);
+        session.Transaction.Add(command);
+        if (request.Spec.Name == "info")
+        {
+            StatusReportCommand.Queue(session, request, command);
+            return;
+        }
         request.Reply.WriteSimple("QUEUED");
         request.Complete();
     }

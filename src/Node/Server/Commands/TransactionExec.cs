@@ -126,7 +126,10 @@ internal static class TransactionExec
         request.Prepare(protocol);
         request.Spec = command.Spec;
         request.Arguments.AddAll(command.Arguments.List);
-        CommandDispatcher.ExecuteGuarded(session, request);
+        if (command.WriteReply is { } write)
+            write(request.Reply);
+        else
+            CommandDispatcher.ExecuteGuarded(session, request);
         if (request.Failure is { } failure)
             session.Server.Live.Failures.Report(command.Spec.Name, failure);
         return request.Reply;

@@ -27,10 +27,14 @@ internal static class ScriptCacheCommands
 
     public static ConnectionHandler Kill(bool isFunction) => (session, request) =>
     {
-        if (session.Server.Scripts.Running.Kill(isFunction) is { } error)
+        if (session.IsStandalone && !request.IsDetached)
+            BackgroundCommand.Run(session, request, () => session.Server.Questions.KillScriptsAsync(isFunction), Ok);
+        else if (session.Server.Scripts.Running.Kill(isFunction) is { } error)
             request.Fail(error);
         else
-            ConnectionCommands.Ok(request);
+            Ok();
+
+        void Ok() => ConnectionCommands.Ok(request);
     };
 
     public static void Change(ConnectionSession session, ClientRequest request, ScriptChange change) =>

@@ -12,7 +12,7 @@ namespace ShardStore.Node.Server.Scripting;
 /// metadata, so they do not depend on where a shard is. Thread-safe.</summary>
 public sealed class ScriptDirectory
 {
-    private const int DigestLength = 40;
+    internal const int DigestLength = 40;
 
     /// <summary>The limit for loading the libraries of one command.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
@@ -81,6 +81,14 @@ public sealed class ScriptDirectory
     internal EvalScript Cache(ReadOnlySpan<byte> source) =>
         (source.Length <= LuaProgram.SourceBytesMax ? _cache.Find(EvalScript.DigestOf(source)) : null)
         ?? _cache.Add(new EvalScript(source));
+
+    /// <summary>Caches another node's script, unless the scripts have been flushed since that version.</summary>
+    internal void Adopt(byte[] source, long flushedVersion)
+    {
+        var cache = _cache;
+        if (_state.Versions.Flushed == flushedVersion)
+            cache.Add(new EvalScript(source));
+    }
 
     internal Task<string?> LoadAsync(Func<IEnumerable<byte[]>> sources, LibraryPolicy policy) => ChangeAsync(() =>
     {

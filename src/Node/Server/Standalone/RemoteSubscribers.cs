@@ -7,8 +7,8 @@ using ShardStore.Node.Transport;
 
 namespace ShardStore.Node.Server.Standalone;
 
-/// <summary>Counts the subscribers of other nodes for the standalone port. Each node sends every change of its counts,
-/// and all of them again after a message may have been lost. A null kind stands for patterns. Thread-safe.
+/// <summary>Counts the subscribers of other nodes for the standalone port. A null kind stands for patterns.
+/// Thread-safe.
 /// <code>is-complete (kind name count)*</code></summary>
 internal sealed class RemoteSubscribers
 {
@@ -16,17 +16,14 @@ internal sealed class RemoteSubscribers
 
     private readonly Lock _gate = new();
     private readonly ChannelBoard _own;
-    private readonly IClusterView _cluster;
-    private readonly PeerMessenger _messenger;
+    private readonly PeerAnnouncer _announcer;
     private readonly ConcurrentDictionary<int, ConcurrentDictionary<string, int>[]> _countsByNode = new();
-
-    // The nodes that know this node's counts, with the epoch of their connection.
-    private readonly Dictionary<int, int> _informed = [];
-    private volatile bool _hasHadSubscribers;
 
     public RemoteSubscribers(ChannelBoard own, IClusterView cluster, PeerMessenger messenger)
     {
-        (_own, _cluster, _messenger) = (own, cluster, messenger);
+        _own = own;
+        _announcer = new(cluster, messenger, MessageTopic.Subscribers, Features.SubscriberCounts,
+            message => Write(message, s_kinds.SelectMany(OwnNames, (kind, name) => (kind, name))));
         own.Changed += OnChanged;
         messenger.Handle(MessageTopic.Subscribers, OnMessage);
         messenger.Disconnected += node => _countsByNode.TryRemove(node, out _);
@@ -47,54 +44,30 @@ internal sealed class RemoteSubscribers
 
     public void Tick()
     {
-        if (_hasHadSubscribers)
-            Announce(change: null);
+        lock (_gate)
+            _announcer.Announce(writeChange: null);
     }
 
     private IEnumerable<ConcurrentDictionary<string, int>> CountsOf(ChannelKind? kind) =>
         _countsByNode.Select(node => node.Value[(int)(kind ?? 0)]);
 
+    /// <summary>The counts are read under the lock, so the last message has the latest ones.</summary>
     private void OnChanged(ChannelKind? kind, string name)
     {
-        _hasHadSubscribers = true;
-        Announce((kind, name));
-    }
-
-    /// <summary>The counts are read under the lock, so the last message has the latest ones.</summary>
-    private void Announce((ChannelKind? Kind, string Name)? change)
-    {
-        var map = _cluster.Map;
         lock (_gate)
-        {
-            foreach (var entry in map.Nodes)
-            {
-                var (node, epoch) = (entry.Number, _messenger.EpochOf(entry.Number));
-                var isInformed = _informed.Remove(node, out var before) && before == epoch;
-                if (node == _messenger.Self || !Features.SubscriberCounts.IsEnabledAt(map.Level)
-                    || !_messenger.IsConnected(node) || _messenger.IsBackedUp(node))
-                    continue;
-                _informed[node] = epoch;
-                if (!isInformed)
-                    Send(node, isComplete: true, s_kinds.SelectMany(OwnNames, (kind, name) => (kind, name)));
-                else if (change is { } changed)
-                    Send(node, isComplete: false, [changed]);
-            }
-        }
+            _announcer.Announce(message => Write(message, [(kind, name)]));
     }
 
     private IEnumerable<string> OwnNames(ChannelKind? kind) => kind is null ? _own.Patterns : _own.Names(kind.Value);
 
-    private void Send(int node, bool isComplete, IEnumerable<(ChannelKind? Kind, string Name)> names)
+    private void Write(FrameBuffer message, IEnumerable<(ChannelKind? Kind, string Name)> names)
     {
-        var message = new FrameBuffer();
-        message.WriteNumber(isComplete ? 1 : 0);
         foreach (var (kind, name) in names)
         {
             message.WriteNumber((int)(kind ?? 0));
             message.WriteBytes(Encoding.Latin1.GetBytes(name));
             message.WriteNumber(kind is null ? _own.CountOfPattern(name) : _own.CountOf(kind.Value, name));
         }
-        _messenger.Send(node, MessageTopic.Subscribers, message.Written, isUrgent: false);
     }
 
     private void OnMessage(int node, ReadOnlySpan<byte> bytes)

@@ -1,0 +1,93 @@
+using ShardStore.Cluster.Tests.Support;
+using ShardStore.Engine;
+using ShardStore.Node.Tests.Commands;
+using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
+
+namespace ShardStore.Cluster.Tests.Standalone;
+
+/// <summary>Clients of different nodes affect each other as those of one server do.</summary>
+[Collection(nameof(StandaloneNodes))]
+public sealed class AnyNodeTests(StandaloneNodes nodes)
+{
+    [Theory]
+    [InlineData("xread block 0 streams a $", "xadd a 1 f v -> \"1-0\";del a -> :1", "[[a, [[1-0, [f, v]]]]]")]
+    [InlineData("blpop b a 0", "rpush a 1 2 -> :2;lpop a -> \"2\"", "[a, 1]")]
+    [InlineData("bzpopmin a 0", "zadd a 1 m -> :1;dbsize -> :0", "[a, m, 1]")]
+    [InlineData("blmove a b left left 0", "rpush c 1 -> :1;rename c a -> +OK;llen b -> :1", "1")]
+    [InlineData("blpop a 0", "multi -> +;rpush a 1 -> +;llen a -> +;exec -> [:1, :1];llen a -> :0", "[a, 1]")]
+    [InlineData("blpop a 0", "eval \"return redis.call('rpush', KEYS[1], 1)\" 1 a -> :1;del a -> :0", "[a, 1]")]
+    public async Task A_waiting_client_is_served_before_the_next_command(string wait, string pipeline, string reply)
+    {
+        for (var node = 0; node < 4; node++)
+        {
+            using var pusher = await nodes.ConnectToEmptyAsync();
+            using var waiter = await BlockAsync(node, wait);
+            Expect(pusher, pipeline.Replace(';', '\n'));
+            Assert.Equal(reply, waiter.Read().Replace("\"", ""));
+        }
+    }
+
+    [Fact]
+    public async Task A_chain_of_moves_ends_before_the_next_command()
+    {
+        using var pusher = await nodes.ConnectToEmptyAsync();
+        using var first = await BlockAsync(1, "brpoplpush a b 0");
+        using var second = await BlockAsync(2, "brpoplpush b c 0");
+        using var third = await BlockAsync(3, "brpoplpush c d 0");
+        Expect(pusher, "rpush a 1 -> :1\nllen d -> :1\nexists a b c -> :0");
+    }
+
+    [Fact]
+    public async Task All_nodes_know_an_evaluated_script_until_it_is_flushed()
+    {
+        var digest = EvalScript.DigestOf("return 417"u8);
+        foreach (var (node, lines) in new[]
+        {
+            (0, "eval \"return 417\" 0 -> :417"),
+            (1, $"evalsha {digest} 0 -> :417"),
+            (2, $"multi -> +OK\nevalsha {digest} 1 a -> +QUEUED\nexec -> [:417]"),
+            (3, $"script exists {new string('0', 40)} {digest} -> [:0, :1]\nscript flush -> +OK"),
+            (1, $"evalsha {digest} 0 -> -NOSCRIPT"),
+        })
+        {
+            using var client = await nodes.Cluster.ConnectStandaloneAsync(node);
+            Expect(client, lines);
+        }
+    }
+
+    [Fact]
+    public async Task A_script_is_killed_through_another_node()
+    {
+        using var caller = await nodes.Cluster.ConnectStandaloneAsync(await nodes.LeaderOfAsync("a"));
+        using var other = await nodes.ConnectAwayFromAsync("a");
+        Expect(other, "script kill -> -NOTBUSY");
+        caller.SendRaw("eval \"while true do end\" 1 a\r\n");
+        await UntilAsync(() => other.Call("function kill").StartsWith("-BUSY", StringComparison.Ordinal));
+        Expect(other, "script kill -> +OK");
+        Assert.Contains("killed", caller.Read());
+    }
+
+    [Fact]
+    public async Task A_transaction_can_contain_INFO()
+    {
+        using var client = await nodes.ConnectToEmptyAsync();
+        var replies = client.Pipeline("mset a 1 b 2", "multi", "incr a", "info", "info cluster", "incr b", "exec");
+        Assert.All(replies[2..^1], reply => Assert.Equal("+QUEUED", reply));
+        Assert.Matches(@"(?s)^\[:2, .*redis_version:.*db0:keys=2,.*cluster_enabled:0.*, :3\]$", replies[^1]);
+    }
+
+    private static Task UntilAsync(Func<bool> condition) => Waiting.UntilAsync(
+        () => Task.FromResult(condition()), Waiting.EndTimeout, () => "the other client's command did not start");
+
+    /// <summary>DBSIZE exchanges messages with all leaders, which follow the announcement of the wait.</summary>
+    private async Task<RespClient> BlockAsync(int node, string command)
+    {
+        using var observer = await nodes.Cluster.ConnectStandaloneAsync(node);
+        await UntilAsync(() => Statistic(observer, "blocked_clients") == 0);
+        var client = await nodes.Cluster.ConnectStandaloneAsync(node);
+        client.SendRaw(command + "\r\n");
+        await UntilAsync(() => Statistic(observer, "blocked_clients") == 1);
+        Expect(observer, "dbsize -> :0");
+        return client;
+    }
+}
