@@ -40,7 +40,8 @@ public static class RespErrorText
         + "the server.";
 
     public static string ExecAbortedBy(string error) =>
-        "EXECABORT Transaction discarded because of: " + error[(error.IndexOf(' ', StringComparison.Ordinal) + 1)..];
+        "EXECABORT Transaction discarded because of: "
+        + (error.StartsWith("ERR ", StringComparison.Ordinal) ? error["ERR ".Length..] : error);
 
     /// <summary>The error for a reply, or for the data that a command sorts, when its budget has no room.</summary>
     public static string NoReplyMemory(RespBuffer reply, long bytes) => bytes > reply.BytesMax - 64

@@ -1,5 +1,6 @@
 using ShardStore.Engine;
 using ShardStore.Node.Requests;
+using ShardStore.Node.Server.Commands;
 
 namespace ShardStore.Node.Server;
 
@@ -37,7 +38,10 @@ internal struct AnswerCounts(ConnectionSession session)
             _nowMicros = _server.NowMicros;
         var isError = request.IsError;
         if (isError)
+        {
+            TransactionExec.ExplainRefusal(request);
             _server.CountError(request.Reply.Written);
+        }
         AddServed(_server, request, _nowMicros);
         _hits += request.KeysFound;
         _misses += request.KeysMissed;

@@ -27,6 +27,71 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
         }
     }
 
+    [Theory]
+    [InlineData("xread block 0 streams a $", "del a;rpush a 1;del a;xadd a 1 f v", "[[a, [[1-0, [f, v]]]]]")]
+    [InlineData("brpoplpush b c 0", "sadd b 1;del b;rpush b 2", "2")]
+    [InlineData("brpoplpush b a 0", "rpush b 1", "-WRONGTYPE")]
+    [InlineData("xreadgroup group g c block 0 streams a >", "del a", "-UNBLOCKED")]
+    [InlineData("xreadgroup group g c block 0 streams a >", "set a 1", "-UNBLOCKED")]
+    [InlineData("xreadgroup group g c block 0 streams a >", "xgroup destroy a g", "-NOGROUP")]
+    public async Task A_replaced_key_has_the_same_effect_on_every_node(string wait, string others, string reply)
+    {
+        for (var node = 0; node < 4; node++)
+        {
+            using var other = await nodes.ConnectToEmptyAsync();
+            Expect(other, "xgroup create a g $ mkstream -> +OK");
+            using var waiter = await BlockAsync(node, wait);
+            other.Pipeline(others.Split(';'));
+            Assert.StartsWith(reply, waiter.Read().Replace("\"", ""));
+        }
+    }
+
+    [Fact]
+    public async Task A_long_script_without_keys_aborts_transactions_on_any_shard()
+    {
+        using var caller = await nodes.ConnectToEmptyAsync();
+        using var other = await nodes.ConnectToEmptyAsync();
+        using var queued = await nodes.ConnectToEmptyAsync();
+        Expect(queued, "config set busy-reply-threshold 1 -> +OK\nmulti -> +OK\nincr a -> +QUEUED");
+        try
+        {
+            caller.SendRaw("eval \"while true do end\" 0\r\n");
+            await UntilAsync(() => other.Call("ping") != "+PONG");
+            Expect(queued, "exec -> -EXECABORT Transaction discarded because of: BUSY");
+            Expect(other, "get a -> -BUSY\nget b -> -BUSY\nscript kill -> +OK");
+            Assert.Contains("killed", caller.Read());
+        }
+        finally
+        {
+            other.Call("config set busy-reply-threshold 5000");
+        }
+    }
+
+    [Fact]
+    public async Task A_full_node_aborts_a_transaction()
+    {
+        using var other = await nodes.ConnectToEmptyAsync();
+        using var client = await nodes.Cluster.ConnectStandaloneAsync(await nodes.LeaderOfAsync("a"));
+        Expect(client, "set a 1 -> +OK\nmulti -> +OK\nincr a -> +QUEUED");
+        try
+        {
+            Expect(other, "config set maxmemory-policy noeviction maxmemory 1 -> +OK");
+            await UntilAsync(() => other.Call("set a 1") != "+OK");
+            Expect(client, """
+                exec -> -EXECABORT Transaction discarded because of: OOM
+                multi -> +OK
+                del a -> +QUEUED
+                incr a -> -OOM
+                exec -> -EXECABORT
+                get a -> "1"
+                """);
+        }
+        finally
+        {
+            other.Call("config set maxmemory 0");
+        }
+    }
+
     [Fact]
     public async Task A_chain_of_moves_ends_before_the_next_command()
     {
@@ -77,7 +142,7 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
     }
 
     private static Task UntilAsync(Func<bool> condition) => Waiting.UntilAsync(
-        () => Task.FromResult(condition()), Waiting.EndTimeout, () => "the other client's command did not start");
+        () => Task.FromResult(condition()), Waiting.EndTimeout, () => "the other client's command had no effect");
 
     /// <summary>DBSIZE exchanges messages with all leaders, which follow the announcement of the wait.</summary>
     private async Task<RespClient> BlockAsync(int node, string command)
@@ -87,7 +152,7 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
         var client = await nodes.Cluster.ConnectStandaloneAsync(node);
         client.SendRaw(command + "\r\n");
         await UntilAsync(() => Statistic(observer, "blocked_clients") == 1);
-        Expect(observer, "dbsize -> :0");
+        Expect(observer, "dbsize -> :");
         return client;
     }
 }

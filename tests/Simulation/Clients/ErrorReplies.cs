@@ -13,7 +13,8 @@ internal static class ErrorReplies
     /// <summary>The node has reached maxmemory, or has been running a script for too long because it was paused.
     /// </summary>
     public static bool IsOverLimit(string error, SimulatedCluster cluster) =>
-        (cluster.Evicts && Has(error, "OOM ")) || Has(error, "BUSY ");
+        error.Replace("EXECABORT Transaction discarded because of: ", "", StringComparison.Ordinal) is var cause
+        && ((cluster.Evicts && Has(cause, "OOM ")) || Has(cause, "BUSY "));
 
     /// <summary>The command had no effect, and may be sent again.</summary>
     public static bool IsRefusal(string error, SimulatedCluster cluster) =>

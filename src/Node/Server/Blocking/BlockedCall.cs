@@ -1,3 +1,4 @@
+using System.Text;
 using ShardStore.Engine;
 using ShardStore.Node.Forwarding;
 using ShardStore.Node.Requests;
@@ -15,6 +16,7 @@ internal sealed class BlockedCall : IRequestOwner
     public const KeyType LaneType = KeyType.String;
 
     private const long TimerMsMax = 24 * 3_600_000;
+    private const string StreamGone = "UNBLOCKED the stream key no longer exists";
 
     private readonly ConnectionSession _session;
     private readonly ClientRequest _request;
@@ -26,6 +28,9 @@ internal sealed class BlockedCall : IRequestOwner
     private RespArguments _arguments;
     private volatile ITimer? _timer;
     private Delivery? _delivery;
+
+    // The error of the last attempt, while a query finds out which change has caused it.
+    private string? _examinedError;
 
     private BlockedCall(ConnectionSession session, ClientRequest request, WaitPlan plan)
     {
@@ -94,8 +99,7 @@ internal sealed class BlockedCall : IRequestOwner
         for (var i = 0; i < call._waits.Length; i++)
         {
             var key = arguments[call._plan.FirstKey + i];
-            var isMove = command.Name is "blmove" or "brpoplpush";
-            call._waits[i] = session.Server.Awaited.Enter(key, destination: isMove ? arguments[2] : key);
+            call._waits[i] = session.Server.Awaited.Enter(key, destination: IsMove(command) ? arguments[2] : key);
         }
         call.Clients.Add(call);
         call.PrepareAttempt(isLast: false);
@@ -137,7 +141,11 @@ internal sealed class BlockedCall : IRequestOwner
     {
         _request.CpuTicks += _attempt.CpuTicks;
         var reply = _attempt.Reply.Written;
-        if (_attempt.IsError)
+        if (_examinedError is { } error)
+        {
+            OnExamined(error, reply);
+        }
+        else if (_attempt.IsError)
         {
             OnError(reply);
         }
@@ -164,16 +172,54 @@ internal sealed class BlockedCall : IRequestOwner
         }
     }
 
-    /// <summary>As in Redis, replacing a key by another type ends the wait only for a consumer group.</summary>
+    private static bool IsMove(CommandSpec command) => command.Name is "blmove" or "brpoplpush";
+
+    /// <summary>As in Redis, replacing a key by another type ends the wait only for a consumer group. Another
+    /// node's report does not say how a key has changed, so a forwarded call may have to ask.</summary>
     private void OnError(ReadOnlySpan<byte> reply)
     {
         var isAboutKey = IsWaiting && (reply.StartsWith("-WRONGTYPE"u8) || reply.StartsWith("-NOGROUP"u8));
-        if (isAboutKey && _plan.GroupAt > 0 && Places.Exists(each => each.Queue.IsKeyGone))
-            _attempt.Outcome = "UNBLOCKED the stream key no longer exists";
-        if (isAboutKey && _plan.GroupAt == 0 && !IsOnce && Places.TrueForAll(each => each.Queue.Window == 0))
+        var (isGroup, mayAsk) = (_plan.GroupAt > 0, IsForwarded && !IsOnce);
+        var isMove = IsMove(_request.Spec);
+        if (!isAboutKey)
+            Finish();
+        else if (isGroup && (reply.StartsWith("-WRONGTYPE"u8) || Places.Exists(each => each.Queue.IsKeyGone)))
+            Fail(StreamGone);
+        else if (isGroup && mayAsk)
+            Examine(reply, "exists"u8, _arguments.List.Slice(_plan.FirstKey, _plan.KeyCount));
+        else if (isMove && mayAsk)
+            Examine(reply, "type"u8, _arguments.List.Slice(1, 1));
+        else if (!isGroup && !IsOnce
+            && ((Places.Count == 1 && !isMove) || Places.TrueForAll(each => each.Queue.Window == 0)))
             Park();
         else
             Finish();
+    }
+
+    private void Examine(ReadOnlySpan<byte> error, ReadOnlySpan<byte> query, ArgumentList keys)
+    {
+        _examinedError = Encoding.UTF8.GetString(error[1..^2]);
+        _attempt.Arguments.Clear();
+        _attempt.Arguments.Add(query);
+        _attempt.Arguments.AddAll(keys);
+        ResolveAttempt();
+        _session.Server.Route(_attempt, _session.Forwarding);
+    }
+
+    private void OnExamined(string error, ReadOnlySpan<byte> reply)
+    {
+        _examinedError = null;
+        // If the source of a move is still the same list, the error was about the destination.
+        if (reply is [(byte)'+', ..] && (WasWoken || !reply.StartsWith("+list"u8)))
+            Park();
+        else
+            Fail(reply is [(byte)':', ..] && Token.Integer(reply[1..^2]) < _plan.KeyCount ? StreamGone : error);
+    }
+
+    private void Fail(string error)
+    {
+        _attempt.Outcome = error;
+        Finish();
     }
 
     private void Deliver(ReadOnlySpan<byte> reply)
@@ -231,6 +277,11 @@ internal sealed class BlockedCall : IRequestOwner
             AttemptArguments.WriteDelivery(_deliveryId, _arguments.List, _attempt.Arguments);
         else if (!AttemptArguments.TryWriteLastIdsQuery(_arguments.List, _plan, _attempt.Arguments))
             _attempt.Arguments.AddAll(_arguments.List);
+        ResolveAttempt();
+    }
+
+    private void ResolveAttempt()
+    {
         _attempt.Prepare(_request.Reply.Protocol);
         _attempt.Spec = ShardCommands.Table.Resolve(_attempt.Arguments.List)!;
         _attempt.IsWrite = _attempt.Spec.IsWrite;

@@ -64,8 +64,15 @@ internal static class TransactionCommands
             || (SplitTransaction.IsAllowed(session) && KeyFanOut.Covers(session, spec, request.Arguments.List)))
             return null;
         return ShardTarget.Find(map, spec, request.Arguments.List, out var target, session.MayCrossShards)
-            ?? CommandDispatcher.MovedElsewhere(session, target);
+            ?? CommandDispatcher.MovedElsewhere(session, target)
+            ?? (spec.Has(CommandFlags.DenyOutOfMemory) && IsFull(session, target) ? MemoryLimit.Refusal : null);
     }
+
+    /// <summary>Whether this node would have to store the write, and cannot make room for it.</summary>
+    private static bool IsFull(ConnectionSession session, ShardTarget target) =>
+        session.Server.Live.Memory is { CanEvict: false, IsReached: true }
+        && session.Map.Shard(target.ShardId)?.Replicas.Select(static replica => replica.Node)
+            .Contains(session.Server.Cluster.SelfNode) == true;
 
     private static void Multi(ConnectionSession session, ClientRequest request)
     {

@@ -77,6 +77,15 @@ internal static class TransactionExec
             ClientScriptCall.Submit(session, request, target);
     }
 
+    /// <summary>A leader refuses a transaction like any other write, but clients expect EXECABORT.</summary>
+    public static void ExplainRefusal(ClientRequest request)
+    {
+        if (request.Called.Name != "exec" || !request.Reply.Written.StartsWith("-OOM "u8))
+            return;
+        request.Reply.Clear();
+        request.Reply.WriteError(RespErrorText.ExecAbortedBy(MemoryLimit.Refusal));
+    }
+
     /// <summary>On the connection, before it sends the reply of EXEC: publishes what was to be, if all was carried out.
     /// </summary>
     public static void Finish(ClientRequest request)

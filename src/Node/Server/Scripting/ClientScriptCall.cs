@@ -68,8 +68,10 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
         var (running, arguments) = (session.Server.Scripts.Running, request.Arguments);
         var visible = isRunning ? Secrets.VisibleCount(arguments.List, session.Server.Scripts) : 0;
         var shown = Enumerable.Range(0, request.Spec.IsListed ? Math.Min(visible, ShownArgumentsMax) : 1);
+        string[] command = [.. shown.Select(i => RespErrorText.Show(arguments[i]))];
+        var isUnplaced = isRunning && session.IsStandalone && request.Spec.IsScript && arguments[2] is [(byte)'0'];
         if (isRunning)
-            running.Add(new(this, [.. shown.Select(i => RespErrorText.Show(arguments[i]))], session.Server.Clock));
+            running.Add(new(this, command, session.Server.Clock) { IsUnplaced = isUnplaced });
         else
             running.Remove(this);
     }

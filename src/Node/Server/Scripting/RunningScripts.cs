@@ -15,6 +15,10 @@ internal sealed record RunningScript(ScriptCall Call, string[] Command, IClock C
 
     public long DurationMs => (Clock.MonotonicMicros - _startMicros) / 1000;
 
+    /// <summary>A client of the standalone port has declared no keys, so nobody can tell which shard is busy.
+    /// </summary>
+    public bool IsUnplaced { get; init; }
+
     public bool IsFunction => Call.Current is not EvalScript;
 
     public string BusyError =>
@@ -41,6 +45,8 @@ internal sealed class RunningScripts
         {
             if (session.Server.Live.BusyMsMin is not (> 0 and var threshold) || script.DurationMs < threshold)
                 continue;
+            if (script.IsUnplaced && session.IsStandalone && (spec.RunsOnShard || spec.Name == "exec"))
+                return script.BusyError;
             if (spec.Name == "ping" || (spec.RunsOnShard
                 && ShardTarget.Find(session.Map, spec, arguments, out var target) is null
                 && target.ShardId == script.Call.Range.Id))
