@@ -11,6 +11,7 @@ public sealed record ClusterSnapshot
     public ImmutableArray<MoveInFlight> InFlight { get; init; } = [];
     public ImmutableArray<FinishedMove> RecentMoves { get; init; } = [];
     public ImmutableArray<LinkMeasurement> Links { get; init; } = [];
+    public ImmutableArray<JointUse> JointUses { get; init; } = [];
 
     /// <summary>Shards that an operator wants to stay for now. Drains, which an operator ordered too, go before that.
     /// </summary>

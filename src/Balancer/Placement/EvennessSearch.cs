@@ -5,7 +5,7 @@ namespace ShardStore.Balancer;
 /// that is worth. Replica moves do not look at leaders, and transfers do not change replicas, so neither undoes the
 /// other for ever. Each sequence is lazy, and expects an action to count as done before the next is asked for.
 /// </summary>
-internal sealed class EvennessSearch(Round round)
+internal sealed class EvennessSearch(Round round, AffinitySearch affinity)
 {
     /// <summary>Moves that a round looks at for each kind, whatever the size of the cluster.</summary>
     private const int SeenMax = 200_000;
@@ -145,7 +145,7 @@ internal sealed class EvennessSearch(Round round)
     private bool MayMake(MoveCandidate move, MoveCause cause)
     {
         var isCopy = move.Kind == MoveKind.ReplicaMove;
-        return !round.IsMoving(move.Shard) && Allows(move, round.Rest(move, cause))
+        return !round.IsMoving(move.Shard) && !affinity.WouldSeparate(move) && Allows(move, round.Rest(move, cause))
             && Allows(move, _evenness.WouldUndo(move) || (isCopy && _evenness.WasRelievedOf(move.To, move.Shard))
                 ? RejectionReason.WouldReverse
                 : !_state.Traits.IsResponsive(move.To) ? RejectionReason.TargetNotActive

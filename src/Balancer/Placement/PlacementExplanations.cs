@@ -22,6 +22,8 @@ internal static class PlacementExplanations
                 $"Shard {shard} has {Replicas(state.Rules.InZone(move.Shard, state.Traits.Zone(move.From)))} in "
                 + $"{Zone(move.From)} and {state.Rules.InZone(move.Shard, state.Traits.Zone(move.To))} in "
                 + $"{Zone(move.To)}.",
+            MoveCause.UsedTogether =>
+                $"Transactions often use shard {shard} together with other shards, and {to} has room to lead them.",
             MoveCause.EvenLeaders => Uneven("Leaders", evenness!.Leaders, Count),
             MoveCause.EvenReplicas => Uneven("Replicas", evenness!.Replicas, Count),
             _ => Uneven("Stored bytes", evenness!.Bytes, Bytes),

@@ -28,6 +28,8 @@ public enum MoveCause : byte
     EvenReplicas = 9,
     /// <summary>The source stores more than its share of the bytes.</summary>
     EvenBytes = 10,
+    /// <summary>The target is to lead the shards that transactions use together with this one.</summary>
+    UsedTogether = 11,
 }
 
 public static class MoveCauses

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Node.Metadata;
@@ -33,6 +34,9 @@ public sealed class BalancerService(
     public BalancingPolicy DefaultPolicy { get; set; } = BalancingPolicy.Default;
 
     public ShardLayouts Layouts { get; } = new(loads);
+
+    /// <summary>Any thread may replace these.</summary>
+    public ImmutableArray<JointUse> JointUses { get; set; } = [];
 
     /// <summary>The last round of this node as controller, or null.</summary>
     public ControllerRound? Latest => Volatile.Read(ref _latest);
@@ -122,6 +126,7 @@ public sealed class BalancerService(
     public void StepDown()
     {
         _learning.StepDown();
+        JointUses = [];
         Volatile.Write(ref _latest, null);
         _recommendations.Forget();
     }
@@ -131,6 +136,7 @@ public sealed class BalancerService(
         long unixMs) => _calibration.Refine(snapshots.Build(view, forecasts, policy, nowMonotonicMs, unixMs) with
         {
             Costs = _costs.Solve(),
+            JointUses = JointUses,
             Resharding = [.. (view.Reshards.Active?.Shards ?? []).Select(id => new ShardId(id))],
             VetoedShards = RecommendationKeeper.VetoedShards(view, unixMs),
             Kept = RecommendationKeeper.Kept(view, unixMs),

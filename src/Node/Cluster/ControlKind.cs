@@ -58,4 +58,7 @@ public enum ControlKind : byte
 
     /// <summary>Stop the long-running scripts, or the functions if the index is 1.</summary>
     KillScripts = 22,
+
+    /// <summary>Which shards the transactions of the node's clients use together.</summary>
+    JointUses = 23,
 }

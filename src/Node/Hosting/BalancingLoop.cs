@@ -5,6 +5,7 @@ using ShardStore.Node.Clocks;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Events;
 using ShardStore.Node.Metadata;
+using ShardStore.Node.Transactions;
 
 namespace ShardStore.Node.Hosting;
 
@@ -110,6 +111,8 @@ internal sealed class BalancingLoop(ControllerParts parts, IClock clock, ILogger
         if (_rounds++ % RoundsPerSlotQuery != 0)
             return;
         // The answers serve the following rounds.
+        parts.Core.Hosts.First.Mailbox.Post(
+            () => JointUseQuery.Ask(parts.Core.Control, view.Map, uses => parts.Balancer.JointUses = uses));
         foreach (var range in ShardLayouts.ToMeasure(round.Snapshot))
         {
             parts.Core.Hosts.First.Mailbox.Post(() => new SlotLoadQuery(parts.Core.Meta, parts.Core.Control)

@@ -5,6 +5,7 @@ using ShardStore.Node.Replication;
 using ShardStore.Node.Server;
 using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Server.Scripting;
+using ShardStore.Node.Transactions;
 using ShardStore.Node.Users;
 
 namespace ShardStore.Node.Hosting;
@@ -27,6 +28,7 @@ internal sealed class ClientFront(NodeCore core, ILogger logger)
         };
         var server = new ServerState(clients, core.Router, core.Routing);
         server.Questions.Connect(core.Metadata);
+        JointUseQuery.Serve(core.Control, () => core.Transactions.JointUses.Read(core.Hosts.First.NowMicros));
         core.Hosts.First.Ticked += _ => server.Tick();
         return server;
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics.X86;
+using ShardStore.Engine;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
@@ -57,7 +58,15 @@ public sealed class KeyTraffic(IClock clock)
         var loop = _loops[EventLoop.CurrentIndex] ??= new LoopTraffic();
         loop.Keys.Add(request, nowMicros);
         if (request.Slot < 0)
+        {
+            // A shard that is only used by transactions must also be split where its load is.
+            if (request.Spec is TransactionStep { Kind: StepKind.Fetch })
+            {
+                for (var i = TransactionStep.FirstKey; i < request.Arguments.Count; i++)
+                    loop.Requests[HashSlot.Of(request.Arguments[i])]++;
+            }
             return;
+        }
         ref var slot = ref loop.Slots[request.Slot];
         loop.Requests[request.Slot]++;
         slot.CpuTicks += request.CpuTicks;

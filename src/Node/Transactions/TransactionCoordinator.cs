@@ -19,6 +19,7 @@ internal sealed class TransactionCoordinator
     private readonly Lane _writes = new();
     private readonly Queue<Action> _paused = new();
     private int _batches;
+    private uint _sampled;
     private bool _isPosted;
 
     public TransactionCoordinator(IShardLoop loop, Forwarder forwarder, KeyEvents events)
@@ -37,6 +38,8 @@ internal sealed class TransactionCoordinator
     public Forwarder Forwarder { get; }
 
     public KeyEvents Events { get; }
+
+    public JointUseMeter JointUses { get; } = new();
 
     public long CompletedCount { get; set; }
 
@@ -89,6 +92,8 @@ internal sealed class TransactionCoordinator
             _batches--;
             if (lane.Newest == requests)
                 lane.Newest = null;
+            if (requests[(int)(_sampled++ % requests.Count)] is var sample && sample.Outcome == RequestOutcome.Answered)
+                JointUses.Add(sample, weight: requests.Count, Forwarder.Map, Loop.NowMicros);
             callbacks.ForEach(static done => done());
             StartSoon();
         }).Start();

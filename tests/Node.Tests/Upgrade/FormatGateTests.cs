@@ -43,6 +43,7 @@ public sealed class FormatGateTests
         ["tag ControlKind 20"] = Features.Transactions,
         ["tag ControlKind 21"] = Features.Transactions,
         ["tag ControlKind 22"] = Features.Transactions,
+        ["tag ControlKind 23"] = Features.Transactions,
         ["tag KeyType 6"] = Features.Json,
         ["tag KeyType 7"] = Features.BloomFilters,
         ["tag MessageTopic 8"] = Features.FollowerKeyUses,
