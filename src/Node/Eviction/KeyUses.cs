@@ -33,7 +33,8 @@ public sealed class KeyUses
     /// <summary>Records a request that this node has executed.</summary>
     public void OnServed(ClientRequest request)
     {
-        if (_table.CountsReads && request.Slot >= 0 && (request.KeysFound > 0 || request.IsWrite))
+        if (_table.CountsReads && (request.Spec is TransactionStep { Kind: StepKind.Fetch }
+            || (request.Slot >= 0 && (request.KeysFound > 0 || request.IsWrite))))
             Add(request, request.Spec, request.Arguments.List);
     }
 

@@ -24,7 +24,8 @@ public sealed class ModuleClientTests(StandaloneNodes nodes)
     [LongToolFact]
     public async Task NRedisStack()
     {
-        var program = Path.Combine(nodes.Cluster.Folder, "nredisstack.cs");
+        // NuGet reports a cycle if a program has the name of a package that it uses.
+        var program = Path.Combine(nodes.Cluster.Folder, "modules.cs");
         File.Copy(Path.Combine(s_folder, "nredisstack.csx"), program);
         (await ToolProcess.RunAsync("dotnet", ["run", "--file", program, "--", .. PortTexts])).Checked();
     }

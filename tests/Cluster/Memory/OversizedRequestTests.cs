@@ -93,15 +93,18 @@ public sealed class OversizedRequestTests
         using var remote = await cluster.ConnectAsync(1);
         foreach (var subscriber in new[] { local, remote })
             subscriber.Pipeline("subscribe news", "ssubscribe news");
-        Expect(Call(publisher, ["publish", "news", message]), ":1", "message");
-        Expect(Call(publisher, ["spublish", "news", message]), ":1", "smessage");
+        await Waiting.UntilAsync(
+            () => publisher.Call("pubsub shardnumsub news") == "[\"news\", :2]", TimeSpan.FromSeconds(10),
+            () => "the other node's subscriber is not counted");
+        Expect(Call(publisher, ["publish", "news", message]), ":2", "message");
+        Expect(Call(publisher, ["spublish", "news", message]), ":2", "smessage");
         message = message[..(2 * MiB)];
         const string script = "return redis.call('publish', 'news', ARGV[1])";
-        Expect(Call(publisher, ["eval", script, "0", message]), ":1", "message");
+        Expect(Call(publisher, ["eval", script, "0", message]), ":2", "message");
         publisher.Call("multi");
         Call(publisher, ["setex", "result", "60", message]);
         Call(publisher, ["publish", "news", message]);
-        Expect(publisher.Call("exec"), "[+OK, :1]", "message");
+        Expect(publisher.Call("exec"), "[+OK, :2]", "message");
 
         void Expect(string reply, string expected, string kind)
         {

@@ -72,10 +72,10 @@ internal static class OtherFaults
         using var client = await Node.Tests.Commands.RespClient.ConnectAsync(scene.Cluster.EndpointOf(scene.Target));
         var asked = DateTimeOffset.UtcNow;
         var words = client.Call("TIME").Split(['"', ' ', '[', ']', ','], StringSplitOptions.RemoveEmptyEntries);
-        var seconds = words.Select(word => long.TryParse(word, CultureInfo.InvariantCulture, out var value) ? value : 0)
-            .Max();
+        var (seconds, micros) = (
+            long.Parse(words[0], CultureInfo.InvariantCulture), long.Parse(words[1], CultureInfo.InvariantCulture));
         // The node read its time at some moment of the call, however long the reply took.
-        var time = DateTimeOffset.UnixEpoch.AddSeconds(seconds);
+        var time = DateTimeOffset.UnixEpoch.AddSeconds(seconds).AddMicroseconds(micros);
         return time < asked ? (time - asked).TotalSeconds : Math.Max(0, (time - DateTimeOffset.UtcNow).TotalSeconds);
     }
 

@@ -3,6 +3,7 @@ using System.Text;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Server;
 using ShardStore.Node.Tests.Commands;
+using ShardStore.Storage;
 using Xunit.Abstractions;
 
 namespace ShardStore.Node.Tests.Server;
@@ -218,7 +219,7 @@ public sealed class ConnectionTests(ITestOutputHelper output)
         request.Prepare(protocol: 2);
         request.Fail("-MOVED 1 host:1");
         Assert.Equal("-MOVED 1 host:1\r\n", Encoding.ASCII.GetString(request.Reply.Written));
-        Assert.Throws<InvalidOperationException>(request.Complete);
+        Assert.Throws<InvariantException>(request.Complete);
     }
 
     /// <summary>An end with unread bytes behind it may arrive as a reset.</summary>

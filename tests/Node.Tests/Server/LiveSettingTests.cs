@@ -52,7 +52,10 @@ public sealed class LiveSettingTests
             .Select(pair => pair.Key);
         Assert.Equal(
             [
-                "acllog-max-len", "busy-reply-threshold", "latency-monitor-threshold", "lfu-decay-time",
+                "acllog-max-len", "busy-reply-threshold", "commandlog-execution-slower-than",
+                "commandlog-large-reply-max-len", "commandlog-large-request-max-len", "commandlog-reply-larger-than",
+                "commandlog-request-larger-than", "commandlog-slow-execution-max-len",
+                "latency-monitor-threshold", "lfu-decay-time",
                 "lfu-log-factor", "lua-time-limit", "maxmemory", "maxmemory-policy", "maxmemory-samples",
                 "notify-keyspace-events", "pipeline-order", "slowlog-log-slower-than", "slowlog-max-len",
                 "split-transactions", "timeout",
