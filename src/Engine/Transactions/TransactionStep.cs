@@ -26,23 +26,23 @@ public enum StepKind
 }
 
 /// <summary>An internal command of a transaction across shards. It is addressed to a shard and never to its successors.
+/// Steps and their replies carry the sender's time, and a step is never logged with an earlier one. The logs of all
+/// shards up to any time therefore contain the causes of each step that they contain.
 /// <code>fetch, check, prepare: claim details intent key*
-/// commit, abort, forget: id</code></summary>
+/// commit, abort, forget: id time
+/// reply, except to a fetch: 2 * time + is-yes</code></summary>
 public sealed record TransactionStep : CommandSpec
 {
     public const int FirstKey = 4;
 
     private TransactionStep(StepKind kind, Action<ShardContext, ArgumentList> handler) : base(
-        "shardstore." + kind.ToString().ToLowerInvariant(), kind <= StepKind.Prepare ? -FirstKey : 2,
+        "shardstore." + kind.ToString().ToLowerInvariant(), kind <= StepKind.Prepare ? -FirstKey : 3,
         CommandFlags.Internal | CommandFlags.Metered
         | (kind < StepKind.Prepare ? CommandFlags.ReadOnly : CommandFlags.Write))
     {
         (Kind, OnShard, Level) = (kind, handler, Features.Transactions.Level);
         Keys = kind <= StepKind.Prepare ? [KeySpec.KeysFrom(FirstKey, KeyPermissions.All)] : [];
     }
-
-    /// <summary>The records are unchanged, or the transaction is committed.</summary>
-    public static ReadOnlySpan<byte> Yes => ":1\r\n"u8;
 
     public static ReadOnlySpan<byte> No => ":0\r\n"u8;
 
@@ -58,8 +58,8 @@ public sealed record TransactionStep : CommandSpec
     internal static CommandSpec[] All { get; } =
     [
         new TransactionStep(StepKind.Fetch, FetchCommand.Run),
-        new TransactionStep(StepKind.Check, (c, a) => c.Reply.WriteRaw(ReadValidation.Holds(c, a, false) ? Yes : No)),
-        new TransactionStep(StepKind.Prepare, (c, a) => c.Reply.WriteRaw(c.Intents!.Prepare(c, a) ? Yes : No)),
+        new TransactionStep(StepKind.Check, (c, a) => Reply(c, ReadValidation.Holds(c, a, locks: false))),
+        new TransactionStep(StepKind.Prepare, (c, a) => Reply(c, c.Intents!.Prepare(c, a))),
         ById(StepKind.Commit, (context, id) => context.Intents!.Commit(context.Keys, id)),
         ById(StepKind.Abort, (context, id) => context.Intents!.Abort(context.Keys, id)),
         ById(StepKind.Forget, (context, id) => context.Intents!.Forget(context.Keys, id)),
@@ -73,8 +73,21 @@ public sealed record TransactionStep : CommandSpec
         (request.IsWrite, request.Level) = (request.Spec.IsWrite, request.Spec.Level);
     }
 
+    /// <summary>Yes means that the records are unchanged, or that the transaction is committed.</summary>
+    public static (bool IsYes, long TimeMs) ReadReply(ReadOnlySpan<byte> reply)
+    {
+        var number = reply is [(byte)':', not (byte)'-', ..] ? Token.Integer(reply[1..^2]) : 0;
+        return (number % 2 == 1, number / 2);
+    }
+
+    public long SentAtMs(ArgumentList step) =>
+        Kind <= StepKind.Prepare ? Claim.Of(step).TimeMs : Token.Integer(step[2]);
+
     private static TransactionStep ById(StepKind kind, Func<ShardContext, long, bool> run) =>
-        new(kind, (context, arguments) => context.Reply.WriteRaw(run(context, Token.Integer(arguments[1])) ? Yes : No));
+        new(kind, (context, arguments) => Reply(context, run(context, Token.Integer(arguments[1]))));
+
+    private static void Reply(ShardContext context, bool isYes) =>
+        context.Reply.WriteInteger((2 * context.NowMs) + (isYes ? 1 : 0));
 }
 
 /// <summary>What the leader of a shard must know about a step before it runs.</summary>

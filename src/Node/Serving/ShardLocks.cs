@@ -24,7 +24,7 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
     private long _drainsUntilMicros;
     private (Intent[] Intents, bool IsReady, bool AcceptsWrites) _seen;
 
-    /// <summary>An intent's entry must not be earlier than its transaction, which may have seen keys expire.</summary>
+    /// <summary>A step's entry must not be earlier than its sender, which may have seen keys expire.</summary>
     public long TimeMsMin { get; private set; }
 
     public int ReservationCount => _reservations.Count;
@@ -81,12 +81,14 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
     /// <summary>A prepare step is on its way into the log, so no request for its keys may follow it there.</summary>
     public void OnStarted(ClientRequest request)
     {
-        if (request.Spec is not TransactionStep { Kind: StepKind.Prepare })
+        if (request.Spec is not TransactionStep { IsWrite: true } step)
+            return;
+        TimeMsMin = Math.Max(TimeMsMin, step.SentAtMs(request.Arguments.List));
+        if (step.Kind != StepKind.Prepare)
             return;
         var claim = Claim.Of(request.Arguments.List);
         Release(claim);
         Reserve(request, claim).Prepare = request;
-        TimeMsMin = Math.Max(TimeMsMin, claim.TimeMs);
     }
 
     /// <summary>The index is 0 if the entry was refused.</summary>

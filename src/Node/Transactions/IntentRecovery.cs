@@ -33,7 +33,7 @@ internal sealed class IntentRecovery(Forwarder forwarder)
             }
             oldest = Math.Max(oldest, nowMicros - watch.SinceMicros);
             if (nowMicros - watch.TriedMicros > intent.HoldMs * 1000L)
-                Recover((int)key.Group.Id, intent, watch);
+                Recover((int)key.Group.Id, key.Group.Machine.ClockMs, intent, watch);
         }
         OldestMicros = oldest;
     }
@@ -41,17 +41,17 @@ internal sealed class IntentRecovery(Forwarder forwarder)
     private static Intent[] IntentsOf(ReplicaGroup group) =>
         group is { Shard.Commands.Intents.All: [_, ..] all, IsReadyLeader: true, Stopped: false } ? all : [];
 
-    private void Recover(int shard, Intent intent, Watch watch)
+    private void Recover(int shard, long timeMs, Intent intent, Watch watch)
     {
         RecoveredCount++;
         watch.TriedMicros = long.MaxValue;
         if (intent.IsDecision)
         {
-            StepRound.Finish(forwarder, intent, _ => End());
+            StepRound.Finish(forwarder, intent, timeMs, _ => End());
             return;
         }
-        StepRound.Send(forwarder, StepKind.Abort, intent.Id, [intent.Home], home => StepRound.Send(
-            forwarder, home.AreAllYes ? StepKind.Commit : StepKind.Abort, intent.Id,
+        StepRound.Send(forwarder, StepKind.Abort, (intent.Id, timeMs), [intent.Home], home => StepRound.Send(
+            forwarder, home.AreAllYes ? StepKind.Commit : StepKind.Abort, (intent.Id, home.TimeMs),
             home.Failed is null && shard != intent.Home ? [shard] : [], _ => End()));
 
         void End() => watch.TriedMicros = forwarder.Loop.NowMicros;

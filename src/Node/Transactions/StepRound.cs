@@ -21,25 +21,36 @@ internal sealed class StepRound(Forwarder forwarder, StepKind kind) : IRequestOw
     /// <summary>A step that its shard has refused or not answered.</summary>
     public ClientRequest? Failed => Steps.Find(static step => step.IsError);
 
-    public bool AreAllYes => Steps.TrueForAll(static step => step.Reply.Written.SequenceEqual(TransactionStep.Yes));
+    public bool AreAllYes => Steps.TrueForAll(IsYes);
+
+    /// <summary>The latest time of the shards that have answered.</summary>
+    public long TimeMs =>
+        Steps.Select(static step => TransactionStep.ReadReply(step.Reply.Written).TimeMs).DefaultIfEmpty().Max();
 
     public bool IsAnyGone => Steps.Exists(static step => step.Reply.Written.SequenceEqual(TransactionStep.Gone));
 
-    /// <summary>Sends a step that has only an id.</summary>
-    public static void Send(Forwarder forwarder, StepKind kind, long id, int[] shards, Action<StepRound>? done = null)
+    public static bool IsYes(ClientRequest step) => TransactionStep.ReadReply(step.Reply.Written).IsYes;
+
+    /// <summary>Sends a step that has only an id and a time.</summary>
+    public static void Send(
+        Forwarder forwarder, StepKind kind, (long Id, long TimeMs) step, int[] shards, Action<StepRound>? done = null)
     {
         var round = new StepRound(forwarder, kind);
         foreach (var shard in shards)
-            round.Add(shard).Arguments.Add(id);
+        {
+            var arguments = round.Add(shard).Arguments;
+            arguments.Add(step.Id);
+            arguments.Add(step.TimeMs);
+        }
         round.Send(done);
     }
 
     /// <summary>Commits a transaction that its home has decided. The decision is kept until all have done so.</summary>
-    public static void Finish(Forwarder forwarder, Intent decision, Action<bool> done) =>
-        Send(forwarder, StepKind.Commit, decision.Id, decision.Participants, round =>
+    public static void Finish(Forwarder forwarder, Intent decision, long timeMs, Action<bool> done) =>
+        Send(forwarder, StepKind.Commit, (decision.Id, timeMs), decision.Participants, round =>
         {
             if (round is { Failed: null, Steps.Count: > 0 })
-                Send(forwarder, StepKind.Forget, decision.Id, [decision.Home]);
+                Send(forwarder, StepKind.Forget, (decision.Id, round.TimeMs), [decision.Home]);
             done(round.Failed is null);
         });
 

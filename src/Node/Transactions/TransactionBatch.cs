@@ -211,16 +211,19 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
     {
         if (!round.AreAllYes)
         {
-            var prepared = round.Steps.Where(
-                static step => step.MayHaveRun || step.Reply.Written.SequenceEqual(TransactionStep.Yes));
-            StepRound.Send(coordinator.Forwarder, StepKind.Abort, _id, [.. prepared.Select(step => step.ShardId)]);
+            var prepared = round.Steps.Where(static step => step.MayHaveRun || StepRound.IsYes(step));
+            Abort([.. prepared.Select(static step => step.ShardId)]);
             Retry(round);
             return;
         }
         _reserved.ExceptWith(round.Steps.Select(static step => step.ShardId));
         Release();
-        StepRound.Send(coordinator.Forwarder, StepKind.Commit, _id, [intent.Home], home => OnDecided(home, intent));
+        StepRound.Send(coordinator.Forwarder, StepKind.Commit, (_id, round.TimeMs), [intent.Home],
+            home => OnDecided(home, intent));
     }
+
+    private void Abort(int[] shards) =>
+        StepRound.Send(coordinator.Forwarder, StepKind.Abort, (_id, _claim.TimeMs), shards);
 
     /// <summary>Clients are answered only when all shards have the changes, so that SCAN, keyspace events and backups
     /// need not know about intents.</summary>
@@ -228,7 +231,7 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
     {
         if (home.AreAllYes)
         {
-            StepRound.Finish(coordinator.Forwarder, intent,
+            StepRound.Finish(coordinator.Forwarder, intent, home.TimeMs,
                 isDone => End(isDone ? RequestOutcome.Answered : RequestOutcome.Unknown));
         }
         else if (home.Failed is not null || (home.IsAnyGone && home.Steps[0].MayHaveRun))
@@ -237,7 +240,7 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
         }
         else
         {
-            StepRound.Send(coordinator.Forwarder, StepKind.Abort, _id, intent.Participants);
+            Abort(intent.Participants);
             Retry(home);
         }
     }
