@@ -23,7 +23,7 @@ internal static class ExportVerb
     public static Command Build(Func<string, string?> environment)
     {
         var verb = new Command("export", "Write the keys and functions of a running cluster to an RDB file for Redis "
-            + "or Valkey. Each shard is captured at its own point in time.");
+            + "or Valkey. All shards are captured at the same instant.");
         var options = new SettingOptions(verb, [To, CtlVerb.Admin, Format, DropFieldTtls]);
         verb.SetAction((parsed, stop) => LongCommand.RunAsync(parsed, asJson: false, (progress, token) =>
             RunAsync(new SettingValues(options.Given(parsed), environment, file: null), progress, token), stop));

@@ -65,13 +65,21 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
     {
         if (Stopping)
             return;
+        if (_world.Chance(0.15))
+            new BackupPlan(cluster, _workload) { OnHeld = StartClients }.Start();
+        else
+            StartClients();
+        Start();
+    }
+
+    private void StartClients()
+    {
         for (var i = 0; i < ClientsPerBurst; i++)
         {
             if (Connect() is { } connection)
                 Continue(connection, RequestsPerClient);
         }
         Watch(WatchesPerBurst);
-        Start();
     }
 
     /// <summary>Between the decision and the last commit, this reads a list of the home shard and then a locked one,

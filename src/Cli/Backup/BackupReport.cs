@@ -7,6 +7,9 @@ internal sealed record BackupReport
     public required string ClusterId { get; init; }
     public required int Shards { get; init; }
 
+    /// <summary>All shards were captured at the same instant, which requires a finalized upgrade from 1.2.0.</summary>
+    public required bool IsConsistent { get; init; }
+
     /// <summary>The number of users in the backup; null if the node could not export them.</summary>
     public required int? Users { get; init; }
 

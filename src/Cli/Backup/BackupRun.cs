@@ -5,13 +5,15 @@ using ShardStore.Storage;
 
 namespace ShardStore.Cli.Backup;
 
-/// <summary>Backs a whole cluster up while it serves: every shard from its leader, one stream a node at a time. A shard
-/// whose leader changes is tried again at the new one. Only when all are on disk does the backup begin to exist.
-/// </summary>
+/// <summary>Backs up a running cluster, with one stream from each node at a time. The backup exists only once all
+/// shards are on disk.</summary>
 internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
 {
     /// <summary>Tries for a shard, the first included: with the pause long enough for elections and restarts.</summary>
     private const int TriesMax = 60;
+
+    /// <summary>Cuts that fail delay writes for at most a fifth of the time.</summary>
+    private const int RestPerPause = 4;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
@@ -31,7 +33,9 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
         var have = await WholeFilesAsync(folder, stop);
         using var leaders = new LeaderMap(options.Admin);
         await leaders.RefreshAsync(stop);
-        var fetched = await FetchEverySlotAsync(new Work(folder, leaders, clusterId, have), stop);
+        var work = new Work(folder, leaders, clusterId, have);
+        var consistent = await FetchConsistentAsync(work, stop);
+        var fetched = consistent ?? await FetchEverySlotAsync(work, stop);
         var manifest = new BackupManifest
         {
             ClusterId = clusterId,
@@ -46,6 +50,7 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
             Directory = options.Directory,
             ClusterId = clusterId,
             Shards = fetched.Length,
+            IsConsistent = consistent is not null,
             Users = metadata.Users?.Count,
             Kept = fetched.Count(fetch => fetch.IsKept),
             FilesDeleted = deleted,
@@ -90,29 +95,86 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
         return whole;
     }
 
+    /// <summary>Returns null if the cluster cannot take a cut. A failure starts a new cut, of which only the shards
+    /// that have changed are downloaded again.</summary>
+    private async Task<ShardFetch[]?> FetchConsistentAsync(Work work, CancellationToken stop)
+    {
+        var downloaded = new ConcurrentDictionary<int, ShardFetch>();
+        for (var tries = 1; ; tries++)
+        {
+            var cut = new ClusterCut(work.Leaders);
+            try
+            {
+                await using (cut)
+                    return await FetchCutAsync(work, cut, downloaded, stop);
+            }
+            catch (AdminProblemException problem) when (ClusterCut.IsUnsupported(problem))
+            {
+                progress.Say("each shard is captured at its own instant until the upgrade from 1.2.0 is finalized");
+                return null;
+            }
+            catch (AdminProblemException problem) when (!problem.IsFinal)
+            {
+                if (tries == TriesMax)
+                    throw Exhausted("the cluster", problem.Message);
+                progress.Say($"{problem.Message}; starting again");
+            }
+            await Task.Delay(Pause + (RestPerPause * cut.Paused), stop);
+            await RefreshAsync(work.Leaders, stop);
+        }
+    }
+
+    private async Task<ShardFetch[]> FetchCutAsync(
+        Work work, ClusterCut cut, ConcurrentDictionary<int, ShardFetch> downloaded, CancellationToken stop)
+    {
+        var holders = await cut.TakeAsync(stop);
+        progress.Say($"captured all shards at one instant; writes waited about {cut.Paused.TotalMilliseconds:0} ms");
+        progress.Begin($"{holders.Count} shards", totalBytes: 0);
+        using var download = new ShardDownload(work.Folder, NewPace(), progress) { Cut = cut.Id };
+        return await FetchAllAsync(work.Leaders.Shards, async (shard, token) =>
+        {
+            var (from, earlier) = (holders[shard], downloaded.GetValueOrDefault(shard));
+            var have = earlier?.Stored ?? work.Have.GetValueOrDefault(shard);
+            var fetch = await InTurnAsync(
+                from.Node, () => download.TryAsync(from, shard, have, work.ClusterId, token), token);
+            if (fetch.Stored is null)
+                throw new AdminProblemException(fetch.Problem);
+            Tell(fetch, from.Node, holders.Count);
+            return downloaded[shard] = fetch.IsKept ? (earlier ?? fetch) with { Stored = fetch.Stored } : fetch;
+        }, stop);
+    }
+
+    private RatePace NewPace() => new(options.BytesPerSecondMax);
+
+    private static BackupException Exhausted(string what, string problem) => new(
+        $"{what} could not be backed up in {TriesMax} attempts: {problem}; "
+        + "any previous backup in the directory is unchanged");
+
     /// <summary>Shards may be split or merged meanwhile. The result has exactly the shards of one slot map.</summary>
     private async Task<ShardFetch[]> FetchEverySlotAsync(Work work, CancellationToken stop)
     {
         progress.Begin($"{work.Leaders.Shards.Count} shards", totalBytes: 0);
         var done = new Dictionary<int, ShardFetch>();
+        using var download = new ShardDownload(work.Folder, NewPace(), progress);
         while (work.Leaders.Shards.Where(shard => !done.ContainsKey(shard.Id)).ToArray() is [_, ..] missing)
         {
-            foreach (var fetch in (await FetchAllAsync(work, missing, stop)).OfType<ShardFetch>())
+            var fetches = await FetchAllAsync(missing, (id, token) => FetchAsync(work, download, id, token), stop);
+            foreach (var fetch in fetches.OfType<ShardFetch>())
                 done[fetch.Stored!.Shard] = fetch;
         }
         return [.. work.Leaders.Shards.Select(shard => done[shard.Id])];
     }
 
-    private async Task<ShardFetch?[]> FetchAllAsync(Work work, ShardView[] shards, CancellationToken stop)
+    private static async Task<T[]> FetchAllAsync<T>(
+        IEnumerable<ShardView> shards, Func<int, CancellationToken, Task<T>> fetchOne, CancellationToken stop)
     {
-        using var download = new ShardDownload(work.Folder, new RatePace(options.BytesPerSecondMax), progress);
         using var failed = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var fetches = shards.Select(async shard =>
         {
             var stored = false;
             try
             {
-                var fetch = await FetchAsync(work, download, shard.Id, failed.Token);
+                var fetch = await fetchOne(shard.Id, failed.Token);
                 stored = true;
                 return fetch;
             }
@@ -158,8 +220,7 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
             }
             problem = fetch.Problem;
         }
-        throw new BackupException($"shard {shard} could not be backed up in {TriesMax} attempts: {problem}; "
-            + "any previous backup in the directory is unchanged");
+        throw Exhausted($"shard {shard}", problem);
     }
 
     /// <summary>Null, or why nobody could be asked just now.</summary>

@@ -23,6 +23,9 @@ internal sealed class ShardDownload(BackupFolder folder, RatePace pace, WorkProg
         Timeout = Timeout.InfiniteTimeSpan,
     };
 
+    /// <summary>The consistent cut to download from. Without one, a leader takes a snapshot when it is asked.</summary>
+    public long? Cut { get; init; }
+
     /// <param name="from">The shard's leader.</param>
     /// <param name="shard">Its number.</param>
     /// <param name="have">Its whole file of an earlier backup, if there is one.</param>
@@ -33,7 +36,8 @@ internal sealed class ShardDownload(BackupFolder folder, RatePace pace, WorkProg
     {
         try
         {
-            using var answer = await AskAsync(new Uri(from.Admin, $"/api/v1/shards/{shard}/backup"), have, stop);
+            var url = new Uri(from.Admin, $"/api/v1/shards/{shard}/backup{(Cut is null ? "" : $"?cut={Cut}")}");
+            using var answer = await AskAsync(url, have, stop);
             if (answer.StatusCode == HttpStatusCode.NotModified && have is not null)
                 return new ShardFetch(have with { ConfirmedIndex = ConfirmedIn(answer) }) { IsKept = true };
             if (answer.StatusCode != HttpStatusCode.OK)

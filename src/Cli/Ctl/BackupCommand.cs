@@ -21,8 +21,8 @@ internal static class BackupCommand
     public static Command Build(Func<ParseResult, CtlSession> open)
     {
         var command = new Command("backup",
-            "Back up a running cluster. The backup contains every write acknowledged before it started; each shard is "
-            + "captured at its own point in time. Includes keys, values, TTLs, users and the balancing policy, but not "
+            "Back up a running cluster. The backup contains every write acknowledged before it started, and shows "
+            + "all shards at the same instant. Includes keys, values, TTLs, users and the balancing policy, but not "
             + "key versions, sessions or load history.");
         var options = new SettingOptions(command, [To, Rate]);
         command.SetAction(async (parsed, stop) =>

@@ -29,6 +29,9 @@ public static class Features
     public static Feature SubscriberCounts { get; } = new(
         CommandLevel.Release13, "PUBLISH and PUBSUB on the standalone port count the subscribers of all nodes.");
 
+    public static Feature ConsistentBackups { get; } = new(
+        CommandLevel.Release13, "Backups and exports capture all shards at the same instant.");
+
     public static Feature LargeMessages { get; } = new(
         CommandLevel.Release13, "Published messages may be larger than 1 MiB.");
 

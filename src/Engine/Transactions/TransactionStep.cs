@@ -99,6 +99,9 @@ public sealed record TransactionStep : CommandSpec
 /// <param name="MayGrow">The batch must be refused if the memory or the disk is full.</param>
 public readonly record struct Claim(long Owner, int HoldMs, long TimeMs, bool HasAllKeys, bool MayGrow)
 {
+    /// <summary>Each conflict doubles the time.</summary>
+    public const int FirstHoldMs = 1_000;
+
     public static Claim Of(ArgumentList step)
     {
         var fields = new FieldReader(step[1]);

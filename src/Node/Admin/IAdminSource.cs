@@ -86,4 +86,10 @@ public interface IAdminSource
     /// <summary>A checkpoint of a shard led here that is not older than this call, or none where the content has
     /// <paramref name="known"/>. What is opened is the caller's to close.</summary>
     Task<BackupAnswer> OpenBackupAsync(int shard, KnownContent known, CancellationToken cancellation);
+
+    /// <inheritdoc cref="BackupCuts.Advance(long, CutStage)"/>
+    Task<CutProgress> AdvanceCutAsync(long cut, CutStage stage);
+
+    /// <inheritdoc cref="BackupCuts.Take"/>
+    Task<BackupAnswer> TakeFromCutAsync(long cut, int shard, KnownContent known);
 }

@@ -1,5 +1,6 @@
 using ShardStore.Engine;
 using ShardStore.Node.Replication;
+using ShardStore.Node.Routing;
 using ShardStore.Raft;
 using ShardStore.Storage;
 
@@ -160,6 +161,9 @@ public sealed record BackupAnswer(BackupAnswerKind Kind)
 
     /// <summary>Of what has not changed.</summary>
     public ulong ContentHash { get; init; }
+
+    /// <summary>The shard at the time of a cut. It may have been split or merged since.</summary>
+    public ShardEntry? Shard { get; init; }
 
     public ISnapshotSource? Source { get; init; }
 

@@ -1,4 +1,5 @@
 using ShardStore.Engine;
+using ShardStore.Node.Backup;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Scrubbing;
@@ -46,6 +47,8 @@ public sealed class LoopCore
 
     internal IntentRecovery Intents { get; init; } = null!;
 
+    internal BackupCuts Cuts { get; init; } = null!;
+
     public Handover Handover { get; }
     public ReplicaCatchUp CatchUp { get; }
     public ScrubPart Scrub { get; }
@@ -60,6 +63,7 @@ public sealed class LoopCore
         _members.Tick(nowMicros);
         CatchUp.Tick(nowMicros);
         Scrub.Tick(nowMicros);
+        Cuts.Tick(nowMicros);
     }
 }
 

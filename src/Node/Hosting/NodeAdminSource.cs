@@ -135,6 +135,15 @@ public sealed class NodeAdminSource : IAdminSource
     public Task<BackupAnswer> OpenBackupAsync(int shard, KnownContent known, CancellationToken cancellation) =>
         _backups.OpenAsync(shard, known, cancellation);
 
+    public async Task<CutProgress> AdvanceCutAsync(long cut, CutStage stage) => CutProgress.Of(
+        await Task.WhenAll(_node.Core.Loops.Select(loop => loop.Host.AskAsync(() => loop.Cuts.Advance(cut, stage)))));
+
+    public Task<BackupAnswer> TakeFromCutAsync(long cut, int shard, KnownContent known)
+    {
+        var host = _node.Core.Hosts.Of((ulong)shard);
+        return host.AskAsync(() => _node.Core.Loops[host.Options.Loop].Cuts.Take(cut, shard, known));
+    }
+
     private Task<T> HearAsync<T>(Action<Action<T>> ask, TimeSpan timeout, CancellationToken cancellation) =>
         _node.Core.Hosts.First.CallAsync(ask).WaitAsync(timeout, cancellation);
 

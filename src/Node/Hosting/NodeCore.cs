@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardStore.Node.Backup;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Eviction;
 using ShardStore.Node.Forwarding;
@@ -115,6 +116,7 @@ public sealed class NodeCore
         {
             Requests = requests,
             Intents = recovery,
+            Cuts = new BackupCuts(requests, Routing),
         };
     }
 

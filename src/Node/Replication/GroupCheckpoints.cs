@@ -52,6 +52,9 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
 
     public bool IsRunning => _running;
 
+    /// <summary>While this is positive, only <see cref="TryBeginNow"/> starts a checkpoint.</summary>
+    public int Holds { get; set; }
+
     /// <summary>A checkpoint is in progress, or waits for its turn.</summary>
     public bool HasWork => _running || _wanted || _isDue;
 
@@ -112,6 +115,20 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
     /// <summary>Asks for a checkpoint soon, whatever the policy says: a snapshot is wanted and there is none.</summary>
     public void Want() => _wanted = true;
 
+    /// <summary>Starts a checkpoint at <see cref="Applied"/> without waiting for those of other groups, unless the
+    /// newest one is there already.</summary>
+    public bool TryBeginNow()
+    {
+        if (_running || group.Applier.IsBusy)
+            return false;
+        if (Applied == _checkpointed)
+            return true;
+        if (HasRoom)
+            Begin(isUrgent: true);
+        host.MarkDirty(group);
+        return _running;
+    }
+
     /// <summary>Entries up to there cannot be read any more: they are cut away behind a checkpoint, whoever may still
     /// need them. Said again for as long as they are there.</summary>
     public void GiveUpThrough(ulong position)
@@ -137,8 +154,8 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
             PollRunning();
         MeasureStore();
         _isDue = !_running && IsDue(nowMicros);
-        if (!_running && (_wanted || _isDue) && HasRoom && !group.IsBroken)
-            Begin();
+        if (!_running && (_wanted || _isDue) && Holds == 0 && HasRoom && !group.IsBroken)
+            Begin(isUrgent: false);
         if (_cutWanted > CutPosition && nowMicros >= _nextCutMicros && host.Damage.IsSound(group))
             CutAsWanted();
     }
@@ -159,7 +176,7 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
     private long IdleMicros => host.Options.IdleMs * 1000L;
 
     // A checkpoint that runs out of space in the middle ends the store, and with it the node.
-    private bool HasRoom => host.Space.HasRoomFor(
+    internal bool HasRoom => host.Space.HasRoomFor(
         (2 * Math.Max(_bytesSince, group.Machine.Store.Maintenance?.UncheckpointedBytes ?? 0)) + LowSpaceBytes);
 
     /// <summary>Compaction changes the store's files without any entry.</summary>
@@ -180,14 +197,14 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
         ? Math.Max(store.UncheckpointedBytes, store.ReclaimableBytes)
         : 0;
 
-    private void Begin()
+    private void Begin(bool isUrgent)
     {
         if (!HasChanged)
         {
             _wanted = false;
             return;
         }
-        if (!host.CheckpointSlots.TryTake())
+        if (!host.CheckpointSlots.TryTake(isUrgent))
             return;
         if (!TryBeginInStore())
         {
@@ -284,9 +301,9 @@ public sealed class CheckpointSlots(int max)
 {
     private int _taken;
 
-    public bool TryTake()
+    public bool TryTake(bool isUrgent = false)
     {
-        if (Interlocked.Increment(ref _taken) <= max)
+        if (Interlocked.Increment(ref _taken) <= max || isUrgent)
             return true;
         Release();
         return false;

@@ -80,6 +80,9 @@ internal sealed class ShardQueue
     /// <summary>An attempt has failed, and would probably fail again if it were repeated at once.</summary>
     public bool NeedsPause { get; set; }
 
+    /// <summary>When the queue last waited for a lock. That wait does not shorten the wait for a leader.</summary>
+    public long LockedMicros { get; set; }
+
     /// <summary>The loop's turn in which the requests in progress last ended.</summary>
     public ulong IdleTurn { get; set; }
 

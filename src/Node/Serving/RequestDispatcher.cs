@@ -117,7 +117,7 @@ internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector) 
         {
             HeldNow -= queue.Count;
             var oldest = loop.NowMicros - (loop.Options.HoldMsMax * 1000L);
-            while (queue.Next is { } request && request.SubmittedMicros < oldest)
+            while (queue.Next is { } request && Math.Max(request.SubmittedMicros, queue.LockedMicros) < oldest)
                 request.Fail(RequestOutcome.Unavailable);
             queue.NeedsPause = false;
             Wake(queue);
@@ -211,6 +211,6 @@ internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector) 
         queue.Wait(WaitReason.None);
         if (_queues.Remove(queue.Key) && _spareQueues.Count < PooledQueuesMax)
             _spareQueues.Push(queue);
-        (queue.Key, queue.NeedsPause) = (0, false);
+        (queue.Key, queue.NeedsPause, queue.LockedMicros) = (0, false, 0);
     }
 }

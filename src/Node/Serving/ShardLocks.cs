@@ -17,17 +17,27 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
     /// <summary>Whoever needs a shard without intents repeats its request within this time.</summary>
     private const long DrainMicros = 1_000_000;
 
+    /// <summary>A pause ends after this time even if the backup client has failed.</summary>
+    private const long PauseMicrosMax = 2_000_000;
+
     private readonly List<Reservation> _reservations = [];
 
     // About the index of the last write to each group of slots. It is null until the first transaction.
     private ulong[]? _written;
     private long _drainsUntilMicros;
+    private long _pausesUntilMicros;
+    private (Term Term, LogIndex Index) _lastWrite;
     private (Intent[] Intents, bool IsReady, bool AcceptsWrites) _seen;
 
     /// <summary>A step's entry must not be earlier than its sender, which may have seen keys expire.</summary>
     public long TimeMsMin { get; private set; }
 
     public int ReservationCount => _reservations.Count;
+
+    /// <summary>The last entry of this term with a write of the kind that a pause delays.</summary>
+    public LogIndex LastWrite => _lastWrite.Term == group.Raft.Term ? _lastWrite.Index : default;
+
+    public bool IsPaused => _pausesUntilMicros != 0 && loop.NowMicros < _pausesUntilMicros;
 
     private ShardIntents Intents => group.Shard!.Commands.Intents;
 
@@ -60,6 +70,15 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
         return isDrained;
     }
 
+    /// <summary>Delays all writes, except those that end a prepared transaction.</summary>
+    public void PauseWrites() => _pausesUntilMicros = loop.NowMicros + PauseMicrosMax;
+
+    public void ResumeWrites()
+    {
+        _pausesUntilMicros = 0;
+        NoteChange();
+    }
+
     /// <summary>Returns false if the request has to wait, or if it is a prepare step that has to fail.</summary>
     public bool Admits(ClientRequest request)
     {
@@ -68,6 +87,8 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
         RemoveEnded();
         if (request.Spec is TransactionStep step)
             return step.Kind > StepKind.Prepare || Admits(request, step.Kind, Claim.Of(request.Arguments.List));
+        if (request.IsWrite && IsPaused)
+            return false;
         if ((Intents.All.Length + _reservations.Count > 0 || IsDraining) && IsBlocked(request))
             return false;
         if (_written is not null && request.IsWrite)
@@ -94,6 +115,9 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
     /// <summary>The index is 0 if the entry was refused.</summary>
     public void OnProposed(ClientBatch batch, LogIndex index)
     {
+        if (index != default && batch.Requests.Exists(
+            static request => request is { IsWrite: true, Spec: not TransactionStep { Kind: > StepKind.Prepare } }))
+            _lastWrite = (group.Raft.Term, index);
         foreach (var reservation in _reservations)
         {
             if (reservation is { Prepare: { } prepare, Index: null } && batch.Requests.Contains(prepare))
@@ -107,7 +131,8 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
             return true;
         foreach (var reservation in _reservations)
         {
-            if ((request.IsWrite || reservation.IsPrepared) && reservation.Keys.Overlaps(request))
+            if (((request.IsWrite && reservation.BlocksWrites) || reservation.IsPrepared)
+                && reservation.Keys.Overlaps(request))
                 return true;
         }
         return Intents.Blocks(request);
@@ -118,18 +143,20 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
         var reserves = claim.Owner != 0 && kind != StepKind.Check;
         if (kind == StepKind.Check)
             Release(claim);
-        if (reserves && IsDraining && Find(claim) is null)
+        if (reserves && (IsPaused || (IsDraining && Find(claim) is null)))
             return false;
         // A whole shard might never be free unless the younger transactions wait.
-        if (kind == StepKind.Fetch && reserves && claim.HasAllKeys)
-            Reserve(step, claim);
+        if (kind == StepKind.Fetch && reserves && claim.HasAllKeys
+            && Find(claim) is not { Keys.HasAll: true, BlocksWrites: true })
+            Reserve(step, claim).BlocksWrites = false;
         if (Intents.Blocks(step) || (claim.HasAllKeys && Intents.AnyHolder() is not null)
             || _reservations.Exists(other => (other.IsPrepared || (reserves && other.Owner < claim.Owner))
                 && (claim.HasAllKeys || other.Keys.Overlaps(step))))
             return false;
         if (kind != StepKind.Fetch || !reserves)
             return true;
-        Reserve(step, claim);
+        // Most listings survive concurrent writes, so a whole shard stops for one only after it has failed.
+        Reserve(step, claim).BlocksWrites = !claim.HasAllKeys || claim.HoldMs > Claim.FirstHoldMs;
         _written ??= new ulong[SlotGroups];
         // The prepare step would fail if a write that is already in the log changed a key.
         for (var i = TransactionStep.FirstKey; i < step.Arguments.Count; i++)
@@ -184,6 +211,9 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
         public KeySet Keys { get; } = new();
 
         public long UntilMicros { get; set; }
+
+        /// <summary>Otherwise, it delays only younger transactions.</summary>
+        public bool BlocksWrites { get; set; }
 
         public ClientRequest? Prepare { get; set; }
 

@@ -27,8 +27,10 @@ internal sealed class ShardProposals
     public ShardProposals(IShardLoop loop, ReplicaGroup group, ShardRequests requests) =>
         (_loop, _group, _requests, _large) = (loop, group, requests, new LargeWrites(loop, group, requests, this));
 
-    public bool IsLogApplied => _open is null && _group.Raft.AppliedIndex == _group.Raft.LastIndex
-        && !_group.Applier.IsBehind && !_large.IsInProgress;
+    public bool IsLogApplied => !HasUnproposed && _group.Raft.AppliedIndex == _group.Raft.LastIndex
+        && !_group.Applier.IsBehind;
+
+    public bool HasUnproposed => _open is not null || _large.IsInProgress;
 
     public long TimeMs => Math.Max(_requests.Locks.TimeMsMin, _requests.Shard.Commands.TimeAt(_loop.Clock.WallMs));
 

@@ -46,6 +46,10 @@ internal sealed class ShardRequests
 
     public ShardOutages Outages => _expiry.Outages;
 
+    /// <summary>Every write that this leader has admitted is applied, and no transaction is undecided.</summary>
+    public bool AreWritesApplied => Group.IsReadyLeader && !_proposals.HasUnproposed
+        && Group.Checkpoints.Applied >= Locks.LastWrite && Shard.Commands.Intents.AnyHolder() is null;
+
     public bool CanServe(ClientRequest request) => Group.Raft.Role == RaftRole.Leader
         ? Group.AcceptsWrites
         : request is { ReadOnlyConnection: true, IsWrite: false } && Group.IsServing && !Group.Raft.Leader.IsNone
@@ -136,7 +140,9 @@ internal sealed class ShardRequests
         {
             Dispatcher.LockWaitCount += request.HasAwaitedLock ? 0 : 1;
             request.HasAwaitedLock = true;
-            return WaitForLock(request);
+            var reason = WaitForLock(request);
+            queue.LockedMicros = reason == WaitReason.Lock ? _loop.NowMicros : 0;
+            return reason;
         }
         if (queue.Started > 0)
             return WaitReason.Predecessors;

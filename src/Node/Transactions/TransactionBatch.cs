@@ -15,7 +15,6 @@ namespace ShardStore.Node.Transactions;
 internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<ClientRequest> requests, Action done)
 {
     private const long PatienceMicros = 30_000_000;
-    private const int HoldMsMin = 1_000;
     private const int HoldDoublingsMax = 3;
 
     /// <summary>A read reserves its keys after one conflict, and locks them after this many.</summary>
@@ -50,7 +49,7 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
             _records.Want(earlier);
         _id = (long)(_loop.NextSeed() >> 1);
         var reserves = _conflicts > 0 || requests.Exists(static request => request.IsWrite);
-        var holdMs = HoldMsMin << Math.Min(_conflicts, HoldDoublingsMax);
+        var holdMs = Claim.FirstHoldMs << Math.Min(_conflicts, HoldDoublingsMax);
         _claim = new Claim { Owner = reserves ? _owner : 0, HoldMs = holdMs };
         Fetch();
     }

@@ -29,6 +29,7 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         await ClusterAsync();
         await KeysAsync();
         await AccessAsync();
+        await api.CallAsync<CutView>(Post, "cuts/4711?stage=hold");
         // A successful backup needs a real shard store; BackupOverHttpTests covers this route.
         api.Calls.Add(new ApiCall("GET", "/api/v1/shards/1/backup", 200) { ContentType = "application/octet-stream" });
     }

@@ -116,6 +116,11 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
     public Task<BackupAnswer> OpenBackupAsync(int shard, KnownContent known, CancellationToken cancellation) =>
         AnswerAsync(Backups(shard, known));
 
+    public Task<CutProgress> AdvanceCutAsync(long cut, CutStage stage) => AnswerAsync(new CutProgress(true, [1, 2]));
+
+    public Task<BackupAnswer> TakeFromCutAsync(long cut, int shard, KnownContent known) =>
+        AnswerAsync(Backups(shard, known));
+
     private Task<T> AnswerAsync<T>(T answer) =>
         IsStuck ? Task.FromException<T>(new TimeoutException()) : Task.FromResult(answer);
 

@@ -57,6 +57,13 @@ internal sealed class TransactionWorkload(Random random, Func<long> nextStamp, A
 
     public DrawnRequest ReadList(string key) => Record(this, [["LRANGE", key, "0", "-1"]], isScript: false);
 
+    /// <summary>Two transactions that read all lists and all accounts, with one key in each command.</summary>
+    public DrawnRequest[] ReadSnapshot() =>
+    [
+        Record(this, [.. _lists.Select(key => new[] { "LRANGE", key, "0", "-1" })], isScript: false),
+        new([.. _accounts.Select(key => new[] { "GET", key })], CheckTotal),
+    ];
+
     /// <summary>Must be sent after all other requests have ended.</summary>
     public DrawnRequest ReadEverything() =>
         new([.. _lists.Select(key => new[] { "LRANGE", key, "0", "-1" }), ["MGET", .. _accounts]], reply =>

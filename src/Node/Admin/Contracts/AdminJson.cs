@@ -44,6 +44,7 @@ namespace ShardStore.Node.Admin.Contracts;
 [JsonSerializable(typeof(SlowLogView))]
 [JsonSerializable(typeof(CommandsView))]
 [JsonSerializable(typeof(BackupsView))]
+[JsonSerializable(typeof(CutView))]
 [JsonSerializable(typeof(IReadOnlyList<RunbookEntryView>))]
 [JsonSerializable(typeof(IReadOnlyList<ReplicaHealthView>))]
 [JsonSerializable(typeof(ReplicationView))]

@@ -12,3 +12,6 @@ public sealed record BackupsView
 
 /// <summary><paramref name="Bytes"/> is null if the client already had the current contents.</summary>
 public sealed record ShardBackupView(int Shard, string Node, long UnixMs, long? Bytes);
+
+/// <summary>POST /api/v1/cuts/{id}: whether the stage is complete, and this node's shards in the cut.</summary>
+public sealed record CutView(bool IsComplete, IReadOnlyList<int> Shards);

@@ -1,7 +1,9 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Net.Mime;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
+using ShardStore.Engine;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Backup;
 using ShardStore.Node.Routing;
@@ -20,6 +22,12 @@ internal sealed class BackupEndpoints(AdminContext context)
     /// <summary>Streams at a time; each holds one chunk and the files of one checkpoint.</summary>
     private const int StreamsMax = 4;
 
+    /// <summary>A client repeats a stage that is not complete after this time.</summary>
+    private static readonly TimeSpan s_stageWait = TimeSpan.FromSeconds(3);
+
+    private static readonly (string Word, CutStage Stage)[] s_stages =
+        [.. Enum.GetValues<CutStage>().Select(stage => (stage.ToString().ToLowerInvariant(), stage))];
+
     private readonly BackupLedger _ledger = new();
     private int _streams;
 
@@ -36,20 +44,43 @@ internal sealed class BackupEndpoints(AdminContext context)
             http, new BackupsView { Shards = [.. latest], MissingNodes = missing }, AdminJson.Default.BackupsView);
     }
 
+    public async Task AdvanceCutAsync(HttpContext http)
+    {
+        Query.Only(http, "stage");
+        var (id, started) = (Path.Number(http, "id") ?? 0, Stopwatch.GetTimestamp());
+        var stage = Query.Word(http, "stage", s_stages) ?? CutStage.Prepare;
+        if (id <= 0)
+            throw AdminProblem.BadQuery("id", Path.Text(http, "id"), "a whole number from 1");
+        if (stage == CutStage.Prepare
+            && !Features.ConsistentBackups.IsEnabledAt((await context.ReadAsync(http.RequestAborted)).View.Map.Level))
+            throw AdminProblem.Refused("consistent backups are available after 'shardstore ctl upgrade finalize'");
+        CutProgress progress;
+        while ((progress = await context.Source.AdvanceCutAsync(id, stage).WaitAsync(http.RequestAborted))
+            is { IsComplete: false, Failure: null } && Stopwatch.GetElapsedTime(started) < s_stageWait)
+            await Task.Delay(stage == CutStage.Pause ? 1 : 20, http.RequestAborted);
+        if (progress.Failure is { } failure)
+            throw AdminProblem.Later(failure);
+        await AdminContext.WriteAsync(
+            http, new CutView(progress.IsComplete, progress.Shards), AdminJson.Default.CutView);
+    }
+
     public async Task StreamAsync(HttpContext http)
     {
-        Query.Only(http);
+        Query.Only(http, "cut");
+        var cut = Query.Number(http, "cut", usual: 0, (1, long.MaxValue));
         var known = KnownContentOf(http.Request);
         var reading = await context.ReadAsync(http.RequestAborted);
         var shard = Path.Number(http, "shard") is <= int.MaxValue and var id
-            && reading.View.Map.Shard((int)id) is { } entry
-            ? entry
+            && ((cut != 0 && id > 0) || reading.View.Map.Shard((int)id) is not null)
+            ? (int)id
             : throw AdminProblem.UnknownShard(Path.Text(http, "shard"), reading.View.Map);
         try
         {
             if (Interlocked.Increment(ref _streams) > StreamsMax)
                 throw AdminProblem.Later($"this node is already streaming {StreamsMax} backups; try again later");
-            var answer = await context.Source.OpenBackupAsync(shard.Id, known, http.RequestAborted);
+            var answer = cut == 0
+                ? await context.Source.OpenBackupAsync(shard, known, http.RequestAborted)
+                : await context.Source.TakeFromCutAsync(cut, shard, known);
             await WriteAsync(http, reading, shard, answer);
         }
         finally
@@ -58,16 +89,17 @@ internal sealed class BackupEndpoints(AdminContext context)
         }
     }
 
-    private async Task WriteAsync(HttpContext http, ClusterReading reading, ShardEntry shard, BackupAnswer answer)
+    private async Task WriteAsync(HttpContext http, ClusterReading reading, int id, BackupAnswer answer)
     {
         using var source = answer.Source;
         switch (answer.Kind)
         {
             case BackupAnswerKind.NotLed:
-                throw AdminProblem.NotLed(WhoLeads(reading, shard.Id, answer.LeaderNode));
+                throw AdminProblem.NotLed(WhoLeads(reading, id, answer.LeaderNode));
             case BackupAnswerKind.NotNow:
                 throw AdminProblem.Later(answer.Reason);
         }
+        var shard = answer.Shard ?? reading.View.Map.Shard(id)!;
         http.Response.Headers.ETag = TagOf(source?.ContentHash ?? answer.ContentHash);
         http.Response.Headers[ConfirmedHeader] = answer.ConfirmedIndex.ToString(CultureInfo.InvariantCulture);
         if (source is null)
