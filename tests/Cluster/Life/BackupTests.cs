@@ -9,6 +9,8 @@ namespace ShardStore.Cluster.Tests.Life;
 /// <summary>`ctl backup` of a cluster under load, and `ctl restore` into a smaller and a larger one.</summary>
 public sealed class BackupTests(ITestOutputHelper output)
 {
+    private const int RingKeys = 16;
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private readonly Figures _figures = new(output);
 
@@ -43,7 +45,12 @@ public sealed class BackupTests(ITestOutputHelper output)
         await load.WaitOperationsAsync(300, Patience);
         var acknowledged = load.AcknowledgedNow();
         var before = load.Counts.Acknowledged;
-        var report = await DoneAsync(cluster, "backup", "--to", directory, "--json");
+        await using var counter = await ConnectAsync(cluster);
+        var backup = DoneAsync(cluster, "backup", "--to", directory, "--json");
+        for (var count = 0; !backup.IsCompleted; count++)
+            (await counter.SetAsync($"ring:{count % RingKeys}", $"{count}")).EnsureDone();
+        var report = await backup;
+        Assert.True(report.GetProperty("isConsistent").GetBoolean());
         var during = load.Counts.Acknowledged - before;
         await load.StopAsync();
         Assert.Equal((6, 0), (report.GetProperty("shards").GetInt32(), report.GetProperty("kept").GetInt32()));
@@ -58,10 +65,23 @@ public sealed class BackupTests(ITestOutputHelper output)
         Assert.Empty(lost);
         await using var copy = await ConnectAsync(single);
         await BackupKeys.CheckAsync(copy);
+        await CheckRingAsync(copy);
 
         var refused = await RunAsync(single, "restore", "--from", directory);
         Assert.Equal(1, refused.ExitCode);
         Assert.Contains("this cluster contains keys", refused.Errors);
+    }
+
+    /// <summary>One client has written the keys in turn, so at any instant they held consecutive numbers.</summary>
+    private static async Task CheckRingAsync(ShardStoreClient copy)
+    {
+        var counts = new List<int>();
+        for (var i = 0; i < RingKeys; i++)
+        {
+            if (await copy.GetStringAsync($"ring:{i}") is { } count)
+                counts.Add(int.Parse(count));
+        }
+        Safety.Equal(counts.Count - 1, counts.Max() - counts.Min(), "the range of the numbers in a backup");
     }
 
     /// <summary>Into the same directory: with the load's last writes, unchanged, and with one key changed.</summary>

@@ -1,3 +1,4 @@
+using ShardStore.Cluster.Tests.Load;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Cluster.Tests.Utilization;
 using ShardStore.Node.Tests.Ordering;
@@ -21,6 +22,8 @@ public sealed class NemesisTests(ITestOutputHelper output)
         Assert.True(IndependentLoad.Missing is null, IndependentLoad.Missing);
         await using var cluster = await NemesisCluster.StartAsync(nodes: 4);
         var run = new NemesisRun(cluster, Seed) { HoldShare = 0.5 };
+        using var transactions = new TransactionLoad { ExpectsOutages = true };
+        transactions.Start(cluster.Hosts.Select(cluster.StandaloneOf));
         foreach (var reason in Faults.Missing)
             _figures.Write(reason);
         _figures.Write(NemesisResult.Head);
@@ -30,5 +33,7 @@ public sealed class NemesisTests(ITestOutputHelper output)
             _figures.Write(result.ToString());
             Assert.True(result.IsClean, $"{result}\n{string.Join('\n', result.Verdict.Stories)}\n{cluster.Errors()}");
         }
+        await transactions.CheckAsync(cluster.StandaloneOf(cluster.Hosts.First()));
+        _figures.Write($"{transactions.AnsweredCount} requests across shards were strictly serializable");
     }
 }
