@@ -13,7 +13,8 @@ namespace ShardStore.Cli;
 internal static class ImportVerb
 {
     private static readonly Setting<int> Database = Whole("database", "number", 0, (0, int.MaxValue),
-        "Database to import, unless the URL names one.");
+        "Import only this database, into database 0. The URL can also name one.") with
+    { Default = null, DefaultWords = "all databases, under their own numbers" };
 
     private static readonly Setting<string> State = SettingKinds.Path("state",
         "Directory from which an interrupted import is resumed. It needs room for the snapshot of a server.") with
@@ -28,7 +29,7 @@ internal static class ImportVerb
     private static readonly Setting<bool> DryRun = Flag("dry-run", "Only report what can and cannot be imported.");
 
     private static readonly Setting<bool> SkipUnsupported = Flag("skip-unsupported",
-        "Leave out module data, other databases, oversized keys and invalid functions instead of refusing to import.");
+        "Leave out module data, excess databases, oversized keys and invalid functions instead of refusing to import.");
 
     private static readonly Setting<bool> Merge = Flag("merge",
         "Import a file into a cluster that already contains keys. Keys of the same name are overwritten.");
@@ -55,12 +56,12 @@ internal static class ImportVerb
         var (admin, url) = (values.Get(CtlVerb.Admin), SourceSettings.UrlOf(values));
         var options = Read(values, url);
         var servers = url is null ? null : await SourceServer.DiscoverAsync(
-            new(url.IdnHost, url.Port < 0 ? 6379 : url.Port), SourceSettings.AccessTo(url, values), options.Database,
-            stop);
+            new(url.IdnHost, url.Port < 0 ? 6379 : url.Port), SourceSettings.AccessTo(url, values), stop);
         var clusterId = await BackupRun.ClusterIdAsync(admin, stop);
         using var state = new ImportState(values.Get(State), clusterId, options.Database);
         await using var cluster = await RestoreTarget.ConnectAsync(admin, ClientTls.Read(values), progress, stop);
-        var run = new ImportRun(options, new ImportTarget(cluster), state, progress);
+        await using var databases = new TargetDatabases(cluster);
+        var run = new ImportRun(options with { Database = state.Database }, databases, state, progress);
         await using var live = servers is null ? null : new LiveImport(run, servers);
         await (live?.RunAsync(stop) ?? run.ImportFileAsync(values.Get(SourceSettings.From), stop));
         return ExitCode.Done;
@@ -77,7 +78,8 @@ internal static class ImportVerb
             throw new UsageException("--verify cannot be combined with --follow; verify once the writers have stopped");
         return new ImportOptions
         {
-            Database = uint.TryParse(url?.AbsolutePath.Trim('/'), out var named) ? named : (ulong)values.Get(Database),
+            Database = uint.TryParse(url?.AbsolutePath.Trim('/'), out var named) ? named
+                : values.TryGet(Database, out var given) ? (ulong)given : null,
             Merge = values.Get(Merge),
             SkipUnsupported = values.Get(SkipUnsupported),
             DryRun = values.Get(DryRun),

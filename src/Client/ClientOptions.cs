@@ -59,6 +59,9 @@ public sealed record ClientOptions
     /// Default true. Reads stay linearizable on ShardStore; plain Redis publishes no weights.</summary>
     public bool FollowReadWeights { get; init; } = true;
 
+    /// <summary>The database that all calls use. Default 0. The cluster's <c>databases</c> setting limits it.</summary>
+    public int Database { get; init; }
+
     /// <summary>User name for AUTH; null for the default user.</summary>
     public string? User { get; init; }
 
@@ -86,6 +89,7 @@ public sealed record ClientOptions
         Check(nameof(Deadline), Deadline, TimeSpan.FromMilliseconds(1), TimeSpan.FromHours(1));
         Check(nameof(ConnectTimeout), ConnectTimeout, TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(1));
         Check(nameof(UnacknowledgedMax), UnacknowledgedMax, TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(1));
+        Check(nameof(Database), Database, 0, int.MaxValue);
         Check(nameof(AttemptsMax), AttemptsMax, 1, 1000);
         Check(nameof(BackoffMin), BackoffMin, TimeSpan.FromMilliseconds(1), BackoffMax);
         Check(nameof(BackoffMax), BackoffMax, BackoffMin, TimeSpan.FromMinutes(1));

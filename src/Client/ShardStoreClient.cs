@@ -241,6 +241,11 @@ public sealed class ShardStoreClient : IAsyncDisposable, IDisposable
         return _gate.RunAsync(new Call(CommandBuilder.Raw(command)), deadline, cancellationToken);
     }
 
+    /// <summary>Runs a command without keys on each node that leads a shard.</summary>
+    internal Task<RespReply[]> ExecuteOnLeadersAsync(RawCommand command, CancellationToken cancellationToken) =>
+        Task.WhenAll(_topology.Map.Masters().Select(node => _gate.RunAsync(
+            new Call(CommandBuilder.Raw(command)) { FixedNode = node }, null, cancellationToken).AsTask()));
+
     /// <summary>Closes all connections. Calls under way end with an error.</summary>
     public async ValueTask DisposeAsync()
     {

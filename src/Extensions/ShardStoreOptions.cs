@@ -13,6 +13,9 @@ public sealed class ShardStoreOptions
     /// One text may hold several with commas between.</summary>
     public IList<string> Endpoints { get; set; } = [];
 
+    /// <inheritdoc cref="ClientOptions.Database"/>
+    public int Database { get; set; }
+
     /// <inheritdoc cref="ClientOptions.User"/>
     public string? User { get; set; }
 
@@ -61,6 +64,7 @@ public sealed class ShardStoreOptions
     internal ClientOptions ToClientOptions() => new()
     {
         Endpoints = [.. Endpoints.SelectMany(SplitList)],
+        Database = Database,
         User = User,
         Password = Password,
         ClientName = ClientName,

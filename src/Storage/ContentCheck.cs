@@ -16,7 +16,7 @@ public sealed class ContentCheck(IKeyValueStore store) : IRecordVisitor
     {
         // One key can stand for many records, so the keys give only the first estimate.
         long meanBytes = 1 + (_records > 0 ? _bytes / _records : store.LiveBytes / Math.Max(1, store.KeyCount));
-        _cursor = store.Scan(_cursor, (int)Math.Clamp(bytes / meanBytes, 1, int.MaxValue), this);
+        _cursor = store.ScanStored(_cursor, (int)Math.Clamp(bytes / meanBytes, 1, int.MaxValue), this);
         return _cursor == 0;
     }
 

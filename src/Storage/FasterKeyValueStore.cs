@@ -25,6 +25,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     private LogMaintenance _maintenance;
     private CheckpointRun? _run;
     private CheckpointManifest? _newest;
+    private volatile DatabaseMap? _map;
 
     // The range of the log when the last checkpoint began, and the size of the logs that were cleared since.
     private (long Begin, long Tail) _checkpointed;
@@ -38,6 +39,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         _options = options;
         _budget = budget;
         _newest = newest;
+        _map = newest?.Map;
         _isPunchDue = newest is not null;
         Use(log, new ShardRecords(log, newest?.Counters ?? default));
     }
@@ -56,15 +58,30 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
 
     internal long IndexBytes => _log.Index.TableBytes;
 
+    /// <summary>Null until the first swap. Any thread.</summary>
+    internal DatabaseMap? Map => _map;
+
     /// <summary>Maintenance can wait until corruption has been repaired, and must not overlap a checkpoint.</summary>
     private bool MayMaintain => _run is null && Damage is null;
 
-    public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into) =>
-        _records.TryRead(space, key, into);
+    public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)
+    {
+        if (_map is not { } map)
+            return _records.TryRead(space, key, into);
+        bool isFound = _records.TryRead(map.Stored(space), key, into);
+        if (isFound)
+            into.RaiseVersion(map.VersionMin(space));
+        return isFound;
+    }
 
-    public int? LengthOf(KeySpace space, ReadOnlySpan<byte> key) => _records.LengthOf(space, key);
+    public KeyCounts CountOf(int database) => _records.Counters.CountOf(Stored(Databases.KeysOf(database)).Database);
 
-    public long PrefetchIndex(ReadOnlySpan<byte> key) => _records.PrefetchIndex(key);
+    public void Swap(int one, int other, ulong version) =>
+        _map = (_map ?? DatabaseMap.Unswapped).Swap(one, other, version);
+
+    public int? LengthOf(KeySpace space, ReadOnlySpan<byte> key) => _records.LengthOf(Stored(space), key);
+
+    public long PrefetchIndex(KeySpace space, ReadOnlySpan<byte> key) => _records.PrefetchIndex(Stored(space), key);
 
     public void PrefetchRecords(ReadOnlySpan<long> keys)
     {
@@ -72,25 +89,24 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
             _log.Memory.Prefetch(_log.Index.HeadOf(hash));
     }
 
-    public IStoreReader OpenReader() => new FasterStoreReader(_log.Readers.Open());
+    public IStoreReader OpenReader() => new FasterStoreReader(_log.Readers.Open(), this);
 
     public void Put(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
-        _records.Put(new RecordStamp(space, sequence, expireAtMs), key, value);
+        _records.Put(new RecordStamp(Stored(space), sequence, expireAtMs), key, value);
         PayForWrite();
     }
 
-    public bool Exchange(
-        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence, RecordBuffer tagged)
+    public bool Exchange(in RecordStamp stamp, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordBuffer tagged)
     {
-        ulong replaced = _records.Put(new RecordStamp(KeySpace.User, sequence, expireAtMs), key, value, tagged);
+        ulong replaced = _records.Put(stamp with { Space = Stored(stamp.Space) }, key, value, tagged);
         PayForWrite();
         return RecordTag.Of(replaced) != 0;
     }
 
     public bool Delete(KeySpace space, ReadOnlySpan<byte> key, ulong sequence)
     {
-        bool deleted = _records.Delete(space, key);
+        bool deleted = _records.Delete(Stored(space), key);
         PayForWrite();
         return deleted;
     }
@@ -110,6 +126,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
             _scanner.CopyTo(records, KeySpace.Session);
         Invariant.Check(records.Counters.KeyCount == 0, "no key survives the clearing of a store");
         _log.Readers.CloseAll();
+        _map = null;
         _retired.Add(_log);
         _clearedBytes += _log.TailAddress - _checkpointed.Begin;
         Use(log, records);
@@ -126,13 +143,17 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     }
 
     public ulong Scan(ulong cursor, int recordsMax, IRecordVisitor visitor) =>
+        ScanStored(cursor, recordsMax, Translate(visitor));
+
+    public ulong ScanStored(ulong cursor, int recordsMax, IRecordVisitor visitor) =>
         _scanner.Scan(cursor, Math.Max(1, recordsMax), visitor);
 
     public KeyCursor ScanKeys(KeyCursor cursor, int keysMax, IRecordVisitor visitor) =>
-        _records.Counters.RecordCount == 0 ? default : _keys.Scan(cursor, Math.Max(1, keysMax), visitor, _newest);
+        _records.Counters.RecordCount == 0
+            ? default : _keys.Scan(cursor, Math.Max(1, keysMax), Translate(visitor), _newest);
 
     public bool FindExpired(long nowMs, int keysMax, IRecordVisitor visitor) =>
-        _log.Expiries.Find(_log, nowMs, keysMax, visitor);
+        _log.Expiries.Find(_log, nowMs, keysMax, Translate(visitor));
 
     public void Tick(long nowMs)
     {
@@ -172,7 +193,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
             return false;
         Invariant.Check(_log.TailAddress >= _checkpointed.Tail, "a checkpoint covers the previous one");
         Invariant.Check(KeyCount <= _records.Counters.RecordCount, "every key has a record");
-        _run = CheckpointRun.Begin(_directory, _log, _newest, state, _records.Counters);
+        _run = CheckpointRun.Begin(_directory, _log, _newest, state, (_records.Counters, _map));
         (_checkpointed, _clearedBytes) = ((_log.BeginAddress, _log.TailAddress), 0);
         return true;
     }
@@ -226,6 +247,10 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         DisposeRetired();
         _log.Dispose();
     }
+
+    internal KeySpace Stored(KeySpace space) => _map is { } map ? map.Stored(space) : space;
+
+    private IRecordVisitor Translate(IRecordVisitor visitor) => _map?.Translate(visitor) ?? visitor;
 
     [MemberNotNull(nameof(_log), nameof(_records), nameof(_scanner), nameof(_keys), nameof(_maintenance))]
     private void Use(ShardLog log, ShardRecords records)

@@ -14,6 +14,8 @@ public enum KeySpace : byte
     Deadline = 4,
     /// <summary>The elements of blocking pops that may not have reached their clients yet.</summary>
     Delivery = 5,
+    /// <summary>The first of the spaces that <see cref="Databases"/> assigns.</summary>
+    Numbered = 16,
 }
 
 /// <summary>Finds records by their keys.</summary>
@@ -58,11 +60,10 @@ public interface IKeyValueStore : IRecordReader, IRecordWriter, IDisposable
 
     /// <summary>Puts a client's key. Returns true if that replaced a record with a <see cref="RecordTag"/>, which is
     /// then in <paramref name="tagged"/>. A tagged record must be short enough to have no parts.</summary>
-    bool Exchange(
-        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence, RecordBuffer tagged)
+    bool Exchange(in RecordStamp stamp, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordBuffer tagged)
     {
-        bool wasTagged = TryRead(KeySpace.User, key, tagged) && RecordTag.Of(tagged.Sequence) != 0;
-        Put(KeySpace.User, key, value, expireAtMs, sequence);
+        bool wasTagged = TryRead(stamp.Space, key, tagged) && RecordTag.Of(tagged.Sequence) != 0;
+        Put(stamp.Space, key, value, stamp.ExpireAtMs, stamp.Sequence);
         return wasTagged;
     }
 
@@ -75,7 +76,7 @@ public interface IKeyValueStore : IRecordReader, IRecordWriter, IDisposable
 
     /// <summary>A hint that a client's key is about to be used. It accepts any bytes and never reads the disk. The
     /// result stands for the key in <see cref="PrefetchRecords"/>.</summary>
-    long PrefetchIndex(ReadOnlySpan<byte> key) => 0;
+    long PrefetchIndex(KeySpace space, ReadOnlySpan<byte> key) => 0;
 
     /// <summary>Starts to load the records that are in memory into the processor's cache.</summary>
     void PrefetchRecords(ReadOnlySpan<long> keys)
@@ -85,7 +86,12 @@ public interface IKeyValueStore : IRecordReader, IRecordWriter, IDisposable
     /// <summary>Deletes all records except those of <see cref="KeySpace.Session"/>.</summary>
     void Clear(ulong sequence);
 
-    /// <summary>Live user keys, expired ones included until they are deleted.</summary>
+    /// <summary>Exchanges the records of two different databases, and raises them to a version.</summary>
+    void Swap(int one, int other, ulong version) => DatabaseScan.Swap(this, one, other, version);
+
+    KeyCounts CountOf(int database) => DatabaseScan.Count(this, database);
+
+    /// <summary>Live user keys of all databases, expired ones included until they are deleted.</summary>
     long KeyCount { get; }
 
     /// <summary>User keys that have an expiry.</summary>
@@ -109,6 +115,10 @@ public interface IKeyValueStore : IRecordReader, IRecordWriter, IDisposable
     /// the scan may not end while the store is being written. Cursors mean nothing to another replica or after a
     /// restart.</summary>
     ulong Scan(ulong cursor, int recordsMax, IRecordVisitor visitor);
+
+    /// <summary>Like <see cref="Scan"/>, but with the spaces and versions that the <see cref="ContentHash"/> covers,
+    /// which a <see cref="Swap"/> need not change.</summary>
+    ulong ScanStored(ulong cursor, int recordsMax, IRecordVisitor visitor) => Scan(cursor, recordsMax, visitor);
 
     /// <summary>Like <see cref="Scan"/>, but it ends regardless of writes, and it may call
     /// <see cref="IRecordVisitor.VisitKey"/> instead of reading a value.</summary>

@@ -42,13 +42,16 @@ internal sealed class LazyStore(Func<FasterKeyValueStore> open) : IKeyValueStore
     public void Put(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
         => Opened.Put(space, key, value, expireAtMs, sequence);
 
-    public bool Exchange(
-        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence, RecordBuffer tagged) =>
-        Opened.Exchange(key, value, expireAtMs, sequence, tagged);
+    public bool Exchange(in RecordStamp stamp, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordBuffer tagged) =>
+        Opened.Exchange(stamp, key, value, tagged);
+
+    public void Swap(int one, int other, ulong version) => Opened.Swap(one, other, version);
+
+    public KeyCounts CountOf(int database) => _store?.CountOf(database) ?? default;
 
     public int? LengthOf(KeySpace space, ReadOnlySpan<byte> key) => _store?.LengthOf(space, key);
 
-    public long PrefetchIndex(ReadOnlySpan<byte> key) => _store?.PrefetchIndex(key) ?? 0;
+    public long PrefetchIndex(KeySpace space, ReadOnlySpan<byte> key) => _store?.PrefetchIndex(space, key) ?? 0;
 
     public void PrefetchRecords(ReadOnlySpan<long> keys) => _store?.PrefetchRecords(keys);
 
@@ -60,6 +63,9 @@ internal sealed class LazyStore(Func<FasterKeyValueStore> open) : IKeyValueStore
 
     public ulong Scan(ulong cursor, int recordsMax, IRecordVisitor visitor) =>
         _store?.Scan(cursor, recordsMax, visitor) ?? 0;
+
+    public ulong ScanStored(ulong cursor, int recordsMax, IRecordVisitor visitor) =>
+        _store?.ScanStored(cursor, recordsMax, visitor) ?? 0;
 
     public KeyCursor ScanKeys(KeyCursor cursor, int keysMax, IRecordVisitor visitor) =>
         _store?.ScanKeys(cursor, keysMax, visitor) ?? default;

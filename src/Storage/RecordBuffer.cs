@@ -34,6 +34,8 @@ public sealed class RecordBuffer
         return _bytes.AsSpan(0, length);
     }
 
+    public void RaiseVersion(ulong versionMin) => Sequence = RecordTag.Raise(Sequence, versionMin);
+
     /// <summary>Forgets the value if it is a large one.</summary>
     public void Release()
     {

@@ -50,4 +50,4 @@ internal static class RecordHash
 }
 
 /// <summary>What a record carries beside key and value.</summary>
-internal readonly record struct RecordStamp(KeySpace Space, ulong Sequence, long ExpireAtMs);
+public readonly record struct RecordStamp(KeySpace Space, ulong Sequence, long ExpireAtMs);

@@ -12,4 +12,6 @@ public static class RecordTag
     public static ulong VersionOf(ulong sequence) => sequence & ((1UL << Shift) - 1);
 
     public static ulong Add(byte tag, ulong version) => ((ulong)tag << Shift) | version;
+
+    public static ulong Raise(ulong sequence, ulong versionMin) => Math.Max(sequence, Add(Of(sequence), versionMin));
 }

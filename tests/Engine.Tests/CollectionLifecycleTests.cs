@@ -153,9 +153,10 @@ public sealed class CollectionLifecycleTests
     {
         public bool Wants(KeyEventKinds kinds) => (kinds & (KeyEventKinds.List | KeyEventKinds.Set)) != 0;
 
-        public void Notify(KeyEventKinds kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) =>
+        public void Notify(int database, KeyEventKinds kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) =>
             Add($"{Encoding.ASCII.GetString(name)} {Encoding.ASCII.GetString(key)}");
 
-        public void NotifyExpired(ReadOnlySpan<byte> key) => Notify(KeyEventKinds.Expired, "expired"u8, key);
+        public void NotifyExpired(int database, ReadOnlySpan<byte> key) =>
+            Notify(database, KeyEventKinds.Expired, "expired"u8, key);
     }
 }

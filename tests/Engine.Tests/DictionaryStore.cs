@@ -10,8 +10,8 @@ internal sealed class DictionaryStore : IKeyValueStore
 
     private sealed record Entry(KeySpace Space, byte[] Key, byte[] Value, long ExpireAtMs, ulong Sequence);
 
-    public long KeyCount => Live.LongCount(entry => entry.Space == KeySpace.User);
-    public long ExpiringCount => Live.LongCount(entry => entry.Space == KeySpace.User && entry.ExpireAtMs != 0);
+    public long KeyCount => Live.LongCount(entry => entry.Space.Kind == KeySpace.User);
+    public long ExpiringCount => Live.LongCount(entry => entry.Space.Kind == KeySpace.User && entry.ExpireAtMs != 0);
     public long LiveBytes => Live.Sum(entry => (long)entry.Key.Length + entry.Value.Length);
     public long DiskBytes => 0;
     public ulong ContentHash => ComputeContentHash();

@@ -19,7 +19,8 @@ public class ScriptFailureTests
     [InlineData("redis.pcall('sort', '{b}jobs', 'by', '{b}*')", "BY option")]
     [InlineData("redis.call('setrange', '{b}', 9999, 'x') redis.pcall('lcs', '{b}', '{b}')", "memory for LCS")]
     [InlineData("redis.pcall('object', 'idletime', '{b}jobs')", "'object idletime' is not supported")]
-    [InlineData("redis.pcall('SWAPDB', 0, 1)", "'SWAPDB' is not supported")]
+    [InlineData("redis.pcall('SWAPDB', 0, 1)", "'swapdb' covers several shards")]
+    [InlineData("redis.pcall('LASTSAVE')", "'LASTSAVE' is not supported")]
     [InlineData("redis.pcall('ts.get', '{b}')", "'ts.get' is not supported")]
     [InlineData("redis.pcall('geosearch', '{b}', 'BYPOLYGON', 3, 0, 0, 1, 1)",
         "'geosearch bypolygon' is not supported")]

@@ -35,6 +35,8 @@ public sealed class MemoryKeyValueStore : IKeyValueStore
         return true;
     }
 
+    public KeyCounts CountOf(int database) => _counters.CountOf(database);
+
     public IStoreReader OpenReader() => new MemoryStoreReader(this);
 
     public void Put(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)

@@ -32,10 +32,14 @@ internal sealed class CollectionRestore(
     public void Visit(
         KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
-        if (space != KeySpace.User || KeyTypes.Of(sequence) == KeyType.String)
+        if (space != Databases.KeysOf(target.Database) || KeyTypes.Of(sequence) == KeyType.String)
             return;
         var bytes = key.Length + KeyTypes.ValueBytes(sequence, value);
-        _found.Add(new(_shard, key.ToArray(), KeyTypes.Of(sequence), bytes, expireAtMs) { NowMs = target.NowMs });
+        _found.Add(new(_shard, key.ToArray(), KeyTypes.Of(sequence), bytes, expireAtMs)
+        {
+            NowMs = target.NowMs,
+            Database = target.Database,
+        });
     }
 
     private static bool AreEqual(RespReply left, RespReply right) => left.Kind == right.Kind

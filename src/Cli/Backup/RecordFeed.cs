@@ -5,7 +5,7 @@ namespace ShardStore.Cli.Backup;
 
 /// <summary>Walks a store on a thread of its own and hands the users' strings over in batches. The walk waits while
 /// batches are not taken, so that memory stays bounded however long the values are.</summary>
-internal sealed class RecordFeed(IKeyValueStore store) : IRecordVisitor
+internal sealed class RecordFeed(IKeyValueStore store, int database) : IRecordVisitor
 {
     private const int BatchRecordsMax = 256;
 
@@ -33,7 +33,7 @@ internal sealed class RecordFeed(IKeyValueStore store) : IRecordVisitor
     public void Visit(
         KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
-        if (space != KeySpace.User || RecordTag.Of(sequence) != 0)
+        if (space != Databases.KeysOf(database) || RecordTag.Of(sequence) != 0)
             return;
         var record = new StoredRecord(key.ToArray(), value.ToArray(), expireAtMs);
         _batch.Add(record);

@@ -1,3 +1,4 @@
+using ShardStore.Storage;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Cli.Backup;
@@ -15,7 +16,8 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
         var metadata = new MetadataRestore(options, manifest, progress);
         await CheckFilesAsync(manifest, stop);
         var intoCluster = await BackupRun.ClusterIdAsync(options.Admin, stop);
-        await using var target = await RestoreTarget.ConnectAsync(options.Admin, options.Tls, progress, stop);
+        await using var first = await RestoreTarget.ConnectAsync(options.Admin, options.Tls, progress, stop);
+        await using var target = new TargetDatabases(first);
         await CheckEmptyAsync(target, stop);
         await metadata.BeginAsync(stop);
         progress.Begin("restoring", manifest.Shards.Sum(shard => shard.TotalBytes));
@@ -45,9 +47,9 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
             + $"{manifest.Started:yyyy-MM-dd HH:mm:ss} UTC");
     }
 
-    private async Task CheckEmptyAsync(RestoreTarget target, CancellationToken stop)
+    private async Task CheckEmptyAsync(TargetDatabases target, CancellationToken stop)
     {
-        if (!await target.HoldsKeysAsync(stop))
+        if (!await target.HoldKeysAsync(stop))
             return;
         if (!options.Merge)
         {
@@ -57,18 +59,20 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
         progress.Say("merging into a cluster that contains keys; keys in the backup overwrite existing ones");
     }
 
-    private async Task RestoreAsync(RestoreTarget target, BackedShard shard, string directory, CancellationToken stop)
+    private async Task RestoreAsync(TargetDatabases target, BackedShard shard, string directory, CancellationToken stop)
     {
         using var unpacked = await UnpackedShard.OpenAsync(
             Path.Combine(options.Directory, shard.File), shard, directory, stop);
         var (written, expired) = (_tally.Written, _tally.Expired);
         // What the checkpoint takes beside the users' bytes passes too, so that the end is at 100 %.
         var userBytes = Math.Max(1, unpacked.Store.LiveBytes);
-        var restore = new ShardRestore(
-            target, _tally, options.Verify,
-            bytes => progress.Add((long)(bytes / (double)userBytes * shard.TotalBytes)));
-        await restore.WriteAsync(unpacked.Store, stop);
-        await restore.ReadBackAsync(unpacked.Store, shard.Shard, stop);
+        foreach (var database in Enumerable.Range(0, Databases.CountMax).Where(n => unpacked.Store.CountOf(n).Keys > 0))
+        {
+            var restore = new ShardRestore(await target.OpenAsync((ulong)database, stop), _tally, options.Verify,
+                bytes => progress.Add((long)(bytes / (double)userBytes * shard.TotalBytes)));
+            await restore.WriteAsync(unpacked.Store, stop);
+            await restore.ReadBackAsync(unpacked.Store, shard.Shard, stop);
+        }
         progress.Part(_ => $"shard {shard.Shard}: {_tally.Written - written} keys written and read back, "
             + $"{_tally.Expired - expired} expired");
     }

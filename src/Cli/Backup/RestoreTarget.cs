@@ -8,8 +8,8 @@ using ShardStore.Resp;
 
 namespace ShardStore.Cli.Backup;
 
-/// <summary>The cluster that is restored into, through the SDK: it finds the shards, follows them, and sends a write
-/// again until its outcome is known.</summary>
+/// <summary>One database of the cluster that is restored into, through the SDK: it finds the shards, follows them, and
+/// sends a write again until its outcome is known.</summary>
 internal sealed class RestoreTarget : IAsyncDisposable
 {
     /// <summary>One command carries little more than 30 MiB. Longer values go in parts.</summary>
@@ -25,10 +25,11 @@ internal sealed class RestoreTarget : IAsyncDisposable
     private const int ClockMarginMs = 1_000;
 
     private readonly ShardStoreClient _client;
+    private readonly ClientOptions _options;
     private readonly long _connectedAt = Stopwatch.GetTimestamp();
     private long _connectedMs;
 
-    private RestoreTarget(ShardStoreClient client) => _client = client;
+    private RestoreTarget(ShardStoreClient client, ClientOptions options) => (_client, _options) = (client, options);
 
     /// <summary>The cluster's time, by which its keys end. This machine's clock may be wrong.</summary>
     public long NowMs => Volatile.Read(ref _connectedMs) + ElapsedMs;
@@ -36,7 +37,9 @@ internal sealed class RestoreTarget : IAsyncDisposable
     /// <summary>No node's clock is ahead of this, even allowing for the delay with which the time was read.</summary>
     public long LatestMs => NowMs + ClockMarginMs;
 
-    public int NodeCount { get; private init; }
+    public int Database => _options.Database;
+
+    public int NodeCount => _options.Endpoints.Count;
 
     private long ElapsedMs => (long)Stopwatch.GetElapsedTime(_connectedAt).TotalMilliseconds;
 
@@ -58,7 +61,7 @@ internal sealed class RestoreTarget : IAsyncDisposable
         IReadOnlyList<string> endpoints, ClientTls? tls, CancellationToken stop)
     {
         var login = ClientLogin.Read();
-        var client = await ShardStoreClient.ConnectAsync(
+        return await ConnectAsync(
             new ClientOptions
             {
                 Endpoints = endpoints,
@@ -73,10 +76,10 @@ internal sealed class RestoreTarget : IAsyncDisposable
                 Password = login?.Password,
             },
             stop);
-        var target = new RestoreTarget(client) { NodeCount = endpoints.Count };
-        await target.ReadLatestMsAsync(stop);
-        return target;
     }
+
+    public Task<RestoreTarget> ConnectToAsync(int database, CancellationToken stop) =>
+        ConnectAsync(_options with { Database = database }, stop);
 
     /// <summary>Reads the cluster's clock again. No command that has already returned ran later than the result.
     /// </summary>
@@ -99,8 +102,11 @@ internal sealed class RestoreTarget : IAsyncDisposable
     public IAsyncEnumerable<KvBytes> ScanAsync(CancellationToken stop) => _client.ScanAsync(cancellationToken: stop);
 
     /// <summary>For a command without keys that may be repeated.</summary>
-    public ValueTask<RespReply> ExecuteAnywhereAsync(KvBytes[] words, CancellationToken stop) => _client.ExecuteAsync(
-        new() { Name = $"{words[0]}", Arguments = words[1..], Kind = RawCommandKind.Read, KeyIndex = -1 }, null, stop);
+    public ValueTask<RespReply> ExecuteAnywhereAsync(KvBytes[] words, CancellationToken stop) =>
+        _client.ExecuteAsync(WithoutKeys(words), null, stop);
+
+    public Task<RespReply[]> ExecuteOnLeadersAsync(KvBytes[] words, CancellationToken stop) =>
+        _client.ExecuteOnLeadersAsync(WithoutKeys(words), stop);
 
     public async Task WriteAsync(StoredRecord record, CancellationToken stop)
     {
@@ -144,6 +150,16 @@ internal sealed class RestoreTarget : IAsyncDisposable
     }
 
     public static string Show(StoredRecord record) => RespErrorText.Show(record.Key);
+
+    private static RawCommand WithoutKeys(KvBytes[] words) =>
+        new() { Name = $"{words[0]}", Arguments = words[1..], Kind = RawCommandKind.Read, KeyIndex = -1 };
+
+    private static async Task<RestoreTarget> ConnectAsync(ClientOptions options, CancellationToken stop)
+    {
+        var target = new RestoreTarget(await ShardStoreClient.ConnectAsync(options, stop), options);
+        await target.ReadLatestMsAsync(stop);
+        return target;
+    }
 
     private async Task WriteAsync(string command, KvBytes[] arguments, CancellationToken stop) =>
         await _client.ExecuteAsync(

@@ -2,8 +2,8 @@ using ShardStore.Storage;
 
 namespace ShardStore.Cli.Backup;
 
-/// <summary>Puts the records of one unpacked shard into a cluster, then reads them back. A few batches are under way at
-/// once, each with all its records.</summary>
+/// <summary>Puts the records that one unpacked shard has in the target's database into a cluster, then reads them back.
+/// A few batches are under way at once, each with all its records.</summary>
 internal sealed class ShardRestore(RestoreTarget target, RestoreTally tally, bool compareValues, Action<long> passed)
 {
     private const int BatchesAtOnce = 4;
@@ -13,7 +13,7 @@ internal sealed class ShardRestore(RestoreTarget target, RestoreTally tally, boo
     {
         var before = tally.Written + tally.Expired;
         await ForEachAsync(store, WriteAsync, stop);
-        if (tally.Written + tally.Expired - before < store.KeyCount)
+        if (tally.Written + tally.Expired - before < store.CountOf(target.Database).Keys)
             await new CollectionRestore(store, target, tally, compareValues, passed).RunAsync(stop);
     }
 
@@ -63,11 +63,11 @@ internal sealed class ShardRestore(RestoreTarget target, RestoreTally tally, boo
         return isThere || record.IsExpired(target.NowMs);
     }
 
-    private static async Task ForEachAsync(
+    private async Task ForEachAsync(
         IKeyValueStore store, Func<StoredRecord, CancellationToken, Task> handle, CancellationToken stop)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var feed = new RecordFeed(store);
+        var feed = new RecordFeed(store, target.Database);
         var walking = feed.RunAsync(ended.Token);
         var isDone = false;
         try

@@ -16,6 +16,8 @@ internal sealed record StoredCollection(ShardStateMachine Shard, KvBytes Key, Ke
 
     public required long NowMs { get; init; }
 
+    public int Database { get; init; }
+
     public bool IsExpired(long nowMs) => ExpireAtMs != 0 && ExpireAtMs <= nowMs;
 
     public RespReply Read(params KvBytes[] words) => Parse(Execute(words));
@@ -88,7 +90,7 @@ internal sealed record StoredCollection(ShardStateMachine Shard, KvBytes Key, Ke
 
     private ReadOnlyMemory<byte> Execute(KvBytes[] words)
     {
-        var read = new Invocation();
+        var read = new Invocation { Database = Database };
         foreach (var word in words)
             read.Arguments.Add(word.Span);
         read.Spec = ShardCommands.Table.Resolve(read.Arguments.List)!;

@@ -10,16 +10,22 @@ namespace ShardStore.Cli.Import;
 /// </summary>
 /// <param name="run">The import.</param>
 /// <param name="server">The source.</param>
+/// <param name="database">The database of the source whose writes these are.</param>
+/// <param name="target">Where its keys go.</param>
 /// <param name="uncertainOffset">An earlier run may have applied the commands up to here.</param>
-internal sealed class ChangeApplier(ImportRun run, SourceServer server, long uncertainOffset)
+internal sealed class ChangeApplier(
+    ImportRun run, SourceServer server, ulong database, ImportTarget target, long uncertainOffset)
 {
     // The keys that are ahead of the stream, with the offset at which they were copied.
     private readonly Dictionary<KvBytes, long> _copiedAt = [];
-    private readonly HashSet<string> _reported = [];
     private readonly KnownExpiries _known = new();
 
-    public async Task ApplyAsync(List<ReplicatedCommand> commands, CancellationToken stop)
+    /// <summary>The commands for the next <see cref="ApplyAsync"/>.</summary>
+    public List<ReplicatedCommand> Pending { get; } = [];
+
+    public async Task ApplyAsync(CancellationToken stop)
     {
+        var commands = Pending;
         if (commands.Count == 0)
             return;
         var unknown = new Queue<KvBytes[]>(
@@ -36,22 +42,6 @@ internal sealed class ChangeApplier(ImportRun run, SourceServer server, long unc
             _copiedAt.Remove(key);
         _known.Trim();
         commands.Clear();
-    }
-
-    public Task FlushAsync(CancellationToken stop)
-    {
-        _copiedAt.Clear();
-        _known.Clear();
-        return run.Target.DeleteAsync(server.Holds, stop);
-    }
-
-    /// <summary>Stops the import, or reports the problem once if unsupported data may be skipped.</summary>
-    public void Skip(string problem)
-    {
-        if (!run.Options.SkipUnsupported)
-            throw new BackupException($"the source now has {problem}; use --skip-unsupported to import the rest");
-        if (_reported.Add(problem))
-            run.Progress.Say("cannot import " + problem);
     }
 
     /// <summary>Groups the commands that share keys, directly or through others, by union-find.</summary>
@@ -87,11 +77,11 @@ internal sealed class ChangeApplier(ImportRun run, SourceServer server, long unc
             return;
         await LookUpExpiriesAsync(groups.SelectMany(group => group), stop);
         var replays = Array.ConvertAll(groups, group => new CommandReplay(group, _known));
-        await ImportTarget.ForEachAsync(replays, (replay, token) => replay.RunAsync(run.Target.Cluster, token), stop);
-        var latestMs = await run.Target.Cluster.ReadLatestMsAsync(stop);
+        await ImportTarget.ForEachAsync(replays, (replay, token) => replay.RunAsync(target.Cluster, token), stop);
+        var latestMs = await target.Cluster.ReadLatestMsAsync(stop);
         await ImportTarget.ForEachAsync(replays, async (replay, token) =>
         {
-            foreach (var key in await replay.IsExactAsync(run.Target, latestMs, token) ? [] : replay.Keys)
+            foreach (var key in await replay.IsExactAsync(target, latestMs, token) ? [] : replay.Keys)
                 stale.Enqueue(key);
         }, stop);
     }
@@ -103,7 +93,7 @@ internal sealed class ChangeApplier(ImportRun run, SourceServer server, long unc
         KvBytes[] keys = [.. commands.SelectMany(each => each.Inputs).Distinct().Where(k => _known.Find(k) is null)];
         await ImportTarget.ForEachAsync(keys, async (key, token) =>
         {
-            if (await run.Target.ExpiryOfAsync(key, token) is { } keyMs)
+            if (await target.ExpiryOfAsync(key, token) is { } keyMs)
                 found.Enqueue((key, keyMs));
         }, stop);
         foreach (var (key, keyMs) in found)
@@ -113,7 +103,7 @@ internal sealed class ChangeApplier(ImportRun run, SourceServer server, long unc
     private async Task CopyAsync(KvBytes[] keys, CancellationToken stop)
     {
         List<RdbRecord> records = [];
-        foreach (var (record, offset) in await server.FetchAsync(keys, stop))
+        foreach (var (record, offset) in await server.FetchAsync(database, keys, stop))
         {
             _copiedAt[record.Key] = offset;
             _known.Forget(record.Key);
@@ -125,10 +115,10 @@ internal sealed class ChangeApplier(ImportRun run, SourceServer server, long unc
                 records.Add(record);
                 continue;
             }
-            Skip(record.IsFilter() ? $"the filter {record.Name} {obstacle}" : "keys " + obstacle);
+            run.Skip(record.IsFilter() ? $"the filter {record.Name} {obstacle}" : "keys " + obstacle);
             if (record.Key.Length <= Engine.ShardCommands.KeyBytesMax)
                 records.Add(record with { Value = default });
         }
-        await run.Target.WriteAsync(records, stop);
+        await target.WriteAsync(records, stop);
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ShardStore.Cli.Backup;
 using ShardStore.Client;
 
@@ -5,7 +6,9 @@ namespace ShardStore.Cli.Import;
 
 internal sealed record ImportOptions
 {
-    public ulong Database { get; init; }
+    /// <summary>The only database to import, which becomes database 0. With null, all keep their numbers.</summary>
+    public ulong? Database { get; init; }
+
     public bool Merge { get; init; }
     public bool SkipUnsupported { get; init; }
     public bool DryRun { get; init; }
@@ -15,15 +18,42 @@ internal sealed record ImportOptions
 }
 
 /// <summary>The steps that importing a file and importing a server have in common.</summary>
-internal sealed record ImportRun(ImportOptions Options, ImportTarget Target, ImportState State, WorkProgress Progress)
+internal sealed record ImportRun(
+    ImportOptions Options, TargetDatabases Databases, ImportState State, WorkProgress Progress)
 {
     private const int BatchKeysMax = 20_000;
     private const long BatchBytesMax = 32 << 20;
     private const int ExamplesMax = 10;
 
     private readonly List<string> _differentNames = [];
+    private readonly HashSet<ulong> _excluded = [];
+    private readonly ConcurrentDictionary<string, bool> _reported = [];
     private long _compared;
     private long _different;
+
+    /// <summary>For what does not belong to a database.</summary>
+    public ImportTarget Target { get; } = new(Databases.First);
+
+    public async ValueTask<bool> ImportsAsync(ulong database, CancellationToken stop) =>
+        Options.Database is { } only ? database == only : await Databases.ExistsAsync(database, stop);
+
+    /// <summary>Where the keys of a database of the source go.</summary>
+    public async ValueTask<ImportTarget> TargetOfAsync(ulong database, CancellationToken stop) =>
+        new(await Databases.OpenAsync(Options.Database is null ? database : 0, stop));
+
+    /// <summary>The databases of the source whose targets may have keys.</summary>
+    public async Task<List<ulong>> FindUsedAsync(CancellationToken stop) =>
+        Options.Database is { } only ? [only] : await Databases.FindUsedAsync(stop);
+
+    /// <summary>Completes "keys ..." for a database that is not imported.</summary>
+    public string DescribeExcluded(ulong database) =>
+        $"in database {database}" + (Options.Database is null ? " (the cluster does not allow selecting it)" : "");
+
+    public async Task DeleteAsync(Predicate<int> slots, CancellationToken stop)
+    {
+        foreach (var database in await FindUsedAsync(stop))
+            await (await TargetOfAsync(database, stop)).DeleteAsync(slots, stop);
+    }
 
     public async Task ImportFileAsync(string path, CancellationToken stop)
     {
@@ -45,7 +75,7 @@ internal sealed record ImportRun(ImportOptions Options, ImportTarget Target, Imp
 
     public async Task RequireEmptyAsync(string alternative, CancellationToken stop)
     {
-        if (await Target.Cluster.HoldsKeysAsync(stop))
+        if (await (Options.Database is null ? Databases.HoldKeysAsync(stop) : Target.Cluster.HoldsKeysAsync(stop)))
             throw new BackupException($"the cluster contains keys; import into an empty one, or {alternative}");
     }
 
@@ -56,6 +86,8 @@ internal sealed record ImportRun(ImportOptions Options, ImportTarget Target, Imp
         foreach (var record in files.SelectMany(file => file.Records()))
         {
             stop.ThrowIfCancellationRequested();
+            if (!await ImportsAsync(record.Database, stop))
+                _excluded.Add(record.Database);
             if (record.IsFilter() && record.Obstacle() is not null)
                 Progress.Say($"cannot import the filter {record.Name}; add its items to a new filter instead");
             if (ObstacleOf(record) is { } obstacle)
@@ -97,7 +129,8 @@ internal sealed record ImportRun(ImportOptions Options, ImportTarget Target, Imp
         foreach (var batch in Batches(file, "copying", position.CopiedBytes))
         {
             expired += batch.RemoveAll(record => !record.ExistsAt(Target.Cluster.NowMs));
-            await Target.WriteAsync(batch, stop);
+            foreach (var database in batch.GroupBy(record => record.Database))
+                await (await TargetOfAsync(database.Key, stop)).WriteAsync(database, stop);
             written += batch.Count;
             await State.SaveAsync(source, position with { CopiedBytes = file.Position });
         }
@@ -106,9 +139,24 @@ internal sealed record ImportRun(ImportOptions Options, ImportTarget Target, Imp
 
     public async Task CompareAsync(List<RdbRecord> records, long expiryToleranceMs, CancellationToken stop)
     {
-        var different = await Target.FindDifferentAsync(records, expiryToleranceMs, stop);
-        (_compared, _different) = (_compared + records.Count, _different + different.Length);
-        _differentNames.AddRange(different.Take(ExamplesMax - _differentNames.Count).Select(record => record.Name));
+        _compared += records.Count;
+        foreach (var database in records.GroupBy(record => record.Database))
+        {
+            var target = await TargetOfAsync(database.Key, stop);
+            var different = await target.FindDifferentAsync(database, expiryToleranceMs, stop);
+            _different += different.Length;
+            _differentNames.AddRange(different.Take(ExamplesMax - _differentNames.Count)
+                .Select(record => database.Key == 0 ? record.Name : $"{record.Name} in database {database.Key}"));
+        }
+    }
+
+    /// <summary>Stops the import, or reports the problem once if unsupported data may be skipped.</summary>
+    public void Skip(string problem)
+    {
+        if (!Options.SkipUnsupported)
+            throw new BackupException($"the source now has {problem}; use --skip-unsupported to import the rest");
+        if (_reported.TryAdd(problem, true))
+            Progress.Say("cannot import " + problem);
     }
 
     public void ReportComparison()
@@ -124,7 +172,7 @@ internal sealed record ImportRun(ImportOptions Options, ImportTarget Target, Imp
     private static string Keys(long count) => count == 1 ? "1 key" : $"{count} keys";
 
     private string? ObstacleOf(RdbRecord record) =>
-        record.Database != Options.Database ? $"in database {record.Database}" : record.Obstacle();
+        _excluded.Contains(record.Database) ? DescribeExcluded(record.Database) : record.Obstacle();
 
     private IEnumerable<List<RdbRecord>> Batches(RdbFile file, string doing, long from)
     {

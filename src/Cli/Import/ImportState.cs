@@ -21,7 +21,7 @@ internal sealed record SourcePosition
 }
 
 internal sealed record SavedImport(
-    string ClusterId, ulong Database, ImmutableDictionary<string, SourcePosition> Sources);
+    string ClusterId, ulong? Database, ImmutableDictionary<string, SourcePosition> Sources);
 
 /// <summary>The directory from which an import is resumed. Thread-safe.</summary>
 internal sealed class ImportState : IDisposable
@@ -32,7 +32,7 @@ internal sealed class ImportState : IDisposable
     private readonly SemaphoreSlim _saving = new(1);
     private SavedImport _saved;
 
-    public ImportState(string directory, string clusterId, ulong database)
+    public ImportState(string directory, string clusterId, ulong? database)
     {
         _isNew = !Directory.Exists(directory);
         _directory = Directory.CreateDirectory(directory).FullName;
@@ -40,14 +40,19 @@ internal sealed class ImportState : IDisposable
         if (_isNew && !OperatingSystem.IsWindows())
             File.SetUnixFileMode(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         _saved = Read() ?? new SavedImport(clusterId, database, []);
-        if ((_saved.ClusterId, _saved.Database) != (clusterId, database))
+        // Earlier releases imported database 0 unless another was named.
+        if (_saved.ClusterId != clusterId || (Database != database && (Database, database) is not (0, null)))
         {
-            throw new BackupException($"{_directory}: belongs to an import of database {_saved.Database} into the "
+            var imported = Database is null ? "all databases" : $"database {Database}";
+            throw new BackupException($"{_directory}: belongs to an import of {imported} into the "
                 + $"cluster {_saved.ClusterId}; delete it, or choose another directory with --state");
         }
         _lock = new FileStream(
             PathOf("import.lock"), FileMode.Create, FileAccess.Write, FileShare.None, 0, FileOptions.DeleteOnClose);
     }
+
+    /// <inheritdoc cref="ImportOptions.Database"/>
+    public ulong? Database => _saved.Database;
 
     /// <summary>An earlier run has written to the cluster.</summary>
     public bool HasSources => !_saved.Sources.IsEmpty;

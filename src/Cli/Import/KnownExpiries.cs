@@ -38,8 +38,6 @@ internal sealed class KnownExpiries
         _previous.Remove(key);
     }
 
-    public void Clear() => (_current, _previous, _bytes) = ([], [], 0);
-
     /// <summary>Limits the memory. It is called between batches.</summary>
     public void Trim()
     {

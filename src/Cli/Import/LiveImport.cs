@@ -27,7 +27,8 @@ internal sealed class LiveImport(ImportRun run, IEnumerable<SourceServer> server
             await run.CheckAsync(snapshots, stop);
         if (run.Options.DryRun)
         {
-            await TogetherAsync((source, token) => source.Server.ProbeAsync(run.Options.Verify, token), stop);
+            var (database, scans) = (run.Options.Database ?? 0, run.Options.Verify);
+            await TogetherAsync((source, token) => source.Server.ProbeAsync(database, scans, token), stop);
             if (mustBeEmpty)
                 await run.RequireEmptyAsync(ResumeAdvice, stop);
             return;
@@ -41,7 +42,13 @@ internal sealed class LiveImport(ImportRun run, IEnumerable<SourceServer> server
         if (!run.Options.Verify)
             return;
         foreach (var source in _sources)
-            await CompareAsync(source.Server, stop);
+        {
+            foreach (var database in (await run.FindUsedAsync(stop)).Union(await source.Server.FindUsedAsync(stop)))
+            {
+                if (await run.ImportsAsync(database, stop))
+                    await CompareAsync(source.Server, database, stop);
+            }
+        }
         run.ReportComparison();
     }
 
@@ -55,7 +62,7 @@ internal sealed class LiveImport(ImportRun run, IEnumerable<SourceServer> server
     private async Task DeleteAllAsync(CancellationToken stop)
     {
         await Task.WhenAll(_sources.Select(source => run.State.SaveAsync(source.Server.Name, new SourcePosition())));
-        await run.Target.DeleteAsync(slots: _ => true, stop);
+        await run.DeleteAsync(slots: _ => true, stop);
     }
 
     private async Task FollowAsync(CancellationToken stop)
@@ -78,19 +85,19 @@ internal sealed class LiveImport(ImportRun run, IEnumerable<SourceServer> server
         + $"lag {Quantity.Bytes(_sources.Sum(source => source.LagBytes))}";
 
     /// <summary>Compares the source's keys, and then the cluster's keys that were not among them.</summary>
-    private async Task CompareAsync(SourceServer server, CancellationToken stop)
+    private async Task CompareAsync(SourceServer server, ulong database, CancellationToken stop)
     {
         run.Progress.Begin($"verifying {server.Address}", totalBytes: 0);
         HashSet<ulong> seen = [];
-        await foreach (var page in server.ScanAsync(stop))
+        await foreach (var page in server.ScanAsync(database, stop))
             await ComparePageAsync(page);
-        await foreach (var page in run.Target.ScanAsync(server.Holds, stop))
+        await foreach (var page in (await run.TargetOfAsync(database, stop)).ScanAsync(server.Holds, stop))
             await ComparePageAsync(page);
 
         async Task ComparePageAsync(KvBytes[] page)
         {
             var keys = Array.FindAll(page, key => seen.Add(ValueDigest.Hash(key.Span)));
-            var records = (await server.FetchAsync(keys, stop)).Select(fetched => fetched.Record)
+            var records = (await server.FetchAsync(database, keys, stop)).Select(fetched => fetched.Record)
                 .Where(record => record.Obstacle() is null).ToList();
             await run.CompareAsync(records, server.ExpiryToleranceMs, stop);
             run.Progress.Add(records.Sum(record => (long)record.Value.Length));

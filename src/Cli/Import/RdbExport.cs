@@ -23,6 +23,7 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
     private readonly List<StoredCollection> _collections = [];
     private readonly long _nowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
     private ShardStateMachine? _shard;
+    private int _database;
 
     public long KeyCount { get; private set; }
     public bool NeedsModules { get; private set; }
@@ -54,16 +55,20 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
 
     public void Visit(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
-        if (space != KeySpace.User)
+        if (space.Kind != KeySpace.User)
             return;
         if (KeyTypes.Of(sequence) is var type and not KeyType.String)
         {
-            _collections.Add(new(_shard!, key.ToArray(), type, Bytes: 0, expireAtMs) { NowMs = _nowMs });
+            _collections.Add(new(_shard!, key.ToArray(), type, Bytes: 0, expireAtMs)
+            {
+                NowMs = _nowMs,
+                Database = space.Database,
+            });
             return;
         }
         var text = new RdbWriter(value.Length + DumpFormat.TailBytes);
         text.WriteString(value);
-        Write(new RdbRecord(key.ToArray(), RdbType.String, text.Written.ToArray(), expireAtMs));
+        Write(space.Database, new RdbRecord(key.ToArray(), RdbType.String, text.Written.ToArray(), expireAtMs));
     }
 
     private void WriteHeader()
@@ -81,7 +86,7 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
             stop.ThrowIfCancellationRequested();
             cursor = store.Scan(cursor, RecordsPerStep, this);
             foreach (var each in _collections.Where(CanExport))
-                Write(RdbRecord.OfDump(each.Key, each.Read("DUMP", each.Key), each.ExpireAtMs));
+                Write(each.Database, RdbRecord.OfDump(each.Key, each.Read("DUMP", each.Key), each.ExpireAtMs));
             _collections.Clear();
         }
         while (cursor != 0);
@@ -99,7 +104,7 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
         return problem is null;
     }
 
-    private void Write(RdbRecord record)
+    private void Write(int database, RdbRecord record)
     {
         if (record.Type == RdbType.ExpiringHash && (dropsFieldTtls || format == RdbFormat.Valkey))
         {
@@ -109,6 +114,11 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
         if (!record.ExistsAt(_nowMs))
             return;
         var head = new RdbWriter();
+        if (database != _database)
+        {
+            head.WriteByte((byte)RdbOpcode.Database);
+            head.WriteLength((ulong)(_database = database));
+        }
         if (record.ExpireAtMs != 0)
         {
             head.WriteByte((byte)RdbOpcode.ExpiryMs);

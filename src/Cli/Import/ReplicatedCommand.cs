@@ -61,6 +61,15 @@ internal sealed record ReplicatedCommand(KvBytes[] Words, KvBytes[]? Keys, long 
                 ? [Single([.. words[..2], .. expiry, .. words[at..]])] : [Single(words) with { CanReplay = false }];
     }
 
+    /// <summary>The database to which MOVE or COPY writes, if the command names one.</summary>
+    public static ulong? DestinationOf(string name, ArgumentList arguments)
+    {
+        var at = name == "MOVE" ? 2 : 0;
+        for (var i = 3; name == "COPY" && i < arguments.Count; i++)
+            at = Token.Is(arguments[i], "DB"u8) ? i + 1 : at;
+        return at > 0 && at < arguments.Count && ulong.TryParse(arguments[at], out var database) ? database : null;
+    }
+
     /// <summary>Returns the new expiry of the key, or null if the command does not change it.</summary>
     public Expiry? ExpiryAfter(Expiry before) => Name switch
     {
@@ -85,7 +94,7 @@ internal sealed record ReplicatedCommand(KvBytes[] Words, KvBytes[]? Keys, long 
     private static bool DependsOnTimeOrOtherKeys(string name) => name.EndsWith("STORE", StringComparison.Ordinal)
         || name is "EXPIRE" or "PEXPIRE" or "EXPIREAT" or "SETEX" or "PSETEX" or "GETEX" or "COPY" or "SORT" or "BITOP"
             or "PFMERGE" or "GEORADIUS" or "GEORADIUSBYMEMBER" or "HEXPIRE" or "HPEXPIRE" or "HEXPIREAT" or "GETSET"
-            or "HINCRBYFLOAT" or "HGETEX" or "INCREX" or "DELEX" or "DELIFEQ";
+            or "HINCRBYFLOAT" or "HGETEX" or "INCREX" or "DELEX" or "DELIFEQ" or "MOVE";
 
     /// <summary>Drops the conditions among the options. Returns null if anything but PXAT remains.</summary>
     private static KvBytes[]? FixedExpiry(KvBytes[] options)

@@ -16,9 +16,9 @@ internal sealed class SourceFollower : IAsyncDisposable
     private readonly CancellationTokenSource _disposed = new();
     private readonly RespRequestReader _parser = new(new RespLimits { ArgumentsMax = 64 << 20 });
     private readonly RespArguments _command = new();
-    private readonly List<ReplicatedCommand> _batch = [];
+    private readonly Dictionary<ulong, ChangeApplier> _appliers = [];
     private SourcePosition _position = new();
-    private ChangeApplier? _applier;
+    private long _uncertainOffset;
     private Task _receiving = Task.CompletedTask;
 
     public SourceFollower(ImportRun run, SourceServer server)
@@ -51,7 +51,7 @@ internal sealed class SourceFollower : IAsyncDisposable
             await _link.DownloadAsync(SnapshotPath, _run.Progress.Add, stop);
         _position = saved ?? new SourcePosition { ReplicationId = _link.ReplicationId, Offset = _link.AppliedOffset };
         _receiving = Task.Run(() => _link.ReceiveAsync(_disposed.Token), CancellationToken.None);
-        _applier = new ChangeApplier(_run, Server, _position.IsCopied ? await Server.OffsetAsync(stop) : 0);
+        _uncertainOffset = _position.IsCopied ? await Server.OffsetAsync(stop) : 0;
         if (_position.IsCopied)
             return;
         Snapshot = new RdbFile(File.OpenRead(SnapshotPath), $"the snapshot of {Server.Address}");
@@ -85,7 +85,8 @@ internal sealed class SourceFollower : IAsyncDisposable
             var next = _position;
             for (; TryParse(ref unparsed); _command.Clear())
                 next = await TakeAsync(next with { Offset = offset - unparsed.Length }, stop);
-            await _applier!.ApplyAsync(_batch, stop);
+            foreach (var applier in _appliers.Values)
+                await applier.ApplyAsync(stop);
             (_position, _link.AppliedOffset) = (next with { ReplicationId = _link.ReplicationId }, next.Offset);
             if (saved.Elapsed.TotalSeconds < 1)
                 continue;
@@ -118,7 +119,6 @@ internal sealed class SourceFollower : IAsyncDisposable
     private async ValueTask<SourcePosition> TakeAsync(SourcePosition at, CancellationToken stop)
     {
         var name = Encoding.ASCII.GetString(_command[0]).ToUpperInvariant();
-        var isImported = at.Database == _run.Options.Database;
         switch (name)
         {
             case "PING" or "REPLCONF" or "MULTI" or "EXEC" or "PUBLISH" or "SPUBLISH" or "SCRIPT":
@@ -130,31 +130,47 @@ internal sealed class SourceFollower : IAsyncDisposable
                     + $"({name}), which an import cannot follow; run it again with --restart afterwards");
             case "EVAL" or "EVALSHA":
                 throw SourceScripts.CannotFollow(Server);
-            case "FLUSHALL" or "FLUSHDB" when isImported || name == "FLUSHALL":
-                _batch.Clear();
-                await _applier!.FlushAsync(stop);
+            case "FLUSHALL":
+                _appliers.Clear();
+                await _run.DeleteAsync(Server.Holds, stop);
                 break;
             case "FLUSHDB":
+                _appliers.Remove(at.Database);
+                if (await _run.ImportsAsync(at.Database, stop))
+                    await (await _run.TargetOfAsync(at.Database, stop)).DeleteAsync(Server.Holds, stop);
                 break;
             case "FUNCTION":
                 await CopyFunctionsAsync(stop);
                 break;
-            case var _ when isImported || name is "MOVE" or "COPY":
-                _batch.AddRange(ReplicatedCommand.Of(name, _command.List, at.Offset));
-                break;
             default:
-                _applier!.Skip($"keys in database {at.Database}");
+                await AddAsync(at.Database, name, at.Offset, stop);
+                if (ReplicatedCommand.DestinationOf(name, _command.List) is { } other && other != at.Database)
+                    await AddAsync(other, name, at.Offset, stop);
                 break;
         }
         CommandCount++;
         return at;
     }
 
+    /// <summary>MOVE and COPY are never replayed, so the databases do not depend on each other.</summary>
+    private async ValueTask AddAsync(ulong database, string name, long offset, CancellationToken stop)
+    {
+        if (!_appliers.TryGetValue(database, out var applier) && await _run.ImportsAsync(database, stop))
+        {
+            var target = await _run.TargetOfAsync(database, stop);
+            _appliers[database] = applier = new ChangeApplier(_run, Server, database, target, _uncertainOffset);
+        }
+        if (applier is not null)
+            applier.Pending.AddRange(ReplicatedCommand.Of(name, _command.List, offset));
+        else if (name is not ("MOVE" or "COPY") || _run.Options.Database is null)
+            _run.Skip($"keys {_run.DescribeExcluded(database)}");
+    }
+
     private async Task CopyFunctionsAsync(CancellationToken stop)
     {
         using var source = await SourceConnection.OpenAsync(Server.Address, Server.Access, stop);
         var libraries = ImportedLibraries.OfDump(await source.CallAsync(["FUNCTION", "DUMP"], stop));
-        libraries.Problems.ForEach(_applier!.Skip);
+        libraries.Problems.ForEach(_run.Skip);
         await _run.Target.Cluster.ExecuteAnywhereAsync(["FUNCTION", "FLUSH"], stop);
         await _run.Target.LoadAsync(libraries, stop);
     }

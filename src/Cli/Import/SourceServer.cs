@@ -7,12 +7,13 @@ namespace ShardStore.Cli.Import;
 
 /// <summary>A Redis server, or one master of a Redis Cluster, as an ordinary client sees it. One call at a time.
 /// </summary>
-internal sealed class SourceServer(NodeAddress address, SourceAccess access, ulong database) : IDisposable
+internal sealed class SourceServer(NodeAddress address, SourceAccess access) : IDisposable
 {
     /// <summary>Their values are in memory at the same time.</summary>
     public const int KeysPerFetch = 500;
 
     private SourceConnection? _connection;
+    private ulong _selected;
 
     public NodeAddress Address => address;
     public SourceAccess Access => access;
@@ -32,7 +33,7 @@ internal sealed class SourceServer(NodeAddress address, SourceAccess access, ulo
     private bool HasExpireTime { get; init; }
 
     public static async Task<SourceServer[]> DiscoverAsync(
-        NodeAddress address, SourceAccess access, ulong database, CancellationToken stop)
+        NodeAddress address, SourceAccess access, CancellationToken stop)
     {
         using var first = await SourceConnection.OpenAsync(address, access, stop);
         var report = (await first.CallAsync(["INFO"], stop)).Text;
@@ -40,7 +41,7 @@ internal sealed class SourceServer(NodeAddress address, SourceAccess access, ulo
         var hasExpireTime = commands.Span is [{ IsNull: false }, ..];
         var hasFieldTtls = commands.Span is [_, { IsNull: false }];
         if (!report.Contains("cluster_enabled:1", StringComparison.Ordinal))
-            return [new(address, access, database) { HasExpireTime = hasExpireTime, HasFieldTtls = hasFieldTtls }];
+            return [new(address, access) { HasExpireTime = hasExpireTime, HasFieldTtls = hasFieldTtls }];
         var ranges = (await first.CallAsync(["CLUSTER", "SLOTS"], stop)).Items.ToArray();
         return ranges is [] ? throw new BackupException($"the cluster of the source {address} has no slots") :
         [
@@ -49,7 +50,7 @@ internal sealed class SourceServer(NodeAddress address, SourceAccess access, ulo
                     range[2].Items.Span[0].Text is { Length: > 0 } host ? host : address.Host,
                     (int)range[2].Items.Span[1].Integer),
                 range => (range[0].Integer, range[1].Integer),
-                (master, slots) => new SourceServer(master, access, database)
+                (master, slots) => new SourceServer(master, access)
                     { Slots = [.. slots.Order()], HasExpireTime = hasExpireTime, HasFieldTtls = hasFieldTtls }),
         ];
     }
@@ -61,27 +62,28 @@ internal sealed class SourceServer(NodeAddress address, SourceAccess access, ulo
         OffsetIn(Checked(await PipelineAsync([["ROLE"]], stop))[0]);
 
     /// <summary>Reads keys, each together with the offset of the replication stream at that moment.</summary>
-    public async Task<(RdbRecord Record, long Offset)[]> FetchAsync(KvBytes[] keys, CancellationToken stop)
+    public async Task<(RdbRecord Record, long Offset)[]> FetchAsync(
+        ulong database, KvBytes[] keys, CancellationToken stop)
     {
         var expiry = HasExpireTime ? "PEXPIRETIME" : "PTTL";
         KvBytes[][] Read(KvBytes key) => [["MULTI"], ["ROLE"], [expiry, key], ["DUMP", key], ["EXEC"]];
-        var replies = Checked(await PipelineAsync([.. keys.SelectMany(Read)], stop));
+        var replies = Checked(await PipelineAsync(database, [.. keys.SelectMany(Read)], stop));
         var sinceMs = HasExpireTime ? 0 : DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         return [.. keys.Zip(replies.Chunk(5), (key, transaction) =>
         {
             var results = Checked([.. transaction[^1].Items.Span]);
             var expireAtMs = results[1].Integer < 0 ? 0 : sinceMs + results[1].Integer;
             IsReplica = !IsMaster(results[0]);
-            return (RdbRecord.OfDump(key, results[2], expireAtMs), OffsetIn(results[0]));
+            return (RdbRecord.OfDump(key, results[2], expireAtMs) with { Database = database }, OffsetIn(results[0]));
         })];
     }
 
     /// <summary>Tries the commands that an import needs after the snapshot.</summary>
-    public async Task ProbeAsync(bool scans, CancellationToken stop)
+    public async Task ProbeAsync(ulong database, bool scans, CancellationToken stop)
     {
         var keys = Enumerable.Range(0, int.MaxValue).Select(number => (KvBytes)$"shardstore-import-{number}");
         var key = keys.First(each => Holds(HashSlot.Of(each.Span)));
-        await FetchAsync([key], stop);
+        await FetchAsync(database, [key], stop);
         await KeysOfAsync([["GET", key]], stop);
         if (scans)
             Checked(await PipelineAsync([["SCAN", "0"]], stop));
@@ -96,12 +98,16 @@ internal sealed class SourceServer(NodeAddress address, SourceAccess access, ulo
         return [.. replies.Select(WordsIn)];
     }
 
-    public async IAsyncEnumerable<KvBytes[]> ScanAsync([EnumeratorCancellation] CancellationToken stop)
+    public async Task<IEnumerable<ulong>> FindUsedAsync(CancellationToken stop) =>
+        TargetDatabases.ListedIn(Checked(await PipelineAsync([["INFO", "keyspace"]], stop))[0].Text);
+
+    public async IAsyncEnumerable<KvBytes[]> ScanAsync(ulong database, [EnumeratorCancellation] CancellationToken stop)
     {
         var cursor = "0";
         do
         {
-            var page = Checked(await PipelineAsync([["SCAN", cursor, "COUNT", $"{KeysPerFetch}"]], stop))[0].Items;
+            KvBytes[] scan = ["SCAN", cursor, "COUNT", $"{KeysPerFetch}"];
+            var page = Checked(await PipelineAsync(database, [scan], stop))[0].Items;
             cursor = page.Span[0].Text;
             yield return WordsIn(page.Span[1]);
         }
@@ -120,21 +126,31 @@ internal sealed class SourceServer(NodeAddress address, SourceAccess access, ulo
         replies.FindIndex(reply => reply.IsError) is >= 0 and var at
             ? throw new BackupException($"the source {address} refused a read: {replies[at].Text}") : replies;
 
+    /// <summary>For commands that do not depend on the database.</summary>
+    public Task<List<RespReply>> PipelineAsync(KvBytes[][] commands, CancellationToken stop) =>
+        PipelineAsync(_selected, commands, stop);
+
     /// <summary>Tries a new connection once, because the source may have closed an idle one.</summary>
-    public async Task<List<RespReply>> PipelineAsync(KvBytes[][] commands, CancellationToken stop)
+    private async Task<List<RespReply>> PipelineAsync(ulong database, KvBytes[][] commands, CancellationToken stop)
     {
         try
         {
             if (_connection is not null)
-                return await _connection.PipelineAsync(commands, stop);
+                return await SendAsync(_connection);
         }
         catch (IOException)
         {
             _connection!.Dispose();
         }
-        _connection = await SourceConnection.OpenAsync(address, access, stop);
-        if (database != 0)
-            await _connection.CallAsync(["SELECT", $"{database}"], stop);
-        return await _connection.PipelineAsync(commands, stop);
+        (_connection, _selected) = (await SourceConnection.OpenAsync(address, access, stop), 0);
+        return await SendAsync(_connection);
+
+        async Task<List<RespReply>> SendAsync(SourceConnection connection)
+        {
+            if (database != _selected)
+                await connection.CallAsync(["SELECT", $"{database}"], stop);
+            _selected = database;
+            return await connection.PipelineAsync(commands, stop);
+        }
     }
 }

@@ -24,6 +24,8 @@ internal static class ServerSettings
             "Size of the keys and values on a node above which it evicts or refuses writes; 0 means no limit."),
         Parameter("maxmemory-policy", "policy", "one of " + EvictionPolicy.Names,
             "Which keys are evicted at maxmemory. Use the same policy on all nodes."),
+        Parameter("databases", "count", $"a whole number from 1 to {Storage.Databases.CountMax}",
+            "Number of databases that clients can select. Use the same value on all nodes."),
         Parameter("split-transactions", "yes or no", "yes or no",
             "Whether the standalone port gives up atomicity across shards for speed, in MULTI, MGET, MSET and DEL."),
         Parameter("pipeline-order", "order", "shard, queues or strict",
@@ -60,7 +62,8 @@ internal static class ServerSettings
 
     private static Setting<string> Parameter(string name, string unit, string allowed, string help) =>
         new(name, unit, allowed, help,
-            text => ConfigValues.Defaults().Set([new(name, text)]) is null ? new Parsed<string>(text) : null)
+            text => ConfigValues.Defaults().Set([new(name, text)], isRunning: false) is null
+                ? new Parsed<string>(text) : null)
         {
             DefaultWords = s_defaults[name] is { Length: > 0 } value ? value : "none",
         };

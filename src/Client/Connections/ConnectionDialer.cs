@@ -100,6 +100,11 @@ internal sealed class ConnectionDialer(ClientOptions options)
             var naming = ClientCommand.OnNode(CommandNames.Client, CommandNames.SetName, name);
             await SayAsync(connection, naming, cancellationToken).ConfigureAwait(false);
         }
+        if (options.Database != 0)
+        {
+            var select = ClientCommand.OnNode(CommandNames.Select, Encoding.ASCII.GetBytes($"{options.Database}"));
+            await SayAsync(connection, select, cancellationToken).ConfigureAwait(false);
+        }
         if (forReplicaReads)
         {
             var readOnly = ClientCommand.OnNode(CommandNames.ReadOnly);

@@ -23,6 +23,7 @@ internal static class CommandNames
     internal static readonly byte[] Auth = "AUTH"u8.ToArray();
     internal static readonly byte[] Client = "CLIENT"u8.ToArray();
     internal static readonly byte[] SetName = "SETNAME"u8.ToArray();
+    internal static readonly byte[] Select = "SELECT"u8.ToArray();
     internal static readonly byte[] ReadOnly = "READONLY"u8.ToArray();
     internal static readonly byte[] Asking = "ASKING"u8.ToArray();
     internal static readonly byte[] Milliseconds = "PX"u8.ToArray();

@@ -42,10 +42,10 @@ public readonly record struct WaitPlan(KeyType Type, int FirstKey, int KeyCount,
 /// <summary>Hears of every change to a client's key, on the thread that applies the log.</summary>
 public interface IKeyWatcher
 {
-    void OnWritten(ReadOnlySpan<byte> key, KeyType type);
+    void OnWritten(int database, ReadOnlySpan<byte> key, KeyType type);
 
-    void OnDeleted(ReadOnlySpan<byte> key);
+    void OnDeleted(int database, ReadOnlySpan<byte> key);
 
-    /// <summary>All keys of a shard were deleted, or replaced by those of a checkpoint.</summary>
+    /// <summary>Any key of a shard may have changed, because of a flush, a swap or a checkpoint.</summary>
     void OnCleared();
 }

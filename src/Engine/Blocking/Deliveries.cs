@@ -8,7 +8,8 @@ namespace ShardStore.Engine;
 /// put back if that node asks for it, or if their record expires because the node has failed.
 /// <code>
 /// key:    slot:2 id:8
-/// value:  format:1 type:1 from-back:1 expiry-of-the-key:8 reply
+/// value:  format:1 type:1 origin:1 expiry-of-the-key:8 reply
+/// origin: twice the database, plus 1 for the back of a list
 /// </code></summary>
 public static class Deliveries
 {
@@ -59,6 +60,7 @@ public static class Deliveries
         keys.DeleteRecord(KeySpace.Delivery, recordKey);
         var (type, expireAtMs) = ((KeyType)record[1], BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(3)));
         var key = KeyOfRecord(record);
+        using var selection = keys.Select(record[2] >> 1);
         if (keys.TryRead(key) ? keys.Record.Type != type : keys.IsExpired(expireAtMs))
             return;
         var collection = context.Open(key, type);
@@ -66,10 +68,37 @@ public static class Deliveries
             collection.ExpireAtMs = expireAtMs;
         var elements = ElementsIn(record);
         if (type == KeyType.List)
-            Push(collection, key, record, elements, isRight: record[2] != 0);
+            Push(collection, key, record, elements, isRight: (record[2] & 1) != 0);
         else
             Add(new ScoredMembers(collection), key, record, elements);
     }
+
+    /// <summary>Lets the unconfirmed elements share the fate of their database. Returns true if any remain in the
+    /// shard. All of them expire soon, so they can be found without a scan.</summary>
+    internal static bool Follow(Keyspace keys, DatabaseChange change)
+    {
+        var (found, stored, anyRemain) = (new FoundKeys(KeySpace.Delivery), new RecordBuffer(), false);
+        keys.Store.FindExpired(keys.NowMs + TimeoutMs, int.MaxValue, found);
+        foreach (var (recordKey, _) in found)
+        {
+            keys.Buffer.TryRead(KeySpace.Delivery, recordKey, stored);
+            var database = change.PartnerOf(stored.Value[2] >> 1);
+            anyRemain |= database != DatabaseChange.None;
+            if (database == DatabaseChange.None)
+            {
+                keys.DeleteRecord(KeySpace.Delivery, recordKey);
+            }
+            else if (database != stored.Value[2] >> 1)
+            {
+                var record = stored.Value.ToArray();
+                record[2] = Origin(database, isBack: (record[2] & 1) != 0);
+                keys.PutRecord(KeySpace.Delivery, recordKey, record, stored.ExpireAtMs);
+            }
+        }
+        return anyRemain;
+    }
+
+    private static byte Origin(int database, bool isBack) => (byte)((database << 1) | (isBack ? 1 : 0));
 
     private static CommandSpec Settlement(string name, bool isDelivered) => new(name, 3, Flags | CommandFlags.Metered)
     {
@@ -93,7 +122,8 @@ public static class Deliveries
         if (reply[0] == '-' || BlockingCommand.IsEmpty(reply) || reply.Length > OnceCommand.KeptElementsBytesMax)
             return;
         var record = context.Scratch(HeadBytes + reply.Length);
-        (record[0], record[1], record[2]) = (Format, (byte)plan.Type, plan.PopsFromBack == true ? (byte)1 : (byte)0);
+        (record[0], record[1]) = (Format, (byte)plan.Type);
+        record[2] = Origin(context.Keys.Database, plan.PopsFromBack == true);
         BinaryPrimitives.WriteInt64LittleEndian(record[3..], expireAtMs);
         reply.CopyTo(record[HeadBytes..]);
         var recordKey = RecordKey(KeyIn(reply), arguments[1], stackalloc byte[KeyBytes]);

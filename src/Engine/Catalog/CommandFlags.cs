@@ -41,6 +41,8 @@ public enum CommandFlags
 
     /// <summary>Runs Lua code, so whether it writes is known only afterwards.</summary>
     Script = 1 << 26,
+    /// <summary>An argument may be the number of a database.</summary>
+    NamesDatabase = 1 << 27,
 
     /// <summary>Used within a node. Clients cannot call it, and COMMAND does not list it.</summary>
     Internal = 1 << 14,

@@ -13,6 +13,9 @@ public class Invocation
 
     public CommandSpec Spec { get; set; } = CommandSpec.None;
 
+    /// <summary>The database that is selected when the call begins.</summary>
+    public int Database { get; set; }
+
     /// <summary>The call goes through the log. For a transaction, this depends on its commands.</summary>
     public bool IsWrite { get; set; }
 
@@ -36,7 +39,7 @@ public class Invocation
     public int KeysMissed { get; set; }
 
     /// <summary>Receives the keys that were not found, unless it is null.</summary>
-    public List<byte[]>? MissedKeys { get; set; }
+    public List<(int Database, byte[] Key)>? MissedKeys { get; set; }
 
     /// <summary>The unexpected exception that the reply reports. The caller logs and counts it.</summary>
     public Exception? Failure { get; set; }

@@ -51,6 +51,7 @@ public readonly record struct WriteSize(long ReplyBytes, long WorkBytes)
 
     public static WriteSize Of(Invocation write, ReadContext context)
     {
+        context.Keys.Database = write.Database;
         var size = Of(write.Spec, write.Arguments.List, context);
         context.Keys.Record.Release();
         return size;
@@ -76,7 +77,7 @@ public readonly record struct WriteSize(long ReplyBytes, long WorkBytes)
         "bf.exists" or "bf.mexists" or "digest" => Rule.None,
         "set" => Rule.Set,
         "keys" or "srandmember" or "hrandfield" or "zrandmember" => Rule.Unbounded,
-        "append" or "bitop" or "copy" or "rename" or "renamenx" => Rule.Copies,
+        "append" or "bitop" or "copy" or "move" or "rename" or "renamenx" => Rule.Copies,
         "setrange" or "setbit" or "bitfield" => Rule.Extends,
         "restore" or "restore-asking" => Rule.Unpacks,
         ExecCommand.Name => Rule.Transaction,
@@ -112,6 +113,8 @@ public readonly record struct WriteSize(long ReplyBytes, long WorkBytes)
         foreach (var command in new ExecCommand.Queued(arguments))
         {
             var spec = ShardCommands.Table.Resolve(command)!;
+            if (spec.Name == DatabaseCommands.SelectName)
+                context.Keys.Database = DatabaseCommands.Parse(command[1]);
             var size = Of(spec, command, context);
             var returns = s_rules[spec.Ordinal] is > Rule.None and < Rule.Set
                 || (s_rules[spec.Ordinal] == Rule.Set && ReturnsOldValue(command));

@@ -27,6 +27,7 @@ public static class WriteTrial
             if (keys.Buffer.PendingBytes > BufferedBytesMax + request.Arguments.ByteCount)
                 WorkBudget.Exceed();
         };
+        keys.Database = request.Database;
         keys.Buffer.Begin();
         try
         {

@@ -116,25 +116,26 @@ internal sealed class Collection
     {
         var (existed, isKept) = (Exists, Count > 0 || Type == KeyType.Stream);
         if (isKept && existed)
-            Writable.PutRecord(KeySpace.User, key, EncodeHead(), ExpireAtMs, Type);
+            Writable.PutRecord(Keys.Space, key, EncodeHead(), ExpireAtMs, Type);
         else if (isKept)
             Writable.Put(key, EncodeHead(), ExpireAtMs, Type);
         else if (existed)
-            Writable.DeleteRecord(KeySpace.User, key);
+            Writable.DeleteRecord(Keys.Space, key);
         SetDeadline(key, DueAtMs);
         if ((isKept || existed) && !eventName.IsEmpty)
-            Writable.Events?.Notify(Type.EventKind, eventName, key);
+            Writable.Notify(Type.EventKind, eventName, key);
         if (!isKept && (existed || Writable.Delete(key)))
-            Writable.Events?.Notify(KeyEventKinds.Generic, "del"u8, key);
+            Writable.Notify(KeyEventKinds.Generic, "del"u8, key);
         (Exists, ExpireAtMs) = (isKept, isKept ? ExpireAtMs : 0);
     }
 
     /// <summary>Gives the collection to another key of the same slot, without touching its pages.</summary>
-    public void Rename(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    public void Rename(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, int database)
     {
         SetDeadline(from, 0);
-        Writable.DeleteRecord(KeySpace.User, from);
+        Writable.DeleteRecord(Keys.Space, from);
         Exists = false;
+        using var selection = Keys.Select(database);
         Save(to, []);
     }
 
@@ -172,9 +173,9 @@ internal sealed class Collection
         if (dueAtMs == _storedDueAtMs)
             return;
         if (dueAtMs == 0)
-            Writable.DeleteRecord(KeySpace.Deadline, key);
+            Writable.DeleteRecord(Databases.DeadlinesOf(Keys.Database), key);
         else
-            Writable.PutRecord(KeySpace.Deadline, key, [], dueAtMs);
+            Writable.PutRecord(Databases.DeadlinesOf(Keys.Database), key, [], dueAtMs);
         _storedDueAtMs = dueAtMs;
     }
 

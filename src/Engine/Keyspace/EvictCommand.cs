@@ -20,9 +20,10 @@ public static class EvictCommand
         var count = 0;
         for (var i = 1; i + 1 < arguments.Count; i += 2)
         {
+            var seen = KeyVersion.Of(Token.Integer(arguments[i + 1]));
+            using var selection = context.Keys.Select(seen.Database);
             var version = context.Keys.VersionOf(arguments[i]);
-            if (version == 0 || version != (ulong)Token.Integer(arguments[i + 1])
-                || context.Intents?.HolderOf(arguments[i]) is not null)
+            if (version == 0 || version != seen.Version || context.Intents?.HolderOf(arguments[i]) is not null)
                 continue;
             context.Keys.DeleteLastRead(arguments[i]);
             context.Notify(KeyEventKinds.Evicted, "evicted"u8, arguments[i]);

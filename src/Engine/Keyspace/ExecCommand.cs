@@ -59,11 +59,11 @@ public static class ExecCommand
         var command = arguments.Slice(at, count);
         at += count;
         var spec = ShardCommands.Table.Resolve(command)!;
-        if (spec.IsWrite || !context.Reply.IsUnread)
+        if (spec.IsWrite || !context.Reply.IsUnread || spec.Name == DatabaseCommands.SelectName)
             CommandExecutor.Execute(spec, context, command);
     }
 
-    /// <summary>The watched keys, each followed by its version.</summary>
+    /// <summary>The watched keys, each followed by its <see cref="KeyVersion"/>.</summary>
     internal static ArgumentList Watched(ArgumentList arguments) =>
         arguments.Slice(2, 2 * (int)Token.Integer(arguments[1]));
 
@@ -95,8 +95,10 @@ public static class ExecCommand
         var holds = true;
         for (var left = TakeNumber(arguments, ref at); left > 0; left--)
         {
-            var version = context.Keys.VersionOf(arguments[at++]);
-            holds &= version == (ulong)TakeNumber(arguments, ref at);
+            var key = arguments[at++];
+            var seen = KeyVersion.Of(TakeNumber(arguments, ref at));
+            using var selection = context.Keys.Select(seen.Database);
+            holds &= context.Keys.VersionOf(key) == seen.Version;
         }
         return holds;
     }

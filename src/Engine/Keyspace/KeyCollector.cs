@@ -8,6 +8,7 @@ namespace ShardStore.Engine;
 internal sealed class KeyCollector : IRecordVisitor
 {
     private readonly Keyspace _keys;
+    private readonly int _source;
     private readonly byte[]? _pattern;
     private readonly byte[]? _type;
     private readonly RespWriter _found = new(1024);
@@ -15,7 +16,7 @@ internal sealed class KeyCollector : IRecordVisitor
 
     public KeyCollector(Keyspace keys, ArgumentList arguments, ScanOptions options)
     {
-        _keys = keys;
+        (_keys, _source) = (keys, keys.Buffer.SourceOf(keys.Database));
         _type = options.TypeIndex > 0 ? arguments[options.TypeIndex].ToArray() : null;
         var pattern = options.PatternIndex > 0 ? arguments[options.PatternIndex] : "*"u8;
         _pattern = pattern.SequenceEqual("*"u8) ? null : pattern.ToArray();
@@ -31,7 +32,7 @@ internal sealed class KeyCollector : IRecordVisitor
     public void Visit(
         KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
-        if (space == KeySpace.User && !_keys.Buffer.Hides(key))
+        if (space.Kind == KeySpace.User && space.Database == _source && !_keys.Buffer.Hides(_keys.Space, key))
             Add(key, expireAtMs, sequence);
     }
 
@@ -41,10 +42,12 @@ internal sealed class KeyCollector : IRecordVisitor
     {
         if (_keys.Buffer.IsBuffering)
             _keys.Budget.Charge((long)recordsMax * WorkBudget.Element);
-        _keys.Transaction?.Records.VisitKeys(_pattern ?? [(byte)'*'], this);
-        cursor = _keys.Transaction is null ? _keys.Store.Scan(cursor, recordsMax, this) : 0;
+        if (_source != DatabaseChange.None)
+            _keys.Transaction?.Records.VisitKeys(_source, _pattern ?? [(byte)'*'], this);
+        var isStored = _keys.Transaction is null && _keys.CountStored() > 0;
+        cursor = isStored ? _keys.Store.Scan(cursor, recordsMax, this) : 0;
         if (cursor == 0)
-            _keys.Buffer.VisitPending(Add);
+            _keys.Buffer.VisitPending(_keys.Space, Add);
         return cursor;
     }
 

@@ -41,8 +41,8 @@ public interface IKeyEvents
     /// <summary>Whether any of these kinds would be delivered.</summary>
     bool Wants(KeyEventKinds kinds);
 
-    void Notify(KeyEventKinds kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key);
+    void Notify(int database, KeyEventKinds kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key);
 
     /// <summary>A key was deleted because it had expired.</summary>
-    void NotifyExpired(ReadOnlySpan<byte> key);
+    void NotifyExpired(int database, ReadOnlySpan<byte> key);
 }

@@ -13,10 +13,15 @@ public class KeyReader(IRecordReader records, WorkBudget? budget = null)
     // Lookups since BeginRead.
     private int _found;
     private int _missed;
-    private List<byte[]>? _missedKeys;
+    private List<(int, byte[])>? _missedKeys;
 
     /// <summary>The effective time. Unit: Unix milliseconds.</summary>
     public long NowMs { get; internal set; }
+
+    /// <summary>The database whose keys are read and written.</summary>
+    public int Database { get => Space.Database; internal set => Space = Databases.KeysOf(value); }
+
+    internal KeySpace Space { get; private set; } = KeySpace.User;
 
     /// <summary>During a read, the time that the log has reached.</summary>
     internal long AgreedMs => _agreedMs;
@@ -37,11 +42,11 @@ public class KeyReader(IRecordReader records, WorkBudget? budget = null)
     /// <summary>Reads a key of any type.</summary>
     public bool TryRead(ReadOnlySpan<byte> key)
     {
-        var isFound = TryRead(KeySpace.User, key);
+        var isFound = TryRead(Space, key);
         _found += isFound ? 1 : 0;
         _missed += isFound ? 0 : 1;
         if (!isFound)
-            _missedKeys?.Add(key.ToArray());
+            _missedKeys?.Add((Database, key.ToArray()));
         return isFound;
     }
 
@@ -59,11 +64,21 @@ public class KeyReader(IRecordReader records, WorkBudget? budget = null)
     /// <summary>Returns 0 if the key does not exist.</summary>
     public ulong VersionOf(ReadOnlySpan<byte> key) => TryRead(key) ? RecordTag.VersionOf(Record.Sequence) : 0;
 
+    internal bool TryReadIn(int database, ReadOnlySpan<byte> key) => TryRead(Databases.KeysOf(database), key);
+
+    /// <summary>Selects a database until the result is disposed.</summary>
+    internal Selection Select(int database)
+    {
+        var selection = new Selection(this, Space);
+        Database = database;
+        return selection;
+    }
+
     internal bool TryReadPage(ReadOnlySpan<byte> key, RecordBuffer into) => records.TryRead(KeySpace.Page, key, into);
 
     internal void BeginRead(Invocation read, long nowMs, long agreedMs)
     {
-        (NowMs, _agreedMs, _ranAhead) = (nowMs, agreedMs, false);
+        (NowMs, _agreedMs, _ranAhead, Database) = (nowMs, agreedMs, false, read.Database);
         (_found, _missed, _missedKeys) = (0, 0, read.MissedKeys);
         _missedKeys?.Clear();
     }
@@ -73,5 +88,10 @@ public class KeyReader(IRecordReader records, WorkBudget? budget = null)
     {
         (read.KeysFound, read.KeysMissed, _missedKeys) = (_found, _missed, null);
         return !_ranAhead;
+    }
+
+    internal readonly ref struct Selection(KeyReader keys, KeySpace before)
+    {
+        public void Dispose() => keys.Space = before;
     }
 }

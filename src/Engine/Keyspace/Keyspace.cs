@@ -51,7 +51,7 @@ public sealed class Keyspace : KeyReader
 
     /// <summary>Changes the expiry time of the key that was read last, whatever its type.</summary>
     public void SetExpiry(ReadOnlySpan<byte> key, long expireAtMs) =>
-        PutRecord(KeySpace.User, key, Record.Value, expireAtMs, Record.Type);
+        PutRecord(Space, key, Record.Value, expireAtMs, Record.Type);
 
     public void PutSession(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs) =>
         PutRecord(KeySpace.Session, key, value, expireAtMs);
@@ -59,11 +59,11 @@ public sealed class Keyspace : KeyReader
     /// <summary>Returns false if the key did not exist or had expired. Its record is removed in any case.</summary>
     public bool Delete(ReadOnlySpan<byte> key)
     {
-        if (!Buffer.TryRead(KeySpace.User, key, Record))
+        if (!Buffer.TryRead(Space, key, Record))
             return false;
         var isExpired = IsExpired(Record.ExpireAtMs);
         if (isExpired)
-            Events?.Notify(KeyEventKinds.Expired, "expired"u8, key);
+            Notify(KeyEventKinds.Expired, "expired"u8, key);
         DeleteLastRead(key);
         return !isExpired;
     }
@@ -74,9 +74,27 @@ public sealed class Keyspace : KeyReader
         Abandoned?.OnClear();
     }
 
+    /// <summary>Sends a keyspace notification for the selected database.</summary>
+    public void Notify(KeyEventKinds kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) =>
+        Events?.Notify(Database, kind, name, key);
+
+    /// <summary>The write buffer cannot commit such a change, so a step on an event loop is repeated without it.
+    /// </summary>
+    internal void Change(DatabaseChange change)
+    {
+        if (Budget.IsLimited)
+            WorkBudget.Exceed();
+        if (!Buffer.TryBypass(() => change.Store(this)))
+            Buffer.Simulate(change, Version);
+    }
+
+    /// <summary>The number of keys in the selected database, without the pending writes to single keys.</summary>
+    internal long CountStored() => Buffer.SourceOf(Database) is var source and not DatabaseChange.None
+        ? Transaction?.Records.CountKeys(source) ?? Store.CountOf(source).Keys : 0;
+
     internal void DeleteLastRead(ReadOnlySpan<byte> key)
     {
-        DeleteRecord(KeySpace.User, key);
+        DeleteRecord(Space, key);
         if (Record.Type != KeyType.String)
             Abandon(key, Record);
     }
@@ -85,7 +103,7 @@ public sealed class Keyspace : KeyReader
         ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, KeyType type, bool countsAsNew = false)
     {
         NotifyOfPrevious(key, countsAsNew);
-        if (Buffer.Exchange(key, value, expireAtMs, RecordTag.Add((byte)type, Version), _before))
+        if (Buffer.Exchange(new(Space, RecordTag.Add((byte)type, Version), expireAtMs), key, value, _before))
             Abandon(key, _before);
         _before.Release();
     }
@@ -98,7 +116,7 @@ public sealed class Keyspace : KeyReader
 
     internal CollectionId NewCollectionId(int slot) => new(slot, Version, _collectionIds++);
 
-    private void Abandon(ReadOnlySpan<byte> key, RecordBuffer head)
+    internal void Abandon(ReadOnlySpan<byte> key, RecordBuffer head)
     {
         _displaced ??= new Collection { Keys = this };
         _displaced.Reset();
@@ -110,11 +128,11 @@ public sealed class Keyspace : KeyReader
     {
         if (Events?.Wants(KeyEventKinds.Expired | KeyEventKinds.New) != true)
             return;
-        var exists = Buffer.TryReadHead(key, _before);
+        var exists = Buffer.TryReadHead(Space, key, _before);
         var isExpired = exists && IsExpired(_before.ExpireAtMs);
         if (isExpired)
-            Events.Notify(KeyEventKinds.Expired, "expired"u8, key);
+            Notify(KeyEventKinds.Expired, "expired"u8, key);
         if (countsAsNew || !exists || isExpired)
-            Events.Notify(KeyEventKinds.New, "new"u8, key);
+            Notify(KeyEventKinds.New, "new"u8, key);
     }
 }

@@ -36,7 +36,8 @@ internal static class KeyspaceCommands
             Keys = [Key(1, KeyPermissions.All), Key(2, KeyPermissions.Write)],
             OnShard = (c, a) => Rename(c, a, true),
         },
-        new("copy", -3, Write | CommandFlags.DenyOutOfMemory | Copies, "Copy a key within its shard")
+        new("copy", -3, Write | CommandFlags.DenyOutOfMemory | Copies | CommandFlags.NamesDatabase,
+            "Copy a key within its shard")
             { Keys = [Key(1, KeyPermissions.Read), Key(2, KeyPermissions.Write)], OnShard = Copy },
         new("object", -2, CommandFlags.None) { Subcommands = ObjectCommands },
         new("memory", -2, CommandFlags.None) { Subcommands = MemoryCommands },
@@ -97,7 +98,7 @@ internal static class KeyspaceCommands
         var isTaken = onlyIfFree && (isSame || context.Keys.TryRead(arguments[2]));
         if (!isSame && !isTaken)
         {
-            Move(context, arguments[1], arguments[2]);
+            Move(context, arguments[1], arguments[2], context.Keys.Database);
             context.NotifyGeneric("rename_from"u8, arguments[1]);
             context.NotifyGeneric("rename_to"u8, arguments[2]);
         }
@@ -108,22 +109,24 @@ internal static class KeyspaceCommands
     }
 
     /// <summary>Pages belong to a slot, so they are copied if the key changes its slot.</summary>
-    private static void Move(ShardContext context, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    internal static void Move(ShardContext context, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, int target)
     {
         context.Keys.TryRead(from);
         if (context.Keys.Record.Type != KeyType.String && HashSlot.Of(from) == HashSlot.Of(to))
         {
             var collection = context.OpenLastRead(from);
-            context.Keys.Delete(to);
-            collection.Rename(from, to);
+            using (context.Keys.Select(target))
+                context.Keys.Delete(to);
+            collection.Rename(from, to, target);
             return;
         }
-        CopyLastRead(context, from, to);
+        CopyLastRead(context, from, to, target);
         context.Keys.Delete(from);
     }
 
-    private static void CopyLastRead(ShardContext context, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    private static void CopyLastRead(ShardContext context, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, int target)
     {
+        using var selection = context.Keys.Select(target);
         var record = context.Keys.Record;
         if (record.Type == KeyType.String)
         {
@@ -138,28 +141,25 @@ internal static class KeyspaceCommands
 
     private static void Copy(ShardContext context, ArgumentList arguments)
     {
-        var replaces = false;
+        var (replaces, target) = (false, context.Keys.Database);
         for (var i = 3; i < arguments.Count; i++)
         {
             if (Token.Is(arguments[i], "REPLACE"u8))
                 replaces = true;
-            else if (!Token.Is(arguments[i], "DB"u8) || ++i >= arguments.Count || !arguments[i].SequenceEqual("0"u8))
-            {
-                context.Reply.WriteError(RespErrorText.Syntax);
-                return;
-            }
+            else if (Token.Is(arguments[i], "DB"u8) && ++i < arguments.Count
+                && (Features.Databases.IsEnabledAt(context.Level) || arguments[i].SequenceEqual("0"u8)))
+                target = DatabaseCommands.Parse(arguments[i]);
+            else
+                throw new CommandException(RespErrorText.Syntax);
         }
-        if (arguments[1].SequenceEqual(arguments[2]))
-        {
-            context.Reply.WriteError("ERR source and destination objects are the same");
-            return;
-        }
-        var isTaken = !replaces && context.Keys.TryRead(arguments[2]);
+        CommandException.ThrowIf(
+            target == context.Keys.Database && arguments[1].SequenceEqual(arguments[2]), DatabaseCommands.SameObject);
+        var isTaken = !replaces && context.Keys.TryReadIn(target, arguments[2]);
         var copies = context.Keys.TryRead(arguments[1]) && !isTaken;
         if (copies)
         {
-            CopyLastRead(context, arguments[1], arguments[2]);
-            context.NotifyGeneric("copy_to"u8, arguments[2]);
+            CopyLastRead(context, arguments[1], arguments[2], target);
+            context.Keys.Events?.Notify(target, KeyEventKinds.Generic, "copy_to"u8, arguments[2]);
         }
         context.Reply.WriteInteger(copies ? 1 : 0);
     }

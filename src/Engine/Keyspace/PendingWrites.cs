@@ -40,6 +40,9 @@ internal sealed class PendingWrites
     /// <summary>Returns the index of the newest write to the key, or -1.</summary>
     public int Find(KeySpace space, ReadOnlySpan<byte> key) => Count == 0 ? -1 : Find(space, key, HashOf(key));
 
+    /// <summary>The same among the writes before an index.</summary>
+    public int FindBefore(int end, KeySpace space, ReadOnlySpan<byte> key) => Find(space, key, HashOf(key), end);
+
     public bool IsNewest(int index) => Find(_writes[index].Space, _writes[index].Key, _writes[index].Hash) == index;
 
     public bool IsReplaceable(int index) => index >= _savepoint;
@@ -93,11 +96,11 @@ internal sealed class PendingWrites
         return hash.ToHashCode();
     }
 
-    private int Find(KeySpace space, ReadOnlySpan<byte> key, int hash)
+    private int Find(KeySpace space, ReadOnlySpan<byte> key, int hash, int end = int.MaxValue)
     {
         var index = ChainOf(hash) - 1;
         while (index >= 0 && !(_writes[index].Hash == hash && _writes[index].Space == space
-            && _writes[index].Key.SequenceEqual(key)))
+            && index < end && _writes[index].Key.SequenceEqual(key)))
             index = _writes[index].Older;
         return index;
     }

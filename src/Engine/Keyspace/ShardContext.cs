@@ -77,7 +77,7 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
 
     /// <summary>Sends a keyspace notification.</summary>
     public void Notify(KeyEventKinds kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) =>
-        Keys.Events?.Notify(kind, name, key);
+        Keys.Notify(kind, name, key);
 
     public void NotifyString(ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) =>
         Notify(KeyEventKinds.String, name, key);
@@ -92,7 +92,8 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
     public bool TryCopyValue(ReadOnlySpan<byte> key, long bytesMin, out ValueCopy copy, int addedBytes = 0)
     {
         copy = default;
-        var isPending = Keys.Buffer.TryFindEditable(key, out var pending) && !Keys.IsExpired(pending.Change.ExpireAtMs);
+        var isPending = Keys.Buffer.TryFindEditable(Keys.Space, key, out var pending)
+            && !Keys.IsExpired(pending.Change.ExpireAtMs);
         var isStored = !isPending && Keys.TryReadString(key);
         var old = isPending ? pending.Value : isStored ? Keys.Record.Value : [];
         var length = Math.Max(old.Length, bytesMin) + addedBytes;

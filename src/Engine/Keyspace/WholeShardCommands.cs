@@ -1,4 +1,5 @@
 using ShardStore.Resp;
+using ShardStore.Storage;
 
 namespace ShardStore.Engine;
 
@@ -10,6 +11,7 @@ public static class WholeShardCommands
 
     private const int RandomRecords = 32;
     private const int ScanSliceRecords = 1024;
+    private const int SparseScanRecordsMax = 8192;
     private const CommandFlags Read = CommandFlags.ReadOnly | CommandFlags.AllShards;
     private const CommandFlags Internal = CommandFlags.ReadOnly | CommandFlags.Internal;
 
@@ -17,8 +19,8 @@ public static class WholeShardCommands
     [
         new("dbsize", 1, Read | CommandFlags.Fast, "Return the number of keys on this node")
             { OnShard = DbSize, Group = "server", Categories = CommandCategories.Keyspace },
-        Flush("flushall"),
-        Flush("flushdb"),
+        Flush("flushall", CommandFlags.None, FlushAll, "Remove all keys of the shards this node leads"),
+        Flush("flushdb", CommandFlags.Metered, FlushDatabase, "Remove all keys of the selected database"),
         new("keys", 2, Read, "Find all keys matching the given pattern")
             { OnShard = Keys, Categories = CommandCategories.Dangerous },
         new("randomkey", 1, Read | CommandFlags.ArbitraryKeys, "Return a random key") { OnShard = RandomKey },
@@ -28,24 +30,39 @@ public static class WholeShardCommands
         new("shardstore.slotkeys", 3, Internal) { OnShard = SlotKeys },
     ];
 
-    private static CommandSpec Flush(string name) =>
-        new(name, -1, CommandFlags.Write | CommandFlags.AllShards | CommandFlags.ArbitraryKeys,
-            "Remove all keys of the shards this node leads")
+    private static CommandSpec Flush(
+        string name, CommandFlags flags, Action<ShardContext, ArgumentList> handler, string summary) =>
+        new(name, -1, flags | CommandFlags.Write | CommandFlags.AllShards | CommandFlags.ArbitraryKeys, summary)
         {
-            OnShard = FlushAll,
+            OnShard = handler,
             Group = "server",
             Categories = CommandCategories.Keyspace | CommandCategories.Dangerous,
         };
 
     private static void DbSize(ShardContext context, ArgumentList arguments) =>
-        context.Reply.WriteInteger(context.Keys.Buffer.CountKeys(
-            context.Keys.Transaction?.Records.CountKeys() ?? context.Keys.Store.KeyCount, context.Keys.Record));
+        context.Reply.WriteInteger(context.Keys.CountStored()
+            + context.Keys.Buffer.CountAddedKeys(context.Keys.Database, context.Keys.Record));
 
+    /// <summary>Returns the numbers of keys and of expiring keys for each database up to the last that has keys. Older
+    /// releases have only the first pair.</summary>
     private static void KeyCount(ShardContext context, ArgumentList arguments)
     {
-        context.Reply.WriteArrayHeader(2);
-        context.Reply.WriteInteger(context.Keys.Store.KeyCount);
-        context.Reply.WriteInteger(context.Keys.Store.ExpiringCount);
+        var store = context.Keys.Store;
+        List<KeyCounts> counts = [store.CountOf(0)];
+        for (var left = store.KeyCount - counts[0].Keys; left > 0; left -= counts[^1].Keys)
+            counts.Add(store.CountOf(counts.Count));
+        context.Reply.WriteArrayHeader(2 * counts.Count);
+        foreach (var (keys, expiring) in counts)
+        {
+            context.Reply.WriteInteger(keys);
+            context.Reply.WriteInteger(expiring);
+        }
+    }
+
+    private static void FlushDatabase(ShardContext context, ArgumentList arguments)
+    {
+        context.Keys.Change(new DatabaseChange(context.Keys.Database, DatabaseChange.None));
+        context.Reply.WriteOk();
     }
 
     private static void FlushAll(ShardContext context, ArgumentList arguments)
@@ -60,9 +77,13 @@ public static class WholeShardCommands
         ScanOptions.TryParse(arguments, out var options);
         Token.TryInteger(arguments[1], out var token);
         var collector = new KeyCollector(context.Keys, arguments, options);
-        var next = context.Keys.Store.ScanKeys(context.Cursors.Recall((ulong)token), options.Count, collector);
+        var (store, keys) = (context.Keys.Store, context.Keys.CountStored());
+        // The databases share the store, so a small one beside a large one would return mostly empty pages.
+        var records = (int)Math.Min(SparseScanRecordsMax, options.Count * (store.KeyCount / Math.Max(1.0, keys)));
+        var next = keys == 0 ? default
+            : store.ScanKeys(context.Cursors.Recall((ulong)token), Math.Max(options.Count, records), collector);
         if (next == default)
-            context.Keys.Buffer.VisitPending(collector.Add);
+            context.Keys.Buffer.VisitPending(context.Keys.Space, collector.Add);
         context.Reply.WriteInteger((long)context.Cursors.Remember(next));
         collector.WriteTo(context.Reply);
     }

@@ -11,6 +11,14 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
     /// <summary>The memory that <see cref="Coalesce"/> may use.</summary>
     public const int CoalescedBytesMax = 64 << 20;
 
+    /// <summary>The key space of the pending writes that stand for a <see cref="DatabaseChange"/>. The value is its two
+    /// databases.</summary>
+    public const KeySpace Simulated = KeySpace.Numbered - 1;
+
+    // What Locate returns if no pending write has the record.
+    private const int InStore = -1;
+    private const int Gone = -2;
+
     /// <summary>The work of storing a record, apart from its bytes.</summary>
     private const int RecordWork = 256;
 
@@ -24,6 +32,7 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
     [ThreadStatic]
     private static PendingWrites? t_free;
 
+    private readonly List<(int At, DatabaseChange Change)> _simulated = [];
     private PendingWrites _pending = s_none;
     private int _clearedAt = -1;
     private bool _isCoalescing;
@@ -36,6 +45,8 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
     public uint[]? Deletions { get; set; }
 
     public bool IsCleared => _clearedAt >= 0;
+    public bool HasSimulated => _simulated.Count > 0;
+
     public WorkBudget Budget => budget;
     public IRecordMirror? Mirror { get; set; }
     public IKeyWatcher? Watcher { get; set; }
@@ -75,9 +86,30 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
         Begin();
     }
 
+    /// <summary>Runs an action on an up-to-date store, unless the pending writes may still be rolled back.</summary>
+    public bool TryBypass(Action action)
+    {
+        if (IsBuffering && !_isCoalescing)
+            return false;
+        Commit();
+        action();
+        if (_isCoalescing)
+            Begin();
+        return true;
+    }
+
+    /// <summary>Lets reads see a change to whole databases. The buffer must be discarded afterward.</summary>
+    public void Simulate(DatabaseChange change, ulong version)
+    {
+        _simulated.Add((_pending.AddSavepoint(), change));
+        Add(new(Simulated, IsDeletion: false, ExpireAtMs: 0, version), [], [(byte)change.Database, (byte)change.Other]);
+    }
+
     public void RollBack(int savepoint)
     {
         _pending.Truncate(savepoint);
+        while (_simulated.Count > 0 && _simulated[^1].At >= savepoint)
+            _simulated.RemoveAt(_simulated.Count - 1);
         _clearedAt = _pending.Find(Cleared, []);
     }
 
@@ -93,6 +125,7 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
     {
         if (!IsBuffering)
             return;
+        Invariant.Check(_simulated.Count == 0, "a simulated change is never committed");
         IsBuffering = false;
         for (var i = 0; i < _pending.Count; i++)
         {
@@ -115,13 +148,13 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
         TryRead(space, key, into, needsString: true);
 
     /// <summary>Reads a client's key, but may leave out the value if it is a string.</summary>
-    public bool TryReadHead(ReadOnlySpan<byte> key, RecordBuffer into) =>
-        TryRead(KeySpace.User, key, into, needsString: false);
+    public bool TryReadHead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into) =>
+        TryRead(space, key, into, needsString: false);
 
     /// <summary>Finds a pending string that may be changed in place, because no savepoint needs its value.</summary>
-    public bool TryFindEditable(ReadOnlySpan<byte> key, out PendingWrites.Write write)
+    public bool TryFindEditable(KeySpace space, ReadOnlySpan<byte> key, out PendingWrites.Write write)
     {
-        var index = _pending.Find(KeySpace.User, key);
+        var index = _pending.Find(space, key);
         var isFound = _pending.IsReplaceable(index);
         write = isFound ? _pending[index] : default;
         return isFound && !write.Change.IsDeletion && KeyTypes.Of(write.Change.Sequence) == KeyType.String;
@@ -136,29 +169,29 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
         }
         Store.Put(space, key, value, expireAtMs, sequence);
         Mirror?.Put(space, key, value, expireAtMs, sequence);
-        if (space == KeySpace.User)
-            Watcher?.OnWritten(key, KeyTypes.Of(sequence));
+        if (space.Kind == KeySpace.User)
+            Watcher?.OnWritten(space.Database, key, KeyTypes.Of(sequence));
     }
 
     /// <inheritdoc cref="IKeyValueStore.Exchange"/>
-    public bool Exchange(
-        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence, RecordBuffer tagged)
+    public bool Exchange(in RecordStamp stamp, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordBuffer tagged)
     {
+        var (space, sequence, expireAtMs) = stamp;
         if (!IsBuffering)
         {
-            Mirror?.Put(KeySpace.User, key, value, expireAtMs, sequence);
-            var hadTag = Store.Exchange(key, value, expireAtMs, sequence, tagged);
-            Watcher?.OnWritten(key, KeyTypes.Of(sequence));
+            Mirror?.Put(space, key, value, expireAtMs, sequence);
+            var hadTag = Store.Exchange(stamp, key, value, tagged);
+            Watcher?.OnWritten(space.Database, key, KeyTypes.Of(sequence));
             return hadTag;
         }
-        var wasTagged = TryReadHead(key, tagged) && tagged.Type != KeyType.String;
-        Put(KeySpace.User, key, value, expireAtMs, sequence);
+        var wasTagged = TryReadHead(space, key, tagged) && tagged.Type != KeyType.String;
+        Put(space, key, value, expireAtMs, sequence);
         return wasTagged;
     }
 
     public void Delete(KeySpace space, ReadOnlySpan<byte> key, ulong sequence)
     {
-        if (Deletions is not null && space == KeySpace.User)
+        if (Deletions is not null && space.Kind == KeySpace.User)
             Deletions[HashSlot.Of(key) % Deletions.Length]++;
         if (IsBuffering)
         {
@@ -168,8 +201,8 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
         }
         Store.Delete(space, key, sequence);
         Mirror?.Delete(space, key);
-        if (space == KeySpace.User)
-            Watcher?.OnDeleted(key);
+        if (space.Kind == KeySpace.User)
+            Watcher?.OnDeleted(space.Database, key);
     }
 
     public void Clear(ulong sequence)
@@ -188,53 +221,97 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
         Watcher?.OnCleared();
     }
 
-    /// <summary>The number of clients' keys, including the pending changes.</summary>
-    public long CountKeys(long storedCount, RecordBuffer scratch)
+    /// <summary>Nothing may be buffered. Those who observe the store must start again, as if it had been cleared.
+    /// </summary>
+    public void Swap(int one, int other, ulong version)
     {
-        var count = _clearedAt < 0 ? storedCount : 0;
-        foreach (var write in ChangedKeys())
+        foreach (ref var count in Deletions.AsSpan())
+            count++;
+        Store.Swap(one, other, version);
+        Mirror?.Clear();
+        Watcher?.OnCleared();
+    }
+
+    /// <summary>The database in which the store has the keys of this one, or <see cref="DatabaseChange.None"/> if a
+    /// pending change has deleted them.</summary>
+    public int SourceOf(int database)
+    {
+        for (var i = _simulated.Count - 1; i >= 0; i--)
+            database = _simulated[i].Change.PartnerOf(database);
+        return IsCleared ? DatabaseChange.None : database;
+    }
+
+    /// <summary>What the pending writes add to the number of keys in the <see cref="SourceOf"/> a database.</summary>
+    public long CountAddedKeys(int database, RecordBuffer scratch)
+    {
+        var (count, source) = (0L, SourceOf(database));
+        foreach (var write in ChangedKeys(Databases.KeysOf(database)))
         {
-            var wasStored = _clearedAt < 0 && records.TryRead(KeySpace.User, write.Key, scratch);
+            var wasStored =
+                source != DatabaseChange.None && records.TryRead(Databases.KeysOf(source), write.Key, scratch);
             count += (write.Change.IsDeletion ? 0 : 1) - (wasStored ? 1 : 0);
         }
         return count;
     }
 
     /// <summary>Whether a scan of the store must skip the key, because a pending write supersedes it.</summary>
-    public bool Hides(ReadOnlySpan<byte> key) => _clearedAt >= 0 || _pending.Find(KeySpace.User, key) >= 0;
+    public bool Hides(KeySpace space, ReadOnlySpan<byte> key) => Locate(space, key).Index != InStore;
 
     /// <summary>Visits the clients' keys that have been written but not committed.</summary>
-    public void VisitPending(Action<ReadOnlySpan<byte>, long, ulong> visit)
+    public void VisitPending(KeySpace space, Action<ReadOnlySpan<byte>, long, ulong> visit)
     {
-        foreach (var write in ChangedKeys().Where(static write => !write.Change.IsDeletion))
+        foreach (var write in ChangedKeys(space).Where(static write => !write.Change.IsDeletion))
             visit(write.Key, write.Change.ExpireAtMs, write.Change.Sequence);
     }
 
-    /// <summary>The last pending write to each record since the last <see cref="Clear"/>.</summary>
+    /// <summary>The pending writes since the last <see cref="Clear"/>, in their order. A superseded write is left out,
+    /// unless a swap may have taken it to another database first.</summary>
     public IEnumerable<PendingWrites.Write> Changes() =>
         Enumerable.Range(_clearedAt + 1, _pending.Count - _clearedAt - 1)
-            .Where(_pending.IsNewest).Select(i => _pending[i]);
+            .Where(i => _simulated.Count > 0 || _pending.IsNewest(i)).Select(i => _pending[i]);
 
     private bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into, bool needsString)
     {
-        var index = _pending.Find(space, key);
-        if (index < _clearedAt && space != KeySpace.Session)
-            return false;
-        if (index < 0)
+        var (index, source, versionMin) = IsBuffering ? Locate(space, key) : (InStore, space, 0);
+        if (index == InStore)
         {
-            AvoidDisk(space, key);
-            return records.TryRead(space, key, into);
+            AvoidDisk(source, key);
+            var isFound = records.TryRead(source, key, into);
+            if (versionMin > 0 && isFound)
+                into.RaiseVersion(versionMin);
+            return isFound;
         }
+        if (index == Gone)
+            return false;
         ref readonly var write = ref _pending[index];
         var (_, isDeletion, expireAtMs, sequence) = write.Change;
         var value = needsString || KeyTypes.Of(sequence) != KeyType.String ? write.Value : [];
         if (!isDeletion)
-            value.CopyTo(into.Reset(value.Length, expireAtMs, sequence));
+            value.CopyTo(into.Reset(value.Length, expireAtMs, RecordTag.Raise(sequence, versionMin)));
         return !isDeletion;
     }
 
-    private IEnumerable<PendingWrites.Write> ChangedKeys() =>
-        Changes().Where(static write => write.Space == KeySpace.User);
+    /// <summary>Follows a record back through the simulated changes, to its last write or to the store.</summary>
+    private (int Index, KeySpace Space, ulong VersionMin) Locate(KeySpace space, ReadOnlySpan<byte> key)
+    {
+        var (index, versionMin) = (_pending.Find(space, key), 0UL);
+        for (var i = _simulated.Count - 1; i >= 0 && _simulated[i].At > index && !space.IsShared; i--)
+        {
+            var (at, partner) = (_simulated[i].At, _simulated[i].Change.PartnerOf(space.Database));
+            if (partner == DatabaseChange.None)
+                return (Gone, space, 0);
+            if (partner == space.Database)
+                continue;
+            space = space.In(partner);
+            index = _pending.FindBefore(at, space, key);
+            versionMin = Math.Max(versionMin, _pending[at].Change.Sequence);
+        }
+        return (index < _clearedAt && space != KeySpace.Session ? Gone : index, space, versionMin);
+    }
+
+    private IEnumerable<PendingWrites.Write> ChangedKeys(KeySpace space) =>
+        Enumerable.Range(0, _pending.Count).Where(i => Locate(space, _pending[i].Key).Index == i)
+            .Select(i => _pending[i]);
 
     private void Add(PendingWrites.Change change, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {

@@ -18,8 +18,8 @@ public sealed class CopyScan(IKeyValueStore store, ShardRange range) : IRecordMi
     /// <summary>A single entry can store any amount, and the copy cannot pause it.</summary>
     public long PendingBytesMax { get; init; } = long.MaxValue;
 
-    /// <summary>The copy must start again. Either the store was cleared, which in a merge affects only a part of the
-    /// child, or the changes have exceeded <see cref="PendingBytesMax"/>.</summary>
+    /// <summary>The copy must start again. Either the store was cleared or swapped, which in a merge affects only a
+    /// part of the child, or the changes have exceeded <see cref="PendingBytesMax"/>.</summary>
     public bool IsOutdated { get; private set; }
 
     public int PendingBytes => _batch.Bytes;

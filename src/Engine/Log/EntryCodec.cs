@@ -25,7 +25,8 @@ public enum ShardEntryKind : byte
 
 /// <summary>Encodes the entries of a shard's log: the format version, the kind, the leader's time and a count, followed
 /// by the expired keys or by the commands (flags, the optional logarithm of a memory limit, an optional ticket,
-/// argument lengths and argument bytes). A marker is its kind alone.</summary>
+/// argument lengths and argument bytes). A database other than 0 precedes the number of arguments, behind a zero. A
+/// marker is its kind alone.</summary>
 public static class EntryCodec
 {
     public const byte FormatVersion = 1;
@@ -96,6 +97,8 @@ public static class EntryCodec
             WriteByte((byte)int.Log2(limit), into);
         if (hasTicket)
             WriteTicket(request.Ticket, into);
+        if (request.Database != 0)
+            into.Write<byte>([0, (byte)request.Database]);
         Varint.Write(into, arguments.Count);
         for (var i = 0; i < arguments.Count; i++)
             Varint.Write(into, arguments.LengthOf(i));

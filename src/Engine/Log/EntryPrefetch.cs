@@ -19,7 +19,7 @@ internal static class EntryPrefetch
         for (var i = Math.Min(commandsLeft, GroupCommands); i > 0; i--)
         {
             if (reader.ReadCommand(ref ends, out _) is { Count: > 1 } arguments)
-                keys[count++] = store.PrefetchIndex(arguments[1]);
+                keys[count++] = store.PrefetchIndex(Databases.KeysOf(reader.Database), arguments[1]);
         }
         store.PrefetchRecords(keys[..count]);
     }

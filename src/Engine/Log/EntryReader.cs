@@ -37,6 +37,9 @@ public ref struct EntryReader
     /// <summary>The <see cref="Invocation.MemoryBytesMax"/> of the last command.</summary>
     public int MemoryBytesMax { get; private set; }
 
+    /// <summary>The database of the last command.</summary>
+    public int Database { get; private set; }
+
     /// <summary>The ticket of the last command.</summary>
     public WriteTicket Ticket { get; private set; }
 
@@ -52,6 +55,11 @@ public ref struct EntryReader
         protocol = (flags & EntryCodec.FlagResp3) != 0 ? 3 : 2;
         Level = Math.Max(flags >> EntryCodec.LevelShift, (flags & EntryCodec.FlagLevel1) != 0 ? 1 : 0);
         var count = ReadNumber();
+        Database = 0;
+        if (count == 0 && Features.Databases.IsEnabledAt(Level))
+            (Database, count) = (ReadByte(), ReadNumber());
+        if (Database >= Databases.CountMax)
+            Throw($"contains a command for database {Database}");
         if (count == 0 || count > _payload.Length - _at)
             Throw($"contains a command with {count} arguments");
         if (ends.Length < count)

@@ -14,7 +14,7 @@ internal readonly ref struct ExpiryStep(KeySpace space, ReadOnlySpan<byte> key, 
 
     public bool MayTakeLong => IsIncremental(space) || space == KeySpace.Delivery;
 
-    public static bool IsIncremental(KeySpace space) => space is KeySpace.Page or KeySpace.Deadline;
+    public static bool IsIncremental(KeySpace space) => space.Kind is KeySpace.Page or KeySpace.Deadline;
 
     public void Run(ShardContext context)
     {
@@ -26,11 +26,12 @@ internal readonly ref struct ExpiryStep(KeySpace space, ReadOnlySpan<byte> key, 
         if (space is not (KeySpace.Page or KeySpace.Session) && context.Intents!.HolderOf(changedKey) is not null)
             return;
         var deletionsMax = Math.Max(DeletionsMin, DeletionsPerEntry / recordsOfEntry);
-        switch (space)
+        keys.Database = space.Database;
+        switch (space.Kind)
         {
             case KeySpace.User:
                 keys.DeleteLastRead(_key);
-                keys.Events?.NotifyExpired(_key);
+                keys.Events?.NotifyExpired(keys.Database, _key);
                 break;
             case KeySpace.Page:
                 PageReclaimer.Step(keys, _key, keys.Record.Value, deletionsMax);

@@ -26,6 +26,8 @@ public static class Features
     public static Feature Transactions { get; } = new(
         CommandLevel.Release13, "Transactions, scripts and multi-key commands on the standalone port may span shards.");
 
+    public static Feature Databases { get; } = new(CommandLevel.Release13, "Clients may use other databases than 0.");
+
     public static Feature SubscriberCounts { get; } = new(
         CommandLevel.Release13, "PUBLISH and PUBSUB on the standalone port count the subscribers of all nodes.");
 

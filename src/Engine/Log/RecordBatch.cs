@@ -12,7 +12,7 @@ public interface IRecordMirror
 
     void Delete(KeySpace space, ReadOnlySpan<byte> key);
 
-    /// <summary>All keys of clients were deleted.</summary>
+    /// <summary>All keys of clients were deleted, or two databases were swapped.</summary>
     void Clear();
 }
 

@@ -13,12 +13,13 @@ public static class RecordSlots
     public const int None = -2;
 
     /// <summary>The record's slot, <see cref="Every"/> or <see cref="None"/>.</summary>
-    public static int Of(KeySpace space, ReadOnlySpan<byte> key) => space switch
+    public static int Of(KeySpace space, ReadOnlySpan<byte> key) => space.Kind switch
     {
         KeySpace.User or KeySpace.Deadline => HashSlot.Of(key),
         KeySpace.Page => CollectionId.OfKey(key).Slot,
         KeySpace.Delivery => Deliveries.SlotOf(key),
-        KeySpace.Session => key.SequenceEqual(ShardLifecycle.Key) || ShardIntents.IsKey(key) ? None : Every,
+        KeySpace.Session => key.SequenceEqual(ShardLifecycle.Key) || ShardIntents.IsKey(key)
+            || key.SequenceEqual(DatabaseChange.LastSwapKey) ? None : Every,
         _ => throw new ArgumentOutOfRangeException(nameof(space), space, "The key space has no rule for splits."),
     };
 }

@@ -164,6 +164,7 @@ public sealed class ShardStateMachine
                 reader.Throw($"contains a command that this node does not know: {RespErrorText.Show(arguments[0])}");
             _context.Keys.Version = VersionAt(index) + (uint)i;
             (_context.Level, _context.MemoryBytesMax) = (reader.Level, reader.MemoryBytesMax);
+            _context.Keys.Database = reader.Database;
             _context.Reply = ReplyFor(waiting, next++, protocol);
             _context.Failure = null;
             if (!TryExecute(new CommandStep(spec, arguments), reader.Ticket, isOnLoop: isOutOfTime is not null))

@@ -11,7 +11,7 @@ internal static class RedisScriptCommands
 
     private static readonly HashSet<string> s_missing = Words("""
         arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop
-        arring arscan arseek arset lastsave migrate move swapdb trimslots vadd vcard vdim vemb vgetattr vinfo vismember
+        arring arscan arseek arset lastsave migrate trimslots vadd vcard vdim vemb vgetattr vinfo vismember
         vlinks vrandmember vrange vrem vsetattr vsim xidmprecord
         cluster|addslots cluster|addslotsrange cluster|bumpepoch cluster|cancelslotmigrations
         cluster|count-failure-reports cluster|delslots cluster|delslotsrange cluster|failover cluster|flushslot

@@ -66,10 +66,13 @@ public sealed class ScriptBatch
             if (bytes >= attempt.EntryBytesMax
                 || (count > 0 && attempt.NowMicros() - startMicros > attempt.Budget.MicrosMax / 2))
                 break;
+            // The buffer does not simulate what a flush or a swap does to unconfirmed deliveries.
+            if (Keys.Buffer.HasSimulated)
+                break;
             _needsEntry |= request.Script is null || !request.Ticket.IsNone;
             if (!request.IsWrite)
                 continue;
-            (Keys.Version, Keys.NowMs) = (version++, attempt.TimeMs);
+            (Keys.Version, Keys.NowMs, Keys.Database) = (version++, attempt.TimeMs, request.Database);
             (_context.Level, _context.Failure) = (request.Level, null);
             _context.MemoryBytesMax = request.Script is null ? request.LoggedMemoryBytesMax : request.MemoryBytesMax;
             if (request.Script is { } call)

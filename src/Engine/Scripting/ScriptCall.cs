@@ -52,6 +52,8 @@ public abstract class ScriptCall
     protected internal virtual string OtherShardError =>
         "ERR Script attempted to access a non local key in a cluster node";
 
+    protected internal virtual int DatabaseCount => DatabaseCommands.DefaultCount;
+
     protected internal abstract CommandTable Commands { get; }
 
     protected internal abstract ScriptMemory Memory { get; }

@@ -110,6 +110,11 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
             return "ERR Write commands are not allowed from read-only scripts.";
         if (spec.Has(CommandFlags.Unsupported))
             run.Reject(NotSupported(spec.Name));
+        // A script may compare the whole text with that of Redis.
+        if (DatabaseCommands.CheckRange(spec, arguments, run.Call.DatabaseCount) is not null)
+            return RespErrorText.DbIndexOutOfRange;
+        if (spec.Name == "select")
+            return Select(arguments);
         if (spec.Name == "scan")
             spec = ShardCommands.Table.Find(WholeShardCommands.ScanAllName)!;
         if (!spec.RunsOnShard)
@@ -123,6 +128,18 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
         if (CheckRoom(spec) is { } refusal)
             return refusal;
         ExecuteOnShard(spec, arguments);
+        return null;
+    }
+
+    /// <summary>The selection is logged only together with the next write.</summary>
+    private string? Select(ArgumentList arguments)
+    {
+        if (!Token.TryInteger(arguments[1], out var database))
+            return RespErrorText.NotAnInteger;
+        if (database != 0 && !Features.Databases.IsEnabledAt(context.Level))
+            run.Reject($"ERR database {database} {CommandLevel.Requirement(Features.Databases.Level)}");
+        context.Keys.Database = (int)database;
+        _reply.WriteOk();
         return null;
     }
 

@@ -13,6 +13,9 @@ internal sealed class ScriptRun
     private long _deadlineMicros;
     private int _programsUsed;
 
+    // The database that is selected at the end of the recorded effects.
+    private int _recordedDatabase;
+
     public ScriptRun(ShardContext context)
     {
         _context = context;
@@ -45,6 +48,7 @@ internal sealed class ScriptRun
     {
         (Call, Attempt, Error, _programsUsed, IsPromoted) = (call, attempt, null, 0, false);
         _deadlineMicros = startMicros + attempt.Budget.MicrosMax;
+        _recordedDatabase = _context.Keys.Database;
         call.BeginRun(_context.Keys.Version);
         Writes.Begin();
     }
@@ -62,6 +66,8 @@ internal sealed class ScriptRun
     /// <summary>Receives every write command, including those of a transaction around the scripts.</summary>
     public void Record(CommandSpec spec, ArgumentList arguments)
     {
+        if (_recordedDatabase != _context.Keys.Database)
+            DatabaseCommands.AddSelect(Call.Effects, _recordedDatabase = _context.Keys.Database);
         if (spec.InnerAt == 0 && spec.Name != ExecCommand.Name)
             EffectsCommand.Add(Call.Effects, arguments);
         Writes.CheckEffects(addedBytes: 0);
@@ -69,6 +75,8 @@ internal sealed class ScriptRun
 
     public void Execute(LuaProgram program, ArgumentList keys, ArgumentList arguments, bool isReadOnly)
     {
+        // A script's SELECT ends with the script.
+        using var selection = _context.Keys.Select(_context.Keys.Database);
         Call.Current = program;
         Commands.Begin(program.Flags, isReadOnly);
         var (instance, wasStopped) = (Call.Memory.Rent(program.Library), true);

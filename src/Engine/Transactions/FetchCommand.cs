@@ -4,7 +4,8 @@ using ShardStore.Storage;
 namespace ShardStore.Engine;
 
 /// <summary>Returns the records that a transaction needs from a shard, including expired ones.
-/// <code>details: needs-value for each key, [page-key radius], [[argument]], (is-count pattern)*
+/// <code>details: (database needs-value) for each key, [page-key radius], [database [argument]],
+///          (database is-count pattern)*
 /// reply: 1 time log-time epoch, (0 deletions | sequence expiry has-value value) for each key,
 ///        (1 page-key page)* 0, ((sequence expiry key)* 0 digest)*</code></summary>
 internal static class FetchCommand
@@ -24,7 +25,8 @@ internal static class FetchCommand
         reply.Number(context.Intents!.Epoch);
         for (var i = TransactionStep.FirstKey; i < step.Count; i++)
         {
-            var (needsValue, exists, record) = (details.Flag(), TryRead(keys, KeySpace.User, step[i]), keys.Record);
+            keys.Database = (int)details.Number();
+            var (needsValue, exists, record) = (details.Flag(), TryRead(keys, keys.Space, step[i]), keys.Record);
             reply.Number(exists ? (long)record.Sequence : 0);
             reply.Number(exists ? record.ExpireAtMs : context.DeletionsOf(step[i]));
             if (!exists)
@@ -97,6 +99,7 @@ internal static class FetchCommand
         keys.Buffer.Begin();
         for (; commands > 0; commands--)
         {
+            keys.Database = (int)details.Number();
             arguments.Clear();
             for (var left = details.Number(); left > 0; left--)
                 arguments.Add(details.Bytes());

@@ -29,22 +29,35 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
 
     public bool HasAllKeys { get; private set; }
 
+    private IEnumerable<FetchedKey> AllKeys => _participants.Values.SelectMany(static each => each.Keys);
+
     /// <summary>Wants the keys that a request names or watches.</summary>
     public void Want(Invocation request)
     {
         var arguments = request.Arguments.List;
-        var watched = request.Spec.Name == ExecCommand.Name ? ExecCommand.Watched(arguments) : default;
+        var database = request.Database;
+        if (request.Spec.Name != ExecCommand.Name)
+        {
+            Want(database, request.Spec, arguments);
+            return;
+        }
+        var watched = ExecCommand.Watched(arguments);
         for (var i = 0; i < watched.Count; i += 2)
-            Find(watched[i]);
-        ShardCommands.VisitKeys(request.Spec, arguments, this,
-            static (records, spec, key) => records.Find(key).NeedsValue |= NeedsValues(spec) && spec.Name != "set");
+            Find(KeyVersion.Of(Token.Integer(watched[i + 1])).Database, watched[i]);
+        foreach (var command in new ExecCommand.Queued(arguments))
+        {
+            var spec = ShardCommands.Table.Resolve(command)!;
+            if (spec.Name == DatabaseCommands.SelectName)
+                database = DatabaseCommands.Parse(command[1]);
+            Want(database, spec, command);
+        }
     }
 
     /// <summary>Wants the keys that an earlier attempt has discovered, so that they are all reserved at once.</summary>
     public void Want(FetchedRecords earlier)
     {
-        foreach (var key in earlier._keys.Dictionary.Values.Where(static key => key.IsUsed))
-            Find(key.Key).NeedsValue |= key.NeedsValue;
+        foreach (var key in earlier.AllKeys.Where(static key => key.IsUsed))
+            Find(key.Database, key.Key).NeedsValue |= key.NeedsValue;
     }
 
     /// <summary>The reply must stay unchanged until the attempt ends. Returns false if the attempt is outdated.
@@ -55,8 +68,8 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
     {
         if (space == KeySpace.Page)
             return TryReadPage(key, into);
-        Invariant.Check(space == KeySpace.User, "a transaction reads only keys and their pages");
-        var found = Find(key);
+        Invariant.Check(space.Kind == KeySpace.User, "a transaction reads only keys and their pages");
+        var found = Find(space.Database, key);
         (found.IsUsed, found.NeedsValue) = (true, found.NeedsValue || _needsValues);
         _keysOfCommand.Add(found);
         if (found.Sequence is null || (found.Sequence != 0 && _needsValues && !found.HasValue))
@@ -72,22 +85,22 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
     internal void BeginRun()
     {
         (IsIncomplete, _commands) = (false, 0);
-        foreach (var key in _keys.Dictionary.Values)
+        foreach (var key in AllKeys)
             (key.IsUsed, key.IsIncomplete, key.Commands) = (false, false, null);
         foreach (var participant in _participants.Values)
             participant.Changes.ResetWrittenCount();
     }
 
     /// <summary>Returns false if the command must not run, because it would find an incomplete collection.</summary>
-    internal bool TryBeginCommand(CommandSpec spec, ArgumentList arguments)
+    internal bool TryBeginCommand(int database, CommandSpec spec, ArgumentList arguments)
     {
         _needsValues = NeedsValues(spec) && (spec.Name != "set" || !OnlyReplaces(arguments));
         _commands++;
         _keysOfCommand.Clear();
-        if (spec.IsScript)
+        if (spec.IsScript || database == DatabaseChange.None)
             return true;
         foreach (var (index, _) in spec.KeysOf(arguments))
-            _keysOfCommand.Add(Find(arguments[index]));
+            _keysOfCommand.Add(Find(database, arguments[index]));
         if (_keysOfCommand is [{ Sequence: { } sequence } key]
             && KeyTypes.ValueBytes(sequence, key.Value.Span) > key.Value.Length)
         {
@@ -104,12 +117,13 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
     }
 
     /// <summary>Like any listing, this makes the transaction lock every shard as a whole.</summary>
-    internal long CountKeys() => ListingsOf(pattern: null).Sum(static listing => listing.Digest ?? 0);
+    internal long CountKeys(int database) =>
+        ListingsOf(database, pattern: null).Sum(static listing => listing.Digest ?? 0);
 
-    internal void VisitKeys(byte[] pattern, IRecordVisitor visitor)
+    internal void VisitKeys(int database, byte[] pattern, IRecordVisitor visitor)
     {
-        foreach (var (sequence, expireAtMs, key) in ListingsOf(pattern).SelectMany(static listing => listing.Keys))
-            visitor.Visit(KeySpace.User, key.Span, [], expireAtMs, sequence);
+        foreach (var (sequence, expireAtMs, key) in ListingsOf(database, pattern).SelectMany(static each => each.Keys))
+            visitor.Visit(Databases.KeysOf(database), key.Span, [], expireAtMs, sequence);
     }
 
     /// <summary>A large string is not fetched only to be replaced or deleted.</summary>
@@ -120,7 +134,11 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
     private static bool OnlyReplaces(ArgumentList set) =>
         set.Count == 3 || (set.Count == 5 && (Token.Is(set[3], "EX"u8) || Token.Is(set[3], "PX"u8)));
 
-    private List<FetchedListing> ListingsOf(byte[]? pattern)
+    private void Want(int database, CommandSpec command, ArgumentList arguments) =>
+        ShardCommands.VisitKeys(command, arguments, (Records: this, Database: database), static (state, spec, key) =>
+            state.Records.Find(state.Database, key).NeedsValue |= NeedsValues(spec) && spec.Name != "set");
+
+    private List<FetchedListing> ListingsOf(int database, byte[]? pattern)
     {
         for (var slot = 0; !HasAllKeys && slot < HashSlot.Count; slot = shardOfSlot(slot).LastSlot + 1)
             ParticipantOf(slot).HasAllKeys = true;
@@ -128,20 +146,24 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
         List<FetchedListing> found = [];
         foreach (var listings in _participants.Values.Select(static participant => participant.Listings))
         {
-            if (listings.Find(each => each.IsFor(pattern)) is not { } listing)
-                listings.Add(listing = new FetchedListing(pattern));
+            if (listings.Find(each => each.IsFor(database, pattern)) is not { } listing)
+                listings.Add(listing = new FetchedListing(database, pattern));
             IsIncomplete |= listing.Digest is null;
             found.Add(listing);
         }
         return found;
     }
 
-    private FetchedKey Find(ReadOnlySpan<byte> key)
+    private FetchedKey Find(int database, ReadOnlySpan<byte> key)
     {
-        if (_keys.TryGetValue(key, out var found))
-            return found;
-        found = new FetchedKey(key.ToArray());
-        _keys.Dictionary.Add(found.Key, found);
+        _keys.TryGetValue(key, out var first);
+        for (var known = first; known is not null; known = known.Namesake)
+        {
+            if (known.Database == database)
+                return known;
+        }
+        var found = new FetchedKey(database, key.ToArray()) { Namesake = first };
+        _keys.Dictionary[found.Key] = found;
         ParticipantOf(HashSlot.Of(key)).Keys.Add(found);
         return found;
     }

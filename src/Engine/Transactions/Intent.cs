@@ -7,7 +7,8 @@ namespace ShardStore.Engine;
 /// until then. After the commit, the home keeps the header as its decision.
 /// <code>record: is-decision hold-ms has-all-keys [key] header change*
 /// header: id home home-epoch [participant]
-/// change: put space key value expiry tag abandoned-bytes | delete space key | clear | event kind name key</code>
+/// change: put space key value expiry tag abandoned-bytes | delete space key | clear | databases one other
+///         | event database kind name key</code>
 /// </summary>
 /// <param name="Id">Is unique for each attempt.</param>
 /// <param name="Home">The shard that decides.</param>
@@ -21,6 +22,7 @@ public sealed record Intent(long Id, int Home, long HomeEpoch, int[] Participant
         Delete = 2,
         Clear = 3,
         Event = 4,
+        Databases = 5,
     }
 
     public bool IsDecision { get; private init; }
@@ -64,8 +66,12 @@ public sealed record Intent(long Id, int Home, long HomeEpoch, int[] Participant
                 case Change.Clear:
                     keys.Clear();
                     break;
+                case Change.Databases:
+                    keys.Change(new DatabaseChange((int)changes.Number(), (int)changes.Number()));
+                    break;
                 case Change.Event:
-                    Notify(keys.Events, (KeyEventKinds)changes.Number(), changes.Bytes(), changes.Bytes());
+                    keys.Database = (int)changes.Number();
+                    keys.Notify((KeyEventKinds)changes.Number(), changes.Bytes(), changes.Bytes());
                     break;
                 case var unknown:
                     throw new InvalidDataException($"An intent contains a change of the unknown kind {unknown}.");
@@ -82,8 +88,4 @@ public sealed record Intent(long Id, int Home, long HomeEpoch, int[] Participant
         foreach (var participant in Participants)
             fields.Number(participant);
     }
-
-    private static void Notify(
-        IKeyEvents? events, KeyEventKinds kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) =>
-        events?.Notify(kind, name, key);
 }

@@ -2,7 +2,8 @@ using System.Runtime.CompilerServices;
 
 namespace ShardStore.Engine;
 
-/// <summary>The keys that a transaction has locked in a shard, which may be all of them.</summary>
+/// <summary>The keys that a transaction has locked in a shard, which may be all of them. A lock covers the keys of
+/// that name in all databases.</summary>
 public sealed class KeySet
 {
     private readonly HashSet<byte[]>.AlternateLookup<ReadOnlySpan<byte>> _keys =

@@ -44,7 +44,11 @@ public sealed class Participant(int shardId)
     {
         var wanted = Keys.FindAll(static key => key.IsWanted);
         AddClaim(step, claim);
-        wanted.ForEach(key => _fields.Flag(key.NeedsValue));
+        foreach (var key in wanted)
+        {
+            _fields.Number(key.Database);
+            _fields.Flag(key.NeedsValue);
+        }
         _fields.Number(WantedPages.Count);
         foreach (var (key, radius) in WantedPages)
         {
@@ -53,8 +57,11 @@ public sealed class Participant(int shardId)
         }
         WantedPages.Clear();
         _fields.Number(wanted.Sum(static key => key.Commands?.Count ?? 0));
-        foreach (var command in wanted.SelectMany(static key => key.Commands ?? Enumerable.Empty<RespArguments>()))
+        foreach (var (database, command) in wanted.SelectMany(
+            static key => key.Commands ?? Enumerable.Empty<RespArguments>(),
+            static (key, each) => (key.Database, each)))
         {
+            _fields.Number(database);
             _fields.Number(command.Count);
             for (var i = 0; i < command.Count; i++)
                 _fields.Bytes(command[i]);
@@ -72,6 +79,7 @@ public sealed class Participant(int shardId)
         AddClaim(step, claim);
         foreach (var key in used)
         {
+            _fields.Number(key.Database);
             _fields.Number((long)key.Sequence!.Value);
             _fields.Number(intent is null ? key.Deletions : 0);
         }
@@ -144,8 +152,13 @@ public sealed class Participant(int shardId)
     }
 }
 
-internal sealed class FetchedKey(byte[] key)
+internal sealed class FetchedKey(int database, byte[] key)
 {
+    public int Database => database;
+
+    /// <summary>The key of the same name in another database.</summary>
+    public FetchedKey? Namesake { get; init; }
+
     public byte[] Key => key;
 
     /// <summary>The next fetch includes the key, for the first time or for its value or pages.</summary>
@@ -176,16 +189,18 @@ internal sealed class FetchedKey(byte[] key)
 
 /// <summary>The keys of a shard that match a pattern. Without a pattern, the digest is the number of all keys.
 /// </summary>
-internal sealed class FetchedListing(byte[]? pattern)
+internal sealed class FetchedListing(int database, byte[]? pattern)
 {
     public long? Digest { get; set; }
 
     public List<(ulong Sequence, long ExpireAtMs, ReadOnlyMemory<byte> Key)> Keys { get; } = [];
 
-    public bool IsFor(byte[]? other) => pattern is null == other is null && pattern.AsSpan().SequenceEqual(other);
+    public bool IsFor(int otherDatabase, byte[]? other) =>
+        database == otherDatabase && pattern is null == other is null && pattern.AsSpan().SequenceEqual(other);
 
     public void WriteQuery(IBufferWriter<byte> fields)
     {
+        fields.Number(database);
         fields.Flag(pattern is null);
         fields.Bytes(pattern);
     }

@@ -5,7 +5,7 @@ namespace ShardStore.Engine;
 
 /// <summary>Decides whether what a transaction has fetched from a shard still holds. Every write renews the head of a
 /// collection, so its version also covers the pages.
-/// <code>details: (sequence deletions) for each key, (is-count pattern digest)*</code></summary>
+/// <code>details: (database sequence deletions) for each key, (database is-count pattern digest)*</code></summary>
 internal static class ReadValidation
 {
     /// <summary>A transaction that locks its keys needs them to be equal now. One that does not needs them to have been
@@ -18,8 +18,9 @@ internal static class ReadValidation
             return false;
         for (var i = TransactionStep.FirstKey; i < step.Count; i++)
         {
+            keys.Database = (int)details.Number();
             var (sequence, deletions) = ((ulong)details.Number(), details.Number());
-            var isUnchanged = FetchCommand.TryRead(keys, KeySpace.User, step[i])
+            var isUnchanged = FetchCommand.TryRead(keys, keys.Space, step[i])
                 ? keys.Record.Sequence == sequence && !ExpiresBetween(keys.Record, claim.TimeMs, keys.NowMs)
                 : sequence == 0 && (locks || deletions == context.DeletionsOf(step[i]));
             if (!isUnchanged || context.Intents!.HolderOf(step[i]) is not null)
@@ -55,9 +56,12 @@ internal sealed class KeyListing(ShardContext context, byte[] pattern, RespWrite
         // The store lacks the buffered writes of an event loop.
         if (context.Keys.Budget.IsLimited)
             WorkBudget.Exceed();
-        var (isCount, listing) = (query.Flag(), new KeyListing(context, query.Bytes().ToArray(), into));
-        if (isCount)
-            return context.Keys.Store.KeyCount;
+        var (database, isCount) = ((int)query.Number(), query.Flag());
+        var listing = new KeyListing(context, query.Bytes().ToArray(), into);
+        var count = database == DatabaseChange.None ? 0 : context.Keys.Store.CountOf(database).Keys;
+        if (isCount || count == 0)
+            return count;
+        context.Keys.Database = database;
         for (ulong cursor = 0; (cursor = context.Keys.Store.Scan(cursor, SliceRecords, listing)) != 0;)
         {
         }
@@ -66,7 +70,7 @@ internal sealed class KeyListing(ShardContext context, byte[] pattern, RespWrite
 
     public void Visit(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
-        if (space != KeySpace.User || (pattern is not [(byte)'*'] && !Glob.IsMatch(pattern, key)))
+        if (space != context.Keys.Space || (pattern is not [(byte)'*'] && !Glob.IsMatch(pattern, key)))
             return;
         var hash = (expireAtMs << 8) + RecordTag.Of(sequence) + 1;
         foreach (var letter in key)

@@ -30,7 +30,7 @@ public sealed class TransactionRun : IKeyEvents
     private readonly FetchedRecords _records;
     private readonly ShardContext _context;
     private readonly Dictionary<CollectionId, long> _abandonedBytes = [];
-    private readonly List<(KeyEventKinds Kind, byte[] Name, byte[] Key)> _events = [];
+    private readonly List<(int Database, KeyEventKinds Kind, byte[] Name, byte[] Key)> _events = [];
     private readonly KeyEventKinds _wantedEvents;
     private ScriptRun? _scripts;
     private long _incompleteSinceMicros;
@@ -94,13 +94,14 @@ public sealed class TransactionRun : IKeyEvents
 
     bool IKeyEvents.Wants(KeyEventKinds kinds) => (_wantedEvents & kinds) != 0;
 
-    public void Notify(KeyEventKinds kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
+    public void Notify(int database, KeyEventKinds kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
     {
         if ((_wantedEvents & kind) != 0)
-            _events.Add((kind, name.ToArray(), key.ToArray()));
+            _events.Add((database, kind, name.ToArray(), key.ToArray()));
     }
 
-    void IKeyEvents.NotifyExpired(ReadOnlySpan<byte> key) => Notify(KeyEventKinds.Expired, "expired"u8, key);
+    void IKeyEvents.NotifyExpired(int database, ReadOnlySpan<byte> key) =>
+        Notify(database, KeyEventKinds.Expired, "expired"u8, key);
 
     internal void OnAbandoned(CollectionId id, long bytes) => _abandonedBytes[id] = bytes;
 
@@ -111,9 +112,10 @@ public sealed class TransactionRun : IKeyEvents
         if (spec.Name is "shardstore.cas" or "shardstore.getv" or "shardstore.hash")
             _context.Refuse($"CROSSSLOT '{spec.Name}' cannot be combined with keys of other shards; use one hash tag");
         MayGrow |= spec.Has(CommandFlags.DenyOutOfMemory);
+        // This locks all shards without depending on what they hold.
         if (spec is { Scope: CommandScope.Node, IsWrite: true })
-            _records.CountKeys();
-        if (_records.TryBeginCommand(spec, arguments))
+            _records.CountKeys(DatabaseChange.None);
+        if (_records.TryBeginCommand(Keys.Buffer.SourceOf(Keys.Database), spec, arguments))
             return true;
         _context.Reply.WriteError(FetchedRecords.NotFetched);
         return false;
@@ -165,20 +167,36 @@ public sealed class TransactionRun : IKeyEvents
             _context.Refuse(Exceeded($"change at most {ChangedBytesMax >> 20} MiB"));
     }
 
+    private void Broadcast(DatabaseChange change)
+    {
+        foreach (var participant in _records.Participants)
+        {
+            participant.Changes.Number((long)Intent.Change.Databases);
+            participant.Changes.Number(change.Database);
+            participant.Changes.Number(change.Other);
+        }
+    }
+
     private void DistributeChanges()
     {
         foreach (var participant in Keys.Buffer.IsCleared ? _records.Participants : [])
             participant.Changes.Number((long)Intent.Change.Clear);
         foreach (var write in Keys.Buffer.Changes())
         {
+            if (write.Space == WriteBuffer.Simulated)
+            {
+                Broadcast(new DatabaseChange(write.Value[0], write.Value[1]));
+                continue;
+            }
             var isStack = write is { Space: KeySpace.Page, Change.ExpireAtMs: PageReclaimer.AlreadyExpiredMs };
             _records.ParticipantOf(RecordSlots.Of(write.Space, write.Key))
                 .AddChange(write, isStack ? _abandonedBytes[CollectionId.OfKey(write.Key)] : 0);
         }
-        foreach (var (kind, name, key) in _events)
+        foreach (var (database, kind, name, key) in _events)
         {
             var changes = _records.ParticipantOf(HashSlot.Of(key)).Changes;
             changes.Number((long)Intent.Change.Event);
+            changes.Number(database);
             changes.Number((long)kind);
             changes.Bytes(name);
             changes.Bytes(key);

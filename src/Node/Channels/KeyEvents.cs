@@ -1,3 +1,4 @@
+using System.Text;
 using ShardStore.Engine;
 
 namespace ShardStore.Node.Channels;
@@ -33,20 +34,20 @@ public sealed class KeyEvents : IKeyEvents
         (Kinds & kinds) != 0 && (Kinds & (KeyEventKinds.ByKey | KeyEventKinds.ByEvent)) != 0
         && (!Channels.IsEmpty || SubscribedNodes.Length > 0);
 
-    public void Notify(KeyEventKinds kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
+    public void Notify(int database, KeyEventKinds kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
     {
         if (!Wants(kind))
             return;
         if (Kinds.HasFlag(KeyEventKinds.ByKey))
-            Publish([.. "__keyspace@0__:"u8, .. key], name);
+            Publish([.. Encoding.ASCII.GetBytes($"__keyspace@{database}__:"), .. key], name);
         if (Kinds.HasFlag(KeyEventKinds.ByEvent))
-            Publish([.. "__keyevent@0__:"u8, .. name], key);
+            Publish([.. Encoding.ASCII.GetBytes($"__keyevent@{database}__:"), .. name], key);
     }
 
-    public void NotifyExpired(ReadOnlySpan<byte> key)
+    public void NotifyExpired(int database, ReadOnlySpan<byte> key)
     {
         Interlocked.Increment(ref _expiredCount);
-        Notify(KeyEventKinds.Expired, "expired"u8, key);
+        Notify(database, KeyEventKinds.Expired, "expired"u8, key);
     }
 
     internal void Reset() => Interlocked.Exchange(ref _expiredCount, 0);

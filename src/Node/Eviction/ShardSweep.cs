@@ -115,18 +115,19 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
     {
         _records++;
         var (policy, version) = (host.Memory.Policy, RecordTag.VersionOf(sequence));
+        var isKey = space.Kind == KeySpace.User;
         // Keys that cannot be evicted use no credit, or eviction would be slow when they are the majority.
-        if (space == KeySpace.User && (policy.Order == EvictionOrder.None || (policy.IsVolatile && expireAtMs == 0)))
+        if (isKey && (policy.Order == EvictionOrder.None || (policy.IsVolatile && expireAtMs == 0)))
             return false;
         _creditBytes -= key.Length + valueBytes;
-        if (space != KeySpace.User)
+        if (!isKey)
             return false;
         _ratings.Add(ColdnessScale.Rate(
             policy.Order, coordinator.Accesses.Find(key), (long)(_now.Version - version), expireAtMs - _now.Ms));
         if (_ratings[^1] + _random.NextDouble() < coordinator.Threshold || _request?.PayloadBytes > EntryBytesMax)
             return false;
         (_request ??= NewRequest()).Arguments.Add(key);
-        _request.Arguments.Add((long)version);
+        _request.Arguments.Add(new KeyVersion(space.Database, version).Argument);
         return true;
     }
 

@@ -4,12 +4,13 @@ using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Transport;
 using ShardStore.Resp;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Forwarding;
 
 /// <summary>Encodes calls, each of which holds the requests that one client connection sends to one node at a time.
 /// <code>message: senderLoop (callId count request*)*, or receiverLoop (callId count reply*)*
-/// request: flags shard slot+1 [lane round ordinal after] arguments [scripts]
+/// request: flags shard slot+1 [database] [lane round ordinal after] arguments [scripts]
 /// reply: outcome found missed bytes</code>
 /// The bytes of a request that was not executed are empty, or an error line that may end in the leader's address.
 /// </summary>
@@ -25,6 +26,7 @@ internal static class CallCodec
         WatchesKeys = 8,
         NoTouch = 16,
         MayHaveRun = 32,
+        Database = 64,
     }
 
     /// <summary>The values are sent to other nodes.</summary>
@@ -40,9 +42,12 @@ internal static class CallCodec
         message.WriteNumber((int)((request.IsWrite ? RequestFlags.Write : 0)
             | (request.Reply.Protocol >= 3 ? RequestFlags.Resp3 : 0) | (scripts.Count > 0 ? RequestFlags.Scripts : 0)
             | (request.WatchesKeys ? RequestFlags.WatchesKeys : 0) | (request.IsNoTouch ? RequestFlags.NoTouch : 0)
+            | (request.Database != 0 ? RequestFlags.Database : 0)
             | (request.MayHaveRun ? RequestFlags.MayHaveRun : 0)));
         message.WriteNumber(request.ShardId);
         message.WriteNumber(request.Slot + 1);
+        if (request.Database != 0)
+            message.WriteNumber(request.Database);
         if (request is { IsWrite: true, Ticket: var ticket })
         {
             message.WriteNumber((long)ticket.Lane);
@@ -65,6 +70,7 @@ internal static class CallCodec
         request.MayHaveRun = flags.HasFlag(RequestFlags.MayHaveRun);
         request.ShardId = message.ReadInt(ShardMap.ShardIdMax);
         request.Slot = message.ReadInt(ShardMap.SlotCount) - 1;
+        request.Database = flags.HasFlag(RequestFlags.Database) ? message.ReadInt(Databases.CountMax - 1) : 0;
         if (request.IsWrite)
         {
             request.Ticket = new WriteTicket(

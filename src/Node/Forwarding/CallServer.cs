@@ -57,6 +57,9 @@ internal sealed class CallServer(IRequestLoop host, Gateway gateway)
             var request = call.Requests[i];
             CallCodec.ReadRequest(ref message, request, _scripts);
             (request.SubmittedMicros, request.Level) = (nowMicros, level);
+            // The sender may have learned of the finalized upgrade before this node.
+            if (request.Database != 0)
+                request.Level = Math.Max(level, Features.Databases.Level);
             request.Reply.BytesMax = host.Admission.SmallestHeap.Replies.ReplyBytesMax;
             if (room > 0 && TryAccept(call, request))
             {

@@ -30,7 +30,7 @@ internal sealed class KeyPrefetch(IBackground background, ReplicaGroup group)
     public bool IsNeeded => !group.Stopped && !group.Machine.Store.IsInMemory;
 
     /// <summary>Notes which keys of a request are on disk.</summary>
-    public void Examine(ClientRequest request) => Examine(request.Spec, request.Arguments.List);
+    public void Examine(ClientRequest request) => Examine(request.Database, request.Spec, request.Arguments.List);
 
     /// <summary>The same for a log entry.</summary>
     public void Examine(ulong index, ReadOnlySpan<byte> payload)
@@ -48,7 +48,7 @@ internal sealed class KeyPrefetch(IBackground background, ReplicaGroup group)
                 continue;
             }
             var arguments = entry.ReadCommand(ref _ends, out _);
-            Examine(ShardCommands.Table.Resolve(arguments), arguments);
+            Examine(entry.Database, ShardCommands.Table.Resolve(arguments), arguments);
         }
     }
 
@@ -70,13 +70,13 @@ internal sealed class KeyPrefetch(IBackground background, ReplicaGroup group)
         StartJobs();
     }
 
-    private void Examine(CommandSpec? spec, ArgumentList arguments)
+    private void Examine(int database, CommandSpec? spec, ArgumentList arguments)
     {
         if (spec?.TakesCount(arguments.Count) != true
             || ShardCommands.Table.Unwrap(spec, ref arguments) is not { } inner)
             return;
         for (var keys = inner.KeysOf(arguments); _examined < KeysMax && keys.MoveNext();)
-            Examine(KeySpace.User, arguments[keys.Current.Index]);
+            Examine(Databases.KeysOf(database), arguments[keys.Current.Index]);
     }
 
     private void Examine(KeySpace space, ReadOnlySpan<byte> key)

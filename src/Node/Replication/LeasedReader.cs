@@ -56,7 +56,7 @@ internal sealed class LeasedReader : IRecordReader
         }
     }
 
-    public bool HoldsSlow(ReadOnlySpan<byte> key) => _store.IsSlow(KeySpace.User, key);
+    public bool HoldsSlow(int database, ReadOnlySpan<byte> key) => _store.IsSlow(Databases.KeysOf(database), key);
 
     public WriteSize SizeOf(ClientRequest write)
     {

@@ -121,10 +121,10 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
     }
 
     /// <summary>Whether a key holds a value that takes long to read. On the shard's loop.</summary>
-    public bool HoldsSlow(IKeyValueStore store, int loop, ReadOnlySpan<byte> key)
+    public bool HoldsSlow(IKeyValueStore store, int loop, int database, ReadOnlySpan<byte> key)
     {
         OpenIfNew(store);
-        return _readers[loop]!.HoldsSlow(key);
+        return _readers[loop]!.HoldsSlow(database, key);
     }
 
     /// <summary>Estimates a write from the records in memory. On the shard's loop.</summary>

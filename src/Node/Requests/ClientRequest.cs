@@ -182,7 +182,7 @@ public sealed class ClientRequest : Invocation
         part.Prepare(Reply.Protocol);
         part.Arguments.AddAll(arguments);
         (part.Spec, part.IsWrite, part.Level) = (spec, spec.IsWrite, Level);
-        (part.WatchesKeys, part.IsNoTouch) = (WatchesKeys, IsNoTouch);
+        (part.WatchesKeys, part.IsNoTouch, part.Database) = (WatchesKeys, IsNoTouch, Database);
         (part.SubmittedMicros, part.ReceivedMicros) = (SubmittedMicros, ReceivedMicros);
         return part;
     }
@@ -208,7 +208,7 @@ public sealed class ClientRequest : Invocation
         Ticket = default;
         Outcome = RequestOutcome.Answered;
         IsSlow = HasAwaitedLock = HasAwaitedLog = Reply.MayOverdraw = false;
-        Level = MemoryBytesMax = 0;
+        Level = MemoryBytesMax = Database = 0;
         SubmittedMicros = ReceivedMicros = CpuTicks = 0;
         KeysFound = KeysMissed = 0;
         MissedKeys = null;

@@ -23,8 +23,8 @@ internal struct AnswerCounts(ConnectionSession session)
             server.Live.Failures.Report(request.Called.Name, failure);
         if (request.MissedKeys is { } missed)
         {
-            foreach (var key in missed)
-                server.Live.Events.Notify(KeyEventKinds.Missed, "keymiss"u8, key);
+            foreach (var (database, key) in missed)
+                server.Live.Events.Notify(database, KeyEventKinds.Missed, "keymiss"u8, key);
         }
         if (request.IsError)
             return;

@@ -6,6 +6,7 @@ using ShardStore.Node.Forwarding;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Users;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Server;
 
@@ -25,7 +26,7 @@ public sealed class ConfigValues
             [.. Fixed(options), .. Live(live, access), .. Memory(live.Memory), .. Refusing(), .. RedisOnly()];
         foreach (var row in rows)
             _rows.Add(row.Name, row);
-        if (Set([.. options.Parameters]) is { } error)
+        if (Set([.. options.Parameters], isRunning: false) is { } error)
             throw new ArgumentException(error, nameof(options));
     }
 
@@ -40,9 +41,9 @@ public sealed class ConfigValues
         _rows.Values.Select(row => KeyValuePair.Create(row.Name, row.Value));
 
     /// <summary>Sets all or, when one of them is wrong, none, as Redis 7 does. Null, or the error to answer.</summary>
-    public string? Set(IReadOnlyList<KeyValuePair<string, string>> pairs)
+    public string? Set(IReadOnlyList<KeyValuePair<string, string>> pairs, bool isRunning = true)
     {
-        if (Check(pairs) is { } error)
+        if (Check(pairs, isRunning) is { } error)
             return error;
         lock (_gate)
         {
@@ -52,7 +53,8 @@ public sealed class ConfigValues
         return null;
     }
 
-    public string? Check(IReadOnlyList<KeyValuePair<string, string>> pairs)
+    /// <summary>A running node keeps its number of databases, because clients may have selected any of them.</summary>
+    public string? Check(IReadOnlyList<KeyValuePair<string, string>> pairs, bool isRunning = true)
     {
         var names = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         foreach (var (name, value) in pairs)
@@ -60,7 +62,8 @@ public sealed class ConfigValues
             if (!_rows.TryGetValue(name, out var row))
                 return $"ERR Unknown option or number of arguments for CONFIG SET - '{name}'";
             var problem = !names.Add(name) ? "duplicate parameter"
-                : row.Check is null ? "can't set immutable config" : row.Check(value);
+                : row.Check is null || (isRunning && row.Name == "databases") ? "can't set immutable config"
+                : row.Check(value);
             if (problem is not null)
                 return $"ERR CONFIG SET failed (possibly related to argument '{name}') - {problem}";
         }
@@ -72,7 +75,6 @@ public sealed class ConfigValues
         {
             ["appendonly"] = "yes",
             ["appendfsync"] = "always",
-            ["databases"] = "1",
             ["cluster-enabled"] = "yes",
             ["cluster-require-full-coverage"] = "no",
             ["cluster-preferred-endpoint-type"] = "ip",
@@ -92,6 +94,8 @@ public sealed class ConfigValues
 
     private static IEnumerable<ConfigRow> Live(LiveSettings live, AccessLog access) =>
     [
+        ConfigRow.Number("databases", (1, Databases.CountMax), () => live.DatabaseCount,
+            value => live.DatabaseCount = (int)value),
         ConfigRow.Number("timeout", (0, int.MaxValue), () => live.IdleSecondsMax,
             value => live.IdleSecondsMax = (int)value),
         ConfigRow.Of("pipeline-order", () => live.PipelineOrder.ToString().ToLowerInvariant(),

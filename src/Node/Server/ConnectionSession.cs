@@ -92,6 +92,7 @@ public sealed class ConnectionSession
     /// <summary>RESP version that replies are written in.</summary>
     public int Protocol { get; set; } = 2;
 
+    public int Database { get; set; }
     public string Name { get; set; } = "";
     public string LibraryName { get; set; } = "";
     public string LibraryVersion { get; set; } = "";
@@ -300,7 +301,7 @@ public sealed class ConnectionSession
     /// <summary>Back to what a new connection is (RESET).</summary>
     public void Reset()
     {
-        Protocol = 2;
+        (Protocol, Database) = (2, 0);
         Name = "";
         Account = Server.Users.Accounts.Open;
         IsReadOnly = IsAsking = IsNoEvict = IsNoTouch = WantsMaintenance = IsMonitor = false;

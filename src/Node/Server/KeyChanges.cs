@@ -15,16 +15,16 @@ internal sealed class KeyChanges(IClusterView cluster, BlockedClients blocked, K
 
     public TrackingTable Tracking { get; } = new(cluster);
 
-    public void OnWritten(ReadOnlySpan<byte> key, KeyType type)
+    public void OnWritten(int database, ReadOnlySpan<byte> key, KeyType type)
     {
-        blocked.OnWritten(key, type);
+        blocked.OnWritten(database, key, type);
         Tracking.OnChanged(key, isRemote: false);
         uses?.OnWritten(key);
     }
 
-    public void OnDeleted(ReadOnlySpan<byte> key)
+    public void OnDeleted(int database, ReadOnlySpan<byte> key)
     {
-        blocked.OnDeleted(key);
+        blocked.OnDeleted(database, key);
         Tracking.OnChanged(key, isRemote: false);
         uses?.OnDeleted(key);
     }

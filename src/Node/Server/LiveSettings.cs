@@ -1,3 +1,4 @@
+using ShardStore.Engine;
 using ShardStore.Node.Channels;
 using ShardStore.Node.Forwarding;
 using ShardStore.Node.Requests;
@@ -22,6 +23,9 @@ public sealed class LiveSettings(KeyEvents events, MemoryLimit memory)
     public long SlowMicrosMin { get; set; } = 10_000;
 
     public PipelineOrder PipelineOrder { get; set; } = PipelineOrder.Queues;
+
+    /// <summary>databases. It is set only when the node starts.</summary>
+    public int DatabaseCount { get; set; } = DatabaseCommands.DefaultCount;
 
     /// <summary>split-transactions.</summary>
     public bool SplitsTransactions { get; set; }

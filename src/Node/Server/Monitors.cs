@@ -37,7 +37,7 @@ internal sealed class Monitors(ServerState server)
             return;
         var (seconds, micros) = Math.DivRem(server.Options.Time(), 1_000_000);
         var line = new StringBuilder();
-        line.Append(CultureInfo.InvariantCulture, $"+{seconds}.{micros:D6} [0 {session.Remote}]");
+        line.Append(CultureInfo.InvariantCulture, $"+{seconds}.{micros:D6} [{session.Database} {session.Remote}]");
         var visible = Secrets.VisibleCount(arguments, server.Scripts);
         for (var i = 0; i < arguments.Count && line.Length < LineCharsMax; i++)
             AppendQuoted(line, i < visible ? arguments[i] : Secrets.Placeholder);

@@ -11,7 +11,7 @@ public sealed record QueuedCommand(CommandSpec Spec, RespArguments Arguments)
 }
 
 /// <summary>A key and the version it had when WATCH saw it; 0 = it did not exist.</summary>
-public sealed record WatchedKey(byte[] Key, ulong Version);
+public sealed record WatchedKey(byte[] Key, KeyVersion Version);
 
 /// <summary>MULTI and WATCH of one connection. The list of watched keys is replaced when the watches end, so that
 /// versions which arrive late have no effect. Owned by the connection's loop.</summary>

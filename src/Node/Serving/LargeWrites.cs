@@ -57,7 +57,7 @@ internal sealed class LargeWrites(IShardLoop loop, ReplicaGroup group, ShardRequ
     /// <summary>The request writes a large value, or reads one without a lease.</summary>
     private bool HasLargeValue(ClientRequest request) => request.PayloadBytes >= loop.Options.SlowEntryBytes
         || (request.ValueKey is { Length: > 0 } key
-            && group.Leased!.HoldsSlow(requests.Shard.Store, loop.Options.Loop, key));
+            && group.Leased!.HoldsSlow(requests.Shard.Store, loop.Options.Loop, request.Database, key));
 
     private void Try(ClientRequest request, long timeMs)
     {

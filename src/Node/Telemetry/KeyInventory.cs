@@ -32,7 +32,7 @@ public sealed class KeyInventory : IRecordVisitor
 
     private void Add(KeySpace space, ReadOnlySpan<byte> key, long valueBytes)
     {
-        if (space != KeySpace.User)
+        if (space.Kind != KeySpace.User)
             return;
         var bytes = key.Length + valueBytes;
         ref var slot = ref _slots[HashSlot.Of(key)];

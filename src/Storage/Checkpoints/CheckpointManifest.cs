@@ -16,6 +16,9 @@ internal sealed record CheckpointManifest
     /// </summary>
     private const byte CollectionsVersion = 2;
 
+    /// <summary>Appends the counts and the map of the databases, once the store has used another one than 0.</summary>
+    private const byte DatabasesVersion = 3;
+
     /// <summary>FASTER's addresses have 48 bits.</summary>
     private const long AddressMax = (1L << 48) - 1;
 
@@ -28,6 +31,7 @@ internal sealed record CheckpointManifest
     public required Guid Token { get; init; }
     public required CheckpointState State { get; init; }
     public required StoreCounters Counters { get; init; }
+    public DatabaseMap? Map { get; init; }
     public required int PageBytes { get; init; }
     public required long SegmentBytes { get; init; }
     public required long IndexBytes { get; init; }
@@ -52,7 +56,8 @@ internal sealed record CheckpointManifest
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes, Encoding.UTF8);
         writer.Write(Magic);
-        writer.Write(Counters.HasCollections ? CollectionsVersion : Version);
+        bool hasDatabases = Counters.Numbered is not null || Map is not null;
+        writer.Write(hasDatabases ? DatabasesVersion : Counters.HasCollections ? CollectionsVersion : Version);
         writer.Write(Number);
         writer.Write(Generation);
         writer.Write(Token.ToByteArray());
@@ -68,6 +73,8 @@ internal sealed record CheckpointManifest
         writer.Write(PageCrcs.Length);
         foreach (uint crc in PageCrcs)
             writer.Write(crc);
+        if (hasDatabases)
+            WriteDatabases(writer);
         writer.Flush();
         writer.Write(Crc32C.Compute(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));
         writer.Flush();
@@ -93,13 +100,13 @@ internal sealed record CheckpointManifest
     {
         using BinaryReader reader = new(new MemoryStream(bytes), Encoding.UTF8);
         reader.BaseStream.Position = sizeof(uint) + 1;
-        return new CheckpointManifest
+        CheckpointManifest manifest = new()
         {
             Number = reader.ReadUInt64(),
             Generation = reader.ReadUInt64(),
             Token = ReadGuid(reader),
             State = ReadState(reader),
-            Counters = ReadCounters(reader) with { HasCollections = bytes[sizeof(uint)] == CollectionsVersion },
+            Counters = ReadCounters(reader) with { HasCollections = bytes[sizeof(uint)] >= CollectionsVersion },
             PageBytes = reader.ReadInt32(),
             SegmentBytes = reader.ReadInt64(),
             IndexBytes = reader.ReadInt64(),
@@ -108,6 +115,7 @@ internal sealed record CheckpointManifest
             FasterMetadata = reader.ReadBytes(ReadCount(reader, 1)),
             PageCrcs = ReadCrcs(reader),
         };
+        return bytes[sizeof(uint)] == DatabasesVersion ? manifest.ReadDatabases(reader) : manifest;
     }
 
     private static void CheckEnvelope(string file, byte[] bytes)
@@ -118,10 +126,10 @@ internal sealed record CheckpointManifest
         uint expected = Crc32C.Compute(bytes.AsSpan(0, bytes.Length - CrcBytes));
         if (found != expected)
             throw new StorageCorruptException(file, bytes.Length - CrcBytes, $"CRC32C {expected:x8}, found {found:x8}");
-        if (bytes[sizeof(uint)] is not (Version or CollectionsVersion))
+        if (bytes[sizeof(uint)] is < Version or > DatabasesVersion)
         {
             throw new IOException($"{file}: checkpoint manifest version {bytes[sizeof(uint)]}, this node reads "
-                + $"version {Version} or {CollectionsVersion}");
+                + $"version {Version} to {DatabasesVersion}");
         }
     }
 
@@ -132,6 +140,26 @@ internal sealed record CheckpointManifest
             && PageCrcs.Length == PageCount(BeginAddress, TailAddress, PageBytes);
         if (!fits)
             throw new StorageCorruptException(file, 0, $"a CRC for each page from {BeginAddress} to {TailAddress}");
+        if (Map is { IsValid: false })
+            throw new StorageCorruptException(file, 0, "a different number for each database");
+    }
+
+    private void WriteDatabases(BinaryWriter writer)
+    {
+        for (int database = 1; database < Databases.CountMax; database++)
+        {
+            writer.Write(Counters.CountOf(database).Keys);
+            writer.Write(Counters.CountOf(database).Expiring);
+        }
+        (Map ?? DatabaseMap.Unswapped).Write(writer);
+    }
+
+    private CheckpointManifest ReadDatabases(BinaryReader reader)
+    {
+        KeyCounts[] numbered = new KeyCounts[Databases.CountMax - 1];
+        foreach (ref KeyCounts counts in numbered.AsSpan())
+            counts = new KeyCounts(reader.ReadInt64(), reader.ReadInt64());
+        return this with { Counters = Counters with { Numbered = numbered }, Map = DatabaseMap.Read(reader) };
     }
 
     private void WriteState(BinaryWriter writer)

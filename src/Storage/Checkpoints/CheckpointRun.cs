@@ -22,8 +22,8 @@ internal sealed class CheckpointRun
     public Task<CheckpointManifest> Work { get; private set; }
 
     /// <summary>When this returns the checkpoint's content is fixed.</summary>
-    public static CheckpointRun Begin(
-        string directory, ShardLog log, CheckpointManifest? before, CheckpointState state, in StoreCounters counters)
+    public static CheckpointRun Begin(string directory, ShardLog log, CheckpointManifest? before,
+        CheckpointState state, (StoreCounters Counters, DatabaseMap? Map) content)
     {
         CheckpointRun run = new(directory, log, before);
         long begin = log.BeginAddress;
@@ -34,7 +34,8 @@ internal sealed class CheckpointRun
             Generation = log.Generation,
             Token = token,
             State = state,
-            Counters = counters,
+            Counters = content.Counters.Snapshot(),
+            Map = content.Map,
             PageBytes = log.Shape.PageBytes,
             SegmentBytes = log.Shape.SegmentBytes,
             IndexBytes = log.Shape.IndexBytes,

@@ -2,7 +2,7 @@ namespace ShardStore.Storage.Faster;
 
 /// <summary>Records of clients for another thread than the store's: what <see cref="ShardRecords"/> reads, with every
 /// check made on a copy.</summary>
-internal sealed class FasterStoreReader(LogReader log) : IStoreReader
+internal sealed class FasterStoreReader(LogReader log, FasterKeyValueStore store) : IStoreReader
 {
     private readonly RecordCopy _copy = new();
     private readonly KeyRoom _key = new();
@@ -13,20 +13,27 @@ internal sealed class FasterStoreReader(LogReader log) : IStoreReader
     public StoreRead TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into, bool mayWait)
     {
         StoreLimits.Check(space, key.Length);
+        DatabaseMap? map = store.Map;
         _copy.Begin(into);
-        StoreRead read = Find(_key.Of(space, key), mayWait, out RecordHeader header);
-        if (read != StoreRead.Found || header.Format == RecordCodec.FormatWhole)
-            return read;
-        return mayWait || header.ValueBytes <= StoreLimits.QuickValueBytesMax
-            ? ReadParts(key, header, into, mayWait)
-            : StoreRead.Slow;
+        StoreRead read = Find(_key.Of(map is null ? space : map.Stored(space), key), mayWait, out RecordHeader header);
+        if (read == StoreRead.Found && header.Format != RecordCodec.FormatWhole)
+        {
+            read = mayWait || header.ValueBytes <= StoreLimits.QuickValueBytesMax
+                ? ReadParts(key, header, into, mayWait)
+                : StoreRead.Slow;
+        }
+        if (map is not null)
+            into.RaiseVersion(map.VersionMin(space));
+        // After a swap, the record may have been written for the other database.
+        Volatile.ReadBarrier();
+        return map == store.Map ? read : StoreRead.Unsure;
     }
 
     public bool IsSlow(KeySpace space, ReadOnlySpan<byte> key)
     {
         StoreLimits.Check(space, key.Length);
         _copy.Begin(_seen);
-        StoreRead read = Find(_key.Of(space, key), mayWait: false, out RecordHeader header);
+        StoreRead read = Find(_key.Of(store.Stored(space), key), mayWait: false, out RecordHeader header);
         return read == StoreRead.Slow || (read == StoreRead.Found && header.Format != RecordCodec.FormatWhole
             && header.ValueBytes > StoreLimits.QuickValueBytesMax);
     }
@@ -41,7 +48,7 @@ internal sealed class FasterStoreReader(LogReader log) : IStoreReader
     {
         StoreLimits.Check(space, key.Length);
         _copy.BeginWithoutValue();
-        return log.TryFind(_key.Of(space, key), _copy, mayWait);
+        return log.TryFind(_key.Of(store.Stored(space), key), _copy, mayWait);
     }
 
     private StoreRead Find(ReadOnlySpan<byte> storedKey, bool mayWait, out RecordHeader header)

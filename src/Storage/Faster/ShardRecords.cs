@@ -8,7 +8,7 @@ internal sealed class ShardRecords(ShardLog log, in StoreCounters counters)
     private const int PrefetchedKeyBytesMax = 128;
 
     private readonly ReadSink _sink = new();
-    private StoreCounters _counters = counters;
+    private StoreCounters _counters = counters.Snapshot();
     private readonly KeyRoom _key = new();
     private byte[] _record = new byte[1024];
     private byte[] _part = [];
@@ -33,8 +33,8 @@ internal sealed class ShardRecords(ShardLog log, in StoreCounters counters)
     }
 
     /// <summary>Returns the key's hash.</summary>
-    public long PrefetchIndex(ReadOnlySpan<byte> key) =>
-        key.Length > PrefetchedKeyBytesMax ? 0 : log.Index.Prefetch(KeyOf(KeySpace.User, key));
+    public long PrefetchIndex(KeySpace space, ReadOnlySpan<byte> key) =>
+        key.Length > PrefetchedKeyBytesMax ? 0 : log.Index.Prefetch(KeyOf(space, key));
 
     /// <summary>Returns the sequence of the replaced record, or 0. That record is copied if it has a tag.</summary>
     public ulong Put(

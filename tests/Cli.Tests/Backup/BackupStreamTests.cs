@@ -107,7 +107,7 @@ public sealed class BackupStreamTests : IDisposable
     [Fact]
     public async Task A_feed_hands_every_record_over_and_waits_for_its_taker()
     {
-        var feed = new RecordFeed(_store.Store);
+        var feed = new RecordFeed(_store.Store, database: 0);
         using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         var walking = feed.RunAsync(stop.Token);
         var keys = new HashSet<string>();
@@ -126,7 +126,7 @@ public sealed class BackupStreamTests : IDisposable
     {
         for (var number = 0; number < 2_000; number++)
             _store.Put($"more-{number}", new byte[10]);
-        var feed = new RecordFeed(_store.Store);
+        var feed = new RecordFeed(_store.Store, database: 0);
         using var stop = new CancellationTokenSource();
         var walking = feed.RunAsync(stop.Token);
         Assert.True(await feed.Batches.WaitToReadAsync());

@@ -129,7 +129,7 @@ public sealed class EveryCommandTests : IAsyncLifetime
             Assert.True(reply.StartsWith("-MOVED ", Ordinal), what);
             return;
         }
-        var isRefused = !spec.IsListed || spec.Name is "exec" or "discard" or "client|caching" or "sync"
+        var isRefused = !spec.IsListed || spec.Name is "exec" or "discard" or "client|caching" or "sync" or "swapdb"
             || (route.IsMulti && (spec.Has(CommandFlags.NoMulti) || spec.Name is "acl|setuser" or "acl|deluser"))
             || s_needCode.Contains(spec.Name) || (route.IsMulti && spec.Name == "script|flush")
             || (route.IsFollower && spec.InnerAt > 0);

@@ -103,7 +103,7 @@ public sealed class ImportTests(StandaloneNodes nodes) : ImportTestBase(nodes)
         using var client = await Nodes.ConnectToEmptyAsync();
         using var redis = await StartRedisAsync();
         using var source = await RespClient.ConnectAsync(redis.Port);
-        var url = $"redis://127.0.0.1:{redis.Port}";
+        var url = $"redis://127.0.0.1:{redis.Port}/0";
         source.Pipeline([.. Writes(2000), "function load " + Library, "select 3", "set other 1", "select 0"]);
         (await ImportAsync(url)).AssertRefused(1, "1 key in database 3", "--skip-unsupported");
         Expect(client, "dbsize -> :0");

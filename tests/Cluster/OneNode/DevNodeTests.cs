@@ -26,7 +26,7 @@ public sealed class DevNodeTests(DevNode node) : IClassFixture<DevNode>
         { "FUNCTION FLUSH", "+OK" },
         { "FUNCTION LIST", "[]" },
         { "SELECT 0", "+OK" },
-        { "SELECT 1", "-ERR SELECT is not allowed in cluster mode" },
+        { "SELECT 16", "-ERR DB index is out of range: 16 is not between 0 and 15" },
         { "CONFIG GET maxmemory", "[\"maxmemory\", \"0\"]" },
         { "CONFIG GET no-such-setting", "[]" },
         { "CONFIG GET maxmemory-policy", "[\"maxmemory-policy\", \"noeviction\"]" },

@@ -29,7 +29,8 @@ public sealed class ApplicationTests
         await proxy.WaitAsync(cluster.StandalonePorts[0], node => node.HasAnswered);
         var script = Path.Combine(AppContext.BaseDirectory, "Standalone", "applications.py");
         var running = Array.ConvertAll(applications, name => cluster.Own(ToolProcess.Start(
-            "/usr/bin/env", $"REDIS_URL=redis://127.0.0.1:{proxy.Port}", "/usr/bin/python3", script, name)));
+            "/usr/bin/env", $"REDIS_URL=redis://127.0.0.1:{proxy.Port}/{(name == "django" ? 1 : 0)}",
+            "/usr/bin/python3", script, name)));
         await Task.WhenAll(running.Select(application => application.WaitForLineAsync("ready", s_patience)));
 
         using var api = new AdminApi(cluster.AdminPorts);

@@ -50,6 +50,16 @@ public sealed class EvictionTests(StandaloneNodes nodes) : IAsyncLifetime
     }
 
     [Fact]
+    public void Keys_of_other_databases_make_room()
+    {
+        Expect(_client, $"config set maxmemory {LimitBytes} maxmemory-policy volatile-lru -> +OK\nselect 7 -> +OK");
+        foreach (var batch in Enumerable.Range(0, 2500).Chunk(50))
+            Assert.Equal(["+OK"], _client.Pipeline(batch.Select(i => $"set cold{i} {s_value} ex 1000")).Distinct());
+
+        Assert.InRange(int.Parse(_client.Call("dbsize")[1..]), 700, 1600);
+    }
+
+    [Fact]
     public async Task The_settings_survive_a_restart_and_writes_fail_if_nothing_may_be_evicted()
     {
         _client.Pipeline(Enumerable.Range(0, 100).Select(i => $"set k{i} {s_value}"));

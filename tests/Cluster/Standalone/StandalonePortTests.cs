@@ -31,7 +31,7 @@ public sealed class StandalonePortTests(StandaloneNodes nodes)
             exec -> [+OK]
             unlink {a}2 b missing -> :2
             randomkey -> "c"
-            select 1 -> -ERR DB index is out of range
+            select 16 -> -ERR DB index is out of range
             cluster slots -> -ERR This instance has cluster support disabled
             """);
         Assert.Contains("redis_mode:standalone", client.Call("info"));

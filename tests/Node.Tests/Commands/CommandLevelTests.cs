@@ -16,6 +16,7 @@ public sealed class CommandLevelTests
         cluster.Map = new ShardMap(
             map.Epoch, map.ClusterId, map.Nodes.SetItem(1, map.Nodes[1] with { Level = 0 }), map.Shards);
         const string behind = "requires all nodes to be upgraded first";
+        const string unfinalized = "requires release 1.3.0; upgrade all nodes, and then run 'ctl upgrade finalize'";
         Script.Run(client,
             $"""
             setbit k 0 1 -> -ERR 'setbit' {behind}
@@ -25,6 +26,9 @@ public sealed class CommandLevelTests
             exec -> -EXECABORT Transaction discarded because of previous errors.
             incrbyfloat n 0x10 -> -ERR value is not a valid float
             set k v -> +OK
+            select 1 -> -ERR SELECT is not allowed in cluster mode; database 1 {unfinalized}
+            move k 1 -> -ERR 'move' {unfinalized}
+            copy k k db 1 -> -ERR syntax error
             """);
         cluster.Map = map;
         Script.Run(client, "setbit k 7 1 -> :0\nget k -> \"w\"\nincrbyfloat n 0x10 -> \"16\"");

@@ -50,12 +50,13 @@ public sealed class FamilyTests
             cluster keyslot foo -> :12182
             cluster links -> []
             select 0 -> +OK
-            select 1 -> -ERR SELECT is not allowed in cluster mode
+            select 16 -> -ERR DB index is out of range: 16 is not between 0 and 15
+            swapdb 0 1 -> -ERR SWAPDB is not allowed in cluster mode; use the standalone port
             readonly -> +OK
             readwrite -> +OK
             asking -> +OK
             config get nosuch -> []
-            config get databases -> ["databases", "1"]
+            config get databases -> ["databases", "16"]
             config set maxmemory 5kb -> +OK
             config get MAXMEM* -> ["maxmemory", "5120", "maxmemory-policy", "noeviction", "maxmemory-samples", "5"]
             config set nosuch 1 -> -ERR Unknown option or number of arguments for CONFIG SET - 'nosuch'

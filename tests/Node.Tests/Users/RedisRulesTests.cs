@@ -118,7 +118,8 @@ public sealed class RedisRulesTests(ITestOutputHelper output)
     /// <summary>Newer than the server that this is compared with, or only here.</summary>
     private static bool IsOurs(string name) => name.StartsWith("\"shardstore", StringComparison.Ordinal)
         || name.StartsWith("\"admin|", StringComparison.Ordinal)
-        || AllCommands.Table.WithSubcommands.Any(row => row.Level > CommandLevel.Release12 && name[1..^1] == row.Name)
+        || AllCommands.Table.WithSubcommands.Any(row =>
+            row is { Level: > CommandLevel.Release12, Name: not ("move" or "swapdb") } && name[1..^1] == row.Name)
         || name.Trim('"').Split('|')[0] is "waitaof" or "clusterscan" or "commandlog" or "json.debug"
         || name.Trim('"') is "hexpire" or "hpexpire" or "hexpireat" or "hpexpireat" or "httl" or "hpttl"
             or "hexpiretime" or "hpexpiretime" or "hpersist"

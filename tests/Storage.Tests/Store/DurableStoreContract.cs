@@ -18,6 +18,34 @@ public abstract class DurableStoreContract : KeyValueStoreContract
     }
 
     [Fact]
+    public void A_checkpoint_keeps_the_counts_and_the_swaps_of_databases()
+    {
+        const int last = Databases.CountMax - 1;
+        using (IKeyValueStore store = Engine.Create(Root + "/a"))
+        {
+            store.Put(KeySpace.User, "k"u8, "zero"u8, 0, 1);
+            store.Put(Databases.KeysOf(last), "k"u8, new byte[100_000], 5, 1);
+            store.Swap(0, last, version: 2);
+            store.Swap(last, 3, version: 3);
+            store.Put(KeySpace.User, "new"u8, "v"u8, 0, 4);
+            Assert.True(store.TryBeginCheckpoint(new CheckpointState(4, 1, [], 0)));
+            store.Delete(KeySpace.User, "k"u8, 5);
+            store.Swap(0, 1, version: 6);
+            store.AwaitCheckpoint();
+        }
+
+        using IKeyValueStore opened = Engine.Open(Root + "/a", out _);
+        using IStoreReader reader = opened.OpenReader();
+        RecordBuffer record = new();
+        Assert.Equal([new(2, 1), default, default, new(1, 0)], Enumerable.Range(0, 4).Select(opened.CountOf));
+        Assert.True(opened.TryRead(Databases.KeysOf(3), "k"u8, record));
+        Assert.Equal((4, 3UL), (record.Length, record.Sequence));
+        Assert.Equal(StoreRead.Found, reader.TryRead(KeySpace.User, "k"u8, record, mayWait: true));
+        Assert.Equal((100_000, 2UL), (record.Length, record.Sequence));
+        Assert.Equal(opened.ContentHash, opened.ComputeContentHash());
+    }
+
+    [Fact]
     public void A_store_opens_with_its_newest_checkpoint_and_goes_on()
     {
         Random random = Seeds.New(nameof(A_store_opens_with_its_newest_checkpoint_and_goes_on));

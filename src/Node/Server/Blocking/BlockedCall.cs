@@ -47,6 +47,8 @@ internal sealed class BlockedCall : IRequestOwner
     /// <summary>It is -1 if the keys may be in several shards.</summary>
     public int Slot { get; }
 
+    public int Database => _request.Database;
+
     // BlockedClients changes these under its lock.
     public List<(WaitQueue Queue, LinkedListNode<BlockedCall> Place)> Places { get; } = [];
     public Leadership Leadership { get; set; }
@@ -286,7 +288,7 @@ internal sealed class BlockedCall : IRequestOwner
         _attempt.Spec = ShardCommands.Table.Resolve(_attempt.Arguments.List)!;
         _attempt.IsWrite = _attempt.Spec.IsWrite;
         _attempt.SubmittedMicros = _session.Server.NowMicros;
-        _attempt.WatchesKeys = IsForwarded;
+        (_attempt.WatchesKeys, _attempt.Database) = (IsForwarded, Database);
     }
 
     private void FinishEmpty()

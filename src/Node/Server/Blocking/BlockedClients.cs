@@ -141,17 +141,21 @@ internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
         RunWoken();
     }
 
-    public void OnWritten(ReadOnlySpan<byte> key, KeyType type) => OnChanged(key, type);
+    public void OnWritten(int database, ReadOnlySpan<byte> key, KeyType type) => OnChanged(database, key, type);
 
-    public void OnDeleted(ReadOnlySpan<byte> key) => OnChanged(key, type: null);
+    public void OnDeleted(int database, ReadOnlySpan<byte> key) => OnChanged(database, key, type: null);
 
-    /// <summary>The consumer groups of other shards are woken too, which only costs them an attempt.</summary>
+    /// <summary>A swap may have brought elements for anyone. The clients of other shards and databases are woken too,
+    /// which only costs them an attempt.</summary>
     public void OnCleared()
     {
         lock (_gate)
         {
-            foreach (var queue in _queues.All.Where(queue => queue.Group is not null))
+            foreach (var queue in _queues.All)
+            {
                 OnChanged(queue, type: null);
+                Wake(queue, int.MaxValue);
+            }
         }
         RunWoken();
     }
@@ -180,14 +184,17 @@ internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
         RunWoken();
     }
 
-    private void OnChanged(ReadOnlySpan<byte> key, KeyType? type)
+    private void OnChanged(int database, ReadOnlySpan<byte> key, KeyType? type)
     {
         if (!_queues.Contains(key))
             return;
         lock (_gate)
         {
             foreach (var queue in _queues.Of(key))
-                OnChanged(queue, type);
+            {
+                if (queue.Database == database)
+                    OnChanged(queue, type);
+            }
         }
         RunWoken();
     }

@@ -65,7 +65,7 @@ internal sealed class PushedKeys
     private static void Note(ConnectionSession session, CommandSpec command, ReadOnlySpan<byte> key)
     {
         var mayPush = command.IsScript || command.Has(CommandFlags.DenyOutOfMemory)
-            || command.Name is "rename" or "renamenx";
+            || command.Name is "rename" or "renamenx" or "move";
         if (!mayPush || session.Server.Awaited.Of(key) is not [var wait, ..])
             return;
         var pushed = session.Pushed ??= new PushedKeys();

@@ -4,8 +4,9 @@ using ShardStore.Engine;
 namespace ShardStore.Node.Server.Blocking;
 
 /// <summary>The clients that wait for the same thing at one key, oldest first.</summary>
-internal sealed class WaitQueue(byte[] key, KeyType type, byte[]? group)
+internal sealed class WaitQueue(int database, byte[] key, KeyType type, byte[]? group)
 {
+    public int Database => database;
     public byte[] Key => key;
     public KeyType Type => type;
 
@@ -45,11 +46,11 @@ internal sealed class WaitQueues
     public void Add(BlockedCall call, ReadOnlySpan<byte> key, KeyType type, byte[]? group)
     {
         var queues = Of(key);
-        var queue = queues.Find(each => each.Type == type && each.Group is null == group is null
-            && each.Group.AsSpan().SequenceEqual(group));
+        var queue = queues.Find(each => each.Database == call.Database && each.Type == type
+            && each.Group is null == group is null && each.Group.AsSpan().SequenceEqual(group));
         if (queue is null)
         {
-            queues.Add(queue = new WaitQueue(key.ToArray(), type, group));
+            queues.Add(queue = new WaitQueue(call.Database, key.ToArray(), type, group));
             if (_byKey.Dictionary.TryAdd(queue.Key, queues))
                 _keyCount++;
         }

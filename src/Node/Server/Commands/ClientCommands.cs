@@ -71,7 +71,8 @@ internal static class ClientCommands
         return string.Create(CultureInfo.InvariantCulture,
             $"id={session.Id} addr={session.Remote} laddr={session.Local} fd={session.Id} name={session.Name} "
             + $"age={(now - session.CreatedMicros) / 1_000_000} idle={(now - session.LastUsedMicros) / 1_000_000} "
-            + $"flags={(flags.Length == 0 ? "N" : flags)} db=0 sub={listens?.CountOf(SubscriptionKind.Channel) ?? 0} "
+            + $"flags={(flags.Length == 0 ? "N" : flags)} db={session.Database} "
+            + $"sub={listens?.CountOf(SubscriptionKind.Channel) ?? 0} "
             + $"psub={listens?.CountOf(SubscriptionKind.Pattern) ?? 0} "
             + $"ssub={listens?.CountOf(SubscriptionKind.Sharded) ?? 0} multi={queued} qbuf=0 qbuf-free=0 "
             + $"argv-mem=0 multi-mem=0 rbs=1024 rbp=0 obl=0 oll=0 omem=0 tot-mem=0 events=r "

@@ -58,6 +58,8 @@ internal sealed class ClientFilter(ConnectionSession caller)
             "NAME" => Add(session => session.Name == text),
             "LIB-NAME" => Add(session => session.LibraryName == text),
             "LIB-VER" => Add(session => session.LibraryVersion == text),
+            "DB" => Token.TryInteger(value, out var database)
+                ? Add(session => session.Database == database) : "ERR DB is not an integer or out of range",
             "MAXAGE" => AddAge("maxage", value, static session => session.CreatedMicros),
             "IDLE" => AddAge("idle", value, static session => session.LastUsedMicros),
             "SKIPME" => SetSkipsCaller(value),

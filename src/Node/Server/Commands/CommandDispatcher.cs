@@ -35,7 +35,7 @@ internal static class CommandDispatcher
     /// <summary><paramref name="named"/> is the row that the first argument names, if there is one.</summary>
     public static void Dispatch(ConnectionSession session, ClientRequest request, CommandSpec? named)
     {
-        request.Asking = session.IsAsking;
+        (request.Asking, request.Database) = (session.IsAsking, session.Database);
         session.IsAsking = false;
         if (session.IsHeld)
             session.EndHold();
@@ -119,6 +119,9 @@ internal static class CommandDispatcher
     {
         if (request.Spec is ServerCommand command)
             command.Handler(session, request);
+        else if (DatabaseCommands.CheckRange(request.Spec, request.Arguments.List, session.Server.Live.DatabaseCount)
+            is { } outOfRange)
+            request.Fail(outOfRange);
         else if (session.IsStandalone && KeyFanOut.Covers(session, request.Spec, request.Arguments.List))
             new KeyFanOut(session, request).Start();
         else if (request.Spec.Scope == CommandScope.Shard)

@@ -11,9 +11,6 @@ internal static class ConnectionCommands
     /// <summary>What we claim to speak: clients choose features by it.</summary>
     public const string RedisVersion = ShardCommands.RedisVersion;
 
-    private const string OnlyOneDatabase =
-        RespErrorText.DbIndexOutOfRange + "; there is only database 0, so separate applications by key prefixes";
-
     private const CommandFlags Open = CommandFlags.Loading | CommandFlags.Stale | CommandFlags.Fast
         | CommandFlags.NoScript;
     private const CommandFlags BeforeLogin = Open | CommandFlags.NoAuthentication;
@@ -22,7 +19,8 @@ internal static class ConnectionCommands
     [
         Row("ping", -1, CommandFlags.Fast, Ping, "Ping the server"),
         Row("echo", 2, CommandFlags.Loading | CommandFlags.Stale | CommandFlags.Fast, Echo, "Echo the given string"),
-        Row("select", 2, CommandFlags.Loading | CommandFlags.Stale | CommandFlags.Fast, Select, "Select database 0"),
+        Row("select", 2, CommandFlags.Loading | CommandFlags.Stale | CommandFlags.Fast | CommandFlags.NamesDatabase,
+            Select, "Change the selected database"),
         Row("quit", -1, BeforeLogin | CommandFlags.NotQueued, Quit, "Close the connection"),
         Row("reset", 1, BeforeLogin | CommandFlags.NotQueued, Reset, "Reset the connection"),
         Row("readonly", 1, CommandFlags.Loading | CommandFlags.Stale | CommandFlags.Fast,
@@ -36,6 +34,20 @@ internal static class ConnectionCommands
     {
         request.Reply.WriteOk();
         request.Complete();
+    }
+
+    /// <summary>Returns the error of a SELECT, or null.</summary>
+    internal static string? CheckSelect(
+        ConnectionSession session, CommandSpec select, ArgumentList arguments, out int database)
+    {
+        var isNumber = Token.TryInteger(arguments[1], out var number);
+        database = (int)number;
+        if (!isNumber)
+            return RespErrorText.NotAnInteger;
+        if (number == 0 || Features.Databases.IsEnabledAt(session.Map.Level))
+            return DatabaseCommands.CheckRange(select, arguments, session.Server.Live.DatabaseCount);
+        return $"{(session.IsStandalone ? RespErrorText.DbIndexOutOfRange : RespErrorText.SelectRefused)}; "
+            + $"database {number} {CommandLevel.Requirement(Features.Databases.Level)}";
     }
 
     private static void Ping(ConnectionSession session, ClientRequest request)
@@ -71,12 +83,13 @@ internal static class ConnectionCommands
 
     private static void Select(ConnectionSession session, ClientRequest request)
     {
-        if (!Token.TryInteger(request.Arguments[1], out var number))
-            request.Fail(RespErrorText.NotAnInteger);
-        else if (number != 0)
-            request.Fail(session.IsStandalone ? OnlyOneDatabase : RespErrorText.SelectRefused);
-        else
-            Ok(request);
+        if (CheckSelect(session, request.Spec, request.Arguments.List, out var database) is { } error)
+        {
+            request.Fail(error);
+            return;
+        }
+        session.Database = database;
+        Ok(request);
     }
 
     private static void Quit(ConnectionSession session, ClientRequest request)

@@ -19,6 +19,11 @@ internal static class NodeWideCommands
     /// them ask its successors later.</summary>
     public static void Run(ConnectionSession session, ClientRequest request)
     {
+        if (request.Spec.Name == "swapdb")
+        {
+            Swap(session, request);
+            return;
+        }
         if (request.Spec.IsWrite && !IsFlushMode(request.Arguments.List))
         {
             request.Fail(RespErrorText.Syntax);
@@ -39,6 +44,26 @@ internal static class NodeWideCommands
     public static bool IsFlushMode(ArgumentList arguments) =>
         arguments.Count == 1 || (arguments.Count == 2
             && (Token.Is(arguments[1], "SYNC"u8) || Token.Is(arguments[1], "ASYNC"u8)));
+
+    /// <summary>Returns the error if the connection cannot run SWAPDB, which needs a transaction across all shards.
+    /// </summary>
+    public static string? RefuseSwap(ConnectionSession session) =>
+        !session.IsStandalone ? "ERR SWAPDB is not allowed in cluster mode; use the standalone port"
+        : !Features.Databases.IsEnabledAt(session.Map.Level)
+            ? $"ERR 'swapdb' {CommandLevel.Requirement(Features.Databases.Level)}"
+        : session.Map.Shards.IsEmpty ? RespErrorText.SlotNotServed : null;
+
+    private static void Swap(ConnectionSession session, ClientRequest request)
+    {
+        if (RefuseSwap(session) is { } refusal)
+        {
+            request.Fail(refusal);
+            return;
+        }
+        request.IsWrite = true;
+        session.Submit(request, ShardTarget.OfAllSlots(session.Map) with { MayCross = true, IsCross = true });
+        session.Hold();
+    }
 
     private static void Concatenate(ShardFanOut shards, RespWriter reply)
     {

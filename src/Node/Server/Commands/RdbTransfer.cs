@@ -8,9 +8,9 @@ using ShardStore.Resp;
 
 namespace ShardStore.Node.Server.Commands;
 
-/// <summary>Streams the keys that SCAN would return as an RDB file. It takes one step whenever the client has received
-/// everything so far: it either lists some keys of a shard or serializes them. Redis rejects a file that has a key
-/// twice, so the keys of the current shard are remembered.</summary>
+/// <summary>Streams the keys that SCAN would return in each database as an RDB file. It takes one step whenever the
+/// client has received everything so far: it either lists some keys of a shard or serializes them. Redis rejects a file
+/// that has a key twice, so the keys of the current shard and database are remembered.</summary>
 internal sealed class RdbTransfer(ConnectionSession session, ClientRequest request) : IRequestOwner
 {
     private const int KeysPerStep = 256;
@@ -23,6 +23,10 @@ internal sealed class RdbTransfer(ConnectionSession session, ClientRequest reque
     private readonly byte[] _endMark = Encoding.ASCII.GetBytes(RandomNumberGenerator.GetHexString(40));
     private readonly HashSet<UInt128> _sent = [];
     private readonly List<byte[]> _listed = [];
+    private readonly int _databases =
+        Features.Databases.IsEnabledAt(session.Map.Level) ? session.Server.Live.DatabaseCount : 1;
+
+    private int _database;
     private ShardRange _shard;
     private int _slot = -1;
     private long _token;
@@ -47,7 +51,9 @@ internal sealed class RdbTransfer(ConnectionSession session, ClientRequest reque
             (_slot, _shard) = (Math.Min(_shard.LastSlot, _ranges.Peek().LastSlot) + 1, default);
         if (_ranges.TryPeek(out var range) && _slot > range.LastSlot)
         {
-            _ranges.Dequeue();
+            (_database, _slot) = ((_database + 1) % _databases, range.FirstSlot);
+            if (_database == 0)
+                _ranges.Dequeue();
             _sent.Clear();
         }
         if (_ranges.TryPeek(out range))
@@ -77,6 +83,7 @@ internal sealed class RdbTransfer(ConnectionSession session, ClientRequest reque
     {
         var (step, command) = (new ClientRequest(this), new RespArguments());
         step.Prepare(protocol: 2);
+        step.Database = _database;
         step.SubmittedMicros = step.ReceivedMicros = session.Server.NowMicros;
         command.Add(_listed.Count > 0 ? "shardstore.records"u8 : "shardstore.scan"u8);
         _listed.ForEach(key => command.Add(key));
@@ -115,6 +122,8 @@ internal sealed class RdbTransfer(ConnectionSession session, ClientRequest reque
     {
         if ((long)_sent.Count * BytesPerSentKey > _connection.ReplyBudget.BytesMax)
             throw new InvalidOperationException("A shard has too many keys for SYNC; use 'shardstore export'.");
+        if (_sent.Count == 0)
+            _connection.Push([DatabaseOpcode, (byte)_database]);
         for (var i = 0; i < records.Length; i++)
         {
             if (!records[i].Bytes.IsEmpty && _sent.Add(XxHash128.HashToUInt128(_listed[i])))
@@ -128,7 +137,7 @@ internal sealed class RdbTransfer(ConnectionSession session, ClientRequest reque
         _slot = 0;
         _connection.Push([.. "$EOF:"u8, .. _endMark, .. "\r\n"u8]);
         var libraries = FunctionDump.Write(session.Server.Scripts.State.Libraries.Values.Select(each => each.Source));
-        _connection.Push([.. "REDIS0010"u8, .. libraries[..^DumpFormat.TailBytes], DatabaseOpcode, 0]);
+        _connection.Push([.. "REDIS0010"u8, .. libraries[..^DumpFormat.TailBytes]]);
     }
 
     private void SendEnd()

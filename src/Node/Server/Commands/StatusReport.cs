@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using ShardStore.Node.Channels;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Server.Commands;
 
@@ -8,7 +9,7 @@ namespace ShardStore.Node.Server.Commands;
 internal static class StatusReport
 {
     public static string Build(
-        ConnectionSession session, Func<string, bool, bool> isWanted, (long Keys, long Expiring)? keyspace)
+        ConnectionSession session, Func<string, bool, bool> isWanted, KeyCounts[]? keyspace)
     {
         var server = session.Server;
         var text = new StringBuilder(2048);
@@ -175,8 +176,9 @@ internal static class StatusReport
         ];
     }
 
-    private static IEnumerable<string> KeyspaceLines((long Keys, long Expiring) counts) =>
-        counts.Keys == 0 ? [] : [$"db0:keys={Number(counts.Keys)},expires={Number(counts.Expiring)},avg_ttl=0"];
+    private static IEnumerable<string> KeyspaceLines(KeyCounts[] counts) =>
+        counts.Index().Where(each => each.Item.Keys > 0).Select(each =>
+            $"db{each.Index}:keys={Number(each.Item.Keys)},expires={Number(each.Item.Expiring)},avg_ttl=0");
 
     private static string Number(long value) => value.ToString(CultureInfo.InvariantCulture);
 

@@ -1,6 +1,7 @@
 using ShardStore.Node.Requests;
 using ShardStore.Node.Server.FanOuts;
 using ShardStore.Resp;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Server.Commands;
 
@@ -53,17 +54,16 @@ internal static class StatusReportCommand
         }
     }
 
-    private static (long Keys, long Expiring) CountKeys(ShardFanOut shards)
+    private static KeyCounts[] CountKeys(ShardFanOut shards)
     {
-        long keys = 0;
-        long expiring = 0;
+        var databases = new KeyCounts[Databases.CountMax];
         foreach (var part in shards.Parts)
         {
             var at = 0;
-            FanOut.ReadNumber(part.Reply.Written, ref at);
-            keys += FanOut.ReadNumber(part.Reply.Written, ref at);
-            expiring += FanOut.ReadNumber(part.Reply.Written, ref at);
+            var reply = part.Reply.Written;
+            foreach (ref var counts in databases.AsSpan(0, (int)FanOut.ReadNumber(reply, ref at) / 2))
+                counts = counts.Plus(FanOut.ReadNumber(reply, ref at), FanOut.ReadNumber(reply, ref at));
         }
-        return (keys, expiring);
+        return databases;
     }
 }

@@ -57,6 +57,8 @@ internal static class TransactionCommands
         if (session.Transaction.QueuedBytes + request.Arguments.ByteCount > limits.QueuedBytesMax)
             return $"ERR a transaction can contain at most {limits.QueuedBytesMax} bytes";
         var map = session.Map;
+        if (spec.Name == "swapdb" && NodeWideCommands.RefuseSwap(session) is { } refusal)
+            return refusal;
         if (spec.Scope == CommandScope.Node)
             return map.Shards.Length == 1 || session.MayCrossShards
                 ? null : "ERR Command covers several shards: not allowed inside a transaction";
@@ -139,7 +141,7 @@ internal static class TransactionCommands
         for (var i = 1; i <= count; i++)
         {
             var version = (ulong)FanOut.ReadNumber(part.Reply.Written, ref at);
-            watches.Add(new WatchedKey(part.Arguments[i].ToArray(), version));
+            watches.Add(new WatchedKey(part.Arguments[i].ToArray(), new KeyVersion(part.Database, version)));
         }
         reply.WriteOk();
     }

@@ -63,7 +63,7 @@ internal static class TransactionExec
         foreach (var watch in watched)
         {
             arguments.Add(watch.Key);
-            arguments.Add((long)watch.Version);
+            arguments.Add(watch.Version.Argument);
         }
         arguments.Add(queue.Count);
         // A transaction that the replies of its local commands have made too large is refused when it is submitted.
@@ -99,7 +99,10 @@ internal static class TransactionExec
     private static void AddCommand(ConnectionSession session, ClientRequest request, QueuedCommand command)
     {
         var arguments = request.Arguments;
-        var refusal = AccessCheck.RefuseQueued(session, command);
+        var refusal = AccessCheck.RefuseQueued(session, command)
+            ?? DatabaseCommands.CheckRange(command.Spec, command.Arguments.List, session.Server.Live.DatabaseCount);
+        if (refusal is null && command.Spec.Name == "select" && TryAddSelect(session, request, command))
+            return;
         if (refusal is null && command.Spec.Scope != CommandScope.Connection)
         {
             arguments.Add(command.Arguments.Count);
@@ -117,6 +120,19 @@ internal static class TransactionExec
         else
             reply = RunHere(session, command, request.Reply.Protocol);
         arguments.Add(reply.Written);
+    }
+
+    /// <summary>The connection changes its database only if the transaction runs, so its next command must wait.
+    /// </summary>
+    private static bool TryAddSelect(ConnectionSession session, ClientRequest request, QueuedCommand select)
+    {
+        if (!Features.Databases.IsEnabledAt(session.Map.Level)
+            || ConnectionCommands.CheckSelect(session, select.Spec, select.Arguments.List, out var database) != null)
+            return false;
+        DatabaseCommands.AddSelect(request.Arguments, database);
+        (request.Afterwards ??= []).Add(() => session.Database = database);
+        session.Hold();
+        return true;
     }
 
     private static RespWriter AnswerHere(ConnectionSession session, QueuedCommand command, ClientRequest request)

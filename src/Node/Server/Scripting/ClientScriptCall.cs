@@ -23,6 +23,8 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
 
     protected override CommandTable Commands => AllCommands.Table;
 
+    protected override int DatabaseCount => session.Server.Live.DatabaseCount;
+
     protected override ScriptMemory Memory => ScriptDirectory.Memory;
 
     protected override string OtherShardError =>
@@ -117,7 +119,7 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
             Defer(send, message.ByteCount);
             return true;
         }
-        if (spec.Name is not ("ping" or "echo" or "time" or "select" or "cluster|keyslot" or "pubsub|numsub"
+        if (spec.Name is not ("ping" or "echo" or "time" or "cluster|keyslot" or "pubsub|numsub"
             or "pubsub|shardnumsub" or "pubsub|numpat" or "pubsub|channels" or "pubsub|shardchannels"))
             return false;
         var inner = new ClientRequest(DetachedOwner.Instance);
