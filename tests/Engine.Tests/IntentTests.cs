@@ -31,12 +31,12 @@ public sealed class IntentTests
         Assert.True(_shard.Intents.Blocks(Request("mget other k")));
         Assert.True(_shard.Intents.Blocks(Request("shardstore.exec 1 k 0 0")));
         Assert.False(_shard.Intents.Blocks(Request("get other")));
-        Assert.Equal((Yes, "$1\r\n2"), (Call($"shardstore.commit {Id}"), Call("get k")));
+        Assert.Equal((Yes, "$1\r\n2"), (Call($"shardstore.commit {Id} {_nowMs}"), Call("get k")));
         Assert.True(long.Parse(Call("shardstore.versions k")[5..]) > version);
         Call("flushall");
         _shard = new ShardStateMachine(_shard.Store);
-        Assert.Equal(Yes, Call($"shardstore.abort {Id}"));
-        Call($"shardstore.forget {Id}");
+        Assert.Equal(Yes, Call($"shardstore.abort {Id} {_nowMs}"));
+        Call($"shardstore.forget {Id} {_nowMs}");
         Assert.Empty(_shard.Intents.All);
     }
 
@@ -44,8 +44,8 @@ public sealed class IntentTests
     public void A_transaction_that_was_reported_as_aborted_cannot_prepare_later()
     {
         Execute("set k 1");
-        Assert.Equal(No, Call($"shardstore.abort {Id}"));
-        Assert.Equal((No, No), (Validate(StepKind.Prepare), Call($"shardstore.commit {Id}")));
+        Assert.Equal(No, Call($"shardstore.abort {Id} {_nowMs}"));
+        Assert.Equal((No, No), (Validate(StepKind.Prepare), Call($"shardstore.commit {Id} {_nowMs}")));
     }
 
     [Theory]
@@ -121,6 +121,12 @@ public sealed class IntentTests
         var entry = new ArrayBufferWriter<byte>();
         ShardStateMachine.Encode([request], _nowMs, entry);
         _shard.Apply(++_index, entry.WrittenSpan, [request]);
+        if (request.Spec is TransactionStep { Kind: not StepKind.Fetch })
+        {
+            var (isYes, timeMs) = TransactionStep.ReadReply(request.Reply.Written);
+            Assert.Equal(_shard.ClockMs, timeMs);
+            return isYes ? Yes : No;
+        }
         return Encoding.Latin1.GetString(request.Reply.Written).TrimEnd();
     }
 
