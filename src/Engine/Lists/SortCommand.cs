@@ -36,7 +36,9 @@ public static class SortCommand
     {
         var options = Parse(arguments, mayStore, hasAllKeys: context.Keys is Keyspace { Transaction: not null });
         var source = context.Open(arguments[1], KeyType.List, KeyType.Set, KeyType.SortedSet);
-        if (options is { KeepsOrder: true, Destination: > 0 } && source.Type == KeyType.Set)
+        // Redis does not let the arbitrary order of a set reach a key or a script.
+        if (options.KeepsOrder && source.Type == KeyType.Set
+            && (options.Destination > 0 || context is ShardContext { ScriptRun: not null }))
             options = options with { KeepsOrder = false, IsAlphabetic = true, By = 0 };
         var range = new RankRange(0, source.Count, options.Descends).Limit(Math.Max(0, options.Offset), options.Count);
         var sorted = options.KeepsOrder ? null

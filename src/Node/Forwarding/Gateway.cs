@@ -73,6 +73,9 @@ public sealed class Gateway
     /// <param name="isBackedUp">Whether the client has so many unread replies that its requests must wait.</param>
     public ForwardedClient Connect(int loop, Func<bool> isBackedUp) => new(_forwarders[loop], isBackedUp);
 
+    /// <summary>Connects on the loop that a slot selects. Any thread.</summary>
+    internal ForwardedClient ConnectFor(int slot) => Connect(slot % _forwarders.Length, static () => false);
+
     /// <inheritdoc cref="SettlementSender.Post"/>
     internal void Settle(int loop, Settlement settlement) => _settlements[loop].Post(settlement);
 

@@ -93,6 +93,34 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
     }
 
     [Fact]
+    public async Task The_clients_of_a_node_are_served_in_order_even_if_one_fails()
+    {
+        using var pusher = await nodes.ConnectToEmptyAsync();
+        Expect(pusher, "set {a}text 1 -> +OK");
+        List<RespClient> waiters = [await BlockAsync(1, "brpoplpush a {a}text 0")];
+        while (waiters.Count <= 12)
+            waiters.Add(await BlockAsync(1, "blpop a 0", waiters.Count));
+
+        Expect(pusher, $"rpush a {string.Join(' ', Enumerable.Range(1, 12))} -> :12");
+
+        var replies = waiters.ConvertAll(waiter => waiter.Read());
+        waiters.ForEach(waiter => waiter.Dispose());
+        Assert.StartsWith("-WRONGTYPE", replies[0]);
+        Assert.Equal(Enumerable.Range(1, 12).Select(i => $"[\"a\", \"{i}\"]"), replies.Skip(1));
+    }
+
+    [Fact]
+    public async Task A_script_gets_a_set_in_alphabetical_order()
+    {
+        using var client = await nodes.ConnectToEmptyAsync();
+        Expect(client, $"sadd a {string.Join(' ', Enumerable.Range(1000, 3000).Select(i => $"m{i}"))} -> :3000");
+        Expect(client, """
+            eval "return redis.call('sort', 'a', 'by', '_', 'limit', 0, 2)" 1 a -> ["m1000", "m1001"]
+            eval "return redis.call('sort', 'a', 'by', '_', 'limit', 0, 2, 'get', '#')" 1 a -> ["m1000", "m1001"]
+            """);
+    }
+
+    [Fact]
     public async Task A_chain_of_moves_ends_before_the_next_command()
     {
         using var pusher = await nodes.ConnectToEmptyAsync();
@@ -145,13 +173,13 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
         () => Task.FromResult(condition()), Waiting.EndTimeout, () => "the other client's command had no effect");
 
     /// <summary>DBSIZE exchanges messages with all leaders, which follow the announcement of the wait.</summary>
-    private async Task<RespClient> BlockAsync(int node, string command)
+    private async Task<RespClient> BlockAsync(int node, string command, int earlier = 0)
     {
         using var observer = await nodes.Cluster.ConnectStandaloneAsync(node);
-        await UntilAsync(() => Statistic(observer, "blocked_clients") == 0);
+        await UntilAsync(() => Statistic(observer, "blocked_clients") == earlier);
         var client = await nodes.Cluster.ConnectStandaloneAsync(node);
         client.SendRaw(command + "\r\n");
-        await UntilAsync(() => Statistic(observer, "blocked_clients") == 1);
+        await UntilAsync(() => Statistic(observer, "blocked_clients") == earlier + 1);
         Expect(observer, "dbsize -> :");
         return client;
     }

@@ -28,6 +28,7 @@ internal sealed class BlockedCall : IRequestOwner
     private RespArguments _arguments;
     private volatile ITimer? _timer;
     private Delivery? _delivery;
+    private ForwardedClient? _retries;
 
     // The error of the last attempt, while a query finds out which change has caused it.
     private string? _examinedError;
@@ -74,6 +75,10 @@ internal sealed class BlockedCall : IRequestOwner
 
     private BlockedClients Clients => _session.Server.Blocked;
     private bool IsOnce => _request.Spec.InnerAt > 0;
+
+    /// <summary>The calls of a key must use the same loop, or their attempts would overtake each other.</summary>
+    private ForwardedClient? Retries =>
+        IsForwarded ? _retries ??= _session.Server.Options.Gateway!.ConnectFor(HashSlot.Of(_waits[0].Key)) : null;
 
     /// <summary>With SHARDSTORE.ONCE, the client can fetch a lost reply itself.</summary>
     private bool NeedsConfirmation => _plan.PopsFromBack is not null && !IsOnce;
@@ -190,7 +195,7 @@ internal sealed class BlockedCall : IRequestOwner
         else if (isGroup && mayAsk)
             Examine(reply, "exists"u8, _arguments.List.Slice(_plan.FirstKey, _plan.KeyCount));
         else if (isMove && mayAsk)
-            Examine(reply, "type"u8, _arguments.List.Slice(1, 1));
+            Examine(reply, "type"u8, _arguments.List.Slice(2, 1));
         else if (!isGroup && !IsOnce
             && ((Places.Count == 1 && !isMove) || Places.TrueForAll(each => each.Queue.Window == 0)))
             Park();
@@ -201,18 +206,31 @@ internal sealed class BlockedCall : IRequestOwner
     private void Examine(ReadOnlySpan<byte> error, ReadOnlySpan<byte> query, ArgumentList keys)
     {
         _examinedError = Encoding.UTF8.GetString(error[1..^2]);
+        Ask(query, keys);
+    }
+
+    private void Ask(ReadOnlySpan<byte> query, ArgumentList keys)
+    {
         _attempt.Arguments.Clear();
         _attempt.Arguments.Add(query);
         _attempt.Arguments.AddAll(keys);
         ResolveAttempt();
-        _session.Server.Route(_attempt, _session.Forwarding);
+        _session.Server.Route(_attempt, Retries);
     }
 
     private void OnExamined(string error, ReadOnlySpan<byte> reply)
     {
+        // A move asks for its destination first, because another client may have emptied the source by now.
+        var isAboutSource = reply is [(byte)'+', ..] && _attempt.Arguments[1].SequenceEqual(_arguments[1]);
+        if (!isAboutSource && (reply.StartsWith("+list"u8) || reply.StartsWith("+none"u8)))
+        {
+            Ask("type"u8, _arguments.List.Slice(1, 1));
+            return;
+        }
         _examinedError = null;
-        // If the source of a move is still the same list, the error was about the destination.
-        if (reply is [(byte)'+', ..] && (WasWoken || !reply.StartsWith("+list"u8)))
+        if (isAboutSource && reply.StartsWith("+list"u8))
+            Continue();
+        else if (isAboutSource)
             Park();
         else
             Fail(reply is [(byte)':', ..] && Token.Integer(reply[1..^2]) < _plan.KeyCount ? StreamGone : error);
@@ -267,7 +285,7 @@ internal sealed class BlockedCall : IRequestOwner
         if (_session.Account?.Rights.Check(_request.Spec, _arguments.List) is { IsNone: false } refusal)
             _attempt.Fail(refusal.Tell(_request.Spec));
         else
-            _session.Server.Route(_attempt, _session.Forwarding);
+            _session.Server.Route(_attempt, Retries);
     }
 
     private void PrepareAttempt(bool isLast)

@@ -10,8 +10,7 @@ namespace ShardStore.Node.Server.Blocking;
 /// belong to keys instead of shards, so they survive splits and merges. Thread-safe.</summary>
 internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
 {
-    /// <summary>A waiting client that reads no replies, or whose other keys are unavailable, delays a pusher only this
-    /// long.</summary>
+    /// <summary>A waiting client whose other keys are unavailable delays a pusher only this long.</summary>
     private const long BarrierMsMax = 2_000;
 
     private readonly Lock _gate = new();
