@@ -20,7 +20,7 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
     {
         for (var node = 0; node < 4; node++)
         {
-            using var pusher = await nodes.ConnectToEmptyAsync();
+            using var pusher = await ConnectToEmptyAsync();
             using var waiter = await BlockAsync(node, wait);
             Expect(pusher, pipeline.Replace(';', '\n'));
             Assert.Equal(reply, waiter.Read().Replace("\"", ""));
@@ -38,7 +38,7 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
     {
         for (var node = 0; node < 4; node++)
         {
-            using var other = await nodes.ConnectToEmptyAsync();
+            using var other = await ConnectToEmptyAsync();
             Expect(other, "xgroup create a g $ mkstream -> +OK");
             using var waiter = await BlockAsync(node, wait);
             other.Pipeline(others.Split(';'));
@@ -49,9 +49,9 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
     [Fact]
     public async Task A_long_script_without_keys_aborts_transactions_on_any_shard()
     {
-        using var caller = await nodes.ConnectToEmptyAsync();
-        using var other = await nodes.ConnectToEmptyAsync();
-        using var queued = await nodes.ConnectToEmptyAsync();
+        using var caller = await ConnectToEmptyAsync();
+        using var other = await ConnectToEmptyAsync();
+        using var queued = await ConnectToEmptyAsync();
         Expect(queued, "config set busy-reply-threshold 1 -> +OK\nmulti -> +OK\nincr a -> +QUEUED");
         try
         {
@@ -70,7 +70,7 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
     [Fact]
     public async Task A_full_node_aborts_a_transaction()
     {
-        using var other = await nodes.ConnectToEmptyAsync();
+        using var other = await ConnectToEmptyAsync();
         using var client = await nodes.Cluster.ConnectStandaloneAsync(await nodes.LeaderOfAsync("a"));
         Expect(client, "set a 1 -> +OK\nmulti -> +OK\nincr a -> +QUEUED");
         try
@@ -95,7 +95,7 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
     [Fact]
     public async Task The_clients_of_a_node_are_served_in_order_even_if_one_fails()
     {
-        using var pusher = await nodes.ConnectToEmptyAsync();
+        using var pusher = await ConnectToEmptyAsync();
         Expect(pusher, "set {a}text 1 -> +OK");
         List<RespClient> waiters = [await BlockAsync(1, "brpoplpush a {a}text 0")];
         while (waiters.Count <= 12)
@@ -112,7 +112,7 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
     [Fact]
     public async Task A_script_gets_a_set_in_alphabetical_order()
     {
-        using var client = await nodes.ConnectToEmptyAsync();
+        using var client = await ConnectToEmptyAsync();
         Expect(client, $"sadd a {string.Join(' ', Enumerable.Range(1000, 3000).Select(i => $"m{i}"))} -> :3000");
         Expect(client, """
             eval "return redis.call('sort', 'a', 'by', '_', 'limit', 0, 2)" 1 a -> ["m1000", "m1001"]
@@ -123,7 +123,7 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
     [Fact]
     public async Task A_chain_of_moves_ends_before_the_next_command()
     {
-        using var pusher = await nodes.ConnectToEmptyAsync();
+        using var pusher = await ConnectToEmptyAsync();
         using var first = await BlockAsync(1, "brpoplpush a b 0");
         using var second = await BlockAsync(2, "brpoplpush b c 0");
         using var third = await BlockAsync(3, "brpoplpush c d 0");
@@ -163,7 +163,7 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
     [Fact]
     public async Task A_transaction_can_contain_INFO()
     {
-        using var client = await nodes.ConnectToEmptyAsync();
+        using var client = await ConnectToEmptyAsync();
         var replies = client.Pipeline("mset a 1 b 2", "multi", "incr a", "info", "info cluster", "incr b", "exec");
         Assert.All(replies[2..^1], reply => Assert.Equal("+QUEUED", reply));
         Assert.Matches(@"(?s)^\[:2, .*redis_version:.*db0:keys=2,.*cluster_enabled:0.*, :3\]$", replies[^1]);
@@ -171,6 +171,14 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
 
     private static Task UntilAsync(Func<bool> condition) => Waiting.UntilAsync(
         () => Task.FromResult(condition()), Waiting.EndTimeout, () => "the other client's command had no effect");
+
+    /// <summary>A node that an earlier test has restarted may lead no shard, and would then run no script.</summary>
+    private async Task<RespClient> ConnectToEmptyAsync()
+    {
+        var client = await nodes.Cluster.ConnectStandaloneAsync(await nodes.LeaderOfAsync("b"));
+        Expect(client, "flushall -> +OK");
+        return client;
+    }
 
     /// <summary>DBSIZE exchanges messages with all leaders, which follow the announcement of the wait.</summary>
     private async Task<RespClient> BlockAsync(int node, string command, int earlier = 0)
