@@ -48,4 +48,7 @@ public interface IKeyWatcher
 
     /// <summary>Any key of a shard may have changed, because of a flush, a swap or a checkpoint.</summary>
     void OnCleared();
+
+    /// <summary>Returns the watcher for the changes of one <see cref="Invocation.Writer"/>.</summary>
+    IKeyWatcher OnBehalfOf(long writer) => this;
 }

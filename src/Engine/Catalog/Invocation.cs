@@ -33,6 +33,10 @@ public class Invocation
     /// <summary>Only forwarded writes have one. Their reply stays empty if it is not their turn.</summary>
     public WriteTicket Ticket { get; set; }
 
+    /// <summary>Identifies a client that must not be notified of its own changes, and is otherwise 0. It is not in the
+    /// log, so only the leader knows it.</summary>
+    public long Writer { get; set; }
+
     /// <summary>The numbers of keys that a read found and did not find.</summary>
     public int KeysFound { get; set; }
 

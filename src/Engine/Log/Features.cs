@@ -34,6 +34,14 @@ public static class Features
     public static Feature ConsistentBackups { get; } = new(
         CommandLevel.Release13, "Backups and exports capture all shards at the same instant.");
 
+    public static Feature RemoteWaiters { get; } = new(
+        CommandLevel.Release13, "A client that waits on another node is served before the pusher's next command.");
+
+    public static Feature RemoteScripts { get; } = new(
+        CommandLevel.Release13, "EVALSHA and SCRIPT KILL on the standalone port reach the scripts of all nodes.");
+
+    public static Feature NoLoopTracking { get; } = new(CommandLevel.Release13, "CLIENT TRACKING accepts NOLOOP.");
+
     public static Feature LargeMessages { get; } = new(
         CommandLevel.Release13, "Published messages may be larger than 1 MiB.");
 

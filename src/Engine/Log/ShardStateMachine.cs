@@ -28,6 +28,7 @@ public sealed class ShardStateMachine
     // requests are served.
     private int _doneOfEntry;
     private int _servedOfEntry;
+    private long _writer;
 
     /// <param name="store">The replica's records.</param>
     /// <param name="clockMs">Of the checkpoint the store was opened from; 0 for a new one.</param>
@@ -120,7 +121,7 @@ public sealed class ShardStateMachine
         _context.Keys.Version = VersionAt(index);
         // Only the node that proposed it tells: once, and after a majority has it.
         _context.Keys.Events = waiting is null ? null : Events;
-        _context.Keys.Buffer.Watcher = Events?.Watcher;
+        (_context.Keys.Buffer.Watcher, _writer) = (Events?.Watcher, 0);
         var isWhole = reader.Kind == ShardEntryKind.Expiry
             ? ApplyExpiry(ref reader, index, isOutOfTime)
             : ApplyCommands(ref reader, index, waiting, isOutOfTime);
@@ -165,14 +166,17 @@ public sealed class ShardStateMachine
             _context.Keys.Version = VersionAt(index) + (uint)i;
             (_context.Level, _context.MemoryBytesMax) = (reader.Level, reader.MemoryBytesMax);
             _context.Keys.Database = reader.Database;
-            _context.Reply = ReplyFor(waiting, next++, protocol);
+            var request = waiting?[next++];
+            if (request is not null && request.Writer != _writer)
+                ChangeWriter(request.Writer);
+            _context.Reply = ReplyFor(request, protocol);
             _context.Failure = null;
             if (!TryExecute(new CommandStep(spec, arguments), reader.Ticket, isOnLoop: isOutOfTime is not null))
             {
                 _doneOfEntry = i;
                 return false;
             }
-            waiting?[next - 1].Failure = _context.Failure;
+            request?.Failure = _context.Failure;
             _context.Reply.DropIfOverdrawn();
             if (isOutOfTime?.Invoke() != true || i == reader.Count - 1)
                 continue;
@@ -218,12 +222,19 @@ public sealed class ShardStateMachine
         return true;
     }
 
-    private RespWriter ReplyFor(IReadOnlyList<Invocation>? waiting, int place, int protocol)
+    /// <summary>Changes are reported when they are stored, so two writers must not share the buffer.</summary>
+    private void ChangeWriter(long writer)
     {
-        if (waiting != null)
+        _context.Keys.Buffer.Commit();
+        (_context.Keys.Buffer.Watcher, _writer) = (Events?.Watcher?.OnBehalfOf(writer), writer);
+    }
+
+    private RespWriter ReplyFor(Invocation? request, int protocol)
+    {
+        if (request is not null)
         {
-            waiting[place].Reply.MayOverdraw = true;
-            return waiting[place].Reply;
+            request.Reply.MayOverdraw = true;
+            return request.Reply;
         }
         _unseen.Clear();
         _unseen.Protocol = protocol;

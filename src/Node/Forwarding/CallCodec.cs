@@ -10,7 +10,7 @@ namespace ShardStore.Node.Forwarding;
 
 /// <summary>Encodes calls, each of which holds the requests that one client connection sends to one node at a time.
 /// <code>message: senderLoop (callId count request*)*, or receiverLoop (callId count reply*)*
-/// request: flags shard slot+1 [database] [lane round ordinal after] arguments [scripts]
+/// request: flags shard slot+1 [writer] [database] [lane round ordinal after] arguments [scripts]
 /// reply: outcome found missed bytes</code>
 /// The bytes of a request that was not executed are empty, or an error line that may end in the leader's address.
 /// </summary>
@@ -27,6 +27,7 @@ internal static class CallCodec
         NoTouch = 16,
         MayHaveRun = 32,
         Database = 64,
+        Writer = 128,
     }
 
     /// <summary>The values are sent to other nodes.</summary>
@@ -43,9 +44,11 @@ internal static class CallCodec
             | (request.Reply.Protocol >= 3 ? RequestFlags.Resp3 : 0) | (scripts.Count > 0 ? RequestFlags.Scripts : 0)
             | (request.WatchesKeys ? RequestFlags.WatchesKeys : 0) | (request.IsNoTouch ? RequestFlags.NoTouch : 0)
             | (request.Database != 0 ? RequestFlags.Database : 0)
-            | (request.MayHaveRun ? RequestFlags.MayHaveRun : 0)));
+            | (request.MayHaveRun ? RequestFlags.MayHaveRun : 0) | (request.Writer != 0 ? RequestFlags.Writer : 0)));
         message.WriteNumber(request.ShardId);
         message.WriteNumber(request.Slot + 1);
+        if (request.Writer != 0)
+            message.WriteNumber(request.Writer);
         if (request.Database != 0)
             message.WriteNumber(request.Database);
         if (request is { IsWrite: true, Ticket: var ticket })
@@ -70,6 +73,7 @@ internal static class CallCodec
         request.MayHaveRun = flags.HasFlag(RequestFlags.MayHaveRun);
         request.ShardId = message.ReadInt(ShardMap.ShardIdMax);
         request.Slot = message.ReadInt(ShardMap.SlotCount) - 1;
+        request.Writer = flags.HasFlag(RequestFlags.Writer) ? message.ReadNumber() : 0;
         request.Database = flags.HasFlag(RequestFlags.Database) ? message.ReadInt(Databases.CountMax - 1) : 0;
         if (request.IsWrite)
         {

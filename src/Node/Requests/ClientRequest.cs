@@ -182,7 +182,7 @@ public sealed class ClientRequest : Invocation
         part.Prepare(Reply.Protocol);
         part.Arguments.AddAll(arguments);
         (part.Spec, part.IsWrite, part.Level) = (spec, spec.IsWrite, Level);
-        (part.WatchesKeys, part.IsNoTouch, part.Database) = (WatchesKeys, IsNoTouch, Database);
+        (part.WatchesKeys, part.IsNoTouch, part.Database, part.Writer) = (WatchesKeys, IsNoTouch, Database, Writer);
         (part.SubmittedMicros, part.ReceivedMicros) = (SubmittedMicros, ReceivedMicros);
         return part;
     }
@@ -209,7 +209,7 @@ public sealed class ClientRequest : Invocation
         Outcome = RequestOutcome.Answered;
         IsSlow = HasAwaitedLock = HasAwaitedLog = Reply.MayOverdraw = false;
         Level = MemoryBytesMax = Database = 0;
-        SubmittedMicros = ReceivedMicros = CpuTicks = 0;
+        SubmittedMicros = ReceivedMicros = CpuTicks = Writer = 0;
         KeysFound = KeysMissed = 0;
         MissedKeys = null;
         Afterwards = null;

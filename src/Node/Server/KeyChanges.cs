@@ -15,19 +15,12 @@ internal sealed class KeyChanges(IClusterView cluster, BlockedClients blocked, K
 
     public TrackingTable Tracking { get; } = new(cluster);
 
-    public void OnWritten(int database, ReadOnlySpan<byte> key, KeyType type)
-    {
-        blocked.OnWritten(database, key, type);
-        Tracking.OnChanged(key, isRemote: false);
-        uses?.OnWritten(key);
-    }
+    public void OnWritten(int database, ReadOnlySpan<byte> key, KeyType type) =>
+        OnWritten(database, key, type, writer: 0);
 
-    public void OnDeleted(int database, ReadOnlySpan<byte> key)
-    {
-        blocked.OnDeleted(database, key);
-        Tracking.OnChanged(key, isRemote: false);
-        uses?.OnDeleted(key);
-    }
+    public void OnDeleted(int database, ReadOnlySpan<byte> key) => OnDeleted(database, key, writer: 0);
+
+    public IKeyWatcher OnBehalfOf(long writer) => writer == 0 ? this : new WriterChanges(this, writer);
 
     public void OnCleared()
     {
@@ -36,10 +29,10 @@ internal sealed class KeyChanges(IClusterView cluster, BlockedClients blocked, K
     }
 
     /// <summary>Another node reports a key that a client of the standalone port has asked it about.</summary>
-    public void OnRemoteChange(ReadOnlySpan<byte> key)
+    public void OnRemoteChange(ReadOnlySpan<byte> key, long writer)
     {
         blocked.OnRemoteChange(key);
-        Tracking.OnChanged(key, isRemote: true);
+        Tracking.OnChanged(key, isRemote: true, writer);
     }
 
     /// <summary>Reports of another node may have been lost.</summary>
@@ -69,5 +62,29 @@ internal sealed class KeyChanges(IClusterView cluster, BlockedClients blocked, K
     {
         foreach (var client in Tracking.Clients)
             client.InvalidateAll();
+    }
+
+    private void OnWritten(int database, ReadOnlySpan<byte> key, KeyType type, long writer)
+    {
+        blocked.OnWritten(database, key, type);
+        Tracking.OnChanged(key, isRemote: false, writer);
+        uses?.OnWritten(key);
+    }
+
+    private void OnDeleted(int database, ReadOnlySpan<byte> key, long writer)
+    {
+        blocked.OnDeleted(database, key);
+        Tracking.OnChanged(key, isRemote: false, writer);
+        uses?.OnDeleted(key);
+    }
+
+    private sealed class WriterChanges(KeyChanges changes, long writer) : IKeyWatcher
+    {
+        public void OnWritten(int database, ReadOnlySpan<byte> key, KeyType type) =>
+            changes.OnWritten(database, key, type, writer);
+
+        public void OnDeleted(int database, ReadOnlySpan<byte> key) => changes.OnDeleted(database, key, writer);
+
+        public void OnCleared() => changes.OnCleared();
     }
 }

@@ -7,7 +7,7 @@ namespace ShardStore.Node.Transactions;
 
 /// <summary>Sends one step of a transaction to several shards, and calls back when all have ended. The steps are
 /// forwarded like the requests of a client, so they follow leaders and are applied once. Owned by a loop.</summary>
-internal sealed class StepRound(Forwarder forwarder, StepKind kind) : IRequestOwner
+internal sealed class StepRound(Forwarder forwarder, StepKind kind, long writer = 0) : IRequestOwner
 {
     private Action<StepRound>? _done;
     private int _open = 1;
@@ -33,21 +33,12 @@ internal sealed class StepRound(Forwarder forwarder, StepKind kind) : IRequestOw
 
     /// <summary>Sends a step that has only an id and a time.</summary>
     public static void Send(
-        Forwarder forwarder, StepKind kind, (long Id, long TimeMs) step, int[] shards, Action<StepRound>? done = null)
-    {
-        var round = new StepRound(forwarder, kind);
-        foreach (var shard in shards)
-        {
-            var arguments = round.Add(shard).Arguments;
-            arguments.Add(step.Id);
-            arguments.Add(step.TimeMs);
-        }
-        round.Send(done);
-    }
+        Forwarder forwarder, StepKind kind, (long Id, long TimeMs) step, int[] shards,
+        Action<StepRound>? done = null) => new StepRound(forwarder, kind).Send(step, shards, done);
 
     /// <summary>Commits a transaction that its home has decided. The decision is kept until all have done so.</summary>
-    public static void Finish(Forwarder forwarder, Intent decision, long timeMs, Action<bool> done) =>
-        Send(forwarder, StepKind.Commit, (decision.Id, timeMs), decision.Participants, round =>
+    public static void Finish(Forwarder forwarder, Intent decision, long timeMs, Action<bool> done, long writer = 0) =>
+        new StepRound(forwarder, StepKind.Commit, writer).Send((decision.Id, timeMs), decision.Participants, round =>
         {
             if (round is { Failed: null, Steps.Count: > 0 })
                 Send(forwarder, StepKind.Forget, (decision.Id, round.TimeMs), [decision.Home]);
@@ -59,9 +50,20 @@ internal sealed class StepRound(Forwarder forwarder, StepKind kind) : IRequestOw
         var step = new ClientRequest(this);
         step.Prepare(protocol: 2);
         TransactionStep.Begin(step, kind);
-        (step.ShardId, step.IsNoTouch) = (shardId, true);
+        (step.ShardId, step.IsNoTouch, step.Writer) = (shardId, true, writer);
         Steps.Add(step);
         return step;
+    }
+
+    public void Send((long Id, long TimeMs) step, int[] shards, Action<StepRound>? done)
+    {
+        foreach (var shard in shards)
+        {
+            var arguments = Add(shard).Arguments;
+            arguments.Add(step.Id);
+            arguments.Add(step.TimeMs);
+        }
+        Send(done);
     }
 
     public void Send(Action<StepRound>? done = null)

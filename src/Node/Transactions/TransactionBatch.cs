@@ -35,6 +35,8 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
     private long _chargedBytes;
     private int _conflicts;
 
+    private long Writer => requests.TrueForAll(each => each.Writer == requests[0].Writer) ? requests[0].Writer : 0;
+
     public void Start()
     {
         var (map, earlier) = (coordinator.Forwarder.Map, _records);
@@ -217,7 +219,7 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
         }
         _reserved.ExceptWith(round.Steps.Select(static step => step.ShardId));
         Release();
-        StepRound.Send(coordinator.Forwarder, StepKind.Commit, (_id, round.TimeMs), [intent.Home],
+        new StepRound(coordinator.Forwarder, StepKind.Commit, Writer).Send((_id, round.TimeMs), [intent.Home],
             home => OnDecided(home, intent));
     }
 
@@ -231,7 +233,7 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
         if (home.AreAllYes)
         {
             StepRound.Finish(coordinator.Forwarder, intent, home.TimeMs,
-                isDone => End(isDone ? RequestOutcome.Answered : RequestOutcome.Unknown));
+                isDone => End(isDone ? RequestOutcome.Answered : RequestOutcome.Unknown), Writer);
         }
         else if (home.Failed is not null || (home.IsAnyGone && home.Steps[0].MayHaveRun))
         {

@@ -80,6 +80,7 @@ internal sealed class TransactionCoordinator
         {
             bytes += next.Requests.Sum(static request => request.PayloadBytes);
             if (requests.Count > 0 && (requests[0].RunsAlone || next.Requests[0].RunsAlone
+                || (lane == _writes && requests[0].Writer != next.Requests[0].Writer)
                 || requests.Count >= BatchRules.TransactionRequestsMax || bytes > BatchRules.TransactionBytesMax))
                 break;
             requests.AddRange(lane.Waiting.Dequeue().Requests);

@@ -16,6 +16,7 @@ public enum MessageTopic : byte
     KeysRead = 8,
     Subscribers = 9,
     AwaitedKeys = 10,
+    KeyChangedBy = 11,
 }
 
 /// <summary>Exchanges messages of any size with other nodes. They arrive in order, and are lost only together with the

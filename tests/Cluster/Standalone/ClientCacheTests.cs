@@ -37,6 +37,33 @@ public sealed class ClientCacheTests(StandaloneNodes nodes)
         });
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("bcast prefix {n}")]
+    public async Task NOLOOP_omits_only_the_writes_of_the_client_itself(string options)
+    {
+        using var writer = await nodes.Cluster.ConnectStandaloneAsync();
+        foreach (var node in Enumerable.Range(0, 4))
+        {
+            await UntilNotFlushedAsync(async () =>
+            {
+                var (own, shared) = ($"{{n}}{Guid.NewGuid()}", $"{{n}}{Guid.NewGuid()}");
+                using var client = await nodes.Cluster.ConnectStandaloneAsync(node);
+                var replies = client.Pipeline("hello 3", $"client tracking on noloop {options}", "client trackinginfo",
+                    $"get {own}", $"set {own} 1", $"get {own}", $"mset {own} 2 a 2 b 2", $"get {own}",
+                    $"eval \"redis.call('del', KEYS[1])\" 1 {own}", $"set {shared} 1", $"get {shared}");
+                Expect(writer, $"set {shared} 2 -> +OK");
+                var message = client.Read();
+                if (message == Flush || replies.Contains(Flush))
+                    return false;
+                Assert.Contains("noloop", replies[2]);
+                Assert.DoesNotContain(replies, reply => reply[0] is '>' or '-');
+                Assert.Equal($">[\"invalidate\", [\"{shared}\"]]", message);
+                return true;
+            });
+        }
+    }
+
     [Fact]
     public Task An_expiry_and_a_flush_reach_a_redirected_client() => UntilNotFlushedAsync(async () =>
     {

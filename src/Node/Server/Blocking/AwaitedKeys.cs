@@ -44,7 +44,7 @@ internal sealed class AwaitedKeys
         _cluster = cluster;
         if (messenger is null)
             return;
-        _announcer = new(cluster, messenger, MessageTopic.AwaitedKeys, Features.Transactions,
+        _announcer = new(cluster, messenger, MessageTopic.AwaitedKeys, Features.RemoteWaiters,
             message => Write(message, isAdded: true, OfNode(cluster.SelfNode)));
         messenger.Handle(MessageTopic.AwaitedKeys, OnMessage);
         messenger.Disconnected += Forget;

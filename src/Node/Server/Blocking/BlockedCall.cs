@@ -307,6 +307,7 @@ internal sealed class BlockedCall : IRequestOwner
         _attempt.IsWrite = _attempt.Spec.IsWrite;
         _attempt.SubmittedMicros = _session.Server.NowMicros;
         (_attempt.WatchesKeys, _attempt.Database) = (IsForwarded, Database);
+        _attempt.Writer = _session.Tracking?.Writer ?? 0;
     }
 
     private void FinishEmpty()

@@ -9,7 +9,7 @@ internal sealed class NodeQuestions(ServerState server)
     private MetadataAccess? _access;
 
     private IEnumerable<int> ScriptPeers => server.Cluster.Map.Nodes.Select(static node => node.Number)
-        .Where(node => node != server.Cluster.SelfNode && Features.Transactions.IsEnabledAt(server.Cluster.Map.Level));
+        .Where(node => node != server.Cluster.SelfNode && Features.RemoteScripts.IsEnabledAt(server.Cluster.Map.Level));
 
     /// <summary>Must be called before the loops start, unless the server belongs to no cluster.</summary>
     public void Connect(MetadataAccess access)

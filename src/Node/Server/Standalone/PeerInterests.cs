@@ -26,7 +26,12 @@ internal sealed class PeerInterests
         (_server, _messenger) = (server, messenger);
         Subscribers = new RemoteSubscribers(server.Channels, server.Cluster, messenger);
         messenger.Handle(MessageTopic.Interest, OnInterest);
-        messenger.Handle(MessageTopic.KeyChanged, (_, key) => server.KeyChanges.OnRemoteChange(key));
+        messenger.Handle(MessageTopic.KeyChanged, (_, key) => server.KeyChanges.OnRemoteChange(key, writer: 0));
+        messenger.Handle(MessageTopic.KeyChangedBy, (_, bytes) =>
+        {
+            var message = new MessageReader(bytes);
+            server.KeyChanges.OnRemoteChange(message.ReadBytes(), message.ReadNumber());
+        });
         messenger.Handle(MessageTopic.AllKeysChanged, (_, _) => server.KeyChanges.OnRemoteLoss());
         messenger.Handle(MessageTopic.Monitor, (_, line) => server.Monitors.Show(line.ToArray(), isRemote: true));
         messenger.Disconnected += node =>
@@ -137,6 +142,7 @@ internal sealed class PeerInterests
 
     private sealed class Peer(int node, PeerMessenger messenger) : IKeyListener
     {
+        private readonly FrameBuffer _change = new();
         private volatile bool _hasMissedChanges;
 
         public bool HasSubscribers { get; set; }
@@ -146,7 +152,25 @@ internal sealed class PeerInterests
 
         public bool Wants(ChangeSource source, ReadOnlySpan<byte> key) => source == ChangeSource.Leader;
 
-        public void Invalidate(ReadOnlySpan<byte> key) => Send(MessageTopic.KeyChanged, key);
+        /// <summary>Two former leaders must not pass a report back and forth.</summary>
+        public bool KeepsTracking(ChangeSource source, long writer) =>
+            writer != 0 && source != ChangeSource.OtherNode;
+
+        public void Invalidate(ReadOnlySpan<byte> key, ChangeSource source, long writer)
+        {
+            if (writer == 0)
+            {
+                Send(MessageTopic.KeyChanged, key);
+                return;
+            }
+            lock (_change)
+            {
+                _change.Reset();
+                _change.WriteBytes(key);
+                _change.WriteNumber(writer);
+                Send(MessageTopic.KeyChangedBy, _change.Written);
+            }
+        }
 
         public void InvalidateAll()
         {

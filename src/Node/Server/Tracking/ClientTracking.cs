@@ -36,6 +36,9 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
     /// <summary>The client that receives the invalidations instead of this one, or 0.</summary>
     public long RedirectId { get; set; }
 
+    /// <summary>With NOLOOP, the <see cref="Invocation.Writer"/> of the client's requests, and otherwise 0.</summary>
+    public long Writer { get; set; }
+
     /// <summary>CLIENT CACHING was sent for the next command or transaction.</summary>
     public bool IsOpted { get; set; }
 
@@ -48,6 +51,7 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
     /// <summary>On the connection's loop, before the request is executed.</summary>
     public void Track(ClientRequest request)
     {
+        request.Writer = Writer;
         if (mode is TrackingMode.OptIn or TrackingMode.OptOut && IsOpted != (mode == TrackingMode.OptIn))
             return;
         ShardCommands.VisitKeys(request.Spec, request.Arguments.List, (Client: this, Request: request),
@@ -62,7 +66,16 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
         source != (IsStandalone ? ChangeSource.Follower : ChangeSource.OtherNode)
         && _connection?.Session.Account?.Rights is { } rights && (rights.HasAllKeys || rights.MaySee(key));
 
-    public void Invalidate(ReadOnlySpan<byte> key) => Enqueue(key.ToArray());
+    /// <summary>A follower does not know the writer, but on the standalone port the leader's report arrives too.
+    /// </summary>
+    public bool KeepsTracking(ChangeSource source, long writer) =>
+        Writer != 0 && (writer == Writer || (IsStandalone && source == ChangeSource.Follower));
+
+    public void Invalidate(ReadOnlySpan<byte> key, ChangeSource source, long writer)
+    {
+        if (!KeepsTracking(source, writer))
+            Enqueue(key.ToArray());
+    }
 
     public void InvalidateAll() => Enqueue(key: null);
 

@@ -10,16 +10,16 @@ internal static class TrackingCommands
 {
     private const int PrefixesMax = 256;
 
-    /// <summary>CLIENT TRACKING ON|OFF [REDIRECT id] [PREFIX prefix ...] [BCAST] [OPTIN] [OPTOUT].</summary>
+    /// <summary>CLIENT TRACKING ON|OFF [REDIRECT id] [PREFIX prefix ...] [BCAST] [OPTIN] [OPTOUT] [NOLOOP].</summary>
     public static void Tracking(ConnectionSession session, ClientRequest request)
     {
         try
         {
-            var (mode, redirectId, prefixes) = ParseOptions(session, request.Arguments.List.Slice(3));
+            var options = ParseOptions(session, request.Arguments.List.Slice(3));
             if (Token.Is(request.Arguments[2], "OFF"u8))
                 session.StopTracking();
             else if (Token.Is(request.Arguments[2], "ON"u8))
-                Start(session, mode, redirectId, prefixes);
+                Start(session, options);
             else
                 throw new CommandException(RespErrorText.Syntax);
             ConnectionCommands.Ok(request);
@@ -66,6 +66,8 @@ internal static class TrackingCommands
             TrackingMode.OptOut => tracking.IsOpted ? ["on", "optout", "caching-no"] : ["on", "optout"],
             _ => ["on"],
         };
+        if (tracking is { Writer: not 0 })
+            flags = [.. flags, "noloop"];
         if (tracking is { RedirectId: > 0 } && session.Server.Connections.Find(tracking.RedirectId) is null)
             flags = [.. flags, "broken_redirect"];
         reply.WriteMapHeader(3);
@@ -81,8 +83,11 @@ internal static class TrackingCommands
         request.Complete();
     }
 
-    private static void Start(ConnectionSession session, TrackingMode mode, long redirectId, List<byte[]> added)
+    private static void Start(ConnectionSession session, Options options)
     {
+        var (mode, redirectId, added, isNoLoop) = options;
+        CommandException.ThrowIf(isNoLoop && !Features.NoLoopTracking.IsEnabledAt(session.Map.Level),
+            "ERR NOLOOP is not available until the upgrade is finalized; run `shardstore ctl upgrade finalize`");
         CommandException.ThrowIf(
             added.Count > 0 && mode != TrackingMode.Broadcast, "ERR PREFIX option requires BCAST mode to be enabled");
         CommandException.ThrowIf(session.Tracking is { } current && current.Mode != mode,
@@ -100,12 +105,16 @@ internal static class TrackingCommands
                     + $"'{RespErrorText.Show(shorter)}'. Prefixes for a single client must not overlap.");
             }
         }
-        session.StartTracking(mode, prefixes).RedirectId = redirectId;
+        var tracking = session.StartTracking(mode, prefixes);
+        tracking.RedirectId = redirectId;
+        // Client ids repeat after a restart, and among the cluster ports.
+        if (isNoLoop != (tracking.Writer != 0))
+            tracking.Writer = isNoLoop ? session.Server.Options.Random.NextInt64() | 1 : 0;
     }
 
-    private static (TrackingMode, long, List<byte[]>) ParseOptions(ConnectionSession session, ArgumentList options)
+    private static Options ParseOptions(ConnectionSession session, ArgumentList options)
     {
-        var (mode, redirectId, prefixes) = (TrackingMode.Default, 0L, new List<byte[]>());
+        var (mode, redirectId, prefixes, isNoLoop) = (TrackingMode.Default, 0L, new List<byte[]>(), false);
         for (var i = 0; i < options.Count; i++)
         {
             switch (RespErrorText.Show(options[i]).ToUpperInvariant())
@@ -125,12 +134,14 @@ internal static class TrackingCommands
                     mode = chosen;
                     break;
                 case "NOLOOP":
-                    throw new CommandException(
-                        "ERR NOLOOP is not supported; without it, the client is also notified of its own writes");
+                    isNoLoop = true;
+                    break;
                 default:
                     throw new CommandException(RespErrorText.Syntax);
             }
         }
-        return (mode, redirectId, prefixes);
+        return new Options(mode, redirectId, prefixes, isNoLoop);
     }
+
+    private sealed record Options(TrackingMode Mode, long RedirectId, List<byte[]> Prefixes, bool IsNoLoop);
 }

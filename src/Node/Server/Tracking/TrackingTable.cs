@@ -22,7 +22,11 @@ internal interface IKeyListener
     /// <summary>Whether a change under one of its prefixes concerns it. Every replica sees each change.</summary>
     bool Wants(ChangeSource source, ReadOnlySpan<byte> key);
 
-    void Invalidate(ReadOnlySpan<byte> key);
+    /// <summary>Whether the change may be that of a client with NOLOOP. The key then stays tracked, because a read may
+    /// have followed the write in the same pipeline.</summary>
+    bool KeepsTracking(ChangeSource source, long writer);
+
+    void Invalidate(ReadOnlySpan<byte> key, ChangeSource source, long writer);
 
     void InvalidateAll();
 }
@@ -83,17 +87,14 @@ internal sealed class TrackingTable(IClusterView cluster)
         InvalidateAll();
     }
 
-    public void OnChanged(ReadOnlySpan<byte> key, bool isRemote)
+    public void OnChanged(ReadOnlySpan<byte> key, bool isRemote, long writer)
     {
         if (Volatile.Read(ref _bytes) > 0)
-        {
-            foreach (var listener in Take(key))
-                listener.Invalidate(key);
-        }
+            InvalidateReaders(key, isRemote, writer);
         foreach (var (prefix, listener) in _prefixes)
         {
-            if (key.StartsWith(prefix) && listener.Wants(isRemote ? ChangeSource.OtherNode : RoleFor(key), key))
-                listener.Invalidate(key);
+            if (key.StartsWith(prefix) && SourceOf(key, isRemote) is var source && listener.Wants(source, key))
+                listener.Invalidate(key, source, writer);
         }
     }
 
@@ -106,19 +107,26 @@ internal sealed class TrackingTable(IClusterView cluster)
     private static long BytesOf(ReadOnlySpan<byte> key, IKeyListener[] listeners) =>
         EntryBytes + key.Length + (nint.Size * listeners.Length);
 
-    private ChangeSource RoleFor(ReadOnlySpan<byte> key) =>
-        cluster.LedShards.BinarySearch(cluster.Map.ShardOfSlot(HashSlot.Of(key))?.Id ?? 0) >= 0
+    private ChangeSource SourceOf(ReadOnlySpan<byte> key, bool isRemote) => isRemote ? ChangeSource.OtherNode
+        : cluster.LedShards.BinarySearch(cluster.Map.ShardOfSlot(HashSlot.Of(key))?.Id ?? 0) >= 0
             ? ChangeSource.Leader : ChangeSource.Follower;
 
-    private IKeyListener[] Take(ReadOnlySpan<byte> key)
+    private void InvalidateReaders(ReadOnlySpan<byte> key, bool isRemote, long writer)
     {
+        IKeyListener[]? listeners;
+        ChangeSource source;
         lock (_gate)
         {
-            if (!_keys.GetAlternateLookup<ReadOnlySpan<byte>>().Remove(key, out _, out var listeners))
-                return [];
-            _bytes -= BytesOf(key, listeners);
-            return listeners;
+            if (!_keys.GetAlternateLookup<ReadOnlySpan<byte>>().Remove(key, out var stored, out listeners))
+                return;
+            source = SourceOf(key, isRemote);
+            IKeyListener[] kept = [];
+            foreach (var listener in listeners)
+                kept = listener.KeepsTracking(source, writer) ? [.. kept, listener] : kept;
+            _bytes += (kept.Length > 0 ? BytesOf(key, _keys[stored] = kept) : 0) - BytesOf(key, listeners);
         }
+        foreach (var listener in listeners)
+            listener.Invalidate(key, source, writer);
     }
 
     private void ForgetKeys() => (_keys, _bytes) = (new(_keys.Comparer), 0);
