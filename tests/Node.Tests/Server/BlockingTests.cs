@@ -120,6 +120,28 @@ public sealed class BlockingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_stuck_waiter_delays_a_read_of_the_pusher_for_a_limited_time_and_never_a_push()
+    {
+        var router = await HoldRequestsAsync();
+        var (state, waiter) = (_cluster.Server.State, await SendAsync("blpop k 0"));
+        Answer(router.Take(), "*-1");
+        var pusher = await SendAsync("rpush k 1\nrpush k 2\nllen k");
+        ClientRequest[] pushes = [router.Take(), router.Take()];
+        Array.ForEach(pushes, push => Answer(push, ":1"));
+        var attempt = router.Take();
+        Assert.NotEqual("llen", attempt.Spec.Name);
+
+        state.Blocked.EndOverdueBarriers(state.NowMs + 2_000);
+
+        Answer(router.Take(), ":2");
+        Assert.Equal([":1", ":1", ":2"], [pusher.Read(), pusher.Read(), pusher.Read()]);
+        Answer(attempt, "-ERR");
+        Assert.Equal("-ERR", waiter.Read());
+        state.Awaited.Tick(state.NowMs + 1_000);
+        Assert.True(state.Awaited.IsEmpty);
+    }
+
+    [Fact]
     public async Task A_timeout_awaits_the_attempt_in_flight()
     {
         var router = await HoldRequestsAsync();
