@@ -37,8 +37,8 @@ internal sealed class HaproxyProcess : IAsyncDisposable
                 mode tcp
                 option redispatch
                 timeout connect 5s
-                timeout client 30s
-                timeout server 30s
+                timeout client 1h
+                timeout server 1h
             listen shardstore
                 bind 127.0.0.1:{port}
                 balance roundrobin
