@@ -15,7 +15,7 @@ namespace ShardStore.Simulation;
 
 /// <summary>Takes one consistent cut as the backup client does. Its contents must pass the checks of a transaction that
 /// read all lists and accounts meanwhile.</summary>
-internal sealed class BackupPlan(SimulatedCluster cluster, TransactionWorkload workload)
+internal sealed class BackupPlan(SimulatedCluster cluster, TransactionWorkload workload, int database)
 {
     private const int RoundsMax = 100;
 
@@ -114,6 +114,7 @@ internal sealed class BackupPlan(SimulatedCluster cluster, TransactionWorkload w
         request.Prepare(protocol: 2);
         Array.ForEach(line, word => request.Arguments.Add(Encoding.ASCII.GetBytes(word)));
         request.Spec = ShardCommands.Table.Resolve(request.Arguments.List)!;
+        request.Database = database;
         var slot = HashSlot.Of(request.Arguments[1]);
         var (_, store) = _restored.Single(each => each.Shard.FirstSlot <= slot && slot <= each.Shard.LastSlot);
         new ShardStateMachine(store, 0, 0).Read(request, nowMs: 0);

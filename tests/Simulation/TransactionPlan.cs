@@ -16,6 +16,7 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
     private const int FinalReadsMax = 20;
 
     private readonly SimulatedWorld _world = cluster.World;
+    private readonly int _database = cluster.World.Seed % 5 == 0 ? 3 : 0;
     private readonly List<ClientConnection> _connections = [];
     private readonly TransactionWorkload _workload = new(
         cluster.World.Random, cluster.World.NextStamp, SimulatedWorld.Fail)
@@ -52,12 +53,17 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
         counters.Count("transactions: intents recovered", loops.Sum(loop => loop.Intents.RecoveredCount));
     }
 
-    private ClientConnection? Connect()
+    private static bool IsUsable(SimulatedNode node) =>
+        node.IsServing && Features.Transactions.IsEnabledAt(node.Core!.Routing.Map.Level);
+
+    private ClientConnection? Connect() =>
+        cluster.Node(cluster.RandomNode()) is var node && IsUsable(node) ? Connect(node) : null;
+
+    private ClientConnection Connect(SimulatedNode node)
     {
-        if (cluster.Node(cluster.RandomNode()) is not { IsServing: true } node
-            || !Features.Transactions.IsEnabledAt(node.Core!.Routing.Map.Level))
-            return null;
         _connections.Add(new ClientConnection(node, isStandalone: true));
+        if (_database != 0)
+            _connections[^1].Configure("SELECT", $"{_database}");
         return _connections[^1];
     }
 
@@ -66,7 +72,7 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
         if (Stopping)
             return;
         if (_world.Chance(0.15))
-            new BackupPlan(cluster, _workload) { OnHeld = StartClients }.Start();
+            new BackupPlan(cluster, _workload, _database) { OnHeld = StartClients }.Start();
         else
             StartClients();
         Start();
@@ -103,7 +109,7 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
 
     private (SimulatedNode Node, string Key)? FindList(Func<ShardIntents, string, bool> matches)
     {
-        foreach (var node in cluster.Alive.Where(node => node.IsServing))
+        foreach (var node in cluster.Alive.Where(IsUsable))
         {
             foreach (var key in _workload.Lists)
             {
@@ -116,8 +122,7 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
 
     private void Read((SimulatedNode Node, string Key) list, Action then)
     {
-        var connection = new ClientConnection(list.Node, isStandalone: true);
-        _connections.Add(connection);
+        var connection = Connect(list.Node);
         Send(connection, _workload.ReadList(list.Key), _ => then());
         connection.Close();
     }
