@@ -27,17 +27,21 @@ public sealed class ApplicationTests
         });
         await using var proxy = await HaproxyProcess.StartAsync(cluster.StandalonePorts, agents);
         await proxy.WaitAsync(cluster.StandalonePorts[0], node => node.HasAnswered);
-        var script = Path.Combine(AppContext.BaseDirectory, "Standalone", "applications.py");
-        var running = Array.ConvertAll(applications, name => cluster.Own(ToolProcess.Start(
-            "/usr/bin/env", $"REDIS_URL=redis://127.0.0.1:{proxy.Port}/{(name == "django" ? 1 : 0)}",
-            "/usr/bin/python3", script, name)));
-        await Task.WhenAll(running.Select(application => application.WaitForLineAsync("ready", s_patience)));
-
         using var api = new AdminApi(cluster.AdminPorts);
         var queueSlot = HashSlot.Of("celery"u8);
         var shard = (await api.ShardsAsync()).First(each => each.FirstSlot <= queueSlot && queueSlot <= each.LastSlot);
+        var killed = shard.Leader![1] - '1';
+        // RQ and Celery drop a job that they have already received if their connection fails, as they do with Redis.
+        // BlockedConsumerTests covers the consumers of a node that is killed.
+        var workerUrl = $"WORKER_URL=redis://127.0.0.1:{cluster.StandalonePorts[(killed + 1) % cluster.Count]}/0";
+        var script = Path.Combine(AppContext.BaseDirectory, "Standalone", "applications.py");
+        var running = Array.ConvertAll(applications, name => cluster.Own(ToolProcess.Start(
+            "/usr/bin/env", $"REDIS_URL=redis://127.0.0.1:{proxy.Port}/{(name == "django" ? 1 : 0)}",
+            workerUrl, "/usr/bin/python3", script, name)));
+        await Task.WhenAll(running.Select(application => application.WaitForLineAsync("ready", s_patience)));
+
         await api.ReshardAsync(new("split", [shard.Id]));
-        await cluster.KillAsync(shard.Leader![1] - '1');
+        await cluster.KillAsync(killed);
         Array.ForEach(running, application => application.CloseInput());
 
         foreach (var result in await Task.WhenAll(running.Select(application => application.WaitAsync(s_patience))))

@@ -13,6 +13,7 @@ import time
 from typing import Any, Callable
 
 URL = os.environ['REDIS_URL']
+WORKER_URL = os.environ['WORKER_URL']
 HERE = os.path.dirname(os.path.abspath(__file__))
 redis: Any = importlib.import_module('redis')
 client = redis.from_url(URL, retry=importlib.import_module('redis.retry').Retry(
@@ -36,7 +37,8 @@ class Worker:
         atexit.register(lambda: self.process.kill())
 
     def start(self) -> 'subprocess.Popen[bytes]':
-        return subprocess.Popen(self.command, cwd=HERE, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+        return subprocess.Popen(self.command, cwd=HERE, env={**os.environ, 'REDIS_URL': WORKER_URL},
+                                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
 
     @staticmethod
     def supervise() -> None:
@@ -93,7 +95,8 @@ def use_celery() -> Write:
 
 
 def use_rq() -> Write:
-    Worker(sys.executable, '-m', 'rq.cli', 'worker', '--quiet', '--url', URL, '--worker-class', 'rq.SimpleWorker')
+    Worker(sys.executable, '-m', 'rq.cli', 'worker', '--quiet', '--url', WORKER_URL,
+           '--worker-class', 'rq.SimpleWorker')
     queue = importlib.import_module('rq').Queue(connection=redis.from_url(URL))
     return lambda number: queue.enqueue('applications.finish', 'rq', number)
 
