@@ -34,6 +34,10 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>If all nodes stop, no successor appears, and long elections must not exceed the shutdown deadline.
+    /// </summary>
+    private static readonly TimeSpan s_successorWaitMax = TimeSpan.FromSeconds(8);
+
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentDictionary<int, long> _failedAtMs = new();
     private readonly OrderConnections _connections = new(settings.Streams, self);
@@ -76,7 +80,7 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
     public async ValueTask DisposeAsync()
     {
         StepAside();
-        await _steppingAside.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _steppingAside.WaitAsync(s_successorWaitMax).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _stop.CancelAsync();
         await _running;
         _stop.Dispose();
@@ -133,7 +137,7 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
         var untilMs = Environment.TickCount64 + (5 * settings.ElectionMs);
         await cluster.EnableStandbyModeAsync(_stop.Token);
         while ((Leader == 0 || Leader == self) && Environment.TickCount64 < untilMs)
-            await Task.Delay(s_pause);
+            await Task.Delay(s_pause, _stop.Token);
         await cluster.RevertToNormalModeAsync(_stop.Token);
     }
 

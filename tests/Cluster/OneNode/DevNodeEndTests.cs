@@ -26,4 +26,16 @@ public sealed class DevNodeEndTests
             await node.DisposeAsync();
         }
     }
+
+    [Fact]
+    public async Task Three_nodes_with_long_elections_stop_before_the_deadline()
+    {
+        var port = Ports.FreeRun(3, 100, 200);
+        await using var dev = NodeProcess.Start(
+            "dev", "--port", $"{port}", "--admin-port", $"{port + 200}", "--shards", "1", "--election-ms", "5000");
+        await Waiting.UntilAsync(
+            () => dev.Output.Contains("Ctrl-C", StringComparison.Ordinal), TimeSpan.FromSeconds(90), () => dev.Errors);
+        await dev.StopAsync();
+        Assert.True(dev.ExitCode == 0, dev.Errors);
+    }
 }
