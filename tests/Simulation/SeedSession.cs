@@ -23,12 +23,15 @@ public sealed class SeedSession(SimulationArguments options)
             Console.WriteLine($"commit {ledger.Commit}: from seed {first}");
         for (var seed = first; MayStart(seed - first); seed++)
         {
-            var next = seed;
-            var plan = new RunPlan(next) { WithFaults = !options.Calm, Echo = _echo };
+            var plan = new RunPlan(seed) { WithFaults = !options.Calm, Echo = _echo };
             if (options.Reshards)
                 plan = plan with { WithReshards = true };
             _running.Enqueue(Task.Run(() => Simulator.Run(plan)));
-            if (_running.Count >= options.Threads)
+            // Seeds differ tenfold in cost, so a free thread does not wait for an earlier seed.
+            Task[] unfinished = [.. _running.Where(run => !run.IsCompleted)];
+            if (unfinished.Length >= options.Threads)
+                Task.WaitAny(unfinished);
+            while (_running.TryPeek(out var oldest) && oldest.IsCompleted)
                 Take(_running.Dequeue().Result, ledger);
         }
         while (_running.TryDequeue(out var left))
