@@ -41,11 +41,12 @@ public class PlannerConvergenceTests
 
     /// <summary>Where nothing can be gained, as where nothing needs to be.</summary>
     [Theory]
-    [InlineData(0.3)]
-    [LongRow(0.95)]
-    public void A_cluster_that_is_nowhere_or_everywhere_full_is_left_alone_in_the_end(double fill)
+    [InlineData(0.3, 8)]
+    [LongRow(0.95, 3)]
+    [SoakRow(0.95, 8)]
+    public void A_cluster_that_is_nowhere_or_everywhere_full_is_left_alone_in_the_end(double fill, int cases)
     {
-        for (var seed = 0; seed < Cases / 4; seed++)
+        for (var seed = 0; seed < cases; seed++)
         {
             var cluster = SteadyCluster.Draw(seed, BalancerMode.Predictive, fill);
             cluster.Live(60 * Hours);

@@ -8,6 +8,7 @@ internal sealed class RedisCliLoad : IClientLoad
 {
     public const string Program = "/usr/bin/redis-cli";
     private const int Keys = 16;
+    private const int PauseMs = 50;
     private readonly string[] _options;
     private readonly string _prefix;
     private readonly LoadTally _tally = new();
@@ -54,6 +55,7 @@ internal sealed class RedisCliLoad : IClientLoad
                 _tally.OnCounted(counter, count);
             else
                 _tally.OnError(said);
+            await Task.Delay(PauseMs);
         }
     }
 }

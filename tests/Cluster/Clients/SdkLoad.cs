@@ -14,6 +14,9 @@ internal sealed class SdkLoad(ShardStoreClient client, string prefix)
     private readonly ConcurrentDictionary<string, long> _counters = new();
     private long _operations;
 
+    /// <summary>Between the rounds of a worker.</summary>
+    public TimeSpan Pause { get; init; }
+
     public IReadOnlyCollection<string> Problems => _problems;
     public IReadOnlyDictionary<string, long> Counters => _counters;
     public long Operations => Interlocked.Read(ref _operations);
@@ -33,6 +36,7 @@ internal sealed class SdkLoad(ShardStoreClient client, string prefix)
             var number = turn % KeysPerWorker;
             await CountAsync($"{prefix}:count:{worker}:{number}");
             await SetAndGetAsync($"{prefix}:load:{worker}:{number}", $"{turn}");
+            await Task.Delay(Pause, CancellationToken.None);
         }
     }
 

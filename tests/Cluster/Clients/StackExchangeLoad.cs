@@ -7,6 +7,8 @@ namespace ShardStore.Cluster.Tests.Clients;
 internal sealed class StackExchangeLoad : IClientLoad
 {
     private const int Workers = 4;
+    private const int WarmTurns = 100;
+    private const int PauseMs = 40;
     private const int KeysEach = 16;
     private static readonly TimeSpan ConnectDeadline = TimeSpan.FromSeconds(60);
     private readonly ConnectionMultiplexer _redis;
@@ -89,6 +91,8 @@ internal sealed class StackExchangeLoad : IClientLoad
             {
                 _tally.OnError($"{failure.GetType().Name}: {failure.Message}");
             }
+            if (turn >= WarmTurns)
+                await Task.Delay(PauseMs);
         }
     }
 }

@@ -11,6 +11,7 @@ from redis.cluster import RedisCluster
 
 PREFIX = sys.argv[2]
 WORKERS = 4
+PAUSE_SECONDS = 0.04
 PROBLEMS_MAX = 20
 
 
@@ -56,7 +57,7 @@ class Load:
 
     def work(self, worker):
         done = 0
-        while not self.stopped.is_set():
+        while not self.stopped.wait(0 if done < 100 else PAUSE_SECONDS):
             number = done % 64
             self.call(f"{PREFIX}:count:{worker}:{number % 16}", f"{PREFIX}:load:{worker}:{number}", str(done))
             done += 1

@@ -53,7 +53,11 @@ public sealed class ScriptDurabilityTests
     {
         List<int> counts = [];
         while (!stop.IsCancellationRequested)
+        {
             counts.Add(int.Parse((await CallAsync(cluster, $"shardstore.once {id} 0 {counts.Count + 1} {call}"))[1..]));
+            // The pause leaves the processor to the nodes that are starting.
+            await Task.Delay(20, CancellationToken.None);
+        }
         return counts;
     }
 

@@ -38,13 +38,15 @@ internal sealed class PlanSearch(CompareArguments asked, NodeCost cost)
     /// would be its node's load.</summary>
     private const double MoreBackground = 1.1;
 
+    public int Draws { get; init; } = DrawsMax;
+
     /// <exception cref="TraceFormatException">Nothing drawn fits; the text says why.</exception>
     public ComparePlan Find(TraceFile? trace, int round)
     {
         var random = new Random(asked.Seed + (DrawsMax * round));
         var misses = new Dictionary<string, int>();
         TraceFile? made = null;
-        for (var draw = 0; draw < DrawsMax; draw++)
+        for (var draw = 0; draw < Draws; draw++)
         {
             string misfit;
             if (trace is null && draw % DrawsATrace == 0)
@@ -63,7 +65,7 @@ internal sealed class PlanSearch(CompareArguments asked, NodeCost cost)
             misses[misfit] = misses.GetValueOrDefault(misfit) + 1;
         }
         var reasons = misses.OrderByDescending(miss => miss.Value).Select(miss => $"{miss.Value}: {miss.Key}");
-        throw new TraceFormatException($"none of {DrawsMax} choices of {asked.ShardsWanted} shards on {asked.Nodes} "
+        throw new TraceFormatException($"none of {Draws} choices of {asked.ShardsWanted} shards on {asked.Nodes} "
             + $"nodes makes an overload that moves could prevent: {string.Join("; ", reasons)}");
     }
 

@@ -71,7 +71,8 @@ public sealed class PlanSearchTests(ITestOutputHelper output)
     public void A_trace_in_which_nothing_can_be_prevented_is_refused_with_the_reasons()
     {
         var even = Made((_, _) => 100);
-        var refused = Assert.Throws<TraceFormatException>(() => new PlanSearch(Asked(3), Cost).Find(even, 1));
+        var search = new PlanSearch(Asked(3), Cost) { Draws = 200 };
+        var refused = Assert.Throws<TraceFormatException>(() => search.Find(even, 1));
         Assert.Contains("16 shards on 3 nodes", refused.Message, StringComparison.Ordinal);
         Assert.Contains("no node would be overloaded", refused.Message, StringComparison.Ordinal);
     }

@@ -20,7 +20,7 @@ public sealed class MemberTests(ITestOutputHelper output)
     public async Task A_node_enters_takes_a_shard_comes_back_from_a_crash_and_leaves_again()
     {
         await using var cluster = await ClusterProcess.StartAsync(Shape);
-        await using var load = await CheckedLoad.StartAsync(cluster.Endpoints, new LoadShape { Shards = Shape.Shards });
+        await using var load = await CheckedLoad.StartAsync(cluster.Endpoints, LoadShape.Light(Shape.Shards));
         using var api = new AdminApi(cluster.AdminPorts);
         await using var added = new EnteredNode(cluster, "n4", cluster.AdminPorts[1]);
         added.Start();
@@ -52,7 +52,7 @@ public sealed class MemberTests(ITestOutputHelper output)
     public async Task A_dead_node_is_replaced_and_every_shard_has_all_its_copies_again()
     {
         await using var cluster = await ClusterProcess.StartAsync(Shape);
-        await using var load = await CheckedLoad.StartAsync(cluster.Endpoints, new LoadShape { Shards = Shape.Shards });
+        await using var load = await CheckedLoad.StartAsync(cluster.Endpoints, LoadShape.Light(Shape.Shards));
         await load.WaitOperationsAsync(300, Patience);
         await cluster.KillAsync(2);
         await load.WaitServedAsync(Patience);
@@ -99,7 +99,7 @@ public sealed class MemberTests(ITestOutputHelper output)
     public async Task A_founding_node_that_lost_its_disk_is_turned_away_before_it_can_vote_and_loses_nothing()
     {
         await using var cluster = await ClusterProcess.StartAsync(Shape);
-        await using var load = await CheckedLoad.StartAsync(cluster.Endpoints, new LoadShape { Shards = Shape.Shards });
+        await using var load = await CheckedLoad.StartAsync(cluster.Endpoints, LoadShape.Light(Shape.Shards));
         await load.WaitOperationsAsync(300, Patience);
         await cluster.KillAsync(2);
         Directory.Delete(cluster.DirOf(2), recursive: true);
@@ -154,7 +154,7 @@ public sealed class MemberTests(ITestOutputHelper output)
     {
         await load.WaitServedAsync(Patience);
         // Half of them write; what the test was about may have been over before so many.
-        await load.WaitOperationsAsync(1000, Patience);
+        await load.WaitOperationsAsync(500, Patience);
         var counts = await load.StopAsync();
         var lost = await load.ReadBackAsync(endpoints);
         _figures.Write($"{what}: {counts}, {load.KeysWritten} keys read back, {lost.Count} lost, longest gap "

@@ -22,7 +22,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
         foreach (var written in await client.SetManyAsync(
             [.. Enumerable.Range(0, StayingKeys).Select(i => KeyValuePair.Create((KvBytes)$"stay:{i}", (KvBytes)"v"))]))
             Assert.True(written.EnsureDone());
-        await using var load = await CheckedLoad.StartAsync(cluster.Endpoints, new LoadShape { Shards = Shape.Shards });
+        await using var load = await CheckedLoad.StartAsync(cluster.Endpoints, LoadShape.Light(Shape.Shards));
         for (var node = 0; node < cluster.Count; node++)
         {
             await load.WaitServedAsync(Patience);
@@ -60,7 +60,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
     public async Task All_nodes_are_stopped_at_once_under_load_and_come_back_with_everything()
     {
         await using var cluster = await ClusterProcess.StartAsync(Shape);
-        await using var load = await CheckedLoad.StartAsync(cluster.Endpoints, new LoadShape { Shards = Shape.Shards });
+        await using var load = await CheckedLoad.StartAsync(cluster.Endpoints, LoadShape.Light(Shape.Shards));
         await load.WaitOperationsAsync(300, Patience);
         load.ResetGaps();
         // Nobody is left to hand a leadership to: a drain must end all the same, and well.

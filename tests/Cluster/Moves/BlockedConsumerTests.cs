@@ -83,6 +83,18 @@ public sealed class BlockedConsumerTests
             Volatile.Write(ref isChanging, false);
             await producer;
         }
+        async Task RestartLeaderAsync(Func<int, Task> stop)
+        {
+            var leader = 0;
+            await WhilePoppingAsync(async () =>
+            {
+                await stop(leader = main.FindLeader());
+                await UntilPoppedAsync(_popped.Count + 500, consumers);
+            });
+            cluster.Start(leader);
+            await cluster.WaitReadyAsync();
+        }
+
         async Task<int> CountDuplicatesAsync()
         {
             // This key expires after the record of every unconfirmed pop.
@@ -94,20 +106,13 @@ public sealed class BlockedConsumerTests
         }
 
         await WhilePoppingAsync(() => Ctl.RunAsync(cluster.AdminPorts[0], "split", "1", "--at", "8192", "--watch"));
-        await WhilePoppingAsync(() => RestartAsync(cluster, main.FindLeader(), isCrash: false));
+        await RestartLeaderAsync(cluster.StopAsync);
         Assert.Equal(0, await CountDuplicatesAsync());
         for (var i = 0; i < Kills; i++)
-            await WhilePoppingAsync(() => RestartAsync(cluster, main.FindLeader(), isCrash: true));
+            await RestartLeaderAsync(cluster.KillAsync);
         Assert.InRange(await CountDuplicatesAsync(), 0, 3 * Kills * Consumers);
         _isPopping = false;
         await Task.WhenAll(consumers).WaitAsync(Patience);
-    }
-
-    private static async Task RestartAsync(ClusterProcess cluster, int node, bool isCrash)
-    {
-        await (isCrash ? cluster.KillAsync(node) : cluster.StopAsync(node));
-        cluster.Start(node);
-        await cluster.WaitReadyAsync();
     }
 
     private static Task Run(ClusterProcess cluster, Action<Caller> work) => Task.Factory.StartNew(

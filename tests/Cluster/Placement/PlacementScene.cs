@@ -33,7 +33,7 @@ internal sealed class PlacementScene : IAsyncDisposable
 
     public async Task StartLoadAsync()
     {
-        var pause = TimeSpan.FromMilliseconds(4 * _shards);
+        var pause = TimeSpan.FromMilliseconds(10 * _shards);
         var shape = new LoadShape { Shards = _shards, WorkersAShard = 1, Pause = pause };
         _load = await CheckedLoad.StartAsync(Cluster.Endpoints, shape);
         await _load.WaitServedAsync(Patience);

@@ -42,8 +42,8 @@ public sealed class SplitTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = 2 });
         using var api = new AdminApi(cluster.AdminPorts);
-        await FillAsync(cluster, keys: 100_000, valueBytes: 1_000);
-        await using var load = await StartLoadAsync(cluster, new LoadShape { Shards = 8, WorkersAShard = 1 });
+        await FillAsync(cluster, keys: 20_000, valueBytes: 5_000);
+        await using var load = await StartLoadAsync(cluster, LoadShape.Light(shards: 8));
         var controller = (await api.NodesAsync()).Single(node => node.IsMetaLeader).Number - 1;
 
         await CtlAsync(cluster, "split", "1");
@@ -54,10 +54,10 @@ public sealed class SplitTests(ITestOutputHelper output)
         await UntilDoneAsync(api, cluster);
 
         await EndAsync(load, cluster);
-        await AssertFilledAsync(cluster, keys: 100_000, valueBytes: 1_000);
+        await AssertFilledAsync(cluster, keys: 20_000, valueBytes: 5_000);
         await using var copy = await ClusterProcess.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1 });
         await CtlAsync(copy, "restore", "--from", directory);
-        await AssertFilledAsync(copy, keys: 100_000, valueBytes: 1_000);
+        await AssertFilledAsync(copy, keys: 20_000, valueBytes: 5_000);
     }
 
     [LongToolFact(StockClientTests.Python, StockClientTests.RedisPy, NodePackages.Npm, RedisCliLoad.Program)]

@@ -139,7 +139,7 @@ def main(name: str) -> None:
             assert number - len(acknowledged) < 20, 'too many calls failed'
         if number == 30:
             print('ready', flush=True)
-        left -= len(select.select([sys.stdin], [], [], 0.05)[0])
+        left -= len(select.select([sys.stdin], [], [], 0.05 if number < 30 else 0.25)[0])
     wait_for(name, acknowledged)
     print(f'{len(acknowledged)} of {number} acknowledged, none lost')
 

@@ -72,7 +72,7 @@ public sealed class TlsClusterTests
 
     private static async Task UnderLoadAsync(ShardStoreClient client, Func<Task> act)
     {
-        var load = new SdkLoad(client, Guid.NewGuid().ToString("N"));
+        var load = new SdkLoad(client, Guid.NewGuid().ToString("N")) { Pause = TimeSpan.FromMilliseconds(150) };
         using var stop = new CancellationTokenSource();
         var running = load.RunAsync(stop.Token);
         try

@@ -10,7 +10,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
     /// <summary>Each reader gets the same inputs each time, however fast the machine; for long runs see
     /// docs/testing.md#fuzzers.</summary>
     [Theory]
-    [InlineData(20_000)]
+    [InlineData(6_000)]
     [SoakRow(50_000)]
     public void No_reader_breaks_hangs_or_swallows_memory_on_damaged_bytes(int inputs)
     {

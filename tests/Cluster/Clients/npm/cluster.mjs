@@ -5,8 +5,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 const workers = 8;
+const pauseMs = 60;
 const problemsMax = 20;
 const [name, port, folder] = process.argv.slice(2);
 const prefix = folder ? `${name}:tls` : name;
@@ -99,6 +101,7 @@ async function work(client, worker, onWarm) {
   for (let turn = 0; !isStopped; turn++) {
     await step(client, worker, turn);
     if (turn === 100) onWarm();
+    if (turn > 100) await sleep(pauseMs);
   }
 }
 
