@@ -47,7 +47,7 @@ public static class RequiredCounts
         "pipelines: Notified connections answered by a node that does not lead",
         "pipelines: Standalone connections answered by a node that does not lead",
         "transactions: checked for cycles", "transactions: completed", "transactions: retried",
-        "transactions: lock waits", "transactions: intents recovered",
+        "transactions: lock waits", "transactions: intents recovered", "transactions: batches grown",
         "transactions: locked keys read after a decision", "backups: cuts checked", "backups: cuts that failed",
         .. OnBothPorts("GET", "MGET", "SET", "GETSET", "MSET", "PSETEX", "EXEC", "EVAL", "RPUSH", "BLPOP"),
     ];

@@ -49,6 +49,7 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
         counters.Count("transactions: checked for cycles", _workload.CheckedCount);
         counters.Count("transactions: completed", cluster.Alive.Sum(node => node.Core!.Transactions.CompletedCount));
         counters.Count("transactions: retried", cluster.Alive.Sum(node => node.Core!.Transactions.RetryCount));
+        counters.Count("transactions: batches grown", cluster.Alive.Sum(node => node.Core!.Transactions.GrowthCount));
         counters.Count("transactions: lock waits", loops.Sum(loop => loop.Requests.LockWaitCount));
         counters.Count("transactions: intents recovered", loops.Sum(loop => loop.Intents.RecoveredCount));
     }
@@ -136,7 +137,14 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
         }
         for (; _world.Chance(0.3); left--)
             Send(connection, _workload.Draw(connection), _ => { });
-        Send(connection, _workload.Draw(connection), _ => Continue(connection, left - 1));
+        // A request that arrives a little later may still join the batch of the earlier ones.
+        _world.Events.After(_world.Chance(0.5) ? 0 : _world.Between(50, 2_000), () =>
+        {
+            if (connection.IsOpen && !Stopping)
+                Send(connection, _workload.Draw(connection), _ => Continue(connection, left - 1));
+            else
+                connection.Close();
+        });
     }
 
     private void Send(ClientConnection connection, DrawnRequest request, Action<bool> then)

@@ -74,6 +74,10 @@ internal sealed class BatchRules
         return countMax;
     }
 
+    /// <summary>Whether a request may be added to the transaction that its connection has in progress.</summary>
+    public static bool MayFollow(Submission submission, ClientRequest next) =>
+        submission.IsWrite && next.IsCrossShard && MayJoin(submission.First) && MayJoin(next);
+
     /// <summary>WATCH must not see the provisional versions of earlier writes in the same transaction.</summary>
     private static bool MayJoin(ClientRequest request) =>
         request is { MayCrossShards: true, RunsAlone: false, Spec.Name: not "shardstore.versions" };

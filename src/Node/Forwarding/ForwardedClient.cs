@@ -27,6 +27,7 @@ public sealed class ForwardedClient
     private readonly RequestSource _source;
     private readonly Action _onLocalEnded;
     private WriteLane? _lane;
+    private Submission? _submission;
     private bool _isActive;
     private bool _isRetry;
     private int _openCalls;
@@ -120,6 +121,8 @@ public sealed class ForwardedClient
 
     private void Enqueue(ClientRequest request)
     {
+        if (_submission is { } running && running.OfferCount == _queued.Count && BatchRules.MayFollow(running, request))
+            running.Offer(request);
         _queued.Add(request);
         if (!_isActive)
             _forwarder.Schedule(this);
@@ -139,23 +142,33 @@ public sealed class ForwardedClient
         return together > 0;
     }
 
-    private void RunAcrossShards(ClientRequest[] requests) =>
-        _forwarder.Gateway.RunAcrossShards(requests, () => Loop.Post(() =>
+    private void RunAcrossShards(List<ClientRequest> requests)
+    {
+        var count = requests.Count;
+        var submission = new Submission(requests, () => Loop.Post(() => EndTransaction(requests, count)));
+        // Later requests must not overtake the rest of the batch.
+        _submission = count == _batch.Count ? submission : null;
+        _forwarder.Gateway.RunAcrossShards(submission);
+    }
+
+    private void EndTransaction(List<ClientRequest> requests, int countFromBatch)
+    {
+        _submission = null;
+        _queued.RemoveRange(0, requests.Count - countFromBatch);
+        var isSkipped = requests[0].Outcome == RequestOutcome.Skipped;
+        if (!isSkipped || requests.Count > 1)
+            _batch.RemoveRange(0, countFromBatch);
+        if (isSkipped && requests.Count > 1)
+            _queued.InsertRange(0, requests);
+        foreach (var request in requests)
         {
-            var isSkipped = requests[0].Outcome == RequestOutcome.Skipped;
-            if (!isSkipped || requests.Length > 1)
-                _batch.RemoveRange(0, requests.Length);
-            if (isSkipped && requests.Length > 1)
-                _queued.InsertRange(0, requests);
-            foreach (var request in requests)
-            {
-                request.RunsAlone = isSkipped;
-                if (!isSkipped)
-                    request.Complete();
-            }
-            _progressMicros = Loop.NowMicros;
-            Continue(afterPause: false);
-        }));
+            request.RunsAlone = isSkipped;
+            if (!isSkipped)
+                request.Complete();
+        }
+        _progressMicros = Loop.NowMicros;
+        Continue(afterPause: false);
+    }
 
     private void FollowSplits(ShardMap map)
     {

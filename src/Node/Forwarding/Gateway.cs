@@ -23,10 +23,6 @@ public interface IForwardingHooks
     void OnServed(ClientRequest request, long nowMicros);
 }
 
-/// <summary>Runs requests of one connection in order, as a transaction across shards. It sets their outcomes, and then
-/// calls back on any thread. Requests that it has skipped must be repeated one by one.</summary>
-internal delegate void RunAcrossShards(ClientRequest[] requests, Action done);
-
 /// <summary>Lets a node's clients use all shards without redirects. Each loop has a <see cref="Forwarder"/> for its
 /// connections, and a <see cref="CallServer"/> for the calls of other nodes.</summary>
 public sealed class Gateway
@@ -65,7 +61,7 @@ public sealed class Gateway
     internal IRequestRouter Router { get; }
 
     /// <summary>Must be set before the loops start.</summary>
-    internal RunAcrossShards RunAcrossShards { get; set; } = null!;
+    internal Action<Submission> RunAcrossShards { get; set; } = null!;
 
     internal Forwarder ForwarderOf(int loop) => _forwarders[loop];
 

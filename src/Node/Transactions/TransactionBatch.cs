@@ -12,9 +12,12 @@ namespace ShardStore.Node.Transactions;
 /// shard that they used, commits at one of those (the home) and then at the others. A batch that only reads checks its
 /// records a second time instead. A conflict starts a new attempt. Nothing here is durable, because the clients'
 /// connections end with this node, and <see cref="IntentRecovery"/> does the rest. Owned by the loop.</summary>
-internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<ClientRequest> requests, Action done)
+internal sealed class TransactionBatch(
+    TransactionCoordinator coordinator, BatchMembers members, Action<TransactionBatch> done)
 {
     private const long PatienceMicros = 30_000_000;
+    private const long SlowRoundMicros = 50_000;
+    private const long SlowBatchMicros = 250_000;
     private const int HoldDoublingsMax = 3;
 
     /// <summary>A read reserves its keys after one conflict, and locks them after this many.</summary>
@@ -26,6 +29,7 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
     private readonly IShardLoop _loop = coordinator.Loop;
     private readonly long _startMicros = coordinator.Loop.NowMicros;
     private readonly long _owner = (coordinator.Loop.Clock.WallMs << 20) | (long)(coordinator.Loop.NextSeed() >> 44);
+    private readonly List<ClientRequest> _requests = members.Requests;
     private readonly List<ClientRequest> _fetches = [];
     private readonly HashSet<int> _reserved = [];
     private FetchedRecords _records = null!;
@@ -33,15 +37,20 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
     private Claim _claim;
     private long _id;
     private long _chargedBytes;
+    private long _roundMicros;
     private int _conflicts;
 
-    private long Writer => requests.TrueForAll(each => each.Writer == requests[0].Writer) ? requests[0].Writer : 0;
+    /// <summary>The batch probably waits for a lock or a leader, and must not hold up the next one. Until then, the
+    /// next one collects more requests, and does not compete for the same keys.</summary>
+    public bool IsSlow => _loop.NowMicros > Math.Min(_roundMicros + SlowRoundMicros, _startMicros + SlowBatchMicros);
+
+    private long Writer => _requests.TrueForAll(each => each.Writer == _requests[0].Writer) ? _requests[0].Writer : 0;
 
     public void Start()
     {
         var (map, earlier) = (coordinator.Forwarder.Map, _records);
         _records = new FetchedRecords(slot => map.ShardOfSlot(slot)!.Range);
-        foreach (var request in requests)
+        foreach (var request in _requests)
         {
             request.MemoryBytesMax = _loop.Admission.SmallestHeap.WriteBytesMax;
             request.Level = Math.Max(request.Level, Features.Transactions.Level);
@@ -50,7 +59,7 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
         if (earlier is not null)
             _records.Want(earlier);
         _id = (long)(_loop.NextSeed() >> 1);
-        var reserves = _conflicts > 0 || requests.Exists(static request => request.IsWrite);
+        var reserves = _conflicts > 0 || _requests.Exists(static request => request.IsWrite);
         var holdMs = Claim.FirstHoldMs << Math.Min(_conflicts, HoldDoublingsMax);
         _claim = new Claim { Owner = reserves ? _owner : 0, HoldMs = holdMs };
         Fetch();
@@ -67,8 +76,8 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
         if (_records.HasAllKeys)
             _claim = _claim with { Owner = _owner };
         var round = new StepRound(coordinator.Forwarder, StepKind.Fetch);
-        var watchesKeys = requests.Exists(static request => request.WatchesKeys);
-        var isNoTouch = requests.TrueForAll(static request => request.IsNoTouch || request.Spec.Name == "exists");
+        var watchesKeys = _requests.Exists(static request => request.WatchesKeys);
+        var isNoTouch = _requests.TrueForAll(static request => request.IsNoTouch || request.Spec.Name == "exists");
         foreach (var participant in _records.Participants.Where(static each => each.NeedsFetch))
         {
             var step = round.Add(participant.ShardId);
@@ -108,7 +117,7 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
             OnExecuted(run, Run(run));
             return;
         }
-        var (status, longCall) = (RunStatus.Complete, _budget == ScriptBudget.Full ? requests[0].Script : null);
+        var (status, longCall) = (RunStatus.Complete, _budget == ScriptBudget.Full ? _requests[0].Script : null);
         BackgroundRunner runner = longCall is null ? _loop.Background.RunLargeRead : _loop.Background.RunLong;
         longCall?.SetRunning(true);
         runner(() => status = Run(run), failure =>
@@ -124,7 +133,7 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
     private RunStatus Run(TransactionRun run)
     {
         var started = Stopwatch.GetTimestamp();
-        var status = run.Run(requests, new ScriptAttempt
+        var status = run.Run(_requests, new ScriptAttempt
         {
             Index = 0,
             TimeMs = _claim.TimeMs,
@@ -132,25 +141,36 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
             NowMicros = () => _loop.NowMicros,
             EntryBytesMax = ClientRequest.BytesMax,
         });
-        var ticks = (Stopwatch.GetTimestamp() - started) / requests.Count;
-        requests.ForEach(request => request.CpuTicks += ticks);
+        var ticks = (Stopwatch.GetTimestamp() - started) / _requests.Count;
+        _requests.ForEach(request => request.CpuTicks += ticks);
         return status;
     }
 
     private void OnExecuted(TransactionRun run, RunStatus status)
     {
-        if (status == RunStatus.NeedsRecords)
+        var isQuick = status is RunStatus.NeedsRecords or RunStatus.Complete && _budget == ScriptBudget.Short;
+        if (isQuick && _conflicts == 0 && _loop.NowMicros - _startMicros < SlowRoundMicros && members.TryGrow())
+            StartWithNewcomers();
+        else if (status == RunStatus.NeedsRecords)
             Fetch();
         else if (status == RunStatus.Complete && (run.NeedsLog || _conflicts >= CheckedAttemptsMax))
             Prepare(run);
         else if (status == RunStatus.Complete)
             Check();
         else if (run.Refusal is { } refusal)
-            Refuse(requests[0].Spec.Name == ExecCommand.Name ? RespErrorText.ExecAbortedBy(refusal) : refusal);
-        else if (_budget != ScriptBudget.Short && requests.Count > 1)
+            Refuse(_requests[0].Spec.Name == ExecCommand.Name ? RespErrorText.ExecAbortedBy(refusal) : refusal);
+        else if (_budget != ScriptBudget.Short && _requests.Count > 1)
             End(RequestOutcome.Skipped);
         else
             ExecuteWith(_budget == ScriptBudget.Short ? ScriptBudget.Medium : ScriptBudget.Full);
+    }
+
+    /// <summary>A new attempt gives the new requests a time that is not before their arrival.</summary>
+    private void StartWithNewcomers()
+    {
+        coordinator.GrowthCount++;
+        FreeRecords();
+        Start();
     }
 
     private void ExecuteWith(ScriptBudget budget)
@@ -219,6 +239,7 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
         }
         _reserved.ExceptWith(round.Steps.Select(static step => step.ShardId));
         Release();
+        _roundMicros = _loop.NowMicros;
         new StepRound(coordinator.Forwarder, StepKind.Commit, Writer).Send((_id, round.TimeMs), [intent.Home],
             home => OnDecided(home, intent));
     }
@@ -248,6 +269,7 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
 
     private void Send(StepRound round, Action<StepRound> then)
     {
+        _roundMicros = _loop.NowMicros;
         if (round.Steps.Exists(static step => step.PayloadBytes > ClientRequest.BytesMax))
             Refuse(TransactionRun.Exceeded($"change at most {ClientRequest.BytesMax >> 20} MiB in each shard"));
         else
@@ -263,7 +285,7 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
         }
         FreeRecords();
         if (!round.IsAnyGone)
-            (_conflicts, coordinator.RetryCount) = (_conflicts + 1, coordinator.RetryCount + requests.Count);
+            (_conflicts, coordinator.RetryCount) = (_conflicts + 1, coordinator.RetryCount + _requests.Count);
         // The successors of a sealed shard appear in the map a little later.
         if (round.IsAnyGone || _conflicts > HoldDoublingsMax)
             coordinator.AfterPause(Start);
@@ -276,20 +298,20 @@ internal sealed class TransactionBatch(TransactionCoordinator coordinator, List<
         : step.Outcome.IsFinal ? step.Outcome : RequestOutcome.Unavailable);
 
     /// <summary>The reason may apply to only one of several requests, so they are repeated separately.</summary>
-    private void Refuse(RequestOutcome outcome) => End(requests.Count > 1 ? RequestOutcome.Skipped : outcome);
+    private void Refuse(RequestOutcome outcome) => End(_requests.Count > 1 ? RequestOutcome.Skipped : outcome);
 
     private void End(RequestOutcome outcome)
     {
         Release();
         FreeRecords();
-        coordinator.CompletedCount += outcome == RequestOutcome.Answered ? requests.Count : 0;
-        foreach (var request in requests)
+        coordinator.CompletedCount += outcome == RequestOutcome.Answered ? _requests.Count : 0;
+        foreach (var request in _requests)
         {
             request.Outcome = outcome;
             if (outcome != RequestOutcome.Answered)
                 request.Reply.Clear();
         }
-        done();
+        done(this);
     }
 
     /// <summary>A check of no keys only ends the reservation.</summary>

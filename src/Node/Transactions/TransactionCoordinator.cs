@@ -10,9 +10,6 @@ namespace ShardStore.Node.Transactions;
 /// their own batches, which need no disk. Owned by one loop.</summary>
 internal sealed class TransactionCoordinator
 {
-    /// <summary>A batch that waits for a lock or a leader does not hold up the next one for longer.</summary>
-    private const long OvertakeMicros = 50_000;
-
     private const int BatchesMax = 1024;
 
     private readonly Lane _reads = new();
@@ -45,11 +42,13 @@ internal sealed class TransactionCoordinator
 
     public long RetryCount { get; set; }
 
-    /// <inheritdoc cref="RunAcrossShards"/>
-    public void Submit(ClientRequest[] requests, Action done) => Loop.Post(() =>
+    /// <summary>How often a batch has started again with more requests.</summary>
+    public long GrowthCount { get; set; }
+
+    /// <summary>May be called on any thread.</summary>
+    public void Submit(Submission submission) => Loop.Post(() =>
     {
-        var lane = Array.Exists(requests, static request => request.IsWrite) ? _writes : _reads;
-        lane.Waiting.Enqueue((requests, done));
+        (submission.IsWrite ? _writes : _reads).Waiting.Enqueue(submission);
         StartSoon();
     });
 
@@ -72,40 +71,29 @@ internal sealed class TransactionCoordinator
 
     private void StartBatch(Lane lane)
     {
-        if (lane.Waiting.Count == 0 || _batches >= BatchesMax
-            || (lane.Newest is not null && Loop.NowMicros - lane.StartMicros < OvertakeMicros))
+        if (lane.Waiting.Count == 0 || _batches >= BatchesMax || lane.Newest is { IsSlow: false })
             return;
-        var (requests, callbacks, bytes) = (new List<ClientRequest>(), new List<Action>(), 0L);
-        while (lane.Waiting.TryPeek(out var next))
-        {
-            bytes += next.Requests.Sum(static request => request.PayloadBytes);
-            if (requests.Count > 0 && (requests[0].RunsAlone || next.Requests[0].RunsAlone
-                || (lane == _writes && requests[0].Writer != next.Requests[0].Writer)
-                || requests.Count >= BatchRules.TransactionRequestsMax || bytes > BatchRules.TransactionBytesMax))
-                break;
-            requests.AddRange(lane.Waiting.Dequeue().Requests);
-            callbacks.Add(next.Done);
-        }
-        (lane.Newest, lane.StartMicros) = (requests, Loop.NowMicros);
+        var members = new BatchMembers(lane.Waiting);
+        members.Fill();
         _batches++;
-        new TransactionBatch(this, requests, () =>
+        lane.Newest = new TransactionBatch(this, members, batch =>
         {
             _batches--;
-            if (lane.Newest == requests)
+            if (lane.Newest == batch)
                 lane.Newest = null;
+            var requests = members.Requests;
             if (requests[(int)(_sampled++ % requests.Count)] is var sample && sample.Outcome == RequestOutcome.Answered)
                 JointUses.Add(sample, weight: requests.Count, Forwarder.Map, Loop.NowMicros);
-            callbacks.ForEach(static done => done());
+            members.Complete();
             StartSoon();
-        }).Start();
+        });
+        lane.Newest.Start();
     }
 
     private sealed class Lane
     {
-        public Queue<(ClientRequest[] Requests, Action Done)> Waiting { get; } = new();
+        public Queue<Submission> Waiting { get; } = new();
 
-        public List<ClientRequest>? Newest { get; set; }
-
-        public long StartMicros { get; set; }
+        public TransactionBatch? Newest { get; set; }
     }
 }
