@@ -1,10 +1,12 @@
+using ShardStore.Cluster.Tests.Clients;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Cluster.Tests.Surroundings;
+using ShardStore.Node.Admin.Contracts;
 using ShardStore.Resp;
 
 namespace ShardStore.Cluster.Tests.Standalone;
 
-/// <summary>Debian's packages, unmodified and behind HAProxy, while a shard is split and a node is killed.</summary>
+/// <summary>Unmodified libraries on 48 shards, while a shard is split and a node is killed.</summary>
 public sealed class ApplicationTests
 {
     private const string Packages = "/usr/lib/python3/dist-packages/";
@@ -15,6 +17,31 @@ public sealed class ApplicationTests
 
     [LongToolFact(HaproxyProcess.Program, Packages + "celery/app/base.py", Packages + "rq/job.py", "/usr/bin/sidekiq")]
     public Task Job_queues_lose_no_acknowledged_job() => RunAsync("celery", "rq", "sidekiq");
+
+    [LongToolFact(NodePackages.Node, NodePackages.Npm)]
+    public async Task BullMQ_and_Keyv_need_no_hash_tag()
+    {
+        await NodePackages.InstallAsync();
+        await using var cluster = await ClusterProcess.StartAsync(new() { Shards = 48, HasStandalonePorts = true });
+        using var api = new AdminApi(cluster.AdminPorts);
+        var shard = await ShardOfAsync(api, HashSlot.Of("bull:jobs:wait"u8));
+        var (killed, folder) = (shard.Leader![1] - '1', Path.GetDirectoryName(NodePackages.Script)!);
+        var port = $"{cluster.StandalonePorts[(killed + 1) % cluster.Count]}";
+        await using var cache = ToolProcess.Start(NodePackages.Node, Path.Combine(folder, "keyv.mjs"), port);
+        await using var queue = ToolProcess.Start(NodePackages.Node, Path.Combine(folder, "libraries.mjs"), port);
+        await Task.WhenAll(cache.WaitForLineAsync("ready", s_patience), queue.WaitForLineAsync("ready", s_patience));
+
+        await api.ReshardAsync(new("split", [shard.Id]));
+        await cluster.KillAsync(killed);
+        queue.WriteLine("killed");
+        cache.WriteLine("killed");
+
+        Assert.Contains("all values were replaced", (await cache.WaitAsync(s_patience)).Checked());
+        Assert.Contains("acknowledged jobs ran", (await queue.WaitAsync(s_patience)).Checked());
+    }
+
+    private static async Task<ShardView> ShardOfAsync(AdminApi api, int slot) =>
+        (await api.ShardsAsync()).First(shard => shard.FirstSlot <= slot && slot <= shard.LastSlot);
 
     private static async Task RunAsync(params string[] applications)
     {
@@ -28,8 +55,7 @@ public sealed class ApplicationTests
         await using var proxy = await HaproxyProcess.StartAsync(cluster.StandalonePorts, agents);
         await proxy.WaitAsync(cluster.StandalonePorts[0], node => node.HasAnswered);
         using var api = new AdminApi(cluster.AdminPorts);
-        var queueSlot = HashSlot.Of("celery"u8);
-        var shard = (await api.ShardsAsync()).First(each => each.FirstSlot <= queueSlot && queueSlot <= each.LastSlot);
+        var shard = await ShardOfAsync(api, HashSlot.Of("celery"u8));
         var killed = shard.Leader![1] - '1';
         // RQ and Celery drop a job that they have already received if their connection fails, as they do with Redis.
         // BlockedConsumerTests covers the consumers of a node that is killed.

@@ -1,4 +1,3 @@
-using ShardStore.Cluster.Tests.Clients;
 using ShardStore.Cluster.Tests.Support;
 using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 
@@ -123,26 +122,5 @@ public sealed class CrossShardTests(StandaloneNodes nodes)
             await sending;
         }
         Expect(producer, "config set pipeline-order queues -> +OK");
-    }
-
-    [LongToolFact(NodePackages.Node, NodePackages.Npm)]
-    public async Task BullMQ_and_Keyv_need_no_hash_tag_and_survive_a_failover()
-    {
-        await NodePackages.InstallAsync();
-        var (leader, patience) = (await nodes.LeaderOfAsync("bull:jobs:wait"), TimeSpan.FromMinutes(3));
-        var folder = Path.GetDirectoryName(NodePackages.Script)!;
-        var port = $"{nodes.Cluster.StandalonePorts[(leader + 1) % 4]}";
-        await using var cache = ToolProcess.Start(NodePackages.Node, Path.Combine(folder, "keyv.mjs"), port);
-        await cache.WaitForLineAsync("ready", patience);
-        await using var app = ToolProcess.Start(NodePackages.Node, Path.Combine(folder, "libraries.mjs"), port);
-        await app.WaitForLineAsync("ready", patience);
-
-        await nodes.WithoutAsync(leader, async () =>
-        {
-            app.WriteLine("killed");
-            cache.WriteLine("killed");
-            Assert.Contains("all values were replaced", (await cache.WaitAsync(patience)).Checked());
-            Assert.Contains("acknowledged jobs ran", (await app.WaitAsync(patience)).Checked());
-        });
     }
 }
