@@ -42,6 +42,23 @@ public sealed class RoundLedgerTests
         Assert.StartsWith("-SHARDSTORE.APPLIED", Write(transaction)[0]);
     }
 
+    [Fact]
+    public void A_script_does_not_see_a_write_that_waits_for_a_promoted_script()
+    {
+        var shard = new ScriptedShard();
+        List<Invocation> requests =
+        [
+            shard.Request("redis.call('keys', '*') return redis.call('get', '{a}')"),
+            Replicas.Request("rpush {b} later"),
+            shard.Request("return redis.call('rpush', '{b}', 'other')"),
+        ];
+        (requests[0].Ticket, requests[1].Ticket, requests[1].IsWrite) = (new(7, 1, 1, 0), new(7, 1, 2, 1), true);
+
+        Assert.Equal(3, shard.Attempt(requests, ScriptBudget.Medium).Count);
+
+        Assert.Equal(["?promoted", "", ":1"], shard.Replicas.Write(requests));
+    }
+
     private string[] Write(params (string Line, WriteTicket Ticket)[] writes)
     {
         var requests = writes.Select(write => Replicas.Request(write.Line)).ToList();

@@ -77,12 +77,15 @@ internal sealed class RoundLedger(ShardContext context)
     /// <summary>Records the reply of the write that was admitted last.</summary>
     public void Record(WriteTicket ticket, ReadOnlySpan<byte> reply)
     {
-        if (context.IsReplyLocal || reply.Length > Math.Max(ShortReplyBytesMax, KeptBytesMax - _record.Length))
+        // This marker decides which writes may follow, and the leader's trial run must agree with the log on that.
+        var isPromoted = reply.SequenceEqual(TransactionStep.Promoted);
+        var isTooLong = reply.Length > Math.Max(ShortReplyBytesMax, KeptBytesMax - _record.Length);
+        if (!isPromoted && (context.IsReplyLocal || isTooLong))
             reply = [];
         Varint.Write(_record, ticket.Ordinal);
         Varint.Write(_record, reply.Length);
         _record.WriteRaw(reply);
-        _lastApplied = reply.SequenceEqual(TransactionStep.Promoted) ? 0 : ticket.Ordinal;
+        _lastApplied = isPromoted ? 0 : ticket.Ordinal;
         (_highest, _changedVersion) = (Math.Max(_highest, ticket.Ordinal), context.Keys.Version);
     }
 
