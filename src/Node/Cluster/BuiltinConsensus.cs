@@ -29,23 +29,15 @@ public sealed class BuiltinConsensus : IMetaConsensus
 
     public ulong Applied => _group.Raft.AppliedIndex.Value;
 
-    public bool HasRecovered => _group.Raft.AppliedIndex >= _recoveredLast;
+    /// <summary>A later leader may have replaced the end of the log by fewer entries. Once one of its entries is
+    /// applied, so is everything that was ever committed before.</summary>
+    public bool HasRecovered => _group.Raft.AppliedIndex >= _recoveredLast
+        || (_host.Log.TryGetTag(_group.Id, Applied, out var appliedTerm) && appliedTerm > _recoveredTerm.Value);
 
     public int VotersMax => BootstrapLayout.MetaVotersMax;
 
-    public bool IsCurrent
-    {
-        get
-        {
-            // A damaged state stays as it is while entries are counted as applied.
-            if (_group.IsBroken)
-                return false;
-            var appliedTerm = _host.Log.TryGetTag(_group.Id, Applied, out var tag) ? tag : 0;
-            // Either all that was in the log before is applied, or a later leader's entry is, and with it all that was
-            // ever committed before.
-            return HasRecovered || appliedTerm > _recoveredTerm.Value;
-        }
-    }
+    /// <summary>A corrupt state stays as it is while entries are counted as applied.</summary>
+    public bool IsCurrent => HasRecovered && !_group.IsBroken;
 
     public MetaMembers Members
     {

@@ -1,3 +1,4 @@
+using ShardStore.Node.Metadata;
 using ShardStore.Raft;
 using Xunit;
 
@@ -21,5 +22,25 @@ public sealed class NewLeaderTests
 
         Assert.Equal(RaftRole.Leader, group.Raft.Role);
         Assert.False(group.IsReadyLeader);
+    }
+
+    [Fact]
+    public void A_restarted_node_serves_although_a_new_leader_has_shortened_its_metadata_log()
+    {
+        var calm = new CalmCluster();
+        var old = calm.Cluster.Nodes.Single(node => node.Core!.Meta.IsLeader);
+        calm.Cluster.Network.Mute.Add((old.Number, 0));
+        for (var i = 0; i < 40; i++)
+            old.OnLoop(core => core.Meta.Propose(new ReportLeaders([]), _ => { }));
+        calm.Run(100_000);
+        var lastIndex = old.Group(0)!.Raft.LastIndex;
+        old.Crash(losesPower: false, "killed");
+        calm.Cluster.Network.Mute.Clear();
+        calm.WaitUntil(() => calm.Cluster.Alive.Any(node => node.Core!.Meta.IsLeader));
+
+        old.Start();
+
+        calm.WaitUntil(() => old.IsServing);
+        Assert.True(old.Group(0)!.Raft.LastIndex < lastIndex);
     }
 }

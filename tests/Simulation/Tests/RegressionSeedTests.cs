@@ -18,6 +18,8 @@ public sealed class RegressionSeedTests
     [InlineData(200988, "a deleted replica that became a voter again because a restarted node had an old record")]
     [InlineData(400388, "no leader, because only the removed replica knew that its removal was committed")]
     [InlineData(2000210, "a split that began before any node had registered, and waited for their loads for ever")]
+    [InlineData(72001066, "a node that refused clients, because a new leader had shortened its metadata log")]
+    [InlineData(72010592, "a script that saw a write which was then skipped, because it followed a promoted script")]
     public void A_seed_that_failed_once_stays_clean(int seed, string found)
     {
         var run = Simulator.Run(seed);
