@@ -78,12 +78,8 @@ internal sealed class BatchRules
     public static bool MayFollow(Submission submission, ClientRequest next) =>
         submission.IsWrite && next.IsCrossShard && MayJoin(submission.First) && MayJoin(next);
 
-    /// <summary>WATCH must not see the provisional versions of earlier writes in the same transaction.</summary>
-    private static bool MayJoin(ClientRequest request) =>
-        request is { MayCrossShards: true, RunsAlone: false, Spec.Name: not "shardstore.versions" };
-
     /// <summary>Counts the requests up to the first one that must wait for another shard.</summary>
-    private static int CountOrdered(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order)
+    public static int CountOrdered(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order)
     {
         // Each is 0, the only such shard, or -1 for several.
         var (written, unproven) = (0, 0);
@@ -104,6 +100,10 @@ internal sealed class BatchRules
         }
         return waiting.Length;
     }
+
+    /// <summary>WATCH must not see the provisional versions of earlier writes in the same transaction.</summary>
+    private static bool MayJoin(ClientRequest request) =>
+        request is { MayCrossShards: true, RunsAlone: false, Spec.Name: not "shardstore.versions" };
 
     private static bool HandsOver(ClientRequest write) => s_handOvers.Contains(write.Spec.Name)
         || write.Afterwards is not null

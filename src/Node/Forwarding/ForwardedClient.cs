@@ -30,6 +30,7 @@ public sealed class ForwardedClient
     private Submission? _submission;
     private bool _isActive;
     private bool _isRetry;
+    private bool _isReassigned;
     private int _openCalls;
     private int _openLocal;
     private int _insertAt = -1;
@@ -132,7 +133,7 @@ public sealed class ForwardedClient
     /// <summary>Returns true if the whole batch is one transaction across shards.</summary>
     private bool StartBatch()
     {
-        (_isRetry, _progressMicros) = (false, Loop.NowMicros);
+        (_isRetry, _isReassigned, _progressMicros) = (false, false, Loop.NowMicros);
         var queued = CollectionsMarshal.AsSpan(_queued);
         var (rules, order) = (_forwarder.Rules, _forwarder.Gateway.Hooks.PipelineOrder);
         var together = BatchRules.CountTransaction(queued, order);
@@ -178,6 +179,7 @@ public sealed class ForwardedClient
             if (request.IsCrossShard || map.Shard(request.ShardId) is not null
                 || !map.Retired.ContainsKey(request.ShardId))
                 continue;
+            _isReassigned = true;
             var successors = map.Successors(request.ShardId).Select(shard => shard.Range);
             if (ShardTarget.Reassign(request, [.. successors]) is not { } outcome)
                 continue;
@@ -195,7 +197,10 @@ public sealed class ForwardedClient
     private void Route(ShardMap map)
     {
         _forwarder.LastWriteOfShard.Clear();
-        foreach (ref var attempt in Batch[..Math.Min(_batch.Count, BatchRequestsMax)])
+        // After a split, requests that one shard would have kept in order may have to wait for each other.
+        var count = !_isReassigned ? _batch.Count : BatchRules.CountOrdered(
+            [.. _batch.Select(static each => each.Request)], _forwarder.Gateway.Hooks.PipelineOrder);
+        foreach (ref var attempt in Batch[..Math.Min(count, BatchRequestsMax)])
         {
             var request = attempt.Request;
             if (request.IsCrossShard)

@@ -20,6 +20,7 @@ public sealed class RegressionSeedTests
     [InlineData(2000210, "a split that began before any node had registered, and waited for their loads for ever")]
     [InlineData(72001066, "a node that refused clients, because a new leader had shortened its metadata log")]
     [InlineData(72010592, "a script that saw a write which was then skipped, because it followed a promoted script")]
+    [InlineData(73016290, "a push that overtook an earlier write after a split had separated them")]
     public void A_seed_that_failed_once_stays_clean(int seed, string found)
     {
         var run = Simulator.Run(seed);

@@ -2,6 +2,7 @@ using System.Text;
 using ShardStore.Balancer;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
+using ShardStore.Simulation.Clients;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Storage;
 using Xunit;
@@ -33,6 +34,32 @@ public sealed class ReshardTests
 
         bool IsReady(ulong parent) => node.Group(parent) is { IsReadyLeader: true, Applier.IsBusy: false }
             && node.Group(Child)?.CopyIn is { IsCaughtUp: true };
+    }
+
+    [Fact]
+    public void Pipelined_pushes_keep_their_order_when_a_split_separates_their_keys()
+    {
+        var (network, node) = (_calm.Cluster.Network, _calm.Cluster.Node(1));
+        int[] replicas = [1, 2, 3];
+        var producer = new ClientConnection(_calm.Cluster.Node(4), isStandalone: true);
+        var replies = new List<string?>();
+        Array.ForEach(replicas, replica => network.Block(4, replica));
+        producer.Send(["RPUSH", "b", "first"], reply => replies.Add(reply?.Text));
+        producer.Send(["RPUSH", "c", "second"], reply => replies.Add(reply?.Text));
+        node.OnLoop(core => core.Meta.Propose(new StartReshard(ReshardKind.Split, [1], [4096], ""), _ => { }));
+        _calm.WaitUntil(() => node.ShardOf("b") == Child && node.Group(1) is null);
+
+        network.Mute.UnionWith(replicas.Select(replica => (replica, (ulong)Child)));
+        Array.ForEach(replicas, replica => network.Unblock(4, replica));
+        _calm.Run(4_000_000);
+
+        string? length = null;
+        new ClientConnection(node, isStandalone: true).Send(["LLEN", "c"], reply => length = reply?.Text);
+        _calm.WaitUntil(() => length is not null);
+        Assert.Equal("0", length);
+        network.Mute.Clear();
+        _calm.WaitUntil(() => producer.IsIdle);
+        Assert.Equal(["1", "1"], replies);
     }
 
     [Fact]
