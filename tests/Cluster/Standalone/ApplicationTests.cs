@@ -1,8 +1,6 @@
 using ShardStore.Cluster.Tests.Clients;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Cluster.Tests.Surroundings;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Resp;
 
 namespace ShardStore.Cluster.Tests.Standalone;
 
@@ -24,7 +22,7 @@ public sealed class ApplicationTests
         await NodePackages.InstallAsync();
         await using var cluster = await ClusterProcess.StartAsync(new() { Shards = 48, HasStandalonePorts = true });
         using var api = new AdminApi(cluster.AdminPorts);
-        var shard = await ShardOfAsync(api, HashSlot.Of("bull:jobs:wait"u8));
+        var shard = await api.ShardOfAsync("bull:jobs:wait");
         var (killed, folder) = (shard.Leader![1] - '1', Path.GetDirectoryName(NodePackages.Script)!);
         var port = $"{cluster.StandalonePorts[(killed + 1) % cluster.Count]}";
         await using var cache = ToolProcess.Start(NodePackages.Node, Path.Combine(folder, "keyv.mjs"), port);
@@ -40,9 +38,6 @@ public sealed class ApplicationTests
         Assert.Contains("acknowledged jobs ran", (await queue.WaitAsync(s_patience)).Checked());
     }
 
-    private static async Task<ShardView> ShardOfAsync(AdminApi api, int slot) =>
-        (await api.ShardsAsync()).First(shard => shard.FirstSlot <= slot && slot <= shard.LastSlot);
-
     private static async Task RunAsync(params string[] applications)
     {
         var agents = Ports.Free(3);
@@ -55,7 +50,7 @@ public sealed class ApplicationTests
         await using var proxy = await HaproxyProcess.StartAsync(cluster.StandalonePorts, agents);
         await proxy.WaitAsync(cluster.StandalonePorts[0], node => node.HasAnswered);
         using var api = new AdminApi(cluster.AdminPorts);
-        var shard = await ShardOfAsync(api, HashSlot.Of("celery"u8));
+        var shard = await api.ShardOfAsync("celery");
         var killed = shard.Leader![1] - '1';
         // RQ and Celery drop a job that they have already received if their connection fails, as they do with Redis.
         // BlockedConsumerTests covers the consumers of a node that is killed.

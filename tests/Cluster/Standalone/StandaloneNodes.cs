@@ -1,7 +1,6 @@
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Tests.Commands;
-using ShardStore.Resp;
 
 namespace ShardStore.Cluster.Tests.Standalone;
 
@@ -41,9 +40,7 @@ public sealed class StandaloneNodes : IAsyncLifetime
         return client;
     }
 
-    internal async Task<ShardView> ShardOfAsync(string key) => (await Api.ShardsAsync()).First(
-        shard => HashSlot.Of(System.Text.Encoding.ASCII.GetBytes(key)) is var slot
-            && slot >= shard.FirstSlot && slot <= shard.LastSlot);
+    internal Task<ShardView> ShardOfAsync(string key) => Api.ShardOfAsync(key);
 
     /// <summary>Connects to the node that has no replica of the key.</summary>
     internal async Task<RespClient> ConnectAwayFromAsync(string key)

@@ -1,6 +1,8 @@
 using System.Net.Http.Json;
+using System.Text;
 using System.Text.Json;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Resp;
 
 namespace ShardStore.Cluster.Tests.Support;
 
@@ -20,6 +22,12 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
     public Task<ShardView[]> ShardsAsync() => GetAsync<ShardView[]>("shards");
 
     public async Task<ShardView> ShardAsync(int shard) => (await ShardsAsync()).Single(view => view.Id == shard);
+
+    public async Task<ShardView> ShardOfAsync(string key)
+    {
+        var slot = HashSlot.Of(Encoding.ASCII.GetBytes(key));
+        return (await ShardsAsync()).First(shard => shard.FirstSlot <= slot && slot <= shard.LastSlot);
+    }
 
     public Task<EventView[]> EventsAsync() => GetAsync<EventView[]>("events");
 
