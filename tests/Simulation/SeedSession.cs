@@ -27,7 +27,7 @@ public sealed class SeedSession(SimulationArguments options)
             if (options.Reshards)
                 plan = plan with { WithReshards = true };
             _running.Enqueue(Task.Run(() => Simulator.Run(plan)));
-            // Seeds differ tenfold in cost, so a free thread does not wait for an earlier seed.
+            // Seeds differ in cost, so a free thread does not wait for an earlier seed.
             Task[] unfinished = [.. _running.Where(run => !run.IsCompleted)];
             if (unfinished.Length >= options.Threads)
                 Task.WaitAny(unfinished);

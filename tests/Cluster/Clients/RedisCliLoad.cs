@@ -8,6 +8,8 @@ internal sealed class RedisCliLoad : IClientLoad
 {
     public const string Program = "/usr/bin/redis-cli";
     private const int Keys = 16;
+
+    /// <summary>Limits the request rate, which leaves the processor to the nodes.</summary>
     private const int PauseMs = 50;
     private readonly string[] _options;
     private readonly string _prefix;

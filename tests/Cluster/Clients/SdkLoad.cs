@@ -14,7 +14,7 @@ internal sealed class SdkLoad(ShardStoreClient client, string prefix)
     private readonly ConcurrentDictionary<string, long> _counters = new();
     private long _operations;
 
-    /// <summary>Between the rounds of a worker.</summary>
+    /// <summary>Limits the request rate, which leaves the processor to the nodes.</summary>
     public TimeSpan Pause { get; init; }
 
     public IReadOnlyCollection<string> Problems => _problems;

@@ -8,6 +8,8 @@ internal sealed class StackExchangeLoad : IClientLoad
 {
     private const int Workers = 4;
     private const int WarmTurns = 100;
+
+    /// <summary>Limits the request rate, which leaves the processor to the nodes.</summary>
     private const int PauseMs = 40;
     private const int KeysEach = 16;
     private static readonly TimeSpan ConnectDeadline = TimeSpan.FromSeconds(60);
