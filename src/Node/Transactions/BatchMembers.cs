@@ -34,10 +34,12 @@ internal sealed class BatchMembers(Queue<Submission> waiting)
     /// all the syncs of a commit to itself. Repeating the work so far pays if it at least doubles the batch.</summary>
     public bool TryGrow()
     {
+        if (!_submissions[0].IsWrite)
+            return false;
         var before = Requests.Count;
         var newcomers = _submissions.Sum(CountOffered)
             + waiting.Take(before).Sum(static each => each.Requests.Count + CountOffered(each));
-        if (_submissions[0].IsWrite && newcomers >= before)
+        if (newcomers >= before)
             Fill();
         return Requests.Count > before;
     }
