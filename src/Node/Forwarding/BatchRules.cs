@@ -75,7 +75,7 @@ internal sealed class BatchRules
     }
 
     /// <summary>Whether a request may be added to the transaction that its connection has in progress.</summary>
-    public static bool MayFollow(Submission submission, ClientRequest next) =>
+    public static bool MayFollow(TransactionSubmission submission, ClientRequest next) =>
         submission.IsWrite && next.IsCrossShard && MayJoin(submission.First) && MayJoin(next);
 
     /// <summary>Counts the requests up to the first one that must wait for another shard.</summary>

@@ -27,7 +27,7 @@ public sealed class ForwardedClient
     private readonly RequestSource _source;
     private readonly Action _onLocalEnded;
     private WriteLane? _lane;
-    private Submission? _submission;
+    private TransactionSubmission? _submission;
     private bool _isActive;
     private bool _isRetry;
     private bool _isReassigned;
@@ -146,7 +146,7 @@ public sealed class ForwardedClient
     private void RunAcrossShards(List<ClientRequest> requests)
     {
         var count = requests.Count;
-        var submission = new Submission(requests, () => Loop.Post(() => EndTransaction(requests, count)));
+        var submission = new TransactionSubmission(requests, () => Loop.Post(() => EndTransaction(requests, count)));
         // Later requests must not overtake the rest of the batch.
         _submission = count == _batch.Count ? submission : null;
         _forwarder.Gateway.RunAcrossShards(submission);

@@ -61,7 +61,7 @@ public sealed class Gateway
     internal IRequestRouter Router { get; }
 
     /// <summary>Must be set before the loops start.</summary>
-    internal Action<Submission> RunAcrossShards { get; set; } = null!;
+    internal Action<TransactionSubmission> RunAcrossShards { get; set; } = null!;
 
     internal Forwarder ForwarderOf(int loop) => _forwarders[loop];
 

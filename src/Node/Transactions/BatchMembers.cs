@@ -4,9 +4,9 @@ using ShardStore.Node.Requests;
 namespace ShardStore.Node.Transactions;
 
 /// <summary>Chooses the requests of one batch from the waiting ones. Owned by the coordinator's loop.</summary>
-internal sealed class BatchMembers(Queue<Submission> waiting)
+internal sealed class BatchMembers(Queue<TransactionSubmission> waiting)
 {
-    private readonly List<Submission> _submissions = [];
+    private readonly List<TransactionSubmission> _submissions = [];
     private long _bytes;
 
     /// <summary>Those of each connection are in the order in which it sent them.</summary>
@@ -48,7 +48,7 @@ internal sealed class BatchMembers(Queue<Submission> waiting)
 
     private static long BytesOf(ClientRequest request) => request.PayloadBytes;
 
-    private static int CountOffered(Submission submission) => submission.Offered?.Count ?? 0;
+    private static int CountOffered(TransactionSubmission submission) => submission.Offered?.Count ?? 0;
 
     private bool HasRoomFor(ClientRequest next, long bytes) => Requests is not [var first, ..]
         || (!first.RunsAlone && !next.RunsAlone && (!_submissions[0].IsWrite || first.Writer == next.Writer)

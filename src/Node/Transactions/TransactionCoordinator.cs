@@ -46,7 +46,7 @@ internal sealed class TransactionCoordinator
     public long GrowthCount { get; set; }
 
     /// <summary>May be called on any thread.</summary>
-    public void Submit(Submission submission) => Loop.Post(() =>
+    public void Submit(TransactionSubmission submission) => Loop.Post(() =>
     {
         (submission.IsWrite ? _writes : _reads).Waiting.Enqueue(submission);
         StartSoon();
@@ -92,7 +92,7 @@ internal sealed class TransactionCoordinator
 
     private sealed class Lane
     {
-        public Queue<Submission> Waiting { get; } = new();
+        public Queue<TransactionSubmission> Waiting { get; } = new();
 
         public TransactionBatch? Newest { get; set; }
     }

@@ -5,7 +5,7 @@ namespace ShardStore.Node.Forwarding;
 
 /// <summary>Requests of one connection that run in order, as a transaction across shards. The coordinator sets their
 /// outcomes, and then calls back on any thread. Requests that it has skipped must be repeated one by one.</summary>
-internal sealed class Submission(List<ClientRequest> requests, Action done)
+internal sealed class TransactionSubmission(List<ClientRequest> requests, Action done)
 {
     private volatile ConcurrentQueue<ClientRequest>? _offered;
 
