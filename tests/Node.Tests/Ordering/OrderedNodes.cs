@@ -81,6 +81,17 @@ internal sealed class OrderedNodes : IAsyncDisposable
         }));
     }
 
+    /// <summary>Repeats a change whose outcome is unknown. That is to be expected when it concerns the controller,
+    /// which gives up its leadership as soon as it is drained or removed.</summary>
+    public Task EnsureAsync(MetaCommand change, Func<MetaState, bool> isDone)
+    {
+        var result = MetaResult.Success;
+        return Waiting.UntilAsync(
+            async () => (await Task.WhenAll(Running.Select(node => ReadAsync(node, meta => isDone(meta.State)))))
+                .Contains(true) || (result = await ProposeAsync(change)).Ok,
+            s_patience, () => result.Error);
+    }
+
     /// <summary>What a node has, read on its loop.</summary>
     public static Task<T> ReadAsync<T>(NodeRuntime node, Func<MetaGroup, T> read) =>
         node.Loops.AskFirstAsync(() => read(node.Core.Meta), s_patience);

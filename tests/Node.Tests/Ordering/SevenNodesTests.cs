@@ -57,13 +57,13 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
     /// <summary>Drained, removed and stopped, and somebody else votes in its place.</summary>
     private static async Task ReplaceAsync(OrderedNodes nodes, int node)
     {
-        await nodes.ChangeAsync(1, _ => new SetDraining(node, true));
+        await nodes.EnsureAsync(new SetDraining(node, true), state => state.Nodes[node].Draining);
         await OrderedNodes.UntilAsync(
             () => nodes.Running.All(any => any.Core.Routing.Map.Shards.All(
                 shard => shard.Replicas.All(copy => copy.Node != node))),
             () => $"n{node} still holds copies; moves: "
                 + string.Join('\n', nodes.Leader.Core.Meta.State.Migrations.Values) + nodes.Failures);
-        await nodes.ChangeAsync(1, _ => new RemoveNode(node));
+        await nodes.EnsureAsync(new RemoveNode(node), state => state.Removed.ContainsKey(node));
         await nodes.StopAsync(node);
         await nodes.WaitReadyAsync();
         var voters = Array.Empty<int>();

@@ -43,10 +43,15 @@ internal sealed class MemberEndpoints(AdminContext context)
         var name = Path.Text(http, "name");
         var node = reading.Find(name) ?? throw AdminProblem.UnknownNode("node", name, reading.NodeNames);
         await RequireMajorityWithoutAsync(reading, node, http.RequestAborted);
-        await context.ChangeAsync(
-            new RemoveNode(node.Number), (_, view) => view.Nodes.All(now => now.Number != node.Number),
-            http.RequestAborted);
+        // A drained controller gives up its leadership at about this time, which leaves the outcome unknown.
+        var result = await context.Source.ProposeAsync(new RemoveNode(node.Number), http.RequestAborted);
+        if (result is { IsFinal: false, WasNotProposed: false })
+            result = await context.Source.ProposeAsync(new RemoveNode(node.Number), http.RequestAborted);
+        if (!IsRemoved((await context.SeenAsync(IsRemoved, http.RequestAborted)).View))
+            AdminContext.Check(result with { Error = reading.Names.In(result.Error) });
         http.Response.StatusCode = StatusCodes.Status204NoContent;
+
+        bool IsRemoved(MetaView view) => view.Nodes.All(now => now.Number != node.Number);
     }
 
     /// <summary>A removed node is disconnected at once, so the other voters must be able to continue without it.
