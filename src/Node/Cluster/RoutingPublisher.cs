@@ -110,6 +110,7 @@ public sealed class RoutingPublisher : IClusterView
             Map = new ShardMap(replicated.Epoch, replicated.ClusterId, nodes, shards.ToImmutable(), replicated)
             {
                 Retired = replicated.Retired,
+                Level = replicated.Level,
             };
         }
 

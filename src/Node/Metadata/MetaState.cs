@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using ShardStore.Engine;
 using ShardStore.Node.Events;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Telemetry;
@@ -255,6 +256,8 @@ public sealed class MetaState
         return new ShardMap(Cluster?.Epoch ?? 0, Cluster?.ClusterId ?? "", [.. nodes], [.. shards], previous)
         {
             Retired = Reshards.Retired,
+            // A node can lead a shard before it has learned of any registration.
+            Level = Nodes.Values.Min(node => (int?)node.Level) ?? Math.Max(CommandLevel.Automatic, FinalizedLevel),
         };
     }
 

@@ -77,7 +77,8 @@ public sealed class SnapshotTraffic(ReplicaHost host)
         // One that was asked for does the same, but the core knows nothing of it.
         if (SenderTo(group, follower) is { } repair)
             Finish(repair, installed: false);
-        Start(group, follower, new LogIndex(0), isRepair: false);
+        // Compaction can cause a checkpoint before the first entry, and a new replica would never install that one.
+        Start(group, follower, new LogIndex(1), isRepair: false);
     }
 
     /// <summary>A replica asks for a copy of the store in the place of its own, which is damaged; it needs one at

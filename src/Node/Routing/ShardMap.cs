@@ -87,7 +87,7 @@ public sealed class ShardMap
     public string ClusterId { get; }
 
     /// <summary>Which commands every node may find in a log.</summary>
-    public int Level { get; }
+    public int Level { get; init; }
 
     /// <summary>Sorted by number.</summary>
     public ImmutableArray<NodeEntry> Nodes { get; }
@@ -97,6 +97,7 @@ public sealed class ShardMap
         Epoch, ClusterId, [.. Nodes.Select(node => node with { Port = node.TlsPort })], Shards, this)
     {
         Retired = Retired,
+        Level = Level,
     };
 
     /// <summary>Sorted by first slot.</summary>

@@ -21,6 +21,8 @@ public sealed class RegressionSeedTests
     [InlineData(72001066, "a node that refused clients, because a new leader had shortened its metadata log")]
     [InlineData(72010592, "a script that saw a write which was then skipped, because it followed a promoted script")]
     [InlineData(73016290, "a push that overtook an earlier write after a split had separated them")]
+    [InlineData(74014566, "CROSSSLOT from a leader that knew the cluster, but none of its nodes yet")]
+    [InlineData(74014735, "a new replica that was sent a checkpoint at index 0 again and again")]
     public void A_seed_that_failed_once_stays_clean(int seed, string found)
     {
         var run = Simulator.Run(seed);
