@@ -16,7 +16,7 @@ COPY src/Storage/ShardStore.Storage.csproj src/Storage/
 RUN --mount=type=cache,target=/root/.nuget/packages dotnet restore src/Cli
 COPY . .
 RUN --mount=type=cache,target=/root/.nuget/packages \
-    dotnet publish src/Cli -c Release -o /app --no-restore -p:UseAppHost=false
+    dotnet publish src/Cli -c Release -o /app --no-restore -p:UseAppHost=false -p:RunAnalyzers=false
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 # libstdc++: ONNX Runtime. tzdata: time zones of usage profiles.
