@@ -95,6 +95,13 @@ groups:
           severity: error
         annotations:
           summary: "A transaction on {{ $labels.instance }} waits for an unavailable shard; see `shardstore ctl status`"
+      - alert: ShardStoreBackupBehind
+        expr: min by (job) (shardstore_backup_age_seconds) > 60
+        for: 2m
+        labels:
+          severity: error
+        annotations:
+          summary: "The continuous backup has fallen behind; see `shardstore ctl backup status`"
       - alert: ShardStoreLogSyncSlow
         expr: max by (job, instance) (shardstore_wal_fsync_duration_seconds{quantile="0.99"}) > 0.5
         for: 5m

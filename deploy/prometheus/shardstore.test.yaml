@@ -278,6 +278,20 @@ tests:
           - exp_labels: { instance: a, severity: error }
             exp_annotations:
               summary: "A transaction on a waits for an unavailable shard; see `shardstore ctl status`"
+  - name: a backup repository that is unreachable
+    interval: 30s
+    input_series:
+      - series: shardstore_backup_age_seconds{instance="a"}
+        values: 5+30x10
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: ShardStoreBackupBehind
+      - eval_time: 4m
+        alertname: ShardStoreBackupBehind
+        exp_alerts:
+          - exp_labels: { severity: error }
+            exp_annotations:
+              summary: "The continuous backup has fallen behind; see `shardstore ctl backup status`"
   - name: a corrupt and slow disk
     interval: 30s
     input_series:

@@ -8,7 +8,7 @@ internal sealed record CompareOptions
 
           ./perf/compare [options]
 
-          --stores A,B     of shardstore, valkey, redis, garnet, etcd (all that are installed), and standalone
+          --stores A,B     of shardstore, valkey, redis, garnet, etcd (all that are installed), standalone and backup
           --data A,B       data sets, of small, 1m, 10m, 4k, zipf, disk (small); each store is started once for each
           --only A,B       loads, of get-p1, set-p1, get-p16, set-p16, one (these five), and of hset, hget, lpush,
                            lindex, sadd, sismember, zadd, zscore, eval

@@ -15,6 +15,9 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     /// <summary>The same cluster, loaded through its standalone ports.</summary>
     public const string Standalone = "standalone";
 
+    /// <summary>The same cluster with a continuous backup to a local directory.</summary>
+    public const string WithBackup = "backup";
+
     private const int AdminOffset = 50;
     private const int StandaloneOffset = 5;
 
@@ -27,6 +30,7 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     private readonly IReadOnlyList<int> _cores;
     private readonly int _port;
     private readonly StoreProcess _dev;
+    private DirectoryInfo? _repository;
 
     /// <param name="name">As the results call it.</param>
     /// <param name="nodes">So many nodes share the cores, each its part.</param>
@@ -63,7 +67,16 @@ internal sealed class ShardStoreProcesses : IStoreCluster
         await RespStore.ProbeAsync(Endpoints, KeySet, stop);
     }
 
-    public Task FillAsync(CancellationToken stop) => RespStore.FillAsync(Endpoints, KeySet, stop);
+    public async Task FillAsync(CancellationToken stop)
+    {
+        await RespStore.FillAsync(Endpoints, KeySet, stop);
+        if (Name != WithBackup)
+            return;
+        _repository = Directory.CreateTempSubdirectory("shardstore-backup-");
+        using var answer = await _http.PutAsJsonAsync(
+            Admin(0, "api/v1/backups/continuous"), new { location = _repository.FullName }, stop);
+        answer.EnsureSuccessStatusCode();
+    }
 
     public Task<BenchReport> LoadAsync(Workload load, int seconds, CancellationToken stop) => Name == Standalone
         ? RespStore.LoadRoundRobinAsync(EndpointsFrom(_port + StandaloneOffset), load, KeySet, seconds, stop)
@@ -84,6 +97,7 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     public async ValueTask DisposeAsync()
     {
         await StoreProcess.EndAsync(_dev);
+        _repository?.Delete(recursive: true);
         _http.Dispose();
     }
 

@@ -17,11 +17,8 @@ internal static class StoreList
         {
             Holds = keys => keys == KeySet.Small,
         },
-        new(ShardStoreProcesses.Standalone, () => Task.FromResult<string?>(null),
-            keys => new ShardStoreProcesses(ShardStoreProcesses.Standalone, ShardStoreNodes, s_cores, keys))
-        {
-            IsDefault = false,
-        },
+        Variant(ShardStoreProcesses.Standalone),
+        Variant(ShardStoreProcesses.WithBackup),
     ];
 
     public static IEnumerable<string> Names => All.Select(kind => kind.Name);
@@ -42,6 +39,13 @@ internal static class StoreList
         }
         return chosen;
     }
+
+    private static StoreKind Variant(string name) => new(
+        name, () => Task.FromResult<string?>(null),
+        keys => new ShardStoreProcesses(name, ShardStoreNodes, s_cores, keys))
+    {
+        IsDefault = false,
+    };
 
     private static StoreKind InMemory(string name) =>
         new(name, () => MissingAsync($"{name}-server", "redis-cli"), keys => new RedisProcesses(name, keys))

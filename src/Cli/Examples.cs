@@ -111,12 +111,21 @@ internal static class Examples
             "shardstore ctl backup --to /backup/monday          a rerun transfers only changed shards",
             "shardstore ctl backup --to /backup/$(date +%F)     keep one generation per day",
             "shardstore ctl --admin http://10.0.0.1:8001 backup --to /backup/monday --rate 20 --json",
+            "shardstore ctl backup start --to s3://bucket/prod --retention 14d --key-file /etc/shardstore/backup.key",
+            "shardstore ctl backup verify --from /backup/monday",
         ],
         ["restore"] =
         [
             "shardstore ctl --admin http://10.0.1.1:8001 restore --from /backup/monday",
             "shardstore ctl restore --from /backup/monday --verify",
-            "shardstore ctl restore --from /backup/monday --merge    retry, or merge with existing keys",
+            "shardstore ctl restore --from /backup/monday --merge    overwrite existing keys",
+            "shardstore ctl restore --from s3://bucket/prod --at 10m --with-users --with-policy --with-settings",
+            "shardstore ctl restore --from s3://bucket/prod --at 2031-05-04T13:30:00Z --match 'cart:*' --dry-run",
+        ],
+        ["recover"] =
+        [
+            "shardstore ctl recover plan --lost n2,n3",
+            "shardstore ctl recover apply --lost n2,n3 --yes",
         ],
         ["ctl"] =
         [

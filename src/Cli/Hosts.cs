@@ -20,9 +20,20 @@ public sealed class Hosts : IHosts
         try
         {
             unit.TellStatus($"opens {options.Dir}");
-            await using var node = await NodeRuntime.StartAsync(
-                options, new NodeEnvironment { Loggers = loggers, LogLevel = level }, stop);
-            await unit.FollowAsync(node.IsReady, $"serves clients on {options.Listen}", stop);
+            while (!stop.IsCancellationRequested)
+            {
+                using var life = CancellationTokenSource.CreateLinkedTokenSource(stop);
+                var environment = new NodeEnvironment
+                {
+                    Loggers = loggers,
+                    LogLevel = level,
+                    Restart = () => _ = life.CancelAsync(),
+                };
+                await using var node = await NodeRuntime.StartAsync(options, environment, stop);
+                await unit.FollowAsync(node.IsReady, $"serves clients on {options.Listen}", life.Token);
+                if (stop.IsCancellationRequested)
+                    unit.ReportStopping();
+            }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {

@@ -13,7 +13,8 @@ public class LayerTests
     /// <summary>A folder may use only those after it. The files directly in src/Node come last.</summary>
     private static readonly string[] Order =
     [
-        "Hosting", "Surroundings", "Admin", "Server", "Users", "Balancing", "Migration", "Ordering", "Scrubbing",
+        "Hosting", "Surroundings", "Admin", "Server", "Users",
+        "Archive", "Recovery", "Balancing", "Migration", "Ordering", "Scrubbing",
         "Transactions", "Forwarding", "Eviction", "Cluster", "Metadata", "Events", "Backup", "Serving", "Replication",
         "Requests", "Channels", "Telemetry", "Routing", "Transport", "Tls", "Sockets", "Clocks",
     ];

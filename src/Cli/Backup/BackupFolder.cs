@@ -87,14 +87,19 @@ internal sealed class BackupFolder : IDisposable
     /// </summary>
     public void WriteMetadata(BackupManifest manifest, BackupMetadata metadata)
     {
-        using (var file = NewTemporary(PathOf(BackupMetadata.FileNameOf(manifest))))
+        Write(BackupMetadata.FileNameOf(manifest), metadata with { Settings = null });
+        if (metadata.Settings is not null)
+            Write(BackupMetadata.FullFileNameOf(manifest), metadata);
+        Disk.SyncDirectory(Path);
+
+        void Write(string name, BackupMetadata content)
         {
+            using var file = NewTemporary(PathOf(name));
             if (!OperatingSystem.IsWindows())
                 File.SetUnixFileMode(file.Path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-            file.WriteAt(0, metadata.Write());
+            file.WriteAt(0, content.Write());
             file.Sync();
         }
-        Disk.SyncDirectory(Path);
     }
 
     /// <summary>Makes the new backup the one that counts, then deletes what belongs to none. Returns how many files
@@ -116,7 +121,8 @@ internal sealed class BackupFolder : IDisposable
             File.Delete(file);
         foreach (var file in Directory.GetFiles(Path, BackupMetadata.FilePattern))
         {
-            if (System.IO.Path.GetFileName(file) != BackupMetadata.FileNameOf(manifest))
+            var name = System.IO.Path.GetFileName(file);
+            if (name != BackupMetadata.FileNameOf(manifest) && name != BackupMetadata.FullFileNameOf(manifest))
                 File.Delete(file);
         }
         return outdated.Length;

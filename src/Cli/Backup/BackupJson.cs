@@ -12,4 +12,6 @@ namespace ShardStore.Cli.Backup;
 [JsonSerializable(typeof(BackupMetadata))]
 [JsonSerializable(typeof(BackupReport))]
 [JsonSerializable(typeof(RestoreReport))]
+[JsonSerializable(typeof(RestorePosition))]
+[JsonSerializable(typeof(VerificationReport))]
 internal sealed partial class BackupJson : JsonSerializerContext;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
 
@@ -21,29 +22,41 @@ internal sealed record BackupMetadata
     /// <summary>As in <see cref="FunctionsView"/>.</summary>
     public IReadOnlyList<string> Libraries { get; init; } = [];
 
+    /// <summary>The values of CONFIG SET that the cluster stores. Release 1.2.0 rejects a file with this field, so it
+    /// is only in a second, otherwise equal file.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? Settings { get; init; }
+
     /// <summary>Of this document with an empty text here. 8 hex digits.</summary>
     public string Crc32C { get; init; } = "";
 
     public static string FileNameOf(BackupManifest manifest) => string.Create(
         CultureInfo.InvariantCulture, $"metadata-{manifest.Started.UtcDateTime:yyyyMMdd'T'HHmmssfffffff}.json");
 
+    public static string FullFileNameOf(BackupManifest manifest) =>
+        Path.ChangeExtension(FileNameOf(manifest), "full.json");
+
     public static async Task<BackupMetadata> FetchAsync(Uri admin, CancellationToken stop)
     {
         using var client = new AdminClient(admin);
         var policy = await client.GetAsync("policy", AdminJson.Default.PolicyView, stop);
+        var metadata = new BackupMetadata { Users = null, Policy = policy.Document };
         try
         {
             var users = await client.GetAsync("users", AdminJson.Default.UsersView, stop);
             var libraries = (await client.GetAsync("functions", AdminJson.Default.FunctionsView, stop)).Libraries;
-            return new BackupMetadata { Users = users.Users, Policy = policy.Document, Libraries = libraries };
+            metadata = metadata with { Users = users.Users, Libraries = libraries };
+            var settings = (await client.GetAsync("settings", AdminJson.Default.SettingsView, stop)).Settings;
+            return metadata with { Settings = settings.Count > 0 ? settings : null };
         }
         catch (AdminProblemException problem) when (IsUnsupported(problem))
         {
-            return new BackupMetadata { Users = null, Policy = policy.Document };
+            return metadata;
         }
     }
 
-    /// <summary>Nodes before release 1.2.0 have no route for users.</summary>
+    /// <summary>Nodes before release 1.2.0 have no route for users, and those before 1.3.0 none for settings.
+    /// </summary>
     public static bool IsUnsupported(AdminProblemException problem) =>
         problem.Type == AdminProblem.KindPrefix + "unknown-path";
 
@@ -51,8 +64,9 @@ internal sealed record BackupMetadata
     /// <exception cref="BackupException">The file is corrupt.</exception>
     public static BackupMetadata? Read(string directory, BackupManifest manifest)
     {
-        var file = new FileInfo(Path.Combine(directory, FileNameOf(manifest)));
-        if (!file.Exists)
+        var file = new[] { FullFileNameOf(manifest), FileNameOf(manifest) }
+            .Select(name => new FileInfo(Path.Combine(directory, name))).FirstOrDefault(each => each.Exists);
+        if (file is null)
             return null;
         var corrupt = $"{file.FullName}: the file is corrupt or was edited; its checksum does not match";
         try

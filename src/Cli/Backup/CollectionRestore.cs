@@ -7,7 +7,7 @@ namespace ShardStore.Cli.Backup;
 
 /// <summary>Writes the collections of one unpacked shard into a cluster, and reads each one back.</summary>
 internal sealed class CollectionRestore(
-    IKeyValueStore store, RestoreTarget target, RestoreTally tally, bool compareValues, Action<long> passed)
+    IKeyValueStore store, RestoreTarget target, RestoreTally tally, KeyRules rules, Action<long> passed)
     : IRecordVisitor
 {
     private const int RecordsPerStep = 2048;
@@ -32,7 +32,8 @@ internal sealed class CollectionRestore(
     public void Visit(
         KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
-        if (space != Databases.KeysOf(target.Database) || KeyTypes.Of(sequence) == KeyType.String)
+        if (space != Databases.KeysOf(target.Database) || KeyTypes.Of(sequence) == KeyType.String
+            || !rules.Selects(key))
             return;
         var bytes = key.Length + KeyTypes.ValueBytes(sequence, value);
         _found.Add(new(_shard, key.ToArray(), KeyTypes.Of(sequence), bytes, expireAtMs)
@@ -52,31 +53,53 @@ internal sealed class CollectionRestore(
 
     private async ValueTask RestoreAsync(StoredCollection source, CancellationToken stop)
     {
+        passed(source.Bytes);
         if (IsGone(source, target.NowMs))
         {
             tally.OnExpired();
-            passed(source.Bytes);
             return;
         }
-        foreach (var command in RebuildCommands.Of(source))
-            await target.ExecuteAsync(source.Key, command, RawCommandKind.Write, stop);
-        tally.OnWritten(source.Bytes);
-        passed(source.Bytes);
-        if (await IsThereAsync(source, stop))
+        if ((rules.KeepsExisting && await target.ExistsAsync(source.Key, stop))
+            || (!rules.IsDryRun && !await TryWriteAsync(source, stop)))
         {
-            tally.OnReadBack();
+            tally.OnKept();
+            return;
         }
+        tally.OnWritten(source.Bytes);
+        if (rules.IsDryRun || (rules.IsLive && !rules.ComparesValues))
+            return;
+        if (await IsThereAsync(source, stop))
+            tally.OnReadBack();
         else if (!IsGone(source, target.LatestMs))
+            throw BackupException.NotReadBack(source.Key.Span);
+    }
+
+    private async Task<bool> TryWriteAsync(StoredCollection source, CancellationToken stop)
+    {
+        if (rules.IsLive && !RebuildCommands.IsSmall(source))
+            return await StagedKey.WriteAsync(target, source.Key, !rules.KeepsExisting, BuildAsync, stop);
+        try
         {
-            throw new BackupException($"{RespErrorText.Show(source.Key.Span)} was written and acknowledged, but cannot "
-                + "be read back as it was; is another client writing to this cluster?");
+            await BuildAsync(source.Key);
+            return true;
+        }
+        catch (ClientException failure) when (
+            rules.KeepsExisting && failure.Message.Contains("BUSYKEY", StringComparison.Ordinal))
+        {
+            return false;
+        }
+
+        async Task BuildAsync(KvBytes key)
+        {
+            foreach (var command in RebuildCommands.Of(source, key, replaces: !rules.KeepsExisting))
+                await target.ExecuteAsync(key, command, RawCommandKind.Write, stop);
         }
     }
 
     private async Task<bool> IsThereAsync(StoredCollection source, CancellationToken stop)
     {
         var isThere = await AnswersAsync(["PEXPIRETIME", source.Key], source.Read("PEXPIRETIME", source.Key));
-        foreach (var (command, reply, items) in compareValues ? source.Pages() : [])
+        foreach (var (command, reply, items) in rules.ComparesValues ? source.Pages() : [])
             isThere &= await (source.Type == KeyType.Hash ? HasFieldsAsync(items) : AnswersAsync(command, reply));
         return isThere;
 

@@ -1,9 +1,11 @@
+using System.Text.Json;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
 
 namespace ShardStore.Cli.Backup;
 
-/// <summary>Restores the functions of a backup, and its users and balancing policy if they were requested.</summary>
+/// <summary>Restores the functions of a backup, and its users, settings and balancing policy if they were
+/// requested.</summary>
 internal sealed class MetadataRestore
 {
     private readonly RestoreOptions _options;
@@ -12,25 +14,27 @@ internal sealed class MetadataRestore
     private readonly bool _hasFile;
 
     /// <exception cref="BackupException">The backup lacks something that was requested.</exception>
-    public MetadataRestore(RestoreOptions options, BackupManifest manifest, WorkProgress progress)
+    public MetadataRestore(RestoreOptions options, IRestoreSource source, WorkProgress progress)
     {
         (_options, _progress) = (options, progress);
-        _hasFile = File.Exists(Path.Combine(options.Directory, BackupMetadata.FileNameOf(manifest)));
+        _hasFile = source.HasMetadata;
         // Only the owner can read the file, and a problem with it must not prevent restoring the keys alone.
-        if (!options.WithUsers && !options.WithPolicy)
+        if (!options.WithUsers && !options.WithPolicy && !options.WithSettings)
         {
-            _metadata = TryRead(manifest);
+            _metadata = _hasFile ? TryRead(source) : null;
             return;
         }
-        _metadata = BackupMetadata.Read(options.Directory, manifest) ?? throw new BackupException(
-            $"--from '{options.Directory}': contains no users and no policy ({BackupMetadata.FileNameOf(manifest)}); "
-            + "backups include them since release 1.2.0. Omit --with-users and --with-policy to restore the keys");
+        _metadata = source.ReadMetadata();
         if (options.WithUsers && _metadata.Users is null)
         {
-            throw new BackupException($"--from '{options.Directory}': contains no users, because it was taken from a "
+            throw new BackupException($"--from '{options.From.Path}': contains no users, because it was taken from a "
                 + "node older than release 1.2.0. Omit --with-users");
         }
     }
+
+    public bool RestoresPolicy => _options.WithPolicy && _metadata!.Policy.ValueKind != JsonValueKind.Null;
+
+    public int SettingsRestored { get; private set; }
 
     /// <summary>Runs before the keys are written, so that a missing permission or a policy that does not fit the
     /// cluster is reported at once.</summary>
@@ -38,8 +42,14 @@ internal sealed class MetadataRestore
     {
         if (_options.WithUsers)
             await PostUsersAsync(new Dictionary<string, string>(), stop);
-        await RestoreFunctionsAsync(stop);
-        if (!_options.WithPolicy)
+        if (_options.WithSettings)
+            await PostSettingsAsync(new Dictionary<string, string>(), stop);
+        // The functions of a cluster that is in use may be newer.
+        if (_options.Match is null)
+            await RestoreFunctionsAsync(stop);
+        if (_options.WithPolicy && !RestoresPolicy)
+            _progress.Say("the balancing policy is unchanged, because none had been set at that time");
+        if (!RestoresPolicy)
             return;
         using var client = new AdminClient(_options.Admin);
         var current = await client.GetAsync("policy", AdminJson.Default.PolicyView, stop);
@@ -52,6 +62,7 @@ internal sealed class MetadataRestore
     /// restored.</summary>
     public async Task<int> FinishAsync(CancellationToken stop)
     {
+        await RestoreSettingsAsync(stop);
         if (!_hasFile)
             _progress.Say("this backup contains no users and no policy; backups include them since release 1.2.0");
         if (_hasFile && !_options.WithPolicy)
@@ -60,18 +71,46 @@ internal sealed class MetadataRestore
             _progress.Say("users were not restored; use --with-users to restore them");
         if (!_options.WithUsers)
             return 0;
-        var result = await PostUsersAsync(_metadata!.Users!, stop);
+        if (_metadata!.Users!.Count == 0)
+        {
+            _progress.Say("the users are unchanged, because none had been set at that time");
+            return 0;
+        }
+        var result = await PostUsersAsync(_metadata.Users, stop);
         _progress.Say($"restored {result.Restored} users" + (result.DefaultKept
             ? "; kept the current default user, because the one in the backup needs no password"
             : ", including the default user and its password"));
         return result.Restored;
     }
 
-    private BackupMetadata? TryRead(BackupManifest manifest)
+    /// <summary>Runs after the keys, because maxmemory could otherwise evict them before they are read back.</summary>
+    private async Task RestoreSettingsAsync(CancellationToken stop)
+    {
+        if (_metadata?.Settings is not { Count: > 0 } settings)
+        {
+            if (_options.WithSettings)
+                _progress.Say("this backup contains no stored settings; backups include them since release 1.3.0");
+            return;
+        }
+        var names = string.Join(", ", settings.Keys);
+        if (_options.WithSettings)
+            await PostSettingsAsync(settings, stop);
+        _progress.Say(_options.WithSettings
+            ? $"restored the settings {names}" : $"the settings {names} were not restored; use --with-settings");
+    }
+
+    private async Task PostSettingsAsync(IReadOnlyDictionary<string, string> settings, CancellationToken stop)
+    {
+        using var client = new AdminClient(_options.Admin);
+        await client.PostAsync("settings", new SettingsView(settings), AdminJson.Default.SettingsView, stop);
+        SettingsRestored = settings.Count;
+    }
+
+    private BackupMetadata? TryRead(IRestoreSource source)
     {
         try
         {
-            return BackupMetadata.Read(_options.Directory, manifest);
+            return source.ReadMetadata();
         }
         catch (Exception failure) when (failure is BackupException or IOException or UnauthorizedAccessException)
         {

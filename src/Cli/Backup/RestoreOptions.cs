@@ -1,4 +1,5 @@
 using ShardStore.Cli.Access;
+using ShardStore.Engine;
 
 namespace ShardStore.Cli.Backup;
 
@@ -7,12 +8,12 @@ internal sealed record RestoreOptions
 {
     /// <summary>Admin API of any node of the cluster to restore into.</summary>
     public required Uri Admin { get; init; }
-    public required string Directory { get; init; }
+    public required BackupLocation From { get; init; }
 
     /// <summary>For a cluster whose clients must speak it.</summary>
     public required ClientTls Tls { get; init; }
 
-    /// <summary>Where one shard at a time is unpacked.</summary>
+    /// <summary>Where shards are unpacked.</summary>
     public required string TemporaryDirectory { get; init; }
 
     /// <summary>Also into a cluster that holds keys.</summary>
@@ -23,4 +24,23 @@ internal sealed record RestoreOptions
 
     public bool WithUsers { get; init; }
     public bool WithPolicy { get; init; }
+
+    public bool WithSettings { get; init; }
+
+    /// <summary>Restores only the keys that match this pattern, into a cluster that may be in use.</summary>
+    public string? Match { get; init; }
+
+    public bool IsDryRun { get; init; }
+
+    public bool Resumes { get; init; }
+}
+
+/// <summary>Which keys of a shard are written, and how.</summary>
+internal sealed record KeyRules(byte[]? Pattern, bool KeepsExisting, bool ComparesValues, bool IsDryRun)
+{
+    /// <summary>Other clients may use the keys, so each must appear at once, and may be gone again when it is
+    /// read.</summary>
+    public bool IsLive => Pattern is not null || KeepsExisting;
+
+    public bool Selects(ReadOnlySpan<byte> key) => Pattern is null || Glob.IsMatch(Pattern, key);
 }

@@ -8,6 +8,7 @@ internal sealed record RestoreReport
     /// <summary>Of the cluster that was backed up, and of the one restored into.</summary>
     public required string FromClusterId { get; init; }
     public required string IntoClusterId { get; init; }
+    /// <summary>For a continuous backup, the time that was restored.</summary>
     public required DateTimeOffset BackupStarted { get; init; }
     public required int Shards { get; init; }
     public required long KeysWritten { get; init; }
@@ -23,6 +24,17 @@ internal sealed record RestoreReport
 
     public required int UsersRestored { get; init; }
     public required bool PolicyRestored { get; init; }
+
+    public required int SettingsRestored { get; init; }
+
+    /// <summary>Keys that were not written because the cluster has them.</summary>
+    public required long KeysKept { get; init; }
+
+    /// <summary>Every restored key has a higher version than it ever had in the backed-up cluster.</summary>
+    public required bool VersionsIncrease { get; init; }
+
+    /// <summary>Nothing was written, and the counts say what would have been.</summary>
+    public required bool IsDryRun { get; init; }
 
     /// <summary>Of keys and values written.</summary>
     public required long UserBytes { get; init; }

@@ -1,5 +1,6 @@
+using System.Text;
+using ShardStore.Engine;
 using ShardStore.Storage;
-using ShardStore.Storage.Files;
 
 namespace ShardStore.Cli.Backup;
 
@@ -9,42 +10,59 @@ namespace ShardStore.Cli.Backup;
 internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
 {
     private readonly RestoreTally _tally = new();
+    private readonly RestoreJournal _journal = new(options);
+    private readonly VersionRaiser _versions = new(options.Admin, progress);
+
+    private readonly KeyRules _rules = new(
+        options.Match is null ? null : Encoding.UTF8.GetBytes(options.Match),
+        KeepsExisting: options.Match is not null && !options.Merge, options.Verify, options.IsDryRun);
 
     public async Task<RestoreReport> RunAsync(CancellationToken stop)
     {
-        var manifest = BackupFolder.OpenToRead(options.Directory);
-        var metadata = new MetadataRestore(options, manifest, progress);
-        await CheckFilesAsync(manifest, stop);
+        var resumed = options.Resumes ? _journal.Resume() : null;
+        var from = options.From with { AtMs = resumed?.AtMs ?? options.From.AtMs };
+        using var source = await from.OpenAsync(progress, stop);
+        var metadata = options.IsDryRun ? null : new MetadataRestore(options, source, progress);
         var intoCluster = await BackupRun.ClusterIdAsync(options.Admin, stop);
+        if (resumed is not null && resumed.IntoClusterId != intoCluster)
+            throw new BackupException($"--resume: the unfinished restore was into another cluster than {intoCluster}");
         await using var first = await RestoreTarget.ConnectAsync(options.Admin, options.Tls, progress, stop);
         await using var target = new TargetDatabases(first);
-        await CheckEmptyAsync(target, stop);
-        await metadata.BeginAsync(stop);
-        progress.Begin("restoring", manifest.Shards.Sum(shard => shard.TotalBytes));
-        var temporary = Directory.CreateDirectory(
-            Path.Combine(options.TemporaryDirectory, $"shardstore-restore-{Guid.NewGuid():N}"));
-        try
-        {
-            foreach (var shard in manifest.Shards)
-                await RestoreAsync(target, shard, Path.Combine(temporary.FullName, $"{shard.Shard}"), stop);
-        }
-        finally
-        {
-            DiskFileSystem.Instance.DeleteDirectory(temporary.FullName);
-        }
-        return ReportOf(manifest, intoCluster, await metadata.FinishAsync(stop));
+        if (resumed is null && options.Match is null)
+            await CheckEmptyAsync(target, stop);
+        using var work = new WorkDirectory(_journal.Prefix);
+        var shards = await source.PrepareAsync(work.Path, stop);
+        if (metadata is not null)
+            await metadata.BeginAsync(stop);
+        var start = resumed ?? new RestorePosition(intoCluster, source.Time.ToUnixTimeMilliseconds(), ShardsDone: 0);
+        await WriteAsync(source, shards, target, start, stop);
+        var users = metadata is null ? 0 : await metadata.FinishAsync(stop);
+        if (!options.IsDryRun)
+            _journal.Delete();
+        return ReportOf(source, shards.Count, intoCluster, metadata, users);
     }
 
-    private async Task CheckFilesAsync(BackupManifest manifest, CancellationToken stop)
+    private async Task WriteAsync(
+        IRestoreSource source, IReadOnlyList<SourceShard> shards, TargetDatabases target, RestorePosition start,
+        CancellationToken stop)
     {
-        progress.Begin("checking files", manifest.Shards.Sum(shard => shard.FileBytes));
-        foreach (var shard in manifest.Shards)
+        progress.Begin("restoring", shards.Sum(shard => shard.Bytes));
+        foreach (var (place, shard) in shards.Index())
         {
-            await StoredBackup.CheckAsync(
-                Path.Combine(options.Directory, shard.File), (manifest, shard), bytes => progress.Add(bytes), stop);
+            if (!options.IsDryRun && place >= start.ShardsDone)
+                _journal.Save(start with { ShardsDone = place });
+            using var unpacked = await shard.OpenAsync();
+            // Within one cluster, versions only increase anyway.
+            if (!options.IsDryRun && source.ClusterId != start.IntoClusterId)
+            {
+                var own = new ShardStateMachine(unpacked.Store).VersionAt(unpacked.State.AppliedIndex + 1);
+                var floor = source.Versions.Join(new VersionBound(own, 0)).FloorAt(target.First.NowMs);
+                await _versions.RaiseAsync(shard.Range, floor, stop);
+            }
+            // A finished shard is only checked for missing keys, because the cluster may have been flushed since.
+            var rules = place < start.ShardsDone ? _rules with { KeepsExisting = true } : _rules;
+            await RestoreAsync(target, shard, unpacked.Store, rules, stop);
         }
-        progress.Say($"{manifest.Shards.Count} files verified: backup of cluster {manifest.ClusterId}, "
-            + $"{manifest.Started:yyyy-MM-dd HH:mm:ss} UTC");
     }
 
     private async Task CheckEmptyAsync(TargetDatabases target, CancellationToken stop)
@@ -59,37 +77,43 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
         progress.Say("merging into a cluster that contains keys; keys in the backup overwrite existing ones");
     }
 
-    private async Task RestoreAsync(TargetDatabases target, BackedShard shard, string directory, CancellationToken stop)
+    private async Task RestoreAsync(
+        TargetDatabases target, SourceShard shard, IKeyValueStore store, KeyRules rules, CancellationToken stop)
     {
-        using var unpacked = await UnpackedShard.OpenAsync(
-            Path.Combine(options.Directory, shard.File), shard, directory, stop);
         var (written, expired) = (_tally.Written, _tally.Expired);
         // What the checkpoint takes beside the users' bytes passes too, so that the end is at 100 %.
-        var userBytes = Math.Max(1, unpacked.Store.LiveBytes);
-        foreach (var database in Enumerable.Range(0, Databases.CountMax).Where(n => unpacked.Store.CountOf(n).Keys > 0))
+        var userBytes = Math.Max(1, store.LiveBytes);
+        foreach (var database in Enumerable.Range(0, Databases.CountMax).Where(n => store.CountOf(n).Keys > 0))
         {
-            var restore = new ShardRestore(await target.OpenAsync((ulong)database, stop), _tally, options.Verify,
-                bytes => progress.Add((long)(bytes / (double)userBytes * shard.TotalBytes)));
-            await restore.WriteAsync(unpacked.Store, stop);
-            await restore.ReadBackAsync(unpacked.Store, shard.Shard, stop);
+            var restore = new ShardRestore(await target.OpenAsync((ulong)database, stop), _tally, rules,
+                bytes => progress.Add((long)(bytes / (double)userBytes * shard.Bytes)));
+            await restore.WriteAsync(store, stop);
+            if (rules is { IsLive: false, IsDryRun: false })
+                await restore.ReadBackAsync(store, shard.Range.Id, stop);
         }
-        progress.Part(_ => $"shard {shard.Shard}: {_tally.Written - written} keys written and read back, "
+        var done = rules.IsDryRun ? "to write" : rules.IsLive ? "written" : "written and read back";
+        progress.Part(_ => $"shard {shard.Range.Id}: {_tally.Written - written} keys {done}, "
             + $"{_tally.Expired - expired} expired");
     }
 
-    private RestoreReport ReportOf(BackupManifest manifest, string intoCluster, int usersRestored) => new()
+    private RestoreReport ReportOf(
+        IRestoreSource source, int shards, string intoCluster, MetadataRestore? metadata, int usersRestored) => new()
     {
-        Directory = options.Directory,
-        FromClusterId = manifest.ClusterId,
+        Directory = options.From.Path,
+        FromClusterId = source.ClusterId,
         IntoClusterId = intoCluster,
-        BackupStarted = manifest.Started,
-        Shards = manifest.Shards.Count,
+        BackupStarted = source.Time,
+        Shards = shards,
         KeysWritten = _tally.Written,
         KeysExpired = _tally.Expired,
         KeysReadBack = _tally.ReadBack,
-        ValuesCompared = options.Verify,
+        ValuesCompared = options.Verify && !options.IsDryRun,
         UsersRestored = usersRestored,
-        PolicyRestored = options.WithPolicy,
+        PolicyRestored = metadata?.RestoresPolicy ?? false,
+        SettingsRestored = metadata?.SettingsRestored ?? 0,
+        KeysKept = _tally.Kept,
+        VersionsIncrease = _versions.IsPossible,
+        IsDryRun = options.IsDryRun,
         UserBytes = _tally.UserBytes,
         Seconds = progress.Seconds,
     };

@@ -128,8 +128,22 @@ internal sealed class RestoreTarget : IAsyncDisposable
             await WriteAsync("PEXPIREAT", [record.Key, end], stop);
     }
 
-    public async Task<bool> HasAsync(StoredRecord record, CancellationToken stop) =>
-        await _client.ExistsAsync(record.Key, cancellationToken: stop);
+    /// <summary>Writes a value so that it appears at once. Returns false if the key exists and is kept.</summary>
+    public async Task<bool> PublishAsync(StoredRecord record, bool replaces, CancellationToken stop)
+    {
+        if (record.Value.Length > PartBytes)
+        {
+            return await StagedKey.WriteAsync(
+                this, record.Key, replaces,
+                staged => WriteAsync(record with { Key = staged.Span.ToArray() }, stop), stop);
+        }
+        KvBytes[] expiry = record.ExpireAtMs == 0 ? [] : ["PXAT", $"{record.ExpireAtMs}"];
+        KvBytes[] set = ["SET", record.Key, record.Value, .. expiry];
+        return !(await ExecuteAsync(record.Key, replaces ? set : [.. set, "NX"], RawCommandKind.Write, stop)).IsNull;
+    }
+
+    public async Task<bool> ExistsAsync(KvBytes key, CancellationToken stop) =>
+        await _client.ExistsAsync(key, cancellationToken: stop);
 
     /// <summary>Value and end as in the backup.</summary>
     public async Task<bool> HasSameAsync(StoredRecord record, CancellationToken stop)

@@ -4,17 +4,17 @@ namespace ShardStore.Cli.Backup;
 
 /// <summary>Puts the records that one unpacked shard has in the target's database into a cluster, then reads them back.
 /// A few batches are under way at once, each with all its records.</summary>
-internal sealed class ShardRestore(RestoreTarget target, RestoreTally tally, bool compareValues, Action<long> passed)
+internal sealed class ShardRestore(RestoreTarget target, RestoreTally tally, KeyRules rules, Action<long> passed)
 {
     private const int BatchesAtOnce = 4;
     private const int MissingShown = 3;
 
     public async Task WriteAsync(IKeyValueStore store, CancellationToken stop)
     {
-        var before = tally.Written + tally.Expired;
+        var before = tally.Written + tally.Expired + tally.Kept;
         await ForEachAsync(store, WriteAsync, stop);
-        if (tally.Written + tally.Expired - before < store.CountOf(target.Database).Keys)
-            await new CollectionRestore(store, target, tally, compareValues, passed).RunAsync(stop);
+        if (tally.Written + tally.Expired + tally.Kept - before < store.CountOf(target.Database).Keys)
+            await new CollectionRestore(store, target, tally, rules, passed).RunAsync(stop);
     }
 
     /// <summary>Throws when something is not there that was written and has not expired.</summary>
@@ -41,23 +41,38 @@ internal sealed class ShardRestore(RestoreTarget target, RestoreTally tally, boo
 
     private async Task WriteAsync(StoredRecord record, CancellationToken stop)
     {
-        if (record.IsExpired(target.NowMs))
-        {
-            tally.OnExpired();
-        }
-        else
-        {
-            await target.WriteAsync(record, stop);
-            tally.OnWritten(record.Bytes);
-        }
         passed(record.Bytes);
+        if (!rules.Selects(record.Key))
+            return;
+        if (record.IsExpired(target.NowMs))
+            tally.OnExpired();
+        else if (await TryWriteAsync(record, stop))
+            tally.OnWritten(record.Bytes);
+        else
+            tally.OnKept();
+    }
+
+    private async Task<bool> TryWriteAsync(StoredRecord record, CancellationToken stop)
+    {
+        if (rules.KeepsExisting && await target.ExistsAsync(record.Key, stop))
+            return false;
+        if (rules.IsDryRun)
+            return true;
+        if (!rules.IsLive)
+            await target.WriteAsync(record, stop);
+        else if (!await target.PublishAsync(record, !rules.KeepsExisting, stop))
+            return false;
+        else if (rules.ComparesValues && !await IsThereAsync(record, stop))
+            throw BackupException.NotReadBack(record.Key);
+        return true;
     }
 
     private async Task<bool> IsThereAsync(StoredRecord record, CancellationToken stop)
     {
         if (record.IsExpired(target.NowMs))
             return true;
-        var isThere = compareValues ? await target.HasSameAsync(record, stop) : await target.HasAsync(record, stop);
+        var isThere = await (rules.ComparesValues
+            ? target.HasSameAsync(record, stop) : target.ExistsAsync(record.Key, stop));
         if (isThere)
             tally.OnReadBack();
         return isThere || record.IsExpired(target.NowMs);

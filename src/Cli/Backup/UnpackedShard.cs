@@ -5,16 +5,22 @@ namespace ShardStore.Cli.Backup;
 /// <summary>One shard of a backup as an open store in a temporary directory, which is gone afterwards.</summary>
 internal sealed class UnpackedShard : IDisposable
 {
-    private static readonly FasterStoreEngine Engine = new(new StoreOptions());
+    public static readonly FasterStoreEngine Engine = new(new StoreOptions());
     private readonly string _directory;
 
-    private UnpackedShard(string directory, IKeyValueStore store)
+    private UnpackedShard(string directory, IKeyValueStore store, CheckpointState state)
     {
         _directory = directory;
         Store = store;
+        State = state;
     }
 
     public IKeyValueStore Store { get; }
+
+    public CheckpointState State { get; }
+
+    /// <summary>Opens a checkpoint that is already in the directory.</summary>
+    public static UnpackedShard Open(string directory) => new(directory, Engine.Open(directory, out var state), state!);
 
     /// <summary>Receives the file's chunks like a replica that is being seeded, and proves the content by its hash.
     /// </summary>
@@ -34,7 +40,7 @@ internal sealed class UnpackedShard : IDisposable
                     + $"found {hash} at {state?.AppliedIndex}");
             }
             isOpen = true;
-            return new UnpackedShard(directory, store);
+            return new UnpackedShard(directory, store, state);
         }
         finally
         {

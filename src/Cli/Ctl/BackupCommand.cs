@@ -22,8 +22,8 @@ internal static class BackupCommand
     {
         var command = new Command("backup",
             "Back up a running cluster. The backup contains every write acknowledged before it started, and shows "
-            + "all shards at the same instant. Includes keys, values, TTLs, users and the balancing policy, but not "
-            + "key versions, sessions or load history.");
+            + "all shards at the same instant. Includes keys, values, TTLs, users, stored settings and the "
+            + "balancing policy. For a continuous backup, use `backup start`.");
         var options = new SettingOptions(command, [To, Rate]);
         command.SetAction(async (parsed, stop) =>
         {
@@ -42,6 +42,7 @@ internal static class BackupCommand
                 : Text(report));
             return ExitCode.Done;
         });
+        Array.ForEach(ContinuousBackupCommands.Build(open), command.Add);
         return command;
     }
 

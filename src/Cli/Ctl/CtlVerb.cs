@@ -54,6 +54,7 @@ internal static class CtlVerb
         verb.Add(SeriesCommand.Build(Open));
         verb.Add(BackupCommand.Build(Open));
         verb.Add(RestoreCommand.Build(Open, environment));
+        verb.Add(RecoverCommand.Build(Open));
         return verb;
     }
 

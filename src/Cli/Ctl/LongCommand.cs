@@ -30,7 +30,7 @@ internal static class LongCommand
             throw new BackupException($"{failure.File}: cannot be synced to disk (errno {failure.Errno})", failure);
         }
         catch (Exception failure) when (failure is StorageCorruptException or StorageVersionException
-            or BrokenSourceException or UnauthorizedAccessException or ClientException)
+            or BrokenSourceException or UnauthorizedAccessException or ClientException or InvalidDataException)
         {
             throw new BackupException(failure.Message, failure);
         }

@@ -1,23 +1,38 @@
 using System.CommandLine;
+using System.Text;
 using System.Text.Json;
 using ShardStore.Cli.Access;
 using ShardStore.Cli.Backup;
 using ShardStore.Cli.Settings;
+using ShardStore.Engine;
 
 namespace ShardStore.Cli.Ctl;
 
-/// <summary>`ctl restore --from DIR`.</summary>
+/// <summary>`ctl restore`.</summary>
 internal static class RestoreCommand
 {
-    private static readonly Setting<string> From = SettingKinds.Path("from", "Directory of the backup.");
+    private static readonly Setting<string> Match = new(
+        "match", "pattern", $"a pattern as for KEYS, of 1 to {Glob.PatternBytesMax} bytes",
+        "Restore only the matching keys, into a cluster that may be in use. Existing keys are kept without --merge.",
+        text => Encoding.UTF8.GetByteCount(text) is > 0 and <= Glob.PatternBytesMax ? new(text) : null)
+    {
+        DefaultWords = "all keys",
+    };
 
-    private static readonly Setting<string> Temporary = SettingKinds.Path("temp",
-        "Directory with enough free space for the largest shard, uncompressed.")
-        with
-    { DefaultWords = "the system's temporary directory" };
+    private static readonly Setting<bool> DryRun = SettingKinds.Flag("dry-run",
+        "Count the keys that would be written, and change nothing.");
+
+    private static readonly Setting<bool> Resume = SettingKinds.Flag("resume",
+        "Continue an interrupted restore, at the time that it had chosen.");
+
+    private static readonly Setting<bool> WithSettings = SettingKinds.Flag("with-settings",
+        "Also restore the settings that CONFIG SET has stored in the cluster, such as maxmemory.");
 
     private static readonly Setting<bool> Merge = SettingKinds.Flag("merge",
-        "Allow a cluster that already contains keys. Keys in the backup overwrite keys of the same name.");
+        "Allow a cluster that already contains keys. Keys in the backup overwrite keys of the same name.") with
+    {
+        Alias = "replace",
+    };
 
     private static readonly Setting<bool> Verify = SettingKinds.Flag("verify",
         "Compare every value and TTL after writing. Without this, only the presence of each key is checked.");
@@ -32,9 +47,13 @@ internal static class RestoreCommand
     {
         var command = new Command("restore",
             "Restore the keys of a backup into a cluster of any size. All files are verified first. Expired keys are "
-            + "skipped, and key versions and sessions start over. After a failure, run it again with --merge.");
+            + "skipped, and all keys get higher versions than before. After a failure, run it again with --resume.");
         var options = new SettingOptions(
-            command, [From, Temporary, Merge, Verify, WithUsers, WithPolicy, .. ClientTls.OfCertificate]);
+            command,
+            [
+                .. BackupSourceSettings.All, Match, Merge, DryRun, Resume, Verify, WithUsers, WithPolicy, WithSettings,
+                .. ClientTls.OfCertificate,
+            ]);
         command.SetAction(async (parsed, stop) =>
         {
             var values = new SettingValues(options.Given(parsed), _ => null, file: null);
@@ -42,9 +61,13 @@ internal static class RestoreCommand
             var asked = new RestoreOptions
             {
                 Admin = session.Client.Root,
-                Directory = values.Get(From),
+                From = BackupSourceSettings.LocationOf(values),
                 Tls = ClientTls.Read(new SettingValues(options.Given(parsed), environment, file: null)),
-                TemporaryDirectory = values.TryGet(Temporary, out var temporary) ? temporary : Path.GetTempPath(),
+                TemporaryDirectory = BackupSourceSettings.TemporaryDirectoryOf(values),
+                Match = values.TryGet(Match, out var pattern) ? pattern : null,
+                IsDryRun = values.Get(DryRun),
+                Resumes = values.Get(Resume),
+                WithSettings = values.Get(WithSettings),
                 Merge = values.Get(Merge),
                 Verify = values.Get(Verify),
                 WithUsers = values.Get(WithUsers),
@@ -61,8 +84,10 @@ internal static class RestoreCommand
     }
 
     private static string Text(RestoreReport report) =>
-        $"restored {report.KeysWritten} keys of {report.Shards} shards from {report.Directory} "
+        (report.IsDryRun ? "would restore" : "restored")
+        + $" {report.KeysWritten} keys of {report.Shards} shards from {report.Directory} "
         + $"({Quantity.Bytes(report.UserBytes)}); {report.KeysExpired} expired, {report.KeysReadBack} read back"
+        + (report.KeysKept > 0 ? $", {report.KeysKept} existing keys kept" : "")
         + (report.ValuesCompared ? ", values and TTLs compared, " : ", ")
         + $"{Quantity.Seconds(report.Seconds)}, {Quantity.Bytes(report.UserBytes / report.Seconds)}/s";
 }

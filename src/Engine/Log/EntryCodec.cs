@@ -19,6 +19,9 @@ public enum ShardEntryKind : byte
     /// <summary>Starts a shard that a split or merge has created.</summary>
     Open = 5,
 
+    /// <summary>Raises the versions of all later writes.</summary>
+    VersionFloor = 6,
+
     /// <summary>Changes nothing. The replicas record their content hashes at its index.</summary>
     Marker = 0xFE,
 }
@@ -47,6 +50,11 @@ public static class EntryCodec
         [FormatVersion, var kind, ..] => (ShardEntryKind)kind,
         _ => null,
     };
+
+    /// <summary>The leader's time in an entry, or null if its kind has none.</summary>
+    public static long? TimeOf(ReadOnlySpan<byte> payload) =>
+        KindOf(payload) is ShardEntryKind.Commands or ShardEntryKind.Expiry
+            ? BinaryPrimitives.ReadInt64LittleEndian(payload[2..]) : null;
 
     /// <summary>Reads among the requests keep their place in the order but take no room: only the proposer serves
     /// them.</summary>

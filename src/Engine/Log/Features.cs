@@ -34,6 +34,9 @@ public static class Features
     public static Feature ConsistentBackups { get; } = new(
         CommandLevel.Release13, "Backups and exports capture all shards at the same instant.");
 
+    public static Feature DisasterRecovery { get; } = new(
+        CommandLevel.Release13, "Backups can run continuously, and a restore never lowers key versions.");
+
     public static Feature RemoteWaiters { get; } = new(
         CommandLevel.Release13, "A client that waits on another node is served before the pusher's next command.");
 

@@ -6,10 +6,11 @@ namespace ShardStore.Engine;
 
 /// <summary>Whether a shard executes commands. A shard that a split or merge creates is closed until its Open entry,
 /// and the shards that it replaces are sealed for good by their Seal entries. The state is a record in the store, so
-/// checkpoints carry it; a bootstrap shard has no such record until it is sealed.
+/// checkpoints carry it; a bootstrap shard has no such record until it is sealed or its versions are raised.
 /// <code>
 /// Open entry:  version:1 kind:1 clock:8 version-base:8 content-hash:8
 /// Seal entry:  version:1 kind:1 successors
+/// Floor entry: version:1 kind:1 lowest-version:8
 /// record:      version:1 version-base:8 version-end:8 successors
 /// successor:   id:4 first-slot:2 last-slot:2
 /// </code></summary>
@@ -69,6 +70,33 @@ public sealed class ShardLifecycle
         var entry = NewEntry(ShardEntryKind.Seal, HeadBytes + (successors.Length * RangeBytes));
         WriteRanges(successors, entry.AsSpan(HeadBytes));
         return entry;
+    }
+
+    public static byte[] EncodeVersionFloor(ulong floor)
+    {
+        var entry = NewEntry(ShardEntryKind.VersionFloor, HeadBytes + sizeof(ulong));
+        BinaryPrimitives.WriteUInt64LittleEndian(entry.AsSpan(HeadBytes), floor);
+        return entry;
+    }
+
+    /// <summary>Lets a sealed shard serve again, when a forced recovery has lost its successors.</summary>
+    public void Unseal()
+    {
+        if (IsSealed)
+            Save(VersionEnd = 0, Successors = []);
+    }
+
+    internal void RaiseVersions(ulong index, ReadOnlySpan<byte> entry, ulong version)
+    {
+        if (entry.Length != HeadBytes + sizeof(ulong))
+            throw new InvalidDataException($"Raft entry {index} raises the versions with {entry.Length} bytes.");
+        var floor = Math.Min(BinaryPrimitives.ReadUInt64LittleEndian(entry[HeadBytes..]), VersionBound.FloorMax);
+        if (!IsServing || floor <= version)
+            return;
+        // The versions of an entry start at a multiple of this.
+        const ulong step = ShardStateMachine.CommandsPerEntryMax;
+        VersionBase += (floor - version + step - 1) / step * step;
+        Save(VersionEnd, Successors);
     }
 
     /// <summary>Returns the parents' time, or 0 if an earlier entry has opened the shard.</summary>

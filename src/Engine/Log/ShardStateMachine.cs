@@ -113,7 +113,9 @@ public sealed class ShardStateMachine
         }
         if (kind == ShardEntryKind.Seal)
             Lifecycle.Seal(index, payload, VersionAt(index));
-        if (kind == ShardEntryKind.Open || !Lifecycle.IsServing)
+        if (kind == ShardEntryKind.VersionFloor)
+            Lifecycle.RaiseVersions(index, payload, VersionAt(index));
+        if (kind is ShardEntryKind.Open or ShardEntryKind.VersionFloor || !Lifecycle.IsServing)
             return true;
         var reader = new EntryReader(index, payload);
         ClockMs = Math.Max(ClockMs, reader.ClockMs);

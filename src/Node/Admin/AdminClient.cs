@@ -17,10 +17,10 @@ public sealed class AdminClient : IDisposable
 
     private readonly HttpClient _http;
 
-    public AdminClient(Uri root)
+    public AdminClient(Uri root, TimeSpan? timeout = null)
     {
         Root = root;
-        _http = new HttpClient(AdminHttp.NewHandler()) { Timeout = AnswerTimeout };
+        _http = new HttpClient(AdminHttp.NewHandler()) { Timeout = timeout ?? AnswerTimeout };
     }
 
     public Uri Root { get; private set; }
@@ -107,7 +107,7 @@ public sealed class AdminClient : IDisposable
         catch (TaskCanceledException) when (!stop.IsCancellationRequested)
         {
             throw new AdminProblemException(
-                $"{Root} did not respond within {AnswerTimeout.TotalSeconds:0} s; try another node with --admin URL");
+                $"{Root} did not respond within {_http.Timeout.TotalSeconds:0} s; try another node with --admin URL");
         }
     }
 

@@ -101,7 +101,7 @@ internal sealed class AdminContext(IAdminSource source, AccessGate gate, Control
         { IsLeader: true } =>
             $"the controller runs on {reading.NameOf(reading.SelfNode)} and has not completed its first round yet; try "
             + "again",
-        { LeaderNode: 0 } => "there is no controller because the metadata group has no leader",
+        { LeaderNode: 0 } => $"there is no controller because the metadata group has no leader. {OutageAdvice.Text}",
         { LeaderNode: var leader } =>
             $"the controller runs on {reading.NameOf(leader)}, which is not responding; connect to it directly or try "
             + "again",

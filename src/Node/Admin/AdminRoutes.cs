@@ -22,7 +22,11 @@ internal sealed class AdminRoutes
     public AdminRoutes(AdminContext context)
     {
         _gate = context.Gate;
-        _routes = [.. OfCluster(context), .. OfKeys(context), .. OfPlacement(context), .. OfBalancing(context)];
+        _routes =
+        [
+            .. OfCluster(context), .. OfRecovery(context), .. OfKeys(context), .. OfPlacement(context),
+            .. OfBalancing(context),
+        ];
     }
 
     public void Map(IEndpointRouteBuilder routes)
@@ -95,6 +99,28 @@ internal sealed class AdminRoutes
                 "Get the load forecast of one node: ?parts=COUNT", loads.NodeForecastAsync),
             View("GET", $"{Api}/forecasts/{{shard}}", "Get the demand forecast of one shard.", loads.ForecastAsync),
             View("GET", $"{Api}/costs", "Get the estimated CPU cost of requests.", loads.CostsAsync),
+        ];
+    }
+
+    private static AdminRoute[] OfRecovery(AdminContext context)
+    {
+        var backup = new ContinuousBackupEndpoints(context);
+        var restore = new RestoreEndpoints(context);
+        var recovery = new RecoveryEndpoints(context);
+        return
+        [
+            View("GET", $"{Api}/backups/continuous", "Get the state of the continuous backup.", backup.GetAsync),
+            Operate("PUT", $"{Api}/backups/continuous",
+                "Start the continuous backup. This also requires the role backup.", backup.StartAsync),
+            Operate("DELETE", $"{Api}/backups/continuous", "Stop the continuous backup.", backup.StopAsync),
+            Backup("GET", $"{Api}/settings", "List the settings that CONFIG SET has stored.", restore.GetSettingsAsync),
+            Operate("POST", $"{Api}/settings",
+                "Restore settings. This also requires +config|set.", restore.SetSettingsAsync),
+            Operate("POST", $"{Api}/versions", "Raise the key versions of some slots.", restore.RaiseVersionsAsync),
+            Operate("GET", $"{Api}/recovery", "Plan the recovery from a lost majority: ?lost=NAME,NAME",
+                recovery.PlanAsync) with { WorksWithoutMajority = true },
+            Operate("POST", $"{Api}/recovery", "Start the next step of that recovery. Repeat it until it is complete.",
+                recovery.ApplyAsync) with { WorksWithoutMajority = true },
         ];
     }
 
@@ -205,4 +231,8 @@ internal sealed class AdminRoutes
 /// <param name="Help">For people.</param>
 /// <param name="Needs">None: it is for everybody.</param>
 /// <param name="Answer">Its endpoint.</param>
-internal sealed record AdminRoute(string Method, string Path, string Help, AdminRoles Needs, RequestDelegate Answer);
+internal sealed record AdminRoute(string Method, string Path, string Help, AdminRoles Needs, RequestDelegate Answer)
+{
+    /// <summary>A node that has restarted alone cannot confirm its users, and accepts those on its own disk.</summary>
+    public bool WorksWithoutMajority { get; init; }
+}

@@ -54,6 +54,8 @@ internal static class AlertRules
         }
         foreach (var stall in Stalls(reading))
             yield return New("stall", Warning, EventText.Of(stall, reading.Names)) with { SinceUnixMs = stall.AtMs };
+        foreach (var alert in reading.Backup is { } backup ? BackupAlerts.Of(backup, reading.UnixMs) : [])
+            yield return alert;
         foreach (var alert in BalancingAlerts.Of(reading, round))
             yield return alert;
         foreach (var alert in round is null ? [] : OfForecast(reading, round))

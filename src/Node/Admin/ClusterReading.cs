@@ -1,5 +1,6 @@
 using ShardStore.Balancer;
 using ShardStore.Engine;
+using ShardStore.Node.Archive;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Events;
 using ShardStore.Node.Metadata;
@@ -36,6 +37,8 @@ internal sealed class ClusterReading
     public long NowMs { get; }
 
     public long UnixMs { get; }
+
+    public ArchiveProgress? Backup => _source.BackupProgress;
 
     public int SelfNode => _source.SelfNode;
 

@@ -1,10 +1,12 @@
 using ShardStore.Balancer;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Archive;
 using ShardStore.Node.Backup;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
+using ShardStore.Node.Recovery;
 using ShardStore.Node.Server;
 using ShardStore.Node.Server.Scripting;
 using ShardStore.Node.Telemetry;
@@ -47,6 +49,16 @@ public interface IAdminSource
 
     /// <summary>Null unless another cluster has the same initial nodes.</summary>
     ClusterConflict? Conflict { get; }
+
+    ContinuousBackup Backup { get; }
+
+    /// <inheritdoc cref="ContinuousBackup.Progress"/>
+    ArchiveProgress? BackupProgress { get; }
+
+    MajorityRecovery Recovery { get; }
+
+    /// <summary>Stores values of CONFIG SET in the cluster. Returns null or the error.</summary>
+    Task<string?> StoreParametersAsync(IReadOnlyList<KeyValuePair<string, string>> pairs);
 
     /// <summary>Ends the suspension of this cluster, for the nodes of the older one that are known now.</summary>
     Task KeepClusterAsync();

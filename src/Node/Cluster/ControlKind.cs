@@ -61,4 +61,16 @@ public enum ControlKind : byte
 
     /// <summary>Which shards the transactions of the node's clients use together.</summary>
     JointUses = 23,
+
+    /// <summary>Raise the shard's key versions to <see cref="ControlRequest.Index"/>; for its leader.</summary>
+    RaiseVersions = 24,
+
+    /// <summary>The three requests of a continuous backup; for any node.</summary>
+    ReportReplicas = 25,
+    Upload = 26,
+    AnnounceArchive = 27,
+
+    /// <summary>The two requests of a recovery from a lost majority; for any node.</summary>
+    ReportSurvivor = 28,
+    ForceRecovery = 29,
 }

@@ -30,7 +30,7 @@ public sealed class MetaGroup(
         else if (IsLeader)
             consensus.Propose(command, done);
         else if (LeaderNode == 0 || LeaderNode == node)
-            done(MetaResult.NotProposed("the metadata group currently has no leader; try again"));
+            done(MetaResult.NotProposed($"the metadata group currently has no leader; try again. {OutageAdvice.Text}"));
         else
             ProposeThere(command, done);
     }
@@ -54,6 +54,7 @@ public sealed class MetaGroup(
         FinalizedLevel = State.FinalizedLevel,
         HasAllInitialNodes = State.HasAllInitialNodes,
         Events = [.. State.Events.Values],
+        Parameters = State.Cluster?.Parameters ?? [],
         Policy = State.Policy,
         Policies = [.. State.Policies.Values],
         Learning = State.Learning,

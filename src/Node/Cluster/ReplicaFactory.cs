@@ -81,10 +81,12 @@ public sealed class ReplicaFactory(ReplicaHost host)
 
     /// <summary>A founder that the bootstrap did not create comes from a split or merge. Any other replica of such a
     /// shard starts from a checkpoint, which is open.</summary>
-    private ShardReplica MachineOf(ReplicaIdentity identity, IKeyValueStore store, long clockMs) => new(
-        (int)identity.Group, store, clockMs, host.Events,
-        startsClosed: BootstrapLayout.IncarnationOf(identity.Replica) != BootstrapLayout.FirstIncarnation
-            && !CheckedConfiguration.Decode(identity.Directory, identity.FoundingConfiguration.Span).Voters.IsEmpty);
+    internal static bool StartsClosed(ReplicaIdentity identity) =>
+        BootstrapLayout.IncarnationOf(identity.Replica) != BootstrapLayout.FirstIncarnation
+        && !CheckedConfiguration.Decode(identity.Directory, identity.FoundingConfiguration.Span).Voters.IsEmpty;
+
+    private ShardReplica MachineOf(ReplicaIdentity identity, IKeyValueStore store, long clockMs) =>
+        new((int)identity.Group, store, clockMs, host.Events, StartsClosed(identity));
 
     private ReplicaGroup Attach(
         ReplicaIdentity identity, IGroupMachine machine, RaftStart start, Term appliedTerm, bool isCopied = false)

@@ -51,6 +51,9 @@ public sealed class ShardControl(ReplicaHost host)
             case ControlKind.MarkHash:
                 MarkHash(group, request, done);
                 break;
+            case ControlKind.RaiseVersions:
+                RaiseVersions(group, request, done);
+                break;
             case ControlKind.SendCheckpoint:
                 var refusal = host.Snapshots.TryStartRepair(
                     group, new ReplicaId(request.Replica), new LogIndex(request.Index));
@@ -94,6 +97,16 @@ public sealed class ShardControl(ReplicaHost host)
         var result = group.Propose(EntryCodec.Marker, proposal, out _);
         if (result != ProposeResult.Ok)
             done(ControlPlane.Failure(request.Id, result.ToString()));
+    }
+
+    /// <summary>The marker that follows is applied only if the floor was, and only while the shard serves.</summary>
+    private static void RaiseVersions(ReplicaGroup group, ControlRequest request, Action<ControlReply> done)
+    {
+        if (group.AcceptsWrites
+            && group.Raft.Propose(ShardLifecycle.EncodeVersionFloor(request.Index), out _) == ProposeResult.Ok)
+            MarkHash(group, request, done);
+        else
+            done(ControlPlane.Failure(request.Id, $"shard {request.Shard} cannot accept entries now"));
     }
 
     private static void HashAt(ReplicaGroup group, ControlRequest request, Action<ControlReply> done)

@@ -59,6 +59,9 @@ internal static class EventText
         MaintenanceEnded => $"Ended the maintenance of {data.Node}",
         NodeRestarted => $"{data.Node} restarted with version {data.Release}",
         UpgradeFinalized => $"Finalized the upgrade to release {data.Release}",
+        BackupStarted => $"Started a continuous backup to {data.Detail}",
+        BackupStopped => "Stopped the continuous backup",
+        NodeLost => $"{data.Node} was declared lost and removed with its replicas",
         LeadersElected => $"{data.Elections!.Before.Sum(leader => leader.Shards)} shards elected a new leader; they "
             + $"were led by {Leaders(data.Elections.Before)} and are now led by {Leaders(data.Elections.After)}",
         ProcessPaused or RequestsSlow or EventLoopStalled or LogWriteStalled => $"{data.Node}: {Stall(data)}",

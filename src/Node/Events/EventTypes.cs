@@ -44,6 +44,9 @@ public static class EventTypes
     public const string MaintenanceEnded = "maintenanceEnded";
     public const string NodeRestarted = "nodeRestarted";
     public const string UpgradeFinalized = "upgradeFinalized";
+    public const string BackupStarted = "backupStarted";
+    public const string BackupStopped = "backupStopped";
+    public const string NodeLost = "nodeLost";
     public const string LeadersElected = "leadersElected";
     public const string ProcessPaused = "processPaused";
     public const string RequestsSlow = "requestsSlow";
@@ -76,6 +79,8 @@ public static class EventTypes
         MaintenanceStarted or MaintenanceEnded => EventKinds.Maintenance,
         NodeRestarted => EventKinds.Restart,
         UpgradeFinalized => EventKinds.Upgrade,
+        BackupStarted or BackupStopped => EventKinds.Backup,
+        NodeLost => EventKinds.Recovery,
         LeadersElected => EventKinds.Election,
         ProcessPaused or RequestsSlow or EventLoopStalled or LogWriteStalled => EventKinds.Stall,
         ReplicaCorrupt or ReplicaUnrepairable or LogCorrupt => EventKinds.Corruption,
@@ -102,6 +107,8 @@ public static class EventKinds
     public const string Maintenance = "maintenance";
     public const string Restart = "restart";
     public const string Upgrade = "upgrade";
+    public const string Backup = "backup";
+    public const string Recovery = "recovery";
     public const string Election = "election";
     public const string Stall = "stall";
     public const string Corruption = "damage";

@@ -82,4 +82,7 @@ internal static partial class ControllerLog
 
     [LoggerMessage(EventId = 4005, Level = LogLevel.Critical, Message = "The node is stopping: {Reason}")]
     public static partial void Fatal(ILogger logger, string reason, Exception failure);
+
+    [LoggerMessage(121, LogLevel.Warning, "Recovering from a lost majority: {Shards} shards continue on this node")]
+    public static partial void Recovering(ILogger logger, int shards);
 }

@@ -120,6 +120,8 @@ internal sealed class MemberSearch(
 
     private string? WhyNotToRun(List<PeerAnswer> answers, HostPort[] listed)
     {
+        if (answers.Find(answer => answer.Rejection == PeerGreeting.LostRefusal) is { } survivor)
+            return $"{survivor.Greeting.Name} rejects this node: {survivor.Rejection}";
         var against = guard.IsEmpty ? guard.CheckBootstrap(answers) : [];
         if (against.Length > 0)
             return IsForeign(against[0]) ? Mismatch(against[0].Greeting.ClusterId) : Rejection(against);
@@ -135,7 +137,7 @@ internal sealed class MemberSearch(
         $"{against.DistinctBy(answer => answer.Greeting.DiskId).Count()} of {self.NodeCount - 1} members reject this "
         + $"node: {against[0].Rejection}. No new cluster is bootstrapped while {against[0].Greeting.Name} at "
         + $"{against[0].Address} answers for the existing one. If a majority of its nodes has lost its data for good, "
-        + "start all nodes with an empty --dir and restore a backup";
+        + "run `shardstore ctl recover plan --lost NAMES` against a survivor, or restore a backup into a new cluster";
 
     private string Mismatch(string theirs)
     {

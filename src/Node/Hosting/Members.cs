@@ -38,7 +38,7 @@ internal sealed class Members
     public void Note(MetaState state) => Volatile.Write(
         ref _records,
         _recovered.NodesOf(state).Select(node => (node.Number, new PeerRecord(node.DiskId, IsRemoved: false)))
-            .Concat(state.Removed.Keys.Select(number => (number, new PeerRecord("", IsRemoved: true))))
+            .Concat(state.Removed.Values.Select(node => (node.Number, new PeerRecord("", true, node.IsLost))))
             .ToImmutableDictionary(pair => pair.Item1, pair => pair.Item2));
 
     /// <summary>At the start, and then on the first loop: the record has changed, or a member was found.</summary>
@@ -78,7 +78,7 @@ internal sealed class Members
         ImmutableInterlocked.Update(ref _turnedAwayBy, static (by, node) => by.Add(node), byNode);
         var members = Peers.Select(peer => peer.Node).ToArray();
         var against = members.Count(Volatile.Read(ref _turnedAwayBy).Contains);
-        if (2 * against > members.Length)
+        if (2 * against > members.Length || reason == PeerGreeting.LostRefusal)
             _onExpelled(new IOException($"{against} of {members.Length} members reject this node: {reason}"));
     }
 

@@ -2,11 +2,13 @@ using System.Diagnostics;
 using ShardStore.Balancer;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Archive;
 using ShardStore.Node.Backup;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
+using ShardStore.Node.Recovery;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Server;
 using ShardStore.Node.Server.Scripting;
@@ -55,6 +57,15 @@ public sealed class NodeAdminSource : IAdminSource
     public BalancingPolicy DefaultPolicy => _node.Balancer.DefaultPolicy;
 
     public ClusterConflict? Conflict => _node.Guard.Conflict;
+
+    public ContinuousBackup Backup => _node.Backup;
+
+    public ArchiveProgress? BackupProgress => _node.Backup.Progress;
+
+    public MajorityRecovery Recovery => _node.Recovery;
+
+    public Task<string?> StoreParametersAsync(IReadOnlyList<KeyValuePair<string, string>> pairs) =>
+        _node.Resp.State.Options.ClusterParameters!.RestoreAsync(pairs, _node.Resp.State.Config);
 
     public Task KeepClusterAsync() => _node.Guard.KeepAsync();
 

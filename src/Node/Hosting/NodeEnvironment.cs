@@ -17,6 +17,10 @@ public sealed record NodeEnvironment
     /// <summary>Roll-ups from before this cluster, oldest first, as a replay gives them.</summary>
     public IReadOnlyList<byte[]> History { get; init; } = [];
 
+    /// <summary>Asks the owner to stop the node and start it again, without waiting for that. Null if it
+    /// cannot.</summary>
+    public Action? Restart { get; init; }
+
     /// <summary>A node that cannot go on calls this once, with the reason; by default it is said on stderr and the
     /// process ends with code 1.</summary>
     public Action<string, Exception> OnFatal { get; init; } = (reason, _) =>

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using ShardStore.Balancer;
 using ShardStore.Node.Admin;
+using ShardStore.Node.Archive;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Channels;
 using ShardStore.Node.Clocks;
@@ -9,6 +10,7 @@ using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Migration;
 using ShardStore.Node.Ordering;
+using ShardStore.Node.Recovery;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Server;
@@ -17,8 +19,6 @@ using ShardStore.Node.Surroundings;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Tls;
 using ShardStore.Node.Transport;
-using ShardStore.Storage;
-using ShardStore.Storage.Files;
 using ShardStore.Storage.Identity;
 using ShardStore.Storage.Log;
 
@@ -47,7 +47,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         _parts = new PartOptions(options, identity, directory.Identity!.DiskId);
         Logger = environment.Loggers.CreateLogger($"shardstore.{options.Id}");
         Counters = NewCounters();
-        Log = AppendLog.Open(DiskFileSystem.Instance, Path.Combine(options.Dir, "log"), new AppendLogOptions());
+        Log = _parts.OpenLog();
         Feed = new UtilizationFeed(Telemetry, Clock);
         EventLoop[] events = [.. Enumerable.Range(0, options.Loops).Select(
             loop => new EventLoop($"{options.Id}-{loop + 1}", OnFatal) { Index = loop })];
@@ -68,8 +68,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         Space = new DiskSpaceWatch(options.Dir, options.Id, (long)options.DiskReserveMb << 20, Logger);
         Committer = new LogCommitterThread(
             Log, new LogCommitterWorld(Counters.FsyncLatency, Space, Logger), options.Id, OnFatal);
-        var engine = new FasterStoreEngine(_parts.Stores);
-        var stores = new RootedStores(engine, Path.Combine(options.Dir, "shards"));
+        var stores = _parts.OpenStores();
         var seams = mailboxes.Select(mailbox => new HostSeams(
             mailbox, Clock, Transport.ForLoop(), Log, Committer, stores, new PoolBackground(mailbox))
         {
@@ -98,6 +97,8 @@ public sealed class NodeRuntime : IAsyncDisposable
         Resp = new RespServer(server, events, environment.Loggers.CreateLogger<RespServer>());
         inbox.Relay = Resp.State.Options.Relay;
         LoadRecoveredState();
+        Backup = new ContinuousBackup(Core.Hosts, Core.Metadata, Logger);
+        Recovery = new MajorityRecovery(Core.Hosts, Core.Metadata, () => Peers.Select(peer => peer.Node), RestartWith);
         _startedMs = Clock.MonotonicMicros / 1000;
         new NodeWiring(this, Logger, () => Stalls.IsWarm).Connect();
         Core.Hosts.First.Ticked += new MembershipReports(Core, _members, options, Logger).Tick;
@@ -125,6 +126,10 @@ public sealed class NodeRuntime : IAsyncDisposable
     public RespServer Resp { get; }
     public AdminServer? Admin { get; internal set; }
     public NodeOptions Options { get; }
+    internal ContinuousBackup Backup { get; }
+
+    internal MajorityRecovery Recovery { get; }
+
     internal ClusterGuard Guard { get; }
     internal NodeEnvironment Environment { get; }
     internal ILogger Logger { get; }
@@ -268,9 +273,17 @@ public sealed class NodeRuntime : IAsyncDisposable
         Environment.OnFatal($"node {Options.Id}: {failure.Message}", failure);
     }
 
+    private void RestartWith(RecoveryOrder order)
+    {
+        var restart = Environment.Restart
+            ?? throw new IOException("it shares its process with other nodes; start it with `shardstore node`");
+        order.Write(Options.Dir);
+        restart();
+    }
+
     private void OnMetadataChanged(MetaCommand? command)
     {
-        if (command is null or FoundCluster or ReportNode or AdmitNode or RemoveNode)
+        if (command is null or FoundCluster or ReportNode or AdmitNode or RemoveNode or RecoverCluster)
             UpdatePeers();
     }
 }

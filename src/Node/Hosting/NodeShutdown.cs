@@ -14,6 +14,7 @@ internal static class NodeShutdown
             await node.Core.Meta.Consensus.DisposeAsync();
         }
         await node.Tasks.CancelAsync();
+        await node.Backup.DisposeAsync();
         if (node.Surroundings is not null)
             await node.Surroundings.DisposeAsync();
         if (node.Admin is not null)

@@ -1,6 +1,8 @@
 using ShardStore.Node.Admin;
+using ShardStore.Node.Clocks;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Ordering;
+using ShardStore.Node.Recovery;
 using ShardStore.Node.Sockets;
 using ShardStore.Node.Surroundings;
 using ShardStore.Node.Tls;
@@ -60,6 +62,12 @@ internal static class NodeStartup
             var files = options.Tls with { Names = [options.Id, options.PeerAnnounce.Host] };
             tls = TlsStore.Open(files, logger);
             directory.Bind(new NodeIdentity(identity.ClusterId, options.Id, (ulong)identity.Number));
+            if (RecoveryOrder.Read(options.Dir) is { } order)
+            {
+                ControllerLog.Recovering(logger, order.Shards.Length);
+                await RecoverAsync(order, new PartOptions(options, identity, directory.Identity!.DiskId), identity);
+                RecoveryOrder.Delete(options.Dir);
+            }
             return new NodeRuntime(options, environment, directory, identity, tls);
         }
         catch
@@ -70,5 +78,15 @@ internal static class NodeStartup
                 await tls.DisposeAsync();
             throw;
         }
+    }
+
+    private static async Task RecoverAsync(RecoveryOrder order, PartOptions parts, ClusterMembership identity)
+    {
+        using var log = parts.OpenLog();
+        var nowMs = SystemClock.Instance.WallMs;
+        var recovery = new ForcedRecovery(log, parts.OpenStores(), nowMs);
+        recovery.RecoverShards(order);
+        if (order.Metadata is { } command && recovery.RecoverMetadata(command, identity.ControlPlane) is { } position)
+            await new OrderReset(position).RunAsync(parts.Order.Directory, identity.Number, nowMs);
     }
 }

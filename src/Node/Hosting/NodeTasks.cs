@@ -13,6 +13,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
 
     private readonly CancellationTokenSource _stopping = new();
     private Task _serving = Task.CompletedTask;
+    private Task _archiving = Task.CompletedTask;
     private Task _searching = Task.CompletedTask;
 
     public Task Controller { get; private set; } = Task.CompletedTask;
@@ -28,18 +29,21 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
         Controller = BackgroundLoop.StopNodeOnFailureAsync(ControlAsync(stop), node.OnFatal, stop);
         _serving = BackgroundLoop.StopNodeOnFailureAsync(ServeClientsAsync(stop), node.OnFatal, stop);
         PeerListener = BackgroundLoop.StopNodeOnFailureAsync(node.Transport.Accepting, node.OnFatal, stop);
+        _archiving = BackgroundLoop.RestartOnFailureAsync(
+            "continuous backup", () => node.Backup.RunAsync(stop), node.Logger, stop);
         _searching = BackgroundLoop.RestartOnFailureAsync(
             "member discovery",
             () => node.Search.RunAsync(() => node.Peers, () => node.Core.Hosts.First.Post(node.UpdatePeers), stop),
             node.Logger, stop);
     }
 
-    /// <summary>Cancels all tasks, and waits for those that could still admit clients or add peers.</summary>
+    /// <summary>Cancels all tasks, and waits for those that admit clients, add peers or order uploads.</summary>
     public async Task CancelAsync()
     {
         await _stopping.CancelAsync();
         await _serving;
         await _searching;
+        await _archiving;
     }
 
     public void Dispose() => _stopping.Dispose();

@@ -12,6 +12,8 @@ using ShardStore.Node.Server;
 using ShardStore.Node.Transport;
 using ShardStore.Raft;
 using ShardStore.Storage;
+using ShardStore.Storage.Files;
+using ShardStore.Storage.Log;
 
 namespace ShardStore.Node.Hosting;
 
@@ -76,6 +78,7 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
         Seed = (ulong)Random.Shared.NextInt64(),
         RecoveryThreads = Environment.ProcessorCount,
         CheckpointBytes = (long)options.CheckpointMb << 20,
+        DiskReserveBytes = (long)options.DiskReserveMb << 20,
         ScrubBytesPerSecond = (long)options.ScrubMbPerSecond << 20,
         Raft = new RaftOptions
         {
@@ -122,6 +125,11 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
     };
 
     private static bool IsLoopback(string host) => new UriBuilder(Uri.UriSchemeHttp, host).Uri.IsLoopback;
+
+    public AppendLog OpenLog() =>
+        AppendLog.Open(DiskFileSystem.Instance, Path.Combine(options.Dir, "log"), new AppendLogOptions());
+
+    public RootedStores OpenStores() => new(new FasterStoreEngine(Stores), Path.Combine(options.Dir, "shards"));
 
     public ModelsInForce NewModels(ILogger logger)
     {

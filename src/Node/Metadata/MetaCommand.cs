@@ -45,6 +45,8 @@ namespace ShardStore.Node.Metadata;
 [JsonDerivedType(typeof(SetParameters), "parameters")]
 [JsonDerivedType(typeof(BootstrapAtLevel), "bootstrap")]
 [JsonDerivedType(typeof(FinalizeUpgrade), "finalize")]
+[JsonDerivedType(typeof(SetBackup), "backup")]
+[JsonDerivedType(typeof(RecoverCluster), "recover")]
 public abstract record MetaCommand
 {
     /// <summary>A node exits when it applies a command that it does not know, so a command is proposed only if the

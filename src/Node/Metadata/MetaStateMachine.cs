@@ -74,7 +74,8 @@ public sealed class MetaStateMachine : IGroupMachine
     private static bool ChangesMap(MetaCommand command) =>
         command is not (AppendHistory or RecordEvent or SetPolicy or LoadModel or MoveModel or NoteProposals
             or ApproveRecommendation or KeepApproval or EndApproval or VetoRecommendation or JudgeRecommendation
-            or SetLearning or SetUsers or ScriptChange or NoteCrossings or EnableSplits or SetParameters);
+            or SetLearning or SetUsers or ScriptChange or NoteCrossings or EnableSplits or SetParameters
+            or SetBackup);
 
     private MetaResult ApplyCommand(MetaCommand command)
     {
@@ -103,6 +104,8 @@ public sealed class MetaStateMachine : IGroupMachine
             AdmitNode admit => MemberLedger.Admit(Change, admit.Node, admit.Nonce),
             RemoveNode remove => MemberLedger.Remove(Change, remove.Node),
             FinalizeUpgrade upgrade => UpgradeLedger.Finalize(Change, upgrade),
+            RecoverCluster recover => RecoveryLedger.Apply(Change, recover),
+            SetBackup backup => Set(backup),
             LoadModel load => Load(load),
             MoveModel move => Move(move),
             SetLearning learning => Set(learning),
@@ -189,6 +192,13 @@ public sealed class MetaStateMachine : IGroupMachine
             ParametersVersion = cluster.ParametersVersion + 1,
         });
         return new MetaResult(true, "", cluster.ParametersVersion + 1);
+    }
+
+    private MetaResult Set(SetBackup backup)
+    {
+        Set(State.Cluster! with { Backup = backup.Settings });
+        var type = backup.Settings is null ? EventTypes.BackupStopped : EventTypes.BackupStarted;
+        return Change.Record(new EventFields(type) { Detail = backup.Settings?.Location });
     }
 
     private MetaResult Set(SetUsers users)

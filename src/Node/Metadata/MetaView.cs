@@ -43,6 +43,9 @@ public sealed record MetaView
     public bool HasAllInitialNodes { get; init; }
 
     public required ImmutableArray<EventRecord> Events { get; init; }
+    /// <inheritdoc cref="ClusterRecord.Parameters"/>
+    public IReadOnlyList<KeyValuePair<string, string>> Parameters { get; init; } = [];
+
     public required PolicyRecord? Policy { get; init; }
 
     /// <summary>The newest versions, oldest first.</summary>

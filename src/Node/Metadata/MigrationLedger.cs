@@ -33,6 +33,23 @@ internal static class MigrationLedger
             return MetaResult.Refused($"migration {advance.Id} is {migration.Stage}, not {advance.Expected}");
         if (!MigrationRules.IsLegal(migration.Kind, migration.Stage, advance.Next))
             return MetaResult.Refused($"migration {advance.Id} cannot go from {migration.Stage} to {advance.Next}");
+        var next = Enter(change, migration, advance);
+        var shard = MigrationRules.ReplicasAfter(state.Shards[next.Shard], next);
+        change.Set(MoveRecords.NoteDeliberate(state, shard, next));
+        return MetaResult.Success;
+    }
+
+    /// <summary>Ends a move at any stage. Its destination may already be part of the majority, so it stays as a voter,
+    /// and the planner removes any surplus replica later.</summary>
+    public static void Abandon(MetaChange change, MigrationRecord migration, string reason)
+    {
+        Enter(change, migration, new(migration.Id, migration.Stage, MigrationStage.Failed, 0, 0, reason));
+        if (change.State.Shards.TryGetValue(migration.Shard, out var shard))
+            change.Set(MigrationRules.WithVoter(shard, migration.ToReplica));
+    }
+
+    private static MigrationRecord Enter(MetaChange change, MigrationRecord migration, AdvanceMigration advance)
+    {
         var next = migration with
         {
             Stage = advance.Next,
@@ -52,13 +69,11 @@ internal static class MigrationLedger
                 Move = new EventMove(next.Kind, next.Shard, next.From, next.To),
                 Detail = next.Error,
             });
-            if (RecommendationRules.Find(state, next.Recommendation ?? 0) is { } record)
+            if (RecommendationRules.Find(change.State, next.Recommendation ?? 0) is { } record)
                 change.Set(RecommendationRules.Ended(record, next));
         }
         change.Set(next);
-        var shard = MigrationRules.ReplicasAfter(state.Shards[next.Shard], next);
-        change.Set(MoveRecords.NoteDeliberate(state, shard, next));
-        return MetaResult.Success;
+        return next;
     }
 
     public static MetaResult SetReads(MetaChange change, SetReadPercent reads)

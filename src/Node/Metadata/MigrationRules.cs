@@ -78,7 +78,7 @@ public static class MigrationRules
         };
     }
 
-    private static ShardRecord WithVoter(ShardRecord shard, ulong id) => shard with
+    internal static ShardRecord WithVoter(ShardRecord shard, ulong id) => shard with
     {
         Replicas = [.. shard.Replicas.Select(
             replica => replica.ReplicaId == id ? replica with { IsVoter = true, ReadWeight = 0 } : replica)],

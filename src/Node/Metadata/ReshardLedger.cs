@@ -61,6 +61,31 @@ internal static class ReshardLedger
             EventOf(record.IsOver ? EventTypes.ReshardFailed : EventTypes.ReshardSwitched, record, record.Error));
     }
 
+    /// <summary>Brings the split or merge in progress into line with the replicas that have survived. If it has lost
+    /// its majority and its seals, the parents return to the slot map.</summary>
+    public static void Recover(MetaChange change, bool isSealed, bool isBroken, string reason)
+    {
+        var state = change.State;
+        var record = state.Reshards.Active!;
+        if (isSealed && record.Stage == ReshardStage.Copying)
+            Enter(change, record with { Stage = ReshardStage.Sealing });
+        // Shards that have lost different numbers of replicas cannot be aligned.
+        if (isSealed || (!isBroken && record.Stage != ReshardStage.Aligning))
+            return;
+        foreach (var parent in record.Stage == ReshardStage.Retiring ? record.Parents : [])
+        {
+            change.Set(state.Reshards.Unmapped[parent.Id]);
+            state.Reshards = state.Reshards.WithoutRetired(change, parent.Id);
+        }
+        foreach (var child in record.Stage == ReshardStage.Retiring ? record.Children : [])
+        {
+            state.RemoveShard(change.Store, change.Index, child.Id);
+            state.Reshards = state.Reshards.WithRetired(change, child);
+        }
+        Enter(change, record with { Stage = ReshardStage.Failed, Error = reason, EndedMs = change.NowMs });
+        change.Record(EventOf(EventTypes.ReshardFailed, record, reason));
+    }
+
     public static MetaResult Note(MetaChange change, NoteCrossings crossings)
     {
         var reshards = change.State.Reshards;

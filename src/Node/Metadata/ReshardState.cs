@@ -66,6 +66,12 @@ public sealed record ReshardState
         return this with { Retired = Retired.SetItem(range.Id, range) };
     }
 
+    internal ReshardState WithoutRetired(MetaChange change, int shard)
+    {
+        Delete(change, $"retired/{shard:d5}");
+        return this with { Retired = Retired.Remove(shard) };
+    }
+
     internal ReshardState With(MetaChange change, ShardOrigin origin)
     {
         MetaState.Put(change.Store, change.Index, $"origin/{origin.Shard:d5}", origin, MetaJson.Default.ShardOrigin);

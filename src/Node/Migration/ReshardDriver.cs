@@ -45,7 +45,7 @@ internal sealed class ReshardDriver(
             AwaitCopies(nowMicros);
         else if (Record.Stage == ReshardStage.Sealing)
             Seal();
-        else if (Children.All(child => IsDurable(child, nowMicros)))
+        else if (Children.All(child => IsDurable(child, nowMicros) && IsArchived(child, nowMicros)))
             Advance(ReshardStage.Done);
     }
 
@@ -136,6 +136,9 @@ internal sealed class ReshardDriver(
         return 2 * lacking.Count < child.Replicas.Length
             && (lacking.All(replica => !IsConnected(replica.Node)) || IsStuck(nowMicros));
     }
+
+    /// <summary>A continuous backup has a gap if the parents are deleted before it has the end of their logs.</summary>
+    private bool IsArchived(ShardRecord child, long nowMicros) => !host.Archive.Lacks(child.Id) || IsStuck(nowMicros);
 
     private string? WhyGiveUp(long nowMicros)
     {

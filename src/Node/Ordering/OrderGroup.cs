@@ -30,7 +30,6 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
     private const int RetryMs = 5_000;
     private const int SpareThreads = 6;
     private const double HeartbeatShareMin = 0.2;
-    private const int ChunkBytes = 4 << 20;
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(20);
 
@@ -181,14 +180,7 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
             await FoundAsync(members);
             await using var machine = new OrderMachine(directory.CreateSubdirectory("snapshots"), state, members);
             await machine.RestoreAsync(_stop.Token);
-            var options = new WriteAheadLog.Options
-            {
-                Location = Path.Combine(directory.FullName, "log"),
-                ChunkSize = ChunkBytes,
-                HashAlgorithm = WriteAheadLog.IntegrityHashAlgorithm.XxHash3,
-                MemoryManagement = WriteAheadLog.MemoryManagementStrategy.PrivateMemory,
-            };
-            await using var log = new OrderLog(options, machine, space);
+            await using var log = new OrderLog(OrderLog.OptionsFor(directory.FullName), machine, space);
             // The replay may change the configuration, which DotNext reads when it starts.
             await log.InitializeAsync(_stop.Token);
             await using var cluster = new RaftCluster(ConfigurationOf(members)) { AuditTrail = log };
@@ -196,6 +188,8 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
             if (self == 1 && cluster.AuditTrail.Term == 0 && Voters.Count > 1)
                 elections.CampaignAtOnce();
             await cluster.StartAsync(_stop.Token);
+            if (cluster.Members.ToArray() is [{ IsRemote: false }])
+                log.LeadAlone();
             Volatile.Write(ref _cluster, cluster);
             await LastAsync(cluster, log, elections);
         }

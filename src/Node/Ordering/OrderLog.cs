@@ -19,6 +19,18 @@ internal sealed class OrderLog(WriteAheadLog.Options options, OrderMachine machi
     private readonly SemaphoreSlim _flushing = new(1, 1);
     private long _ledTerm;
 
+    public static Options OptionsFor(string directory) => new()
+    {
+        Location = Path.Combine(directory, "log"),
+        ChunkSize = 4 << 20,
+        HashAlgorithm = IntegrityHashAlgorithm.XxHash3,
+        MemoryManagement = MemoryManagementStrategy.PrivateMemory,
+    };
+
+    /// <summary>A node that starts as the only voter leads in its stored term, without an election or an empty
+    /// entry.</summary>
+    public void LeadAlone() => Volatile.Write(ref _ledTerm, ((IPersistentState)this).Term);
+
     ValueTask<TResult> IAuditTrail<IRaftLogEntry>.ReadAsync<TResult>(
         ILogEntryConsumer<IRaftLogEntry, TResult> reader, long startIndex, long endIndex, CancellationToken token)
     {

@@ -9,6 +9,8 @@ namespace ShardStore.Node.Ordering;
 internal readonly record struct WholeEntry(
     ReadOnlyMemory<byte> Content, long Term, int? CommandId, bool IsConfiguration) : IRaftLogEntry
 {
+    public bool IsSnapshot { get; init; }
+
     public bool IsReusable => true;
 
     public long? Length => Content.Length;

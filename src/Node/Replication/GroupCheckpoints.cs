@@ -258,7 +258,7 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
         }
     }
 
-    /// <summary>Repeated until no follower holds the log back, because the next checkpoint may be far off.</summary>
+    /// <summary>Repeated until nothing holds the log back, because the next checkpoint may be far off.</summary>
     private void CutAsWanted()
     {
         _nextCutMicros = host.NowMicros + CutRetryMicros;
@@ -290,6 +290,8 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
             var held = host.Snapshots.IndexSentTo(group, peer.Peer) ?? peer.Match;
             cut = Math.Min(cut, Math.Max(held.Value, _heldFloor));
         }
+        if (group.Shard is { } shard)
+            cut = Math.Min(cut, host.Archive.CutLimit(shard.ShardId));
         // A copy that is on its way to this replica is brought up to date from here on.
         return host.Snapshots.IndexComingTo(group) is { } coming ? Math.Min(cut, coming.Value) : cut;
     }

@@ -18,6 +18,19 @@ public sealed class RaftLogAdapter(AppendLog log, ulong group) : ILogReader
 
     public LogIndex LastIndex => new(log.LastPosition(group));
 
+    /// <summary>Reads the entries after an index, as far as the log has them. Those that only concern Raft are
+    /// empty.</summary>
+    public static IEnumerable<ReadOnlyMemory<byte>> Payloads(AppendLog log, ulong group, ulong after)
+    {
+        var (records, last) = (new List<LogRecord>(), log.LastPosition(group));
+        for (; after < last && log.Read(group, after + 1, last, bytesMax: 1 << 20, records) > 0; records.Clear())
+        {
+            after = records[^1].Position;
+            foreach (var record in records)
+                yield return (EntryKind)record.Kind == EntryKind.Command ? record.Payload : default;
+        }
+    }
+
     public bool TryGetTerm(LogIndex index, out Term term)
     {
         var found = log.TryGetTag(group, index.Value, out var tag);

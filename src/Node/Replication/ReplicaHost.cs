@@ -100,6 +100,8 @@ public sealed class ReplicaHost : IShardLoop
     public CheckpointSlots CheckpointSlots { get; }
     public ReplayBudget Replay { get; }
 
+    public required ArchiveHold Archive { get; init; }
+
     /// <summary>All groups, by id.</summary>
     public IReadOnlyList<ReplicaGroup> Groups => _groups;
 

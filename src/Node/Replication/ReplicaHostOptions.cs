@@ -54,6 +54,12 @@ public sealed record ReplicaHostOptions
     /// sent a checkpoint. Unit: bytes a group. Default 256 MiB, then the follower needs a checkpoint.</summary>
     public long LogHeldBytesMax { get; } = 256L << 20;
 
+    /// <summary>How much the node's log may grow while a continuous backup is behind. Default 2 GiB.</summary>
+    public long ArchiveBacklogBytes { get; init; } = 2L << 30;
+
+    /// <summary>The free disk space below which writes are rejected.</summary>
+    public long DiskReserveBytes { get; init; }
+
     /// <summary>Longest a request waits for a leader or a switch before it is refused. Unit: ms. Default 2,500: an
     /// election at default settings ends within it.</summary>
     public int HoldMsMax { get; init; } = 2_500;

@@ -12,9 +12,10 @@ public sealed class ReplicaHosts
     {
         var checkpoints = new CheckpointSlots(options.CheckpointsMax);
         var replay = new ReplayBudget(options);
+        var archive = new ArchiveHold(seams[0].Log, seams[0].Space, options);
         All = [.. seams.Select((own, loop) => new ReplicaHost(
             options with { Loop = loop, Loops = seams.Count, Seed = options.Seed + ((ulong)loop * SeedStride) },
-            own, checkpoints, replay))];
+            own, checkpoints, replay) { Archive = archive })];
         foreach (var host in All)
             host.Siblings = All;
     }

@@ -19,7 +19,7 @@ public class RequestOutcome
     public static readonly RequestOutcome CrossShard = new(RespErrorText.CrossSlot);
 
     public static readonly RequestOutcome Unavailable =
-        new("CLUSTERDOWN The shard of this slot has no reachable leader");
+        new($"CLUSTERDOWN The shard of this slot has no reachable leader. {OutageAdvice.Text}");
 
     public static readonly RequestOutcome Overloaded =
         new("SHARDSTORE.OVERLOADED too many requests are waiting on this node; retry later");

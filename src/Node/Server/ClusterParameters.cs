@@ -44,4 +44,10 @@ public sealed class ClusterParameters(MetadataAccess access, ILogger log)
             .CommitAsync(new SetParameters(values), isIdempotent: true).ConfigureAwait(false);
         return result.Ok ? null : $"ERR failed to store the parameters in the cluster: {result.Error}";
     }
+
+    /// <summary>Like <see cref="StoreAsync"/>, for values that have not been checked yet.</summary>
+    internal async Task<string?> RestoreAsync(IReadOnlyList<KeyValuePair<string, string>> pairs, ConfigValues config) =>
+        pairs.FirstOrDefault(pair => !Covers(pair.Key, isStandalone: true)).Key is { } other
+            ? $"ERR '{other}' is not a setting that the cluster stores"
+            : config.Check(pairs) ?? await StoreAsync(pairs).ConfigureAwait(false);
 }

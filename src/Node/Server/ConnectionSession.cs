@@ -22,7 +22,8 @@ public sealed class ConnectionSession
 
     /// <summary>The answer while <see cref="Users.UserDirectory.IsCurrent"/> is false.</summary>
     internal const string UsersUnknown =
-        "CLUSTERDOWN This node has just started and has not yet received the current users from the cluster";
+        "CLUSTERDOWN This node has just started and has not yet received the current users from the cluster. "
+        + OutageAdvice.Text;
 
     private readonly RespConnection? _connection;
     private readonly RequestSource _source;

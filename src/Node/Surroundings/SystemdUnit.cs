@@ -24,7 +24,7 @@ public sealed class SystemdUnit(string? socket)
             Tell($"STATUS={_status = status}");
     }
 
-    /// <summary>Tells that the node is ready once it is, how it goes on, and that it stops; returns then.</summary>
+    /// <summary>Tells that the node is ready once it is, and how it goes on. Returns when it is to stop.</summary>
     /// <param name="isReady">Whether every shard of the cluster can be served.</param>
     /// <param name="serving">What it does while it is.</param>
     /// <param name="stop">The node is to stop.</param>
@@ -44,6 +44,11 @@ public sealed class SystemdUnit(string? socket)
             var pause = socket is null ? Timeout.InfiniteTimeSpan : LookAgain;
             await Task.Delay(pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    /// <summary>After this, systemd kills the process unless it exits in time.</summary>
+    public void ReportStopping()
+    {
         Tell("STOPPING=1");
         TellStatus("transferring leadership to other nodes");
     }

@@ -15,6 +15,10 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
     /// releases which cannot read its formats refuse to talk to it.</summary>
     private const int OldestVersion = 2;
     private const int NewestVersion = 3;
+    /// <summary>One member that says this is enough to stop a node, because the lost nodes may be a majority.</summary>
+    public const string LostRefusal = "it was declared lost by ctl recover and removed from this cluster, so its data "
+        + "must not be used; to rejoin, start it with an empty --dir and --join-existing";
+
     public const int PrefixBytes = 8;
     private const int BodyBytesMax = 1024;
     private const int CrcBytes = 4;
@@ -106,6 +110,8 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
             return $"it identifies as {Name} (node {Node}), but node {expected.Node} was expected";
         if (expected is { Name.Length: > 0 } && expected.Name != Name)
             return $"it identifies as \"{Name}\", but node {Node} is \"{expected.Name}\"";
+        if (record is { IsLost: true })
+            return LostRefusal;
         if (record is { IsRemoved: true })
             return $"{Name} was removed from this cluster; to rejoin, start it with an empty --dir and "
                 + "--join-existing";

@@ -20,6 +20,47 @@ public static class DurableFile
         LibC.SyncDirectory(ParentOf(path));
     }
 
+    /// <summary>Like <see cref="Write"/>, for a directory that several processes write to. Only the owner and the group
+    /// can read the file. Returns false if it exists and may not be replaced.</summary>
+    public static bool Publish(string path, ReadOnlySpan<byte> bytes, bool replaces)
+    {
+        string temporary = $"{path}.{Guid.NewGuid():N}{TemporarySuffix}";
+        FileStreamOptions options = new() { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
+        try
+        {
+            using (FileStream file = new(temporary, options))
+            {
+                file.Write(bytes);
+                LibC.SyncFile(file.SafeFileHandle, temporary);
+            }
+            if (replaces)
+                File.Move(temporary, path, overwrite: true);
+            else if (!LibC.TryLink(temporary, path))
+                return false;
+        }
+        finally
+        {
+            File.Delete(temporary);
+        }
+        LibC.SyncDirectory(ParentOf(path));
+        return true;
+    }
+
+    /// <summary>Makes everything durable that a library has written below a directory.</summary>
+    public static void SyncTree(string directory)
+    {
+        foreach (string path in Directory.EnumerateFiles(directory))
+        {
+            using SafeFileHandle file = File.OpenHandle(path, share: FileShare.ReadWrite);
+            LibC.SyncFile(file, path);
+        }
+        foreach (string path in Directory.EnumerateDirectories(directory))
+            SyncTree(path);
+        LibC.SyncDirectory(directory);
+    }
+
     /// <summary>Creates a directory and makes its entry durable; its parents must exist.</summary>
     public static void CreateDirectory(string path)
     {

@@ -111,6 +111,18 @@ internal static partial class LibC
     /// disk does not: a restart must read the disk. Advice only, so its result does not matter.</summary>
     public static void ForgetCached(SafeFileHandle handle) => ForgetCached(handle, 0, 0);
 
+    /// <summary>Returns false if the new name exists. File.Move checks that in a separate step, which can
+    /// race.</summary>
+    public static bool TryLink(string existing, string added)
+    {
+        const int alreadyExists = 17;
+        if (Link(existing, added) == 0)
+            return true;
+        if (Marshal.GetLastPInvokeError() is var errno and not alreadyExists)
+            throw new IOException($"cannot create the hard link {added}: {Marshal.GetPInvokeErrorMessage(errno)}");
+        return false;
+    }
+
     /// <summary>The same for a part; length 0 = to the end.</summary>
     public static void ForgetCached(SafeFileHandle handle, long offset, long length) =>
         _ = PosixFadvise(handle, offset, length, DontNeed);
@@ -160,6 +172,9 @@ internal static partial class LibC
 
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Open(string path, int flags);
+
+    [LibraryImport("libc", EntryPoint = "link", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Link(string existing, string added);
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     private static partial int Fdatasync(SafeFileHandle handle);

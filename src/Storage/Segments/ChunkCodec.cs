@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using K4os.Compression.LZ4;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Segments;
@@ -103,17 +102,4 @@ internal static class ChunkCodec
         uint running = Crc32C.Append(Crc32C.Seed, frame[..CrcOffset]);
         return Crc32C.Finish(Crc32C.Append(running, frame[SnapshotOffset..]));
     }
-}
-
-/// <summary>Single LZ4 blocks without a frame of their own. A damaged block often decodes to wrong bytes of the right
-/// length, so callers check a CRC before they decode.</summary>
-internal static class Lz4Block
-{
-    public static int BytesMax(int rawBytes) => LZ4Codec.MaximumOutputSize(rawBytes);
-
-    /// <summary>Returns the compressed length, 0 when <paramref name="into"/> is too small.</summary>
-    public static int Compress(ReadOnlySpan<byte> raw, Span<byte> into) => Math.Max(0, LZ4Codec.Encode(raw, into));
-
-    /// <summary>Returns the number of bytes decoded, negative when the block is not valid LZ4.</summary>
-    public static int Decompress(ReadOnlySpan<byte> block, Span<byte> into) => LZ4Codec.Decode(block, into);
 }

@@ -36,9 +36,23 @@ internal sealed class ApiRecorder(AdminBench bench)
     /// <summary>For a response that is empty or is not one of the JSON contracts.</summary>
     public Task CallAsync(HttpMethod method, string path) => CallAsync(method, path, null, null);
 
+    /// <summary>For a route that needs real nodes, and that the cluster tests call.</summary>
+    public void Declare(HttpMethod method, string path, object? body, object? response) =>
+        Calls.Add(new ApiCall(method.Method, $"/api/v1/{path}", response is null ? 204 : 200)
+        {
+            RequestType = body?.GetType(),
+            Request = ToJson(body),
+            ContentType = response is null ? null : "application/json",
+            ResponseType = response?.GetType(),
+            Response = ToJson(response),
+        });
+
+    private static JsonNode? ToJson(object? value) =>
+        value is null ? null : JsonSerializer.SerializeToNode(value, value.GetType(), AdminJson.Default);
+
     private async Task CallAsync(HttpMethod method, string path, object? body, Type? responseType)
     {
-        var request = body is null ? null : JsonSerializer.SerializeToNode(body, body.GetType(), AdminJson.Default);
+        var request = ToJson(body);
         using var response = await bench.SendAsync(
             method, path, request?.ToJsonString(), UsersBench.HeadersOf($"default:{Password}"));
         var text = await response.Content.ReadAsStringAsync();

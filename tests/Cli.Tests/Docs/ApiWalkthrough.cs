@@ -29,9 +29,29 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         await ClusterAsync();
         await KeysAsync();
         await AccessAsync();
+        await RecoveryAsync();
         await api.CallAsync<CutView>(Post, "cuts/4711?stage=hold");
         // A successful backup needs a real shard store; BackupOverHttpTests covers this route.
         api.Calls.Add(new ApiCall("GET", "/api/v1/shards/1/backup", 200) { ContentType = "application/octet-stream" });
+    }
+
+    private async Task RecoveryAsync()
+    {
+        const string backup = "backups/continuous";
+        var request = new ContinuousBackupRequest("/backup/continuous");
+        var settings = new BackupSettings(request.Location, request.RetentionSeconds * 1000L, null, cluster.WallMs);
+        api.Declare(
+            Put, backup, request,
+            ContinuousBackupView.Of(new(settings, [], new Dictionary<int, ulong>()), cluster.WallMs));
+        await api.GetAsync<ContinuousBackupView>(backup);
+        await api.CallAsync<ContinuousBackupView>(Delete, backup);
+        await api.GetAsync<SettingsView>("settings");
+        await api.CallAsync<SettingsView>(Post, "settings", new SettingsView(new Dictionary<string, string>()));
+        api.Declare(Post, "versions", new VersionFloorRequest(1UL << 40, 0, 16383), response: null);
+        var survivor = new RecoveredGroupView("n1", cluster.WallMs);
+        var plan = new RecoveryView(["n2", "n3"], ["n1"], survivor, [new(1, 0, 16383, survivor)]);
+        api.Declare(Get, "recovery", body: null, plan);
+        api.Declare(Post, "recovery", new RecoveryRequest(plan.Lost), plan);
     }
 
     private async Task LoadAsync()

@@ -30,7 +30,9 @@ public sealed class MetricsPageTests
         cluster.Foresee(1, outlook => outlook with { BreachMsP50 = cluster.WallMs + 60_000 });
         cluster.Apply(new RecordEvent(EventKinds.Overload, "overloads; since 2026-09-20 08:00:00Z: 1 avoided, "
             + "0 came as forecast, 0 came unforeseen, 0 forecast in vain"));
-        await using var bench = await AdminBench.StartAsync(cluster.SourceOf(1));
+        var source = cluster.SourceOf(1);
+        source.BackupProgress = new(new("/backup", 60_000, null, cluster.WallMs), [], new Dictionary<int, ulong>());
+        await using var bench = await AdminBench.StartAsync(source);
         return (await bench.TextAsync("/metrics")).Text;
     }
 

@@ -58,6 +58,17 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
     public async Task<IReadOnlyList<string>> SentencesAsync(int shard) =>
         (await TryGetAsync<WhyView>($"why/{shard}"))?.Sentences ?? [];
 
+    /// <summary>Waits until the continuous backup can restore the present.</summary>
+    public async Task AwaitBackupAsync()
+    {
+        var view = await GetAsync<ContinuousBackupView>("backups/continuous");
+        var wantedMs = view.UnixMs;
+        await Waiting.UntilAsync(
+            async () => (view = await GetAsync<ContinuousBackupView>("backups/continuous")).Windows is [.., var last]
+                && last.ToUnixMs >= wantedMs,
+            ClusterProcess.ReadyTimeout, () => $"{view}");
+    }
+
     public Task<ReshardsView> ReshardsAsync() => GetAsync<ReshardsView>("reshards");
 
     public Task<MigrationView[]> MigrationsAsync() => GetAsync<MigrationView[]>("migrations");

@@ -1,11 +1,13 @@
 using System.Text;
 using ShardStore.Balancer;
 using ShardStore.Node.Admin;
+using ShardStore.Node.Archive;
 using ShardStore.Node.Backup;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
+using ShardStore.Node.Recovery;
 using ShardStore.Node.Server;
 using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Server.Scripting;
@@ -71,6 +73,15 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
     public Task<KeyInventory> InventoryAsync() => Inventory;
 
     public ClusterConflict? Conflict { get; set; }
+
+    public ContinuousBackup Backup => throw new NotSupportedException();
+
+    public ArchiveProgress? BackupProgress { get; set; }
+
+    public MajorityRecovery Recovery => throw new NotSupportedException();
+
+    public Task<string?> StoreParametersAsync(IReadOnlyList<KeyValuePair<string, string>> pairs) =>
+        throw new NotSupportedException();
 
     public Task KeepClusterAsync()
     {

@@ -163,7 +163,8 @@ public sealed class EventTests
         // These kinds occur only once all nodes run 1.2.0 or later, so they are always stored with their fields.
         var types = typeof(EventTypes).GetFields().Select(field => (string?)field.GetRawConstantValue())
             .Where(type => EventTypes.KindOf(type!)
-                is not (EventKinds.Reshard or EventKinds.Reads or EventKinds.Upgrade));
+                is not (EventKinds.Reshard or EventKinds.Reads or EventKinds.Upgrade or EventKinds.Backup
+                    or EventKinds.Recovery));
         var read = Stored.Select(row => LegacyEventReader.Parse((string)row[0], (string)row[1])?.Type);
         Assert.Equal(types.Order(), read.Distinct().Order());
     }

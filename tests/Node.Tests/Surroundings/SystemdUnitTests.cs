@@ -30,6 +30,7 @@ public sealed class SystemdUnitTests
             Assert.Equal("READY=1", await HearAsync(systemd));
             await stop.CancelAsync();
             await running;
+            unit.ReportStopping();
             Assert.Equal("STOPPING=1", await HearAsync(systemd));
             Assert.Equal("STATUS=transferring leadership to other nodes", await HearAsync(systemd));
         }

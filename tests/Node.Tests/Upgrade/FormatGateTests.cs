@@ -38,15 +38,31 @@ public sealed class FormatGateTests
         ["command xcfgset"] = Features.NewerCommands,
         ["command xdelex"] = Features.NewerCommands,
         ["command xnack"] = Features.NewerCommands,
+        ["event backupStarted"] = Features.DisasterRecovery,
+        ["event backupStopped"] = Features.DisasterRecovery,
+        ["event nodeLost"] = Features.DisasterRecovery,
         ["event upgradeFinalized"] = Features.ReleaseCheck,
+        ["json BackupSettings"] = Features.DisasterRecovery,
         ["json BootstrapAtLevel"] = Features.ReleaseCheck,
+        ["json ClusterRecord.Backup"] = Features.DisasterRecovery,
         ["json ClusterRecord.FinalizedLevel"] = Features.ReleaseCheck,
+        ["json ClusterRecord.Recoveries"] = Features.DisasterRecovery,
         ["json FinalizeUpgrade"] = Features.ReleaseCheck,
+        ["json NodeRecord.IsLost"] = Features.DisasterRecovery,
+        ["json RecoverCluster"] = Features.DisasterRecovery,
+        ["json SetBackup"] = Features.DisasterRecovery,
+        ["json SoleReplica"] = Features.DisasterRecovery,
         ["tag ControlKind 19"] = Features.ReleaseCheck,
         ["tag ControlKind 20"] = Features.RemoteWaiters,
         ["tag ControlKind 21"] = Features.RemoteScripts,
         ["tag ControlKind 22"] = Features.RemoteScripts,
         ["tag ControlKind 23"] = Features.Transactions,
+        ["tag ControlKind 24"] = Features.DisasterRecovery,
+        ["tag ControlKind 25"] = Features.DisasterRecovery,
+        ["tag ControlKind 26"] = Features.DisasterRecovery,
+        ["tag ControlKind 27"] = Features.DisasterRecovery,
+        ["tag ControlKind 28"] = Features.DisasterRecovery,
+        ["tag ControlKind 29"] = Features.DisasterRecovery,
         ["tag KeySpace 16"] = Features.Databases,
         ["tag KeyType 6"] = Features.Json,
         ["tag KeyType 7"] = Features.BloomFilters,
@@ -55,8 +71,10 @@ public sealed class FormatGateTests
         ["tag MessageTopic 10"] = Features.RemoteWaiters,
         ["tag MessageTopic 11"] = Features.NoLoopTracking,
         ["tag PublishMarker 4"] = Features.LargeMessages,
+        ["tag ShardEntryKind 6"] = Features.DisasterRecovery,
         ["version CheckpointManifest 3"] = Features.Databases,
         ["version NodeDirectory 3"] = Features.ReleaseCheck,
+        ["version ObjectCodec 1"] = Features.DisasterRecovery,
         ["version PeerGreeting 3"] = Features.ReleaseCheck,
         ["version ShardIntents 1"] = Features.Transactions,
     };
@@ -88,7 +106,7 @@ public sealed class FormatGateTests
         typeof(MetaCommand).Assembly.GetTypes()
             .Where(type => type.IsSubclassOf(typeof(MetaCommand)) && !type.IsAbstract)
             .Where(type => !s_released.Contains($"json {type.Name}"))
-            .Except([typeof(BootstrapAtLevel), typeof(FinalizeUpgrade)]),
+            .Except([typeof(BootstrapAtLevel), typeof(FinalizeUpgrade), typeof(RecoverCluster)]),
         type => Assert.NotNull(((MetaCommand)RuntimeHelpers.GetUninitializedObject(type)).RequiredFeature()));
 
     private static bool Matches(string element, string start) =>

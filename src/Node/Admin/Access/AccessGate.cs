@@ -22,7 +22,8 @@ internal sealed class AccessGate(IAdminSource source) : IDisposable
     {
         if (route.Needs != AdminRoles.None)
         {
-            var caller = await FindAsync(http) ?? throw AdminProblem.NoLogin(http.Request.Method, http.Request.Path);
+            var caller = await FindAsync(http, route.WorksWithoutMajority)
+                ?? throw AdminProblem.NoLogin(http.Request.Method, http.Request.Path);
             if (caller.Session is { } session)
                 CheckToken(http, session);
             CheckRole(http, caller, route.Needs);
@@ -47,16 +48,18 @@ internal sealed class AccessGate(IAdminSource source) : IDisposable
             {
                 // The survivor of a replaced cluster has no majority, so it may never get as far as its alerts.
                 throw AdminProblem.Later("this node is starting and has not loaded the cluster's users yet"
-                    + (source.Conflict is { } conflict ? $"; critical alert clusterConflict: {conflict.Text}" : ""));
+                    + (source.Conflict is { } conflict ? $"; critical alert clusterConflict: {conflict.Text}"
+                        : $". {OutageAdvice.Text}"));
             }
             await Task.Delay(s_lookAgain, cancellation);
         }
     }
 
     /// <summary>Who sends the request; null when it does not say, and needed to.</summary>
-    public async Task<Caller?> FindAsync(HttpContext http)
+    public async Task<Caller?> FindAsync(HttpContext http, bool worksWithoutMajority = false)
     {
-        await WaitForUsersAsync(http.RequestAborted);
+        if (!worksWithoutMajority || (await source.ViewAsync(http.RequestAborted)).LeaderNode != 0)
+            await WaitForUsersAsync(http.RequestAborted);
         var open = source.Users.Accounts.Open is { } account ? new Caller(account.Name, account.Rights.AdminRoles)
         {
             IsProven = false,
@@ -146,7 +149,7 @@ internal sealed class AccessGate(IAdminSource source) : IDisposable
         };
     }
 
-    private void CheckRole(HttpContext http, Caller caller, AdminRoles needed)
+    public void CheckRole(HttpContext http, Caller caller, AdminRoles needed)
     {
         if (caller.Roles.HasFlag(needed))
             return;

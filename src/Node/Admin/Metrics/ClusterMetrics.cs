@@ -15,6 +15,11 @@ internal static class ClusterMetrics
         WriteBlocks(set, reading, figures);
         WriteTransport(set, figures);
         WriteLinks(set, reading, figures);
+        set.Gauge("backup_running", "Whether a continuous backup has been started.")
+            .Sample(reading.Backup is null ? 0 : 1);
+        set.Gauge("backup_age_seconds", "Age of the newest time that the continuous backup can restore.");
+        if (reading.Backup is { } backup)
+            set.Sample(backup.AgeMs(reading.UnixMs) / 1000.0);
         set.Gauge("map_epoch", "Version of the shard map.").Sample(reading.View.Map.Epoch);
         set.Gauge("shards_without_leader", "Number of shards that no node can serve.").Sample(
             reading.View.Map.Shards.Count(shard => Views.ClusterViews.IsUnserved(reading, shard)));

@@ -10,19 +10,38 @@ const SHARDS_SHOWN = 10;
 export default () => ({
   title: 'Backups',
   panels: [
+    { id: 'continuous', title: 'Continuous backup', everyMs: byClusterSize, refresh: showContinuous },
     { id: 'instructions', title: 'Back up and restore', refresh: showInstructions },
     { id: 'backups', title: 'Shards sent to a backup client', everyMs: byClusterSize, refresh: showBackups },
   ],
 });
+
+async function showContinuous() {
+  /** @type {Api.ContinuousBackupView} */
+  const backup = await read('backups/continuous');
+  if (!backup.windows) {
+    show('continuous', element('p', {}, 'No continuous backup is running.'));
+    return;
+  }
+  const newest = backup.windows.length === 0 ? 'none' : `${span(1000 * (backup.ageSeconds ?? 0))} ago`;
+  const periods = backup.windows.map(({ fromUnixMs, toUnixMs }) =>
+    `${new Date(fromUnixMs).toISOString()} to ${new Date(toUnixMs).toISOString()}`);
+  show('continuous', backup.problem ? element('p', { class: 'problem' }, backup.problem) : null,
+    facts([
+      ['Newest restorable time', colored(backup.isBehind ? 'error' : '', newest)],
+      ['Retention', span(1000 * (backup.retentionSeconds ?? 0))], ['Encrypted', backup.isEncrypted ? 'yes' : 'no'],
+    ]),
+    element('pre', {}, [backup.location, ...periods].join('\n')));
+}
 
 /** @param {import('../panels.js').State} state */
 function showInstructions({ cluster }) {
   show('instructions',
     cluster.problems?.some(problem => problem.kind === 'shardWithoutMajority')
       ? element('p', { class: 'problem' }, 'A backup cannot finish while shards are unavailable.') : null,
-    element('p', {}, 'The cluster does not back itself up. Run the first command regularly, for example from cron.'),
-    element('pre', {}, `shardstore ctl backup --admin ${location.origin} --to DIRECTORY\n`
-      + 'shardstore ctl restore --admin URL --from DIRECTORY --verify'));
+    element('p', {}, 'A repository is a directory that all nodes mount, or s3://BUCKET/PREFIX.'),
+    element('pre', {}, `shardstore ctl backup start --admin ${location.origin} --to REPOSITORY\n`
+      + 'shardstore ctl restore --admin URL --from REPOSITORY --at 10m'));
 }
 
 /** @param {import('../panels.js').State} state */

@@ -1,0 +1,18 @@
+using ShardStore.Cli.Backup.Continuous;
+using ShardStore.Node.Archive;
+
+namespace ShardStore.Cli.Backup;
+
+/// <summary>A backup, and the time in it. Without a time, the newest one is meant.</summary>
+internal sealed record BackupLocation(string Path, string? KeyFile, long? AtMs)
+{
+    public async Task<IRestoreSource> OpenAsync(WorkProgress progress, CancellationToken stop)
+    {
+        if (Repository.IsAt(Path))
+            return await RepositorySource.OpenAsync(this, progress, stop);
+        var folder = await FolderSource.OpenAsync(Path, progress, stop);
+        return KeyFile is null && (AtMs is null || AtMs == folder.Time.ToUnixTimeMilliseconds()) ? folder
+            : throw new BackupException($"--from '{Path}': is a single, unencrypted backup from {folder.Time:u}; "
+                + "--at and --key-file need a repository of `ctl backup start`");
+    }
+}

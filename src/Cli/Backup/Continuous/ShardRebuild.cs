@@ -1,0 +1,92 @@
+using ShardStore.Engine;
+using ShardStore.Node.Archive;
+using ShardStore.Storage;
+
+namespace ShardStore.Cli.Backup.Continuous;
+
+/// <summary>Rebuilds shards as checkpoints on the local disk, with only one shard and its parents open at a
+/// time.</summary>
+internal sealed class ShardRebuild(Repository repository, LogDownload log, string directory, WorkProgress progress)
+{
+    private readonly HashSet<long> _committed = [];
+
+    /// <summary>The parents must have been built. Returns the size of the shard.</summary>
+    public async Task<long> BuildAsync(ShardRecipe recipe, CancellationToken stop)
+    {
+        if (recipe.Base.Snapshot is { } snapshot)
+            await DownloadAsync(snapshot, PathOf(recipe.Id), stop);
+        CheckpointState? state = null;
+        using var store = recipe.Base.Snapshot is null
+            ? UnpackedShard.Engine.Create(PathOf(recipe.Id)) : UnpackedShard.Engine.Open(PathOf(recipe.Id), out state);
+        var shard = new ShardStateMachine(store, state?.ClockMs ?? 0, startsClosed: state is null);
+        var replay = new LogReplay(shard, recipe.Base.Index);
+        var hashes = recipe.Shard.Bases.Where(each => each.Snapshot is not null).ToLookup(each => each.Index);
+        if (state is null)
+            Inherit(recipe, replay);
+        else
+            Check(recipe.Base, store.ComputeContentHash());
+        foreach (var entry in log.EntriesOf(recipe.Id))
+        {
+            stop.ThrowIfCancellationRequested();
+            if (!replay.TryApply(entry, recipe.UntilMs))
+                break;
+            progress.Add(entry.Length);
+            foreach (var passed in hashes[replay.Index])
+                Check(passed, store.ContentHash);
+        }
+        _committed.UnionWith(shard.Intents.All.Where(intent => intent.IsDecision).Select(intent => intent.Id));
+        if (replay.Index != state?.AppliedIndex)
+            store.WriteCheckpoint(new CheckpointState(replay.Index, AppliedTerm: 0, [], shard.ClockMs));
+        return store.LiveBytes;
+
+        void Check(ShardBase expected, ulong hash)
+        {
+            if (hash != expected.ContentHash)
+            {
+                throw new BackupException($"{repository.Location}: shard {recipe.Id} has the content hash {hash:x16} "
+                    + $"at entry {expected.Index}, but the cluster had {expected.ContentHash:x16}");
+            }
+        }
+    }
+
+    /// <summary>All shards must have been built. The logs up to any time contain the causes of each step of a
+    /// transaction, so a prepared one is committed exactly if its home shard holds the decision.</summary>
+    public UnpackedShard Open(int id)
+    {
+        var unpacked = UnpackedShard.Open(PathOf(id));
+        var shard = new ShardStateMachine(unpacked.Store, unpacked.State.ClockMs);
+        var replay = new LogReplay(shard, unpacked.State.AppliedIndex);
+        foreach (var intent in shard.Intents.All.Where(each => !each.IsDecision && _committed.Contains(each.Id)))
+            replay.Commit(intent);
+        return unpacked;
+    }
+
+    private void Inherit(ShardRecipe recipe, LogReplay replay)
+    {
+        var parents = new List<ShardStateMachine>();
+        try
+        {
+            foreach (var parent in recipe.Parents)
+                parents.Add(new(UnpackedShard.Engine.Open(PathOf(parent.Id), out var state), state!.ClockMs));
+            replay.Inherit(recipe.Shard.Range, parents);
+        }
+        finally
+        {
+            parents.ForEach(parent => parent.Store.Dispose());
+        }
+    }
+
+    private async Task DownloadAsync(Blob snapshot, string path, CancellationToken stop)
+    {
+        using var receiver = UnpackedShard.Engine.Receive(path);
+        for (var reader = new BlobReader(repository, snapshot, stop); !reader.IsAtEnd;)
+        {
+            var chunk = await ArchiveRecord.ReadAsync(reader);
+            receiver.WriteChunk((int)chunk.Number, chunk.Payload.Span);
+            progress.Add(chunk.Payload.Length);
+        }
+        receiver.Complete();
+    }
+
+    private string PathOf(int shard) => Path.Combine(directory, $"{shard}");
+}

@@ -1,0 +1,61 @@
+using System.Buffers;
+using ShardStore.Storage;
+
+namespace ShardStore.Engine;
+
+/// <summary>Applies a shard's log to a store outside a Raft group, for a restore or a forced recovery.</summary>
+public sealed class LogReplay(ShardStateMachine shard, ulong appliedIndex)
+{
+    private const int CopiedKeysPerStep = 256;
+
+    private readonly EntryParts _parts = new();
+
+    public ShardStateMachine Shard => shard;
+
+    public ulong Index { get; private set; } = appliedIndex;
+
+    /// <summary>Fills a closed shard from its sealed parents, and returns what its Open entry would contain.</summary>
+    public ShardOpening Inherit(ShardRange range, IReadOnlyList<ShardStateMachine> parents)
+    {
+        var import = new CopyImport(shard.Store, parents.Count);
+        for (var place = 0; place < parents.Count; place++)
+        {
+            Invariant.Check(parents[place].Lifecycle.IsSealed, "a shard inherits only from sealed parents");
+            for (var scan = new CopyScan(parents[place].Store, range); !scan.IsScanned;)
+            {
+                scan.Step(CopiedKeysPerStep);
+                import.Import(place, scan.Take());
+            }
+        }
+        return new ShardOpening(
+            parents.Max(parent => parent.ClockMs), parents.Max(parent => parent.Lifecycle.VersionEnd),
+            shard.Store.ContentHash);
+    }
+
+    /// <summary>Applies the next entry, whose payload is empty if it only concerns Raft. Returns false instead if the
+    /// entry is later than <paramref name="untilMs"/>, which ends the replay.</summary>
+    public bool TryApply(ReadOnlyMemory<byte> payload, long untilMs = long.MaxValue)
+    {
+        if (EntryParts.IsPart(payload.Span))
+            payload = _parts.Add(Index + 1, payload) is { } pieces ? EntryParts.Join(pieces) : default;
+        else
+            _parts.Discard();
+        if (shard.Lifecycle.IsServing && EntryCodec.TimeOf(payload.Span) > untilMs)
+            return false;
+        Index++;
+        if (!payload.IsEmpty && EntryCodec.KindOf(payload.Span) != ShardEntryKind.Marker)
+            shard.Apply(Index, payload.Span, waiting: null);
+        return true;
+    }
+
+    /// <summary>Applies a prepared transaction that its home shard has committed.</summary>
+    public void Commit(Intent intent)
+    {
+        var (step, entry) = (new Invocation(), new ArrayBufferWriter<byte>());
+        TransactionStep.Begin(step, StepKind.Commit);
+        step.Arguments.Add(intent.Id);
+        step.Arguments.Add(shard.ClockMs);
+        ShardStateMachine.Encode([step], shard.ClockMs, entry);
+        TryApply(entry.WrittenMemory);
+    }
+}

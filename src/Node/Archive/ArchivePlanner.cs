@@ -1,0 +1,124 @@
+using ShardStore.Engine;
+using ShardStore.Node.Clocks;
+using ShardStore.Node.Metadata;
+using ShardStore.Node.Replication;
+
+namespace ShardStore.Node.Archive;
+
+/// <summary>The shards of a cluster, with reports that their replicas made after <paramref name="TimeMs"/>.</summary>
+internal sealed record ArchiveSurvey(
+    long TimeMs, int Timeline, ShardRange[] Shards, ReshardRecord? Reshard, ILookup<int, ReplicaReport> Replicas)
+{
+    /// <summary>The split or merge whose children are in the slot map, while its parents still exist.</summary>
+    public ReshardRecord? Retiring => Reshard is { Stage: ReshardStage.Retiring } ? Reshard : null;
+}
+
+/// <summary>Decides what the nodes upload, and up to which time the repository is then complete.
+/// Deterministic.</summary>
+internal sealed class ArchivePlanner(BackupSettings settings)
+{
+    private const long SnapshotPeriodMsMax = 86_400_000;
+
+    /// <summary>A snapshot is also due once the log has reached both this size and a multiple of the shard's, which
+    /// limits the work of a restore.</summary>
+    private const long LogBytesMin = 64L << 20;
+    private const int LogPerSnapshot = 8;
+
+    /// <summary>Snapshots are recorded when their order is complete, so orders are kept short.</summary>
+    private const long OrderBytes = 256L << 20;
+    private const int OrderSnapshotsMax = 64;
+
+    private const int TargetsKept = 32;
+
+    /// <summary>For recent surveys, the index up to which a shard must be archived to be complete at that
+    /// time.</summary>
+    private readonly Queue<(long TimeMs, Dictionary<int, ulong> Indexes)> _targets = new();
+
+    /// <summary>A node has at most one order for entries and one for snapshots, and so does a shard.</summary>
+    public List<UploadOrder> Plan(ArchiveCatalog catalog, ArchiveSurvey survey, IReadOnlyList<UploadOrder> running)
+    {
+        var archived = catalog.ShardsOf(survey.Timeline);
+        var targets = new Dictionary<int, ulong>();
+        var spans = new List<(int Node, LogSpan Span)>();
+        var snapshots = new List<(int Node, SnapshotOrder Order)>();
+        var awaited = AwaitedChildren(archived, survey);
+        foreach (var range in survey.Shards.Concat(survey.Retiring?.Parents ?? []))
+        {
+            var (replicas, shard) = (survey.Replicas[range.Id], archived.GetValueOrDefault(range.Id));
+            if (ReplicaReport.ConfirmedLeader(replicas) is not { } leader || shard?.SealedMs is not null)
+                continue;
+            var isSealed = replicas.Any(replica => replica.IsSealed);
+            if (!isSealed)
+                targets[range.Id] = leader.Last;
+            var source = shard is null ? null : SourceOf(shard, replicas);
+            if (source is not null && shard!.Index < leader.Last)
+                spans.Add((source.Node, new LogSpan(range.Id, shard.Index + 1, leader.Last)));
+            if (!isSealed && !awaited.Contains(range) && (source is null || IsSnapshotDue(shard!, leader, survey)))
+                snapshots.Add((leader.Node, new SnapshotOrder(range, leader.Bytes, FollowsGap: source is null)));
+        }
+        // A later entry can carry an earlier time if its leader's clock is behind.
+        _targets.Enqueue((survey.TimeMs - ClusterClock.AgreementMs, targets));
+        if (_targets.Count > TargetsKept)
+            _targets.Dequeue();
+        var blank = new UploadOrder(settings, catalog.ClusterId, catalog.Sequence + 1, survey.TimeMs);
+        var logging = running.SelectMany(order => order.Spans).Select(span => span.Shard).ToHashSet();
+        var copying = running.SelectMany(order => order.Snapshots).Select(each => each.Range.Id).ToHashSet();
+        var orders = spans.Where(each => !logging.Contains(each.Span.Shard))
+            .GroupBy(each => each.Node, each => each.Span, (node, all) => blank with { Node = node, Spans = [.. all] })
+            .Concat(snapshots.Where(each => !copying.Contains(each.Order.Range.Id)).GroupBy(
+                each => each.Node, each => each.Order,
+                (node, all) => blank with { Node = node, Snapshots = [.. MostUrgent(all)] }));
+        return [.. orders.Where(order => !running.Any(other => (other.Node, other.Kind) == (order.Node, order.Kind)))];
+    }
+
+    public ArchiveManifest Conclude(ArchiveCatalog catalog, ArchiveSurvey survey, IReadOnlyList<UploadResult> results)
+    {
+        var version = survey.Replicas.SelectMany(all => all).Select(each => each.Version).DefaultIfEmpty().Max();
+        var manifest = new ArchiveManifest(survey.Timeline, new VersionBound(version, survey.TimeMs))
+        {
+            Segments = [.. results.Select(result => result.Segment).OfType<ArchivedSegment>()],
+            Snapshots = [.. results.SelectMany(result => result.Snapshots)],
+        };
+        var archived = catalog.With(manifest).ShardsOf(survey.Timeline);
+        var watermarks = archived.Values.Where(shard => CompleteMs(shard) > shard.ThroughMs)
+            .GroupBy(CompleteMs, shard => shard.Range.Id, (timeMs, ids) => new Watermark(timeMs, [.. ids]));
+        Succession[] successions = survey.Retiring is { } reshard
+            && !reshard.Children.Any(child => archived.ContainsKey(child.Id))
+            && reshard.Parents.All(parent => archived.GetValueOrDefault(parent.Id)?.SealedMs is not null)
+            ? [new([.. reshard.Parents.Select(parent => parent.Id)], [.. reshard.Children])] : [];
+        return manifest with { Watermarks = [.. watermarks], Successions = successions };
+    }
+
+    /// <summary>A leader that has just been moved lacks the entries before its checkpoint, but a follower has
+    /// them.</summary>
+    private static ReplicaReport? SourceOf(ArchivedShard shard, IEnumerable<ReplicaReport> replicas) => replicas
+        .Where(replica => replica.First <= shard.Index + 1 && (replica.IsLeader || replica.Applied > shard.Index))
+        .MaxBy(replica => (replica.IsLeader, replica.Applied));
+
+    /// <summary>The children that need no snapshot yet, because their parents' logs can still be completed.</summary>
+    private static ShardRange[] AwaitedChildren(Dictionary<int, ArchivedShard> archived, ArchiveSurvey survey)
+    {
+        return survey.Retiring is { } reshard && reshard.Parents.All(CanBeCompleted)
+            && !reshard.Children.Any(child => archived.ContainsKey(child.Id)) ? [.. reshard.Children] : [];
+
+        bool CanBeCompleted(ShardRange parent) => archived.TryGetValue(parent.Id, out var shard)
+            && (shard.SealedMs is not null || ReplicaReport.ConfirmedLeader(survey.Replicas[parent.Id]) is null
+                || SourceOf(shard, survey.Replicas[parent.Id])?.Last > shard.Index);
+    }
+
+    private static IEnumerable<SnapshotOrder> MostUrgent(IEnumerable<SnapshotOrder> due)
+    {
+        var bytes = 0L;
+        return due.OrderByDescending(order => order.FollowsGap).Take(OrderSnapshotsMax)
+            .TakeWhile((order, place) => (bytes += order.Bytes) <= OrderBytes || place == 0);
+    }
+
+    private bool IsSnapshotDue(ArchivedShard shard, ReplicaReport leader, ArchiveSurvey survey) =>
+        shard.Bases[^1] is not { Snapshot: not null } newest
+        || shard.LogBytes > Math.Max(LogBytesMin, LogPerSnapshot * leader.Bytes)
+        || (shard.Index > newest.Index
+            && survey.TimeMs - newest.FromMs > Math.Min(SnapshotPeriodMsMax, settings.RetentionMs));
+
+    private long CompleteMs(ArchivedShard shard) => _targets.LastOrDefault(
+        target => target.Indexes.TryGetValue(shard.Range.Id, out var index) && index <= shard.Index).TimeMs;
+}

@@ -1,0 +1,93 @@
+using System.Buffers;
+using ShardStore.Engine;
+using ShardStore.Node.Backup;
+using ShardStore.Node.Replication;
+using ShardStore.Storage;
+
+namespace ShardStore.Node.Archive;
+
+/// <summary>Carries out one <see cref="UploadOrder"/>, in the background and directly from the node's log and
+/// checkpoints.</summary>
+internal sealed class ArchiveUpload(
+    ReplicaHosts hosts, Repository repository, UploadOrder order, CancellationToken stop)
+{
+    /// <summary>A backlog is uploaded in several orders, so that a failure loses little work.</summary>
+    private const long SegmentBytes = 512L << 20;
+
+    private readonly byte[] _header = new byte[ArchiveRecord.HeaderBytes];
+    private UploadResult _result = new();
+
+    public async Task<UploadResult> RunAsync()
+    {
+        try
+        {
+            await repository.CheckAsync(order.ClusterId, stop);
+            if (order.Kind == UploadKind.Probe)
+                await repository.InitializeAsync(order.ClusterId, stop);
+            if (order.Kind == UploadKind.Entries)
+                await UploadEntriesAsync();
+            foreach (var snapshot in order.Snapshots)
+                await UploadAsync(snapshot);
+            return _result;
+        }
+        catch (Exception failure) when (failure is IOException or StorageCorruptException or TimeoutException)
+        {
+            return _result with { Problem = failure.Message };
+        }
+    }
+
+    private async Task UploadEntriesAsync()
+    {
+        var replicas = (await ReplicaReport.CollectAsync(hosts).WaitAsync(stop)).ToDictionary(each => each.Shard);
+        using var blob = new BlobWriter(repository, Repository.NewName(Repository.Log, order.Sequence));
+        var spans = new List<LogSpan>();
+        foreach (var wanted in order.Spans.Where(span => replicas.ContainsKey(span.Shard)))
+            spans.Add(await CopyAsync(wanted, replicas[wanted.Shard], blob));
+        spans.RemoveAll(span => span.Last < span.First);
+        if (spans.Count > 0)
+            _result = _result with { Segment = new(await blob.FlushAsync(stop), order.Sequence, [.. spans]) };
+    }
+
+    /// <summary>Copies only applied entries, because those are committed and never change.</summary>
+    private async Task<LogSpan> CopyAsync(LogSpan wanted, ReplicaReport replica, BlobWriter blob)
+    {
+        var (next, last, bytes) = (wanted.First, Math.Min(wanted.Last, replica.Applied), 0L);
+        var isSealed = false;
+        foreach (var payload in RaftLogAdapter.Payloads(hosts.First.Log, (ulong)wanted.Shard, after: next - 1))
+        {
+            if (next > last || bytes > SegmentBytes / order.Spans.Length)
+                break;
+            isSealed |= EntryCodec.KindOf(payload.Span) == ShardEntryKind.Seal;
+            await new ArchiveRecord(wanted.Shard, next++, payload).WriteAsync(blob, _header, stop);
+            bytes += ArchiveRecord.HeaderBytes + payload.Length;
+        }
+        return wanted with { Last = next - 1, Bytes = bytes, SealedMs = isSealed ? replica.ClockMs : null };
+    }
+
+    private async Task UploadAsync(SnapshotOrder wanted)
+    {
+        var answer = await new ShardBackups(hosts).OpenAsync(wanted.Range.Id, KnownContent.None, stop);
+        using var source = answer.Source;
+        if (source is null)
+        {
+            _result = answer.Kind == BackupAnswerKind.NotNow ? _result with { Problem = answer.Reason } : _result;
+            return;
+        }
+        using var blob = new BlobWriter(repository, Repository.NewName(Repository.Snapshots, order.Sequence));
+        var chunk = new ArrayBufferWriter<byte>();
+        for (var number = 0; number < source.ChunkCount; number++)
+        {
+            chunk.ResetWrittenCount();
+            source.ReadChunk(number, chunk);
+            var record = new ArchiveRecord(wanted.Range.Id, (ulong)number, chunk.WrittenMemory);
+            await record.WriteAsync(blob, _header, stop);
+        }
+        var added = new ShardBase(source.State.AppliedIndex, Math.Max(source.State.ClockMs, order.TimeMs))
+        {
+            Snapshot = await blob.FlushAsync(stop),
+            ContentHash = source.ContentHash,
+        };
+        var snapshot = new ArchivedSnapshot(wanted.Range, added, order.Sequence, wanted.FollowsGap);
+        _result = _result with { Snapshots = [.. _result.Snapshots, snapshot] };
+    }
+}

@@ -1,0 +1,55 @@
+using ShardStore.Cli.Backup.Continuous;
+using ShardStore.Node.Archive;
+
+namespace ShardStore.Cli.Tests.Backup;
+
+public sealed class ArchiveModelTests
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Every_promised_time_has_all_its_entries_and_the_backup_catches_up(bool losesLogs) =>
+        Assert.All(Enumerable.Range(1, 150), seed =>
+        {
+            var (model, catalogs) = (new ArchiveModel(seed, losesLogs), new List<ArchiveCatalog>());
+            for (var round = 0; round < 100; round++)
+            {
+                model.RunRound(hasFaults: round < 92);
+                catalogs.Add(model.Catalog);
+            }
+
+            // The final logs also contain the entries that were written after each promise.
+            foreach (var catalog in catalogs)
+            {
+                Assert.True(losesLogs || catalog.Windows().Length <= 1, "the backup has a gap");
+                foreach (var (fromMs, toMs) in catalog.Windows())
+                    Array.ForEach([fromMs, (fromMs + toMs) / 2, toMs], timeMs => Check(model, catalog, timeMs));
+            }
+            Assert.Equal(model.NowMs - 2_000, model.Catalog.Windows()[^1].ToUnixMs);
+            Assert.InRange(model.NowMs - model.Catalog.OldestMs, 120_000, 240_000);
+        });
+
+    private static void Check(ArchiveModel model, ArchiveCatalog catalog, long timeMs)
+    {
+        var recipes = ShardRecipe.For(catalog, timeMs, startsEarlier: timeMs % 2 == 0);
+        Assert.Equal(
+            recipes.Select(recipe => recipe.Shard.Range.FirstSlot).Append(16384),
+            recipes.Select(recipe => recipe.Shard.Range.LastSlot + 1).Prepend(0));
+        foreach (var child in recipes.SelectMany(recipe => model.Children.GetValueOrDefault(recipe.Id, [])))
+            Assert.DoesNotContain(model.Logs[child.Id], ms => ms > model.Logs[child.Id][0] && ms <= timeMs);
+        foreach (var recipe in recipes.SelectMany(each => each.WithAncestors()))
+        {
+            var (log, index) = (model.Logs[recipe.Id], recipe.Base.Index);
+            var needed = (ulong)log.Count(ms => ms <= recipe.UntilMs);
+            Assert.True(index <= needed && (needed == 0 || log[(int)needed - 1] <= timeMs), $"{recipe} is too late");
+            var kept = model.Manifests.Take((int)catalog.Sequence).SelectMany(manifest => manifest.Segments)
+                .Where(segment => segment.Sequence >= recipe.Base.FirstManifest);
+            foreach (var span in kept.SelectMany(segment => segment.Spans).Where(span => span.Shard == recipe.Id))
+                index = span.First <= index + 1 ? Math.Max(index, span.Last) : index;
+            // Markers, seals and openings repeat the previous time, and only a parent needs them.
+            Assert.True(
+                index >= needed || (recipe.UntilMs == timeMs && log[(int)needed - 1] == log[(int)index - 1]),
+                $"shard {recipe.Id} has {index} of {needed} entries at {timeMs}");
+        }
+    }
+}

@@ -1,0 +1,175 @@
+using System.Diagnostics;
+using System.Text;
+using System.Text.Json;
+using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Tests.Ordering;
+using ShardStore.Resp;
+using Xunit.Abstractions;
+
+namespace ShardStore.Cluster.Tests.Recovery;
+
+public sealed class LostMajorityTests(ITestOutputHelper output)
+{
+    private static readonly ClusterShape s_shape =
+        new() { Shards = 5, Loops = 1, CapacityCores = 4, Balancer = "reactive", HasStandalonePorts = true };
+
+    /// <summary>The survivor is killed first, so that acknowledged writes really are lost.</summary>
+    [LongTheory]
+    [InlineData("dotnext")]
+    [InlineData("builtin")]
+    public async Task A_survivor_that_was_restarted_alone_serves_again_and_loses_only_what_the_plan_says(string plane)
+    {
+        await using var cluster = await ClusterProcess.StartAsync(s_shape with { More = ["--control-plane", plane] });
+        await using var bank = new BankLoad([.. cluster.StandalonePorts, .. cluster.StandalonePorts]);
+        await bank.ProgressAsync();
+        await bank.ProgressAsync();
+        await cluster.KillAsync(0);
+        await bank.ProgressAsync();
+        await bank.DisposeAsync();
+        var version = await WriteFenceAsync(cluster, node: 1);
+        await Task.WhenAll(cluster.KillAsync(1), cluster.KillAsync(2));
+        cluster.Start(0);
+        using (var early = await cluster.ConnectAtOnceAsync())
+            Assert.StartsWith("-CLUSTERDOWN", early.Call("GET fence"));
+
+        var admin = cluster.AdminPorts[0];
+        (await Ctl.TryRunAsync(admin, "status")).AssertRefused(1, "ctl recover plan");
+        (await Ctl.TryRunAsync(admin, "recover", "apply", "--lost", "n2,n3")).AssertRefused(2, "--yes");
+        var plan = await RecoverAsync(cluster, "n2,n3");
+
+        Assert.Equal(5, plan.Shards.Count);
+        await CheckAsync(cluster, bank, plan);
+        Assert.True(await WriteFenceAsync(cluster, node: 0) > version);
+        cluster.Start(1);
+        cluster.Start(2);
+        foreach (var (code, errors) in await Task.WhenAll(ExitOfAsync(1), ExitOfAsync(2)))
+            Assert.True(code == 1 && errors.Contains("declared lost", StringComparison.Ordinal), errors);
+        await cluster.RestartAsync(0);
+        await ReplaceAsync(cluster, node: 1);
+        await CheckAsync(cluster, bank, plan);
+
+        Task<(int, string)> ExitOfAsync(int node) => cluster.WaitEndAsync(node, ClusterProcess.ReadyTimeout);
+    }
+
+    /// <summary>A repository that is missing keeps the split from deleting its parent.</summary>
+    [LongFact]
+    public async Task A_split_is_completed_and_the_continuous_backup_continues()
+    {
+        await using var cluster = await ClusterProcess.StartAsync(s_shape);
+        using var api = new AdminApi([cluster.AdminPorts[0]]);
+        await using var bank = new BankLoad(cluster.StandalonePorts);
+        var repository = Path.Combine(cluster.Folder, "repository");
+        await Ctl.RunAsync(cluster.AdminPorts[0], "backup", "start", "--to", repository);
+        Directory.Move(Path.Combine(repository, "manifests"), repository + ".moved");
+        await File.WriteAllTextAsync(Path.Combine(repository, "manifests"), "");
+        await Ctl.RunAsync(cluster.AdminPorts[0], "split", "1");
+        await UntilAsync(cluster, async () => (await api.ShardsAsync()).Length == 6);
+        await bank.ProgressAsync();
+        await Task.WhenAll(cluster.KillAsync(1), cluster.KillAsync(2));
+        var stopping = bank.DisposeAsync();
+
+        var plan = await RecoverAsync(cluster, "n2,n3");
+        await stopping;
+        File.Delete(Path.Combine(repository, "manifests"));
+        Directory.Move(repository + ".moved", Path.Combine(repository, "manifests"));
+
+        Assert.Equal([2, 3, 4, 5, 6, 7], plan.Shards.Select(shard => shard.Shard));
+        await CheckAsync(cluster, bank, plan);
+        using var client = await cluster.ConnectStandaloneAsync();
+        await api.AwaitBackupAsync();
+        var verified = await Ctl.RunAsync(cluster.AdminPorts[0], "backup", "verify", "--from", repository);
+        Assert.Contains($"intact: {client.Call("DBSIZE")[1..]} keys in 6 shards", verified);
+    }
+
+    /// <summary>Shard N is on the nodes N to N + 2, so the shards have between none and three survivors.</summary>
+    [LongTheory]
+    [InlineData("dotnext", 3)]
+    [InlineData("builtin", 2)]
+    public async Task Several_survivors_recover_only_the_groups_without_a_majority(string plane, int lostCount)
+    {
+        await using var cluster = await ClusterProcess.StartAsync(
+            s_shape with { Nodes = 5, More = ["--control-plane", plane] });
+        await using var bank = new BankLoad(cluster.StandalonePorts);
+        await bank.ProgressAsync();
+        await bank.DisposeAsync();
+        await Task.WhenAll(Enumerable.Range(1, lostCount).Select(cluster.KillAsync));
+        var lost = string.Join(',', Enumerable.Range(2, lostCount).Select(node => $"n{node}"));
+        if (lostCount == 3)
+        {
+            (await Ctl.TryRunAsync(cluster.AdminPorts[0], "recover", "apply", "--lost", lost, "--yes"))
+                .AssertRefused(1, "--allow-empty");
+        }
+
+        var plan = await RecoverAsync(cluster, lost, "--allow-empty");
+
+        Assert.Equal((lostCount, lostCount == 3), (plan.Shards.Count, plan.Metadata is not null));
+        await CheckAsync(cluster, bank, plan);
+        using var api = new AdminApi([cluster.AdminPorts[4]]);
+        await UntilAsync(cluster, async () => (await api.ShardsAsync())
+            .All(shard => shard.Replicas.Count(replica => replica.IsVoter) == 5 - lostCount));
+        await CheckAsync(cluster, bank, plan);
+    }
+
+    private static async Task<long> WriteFenceAsync(ClusterProcess cluster, int node)
+    {
+        using var client = await cluster.ConnectStandaloneAsync(node);
+        Assert.Equal("+OK", client.Call("SET fence x"));
+        return RepositoryTests.VersionOf(client, "fence");
+    }
+
+    private static async Task CheckAsync(ClusterProcess cluster, BankLoad bank, RecoveryView plan)
+    {
+        using var client = await cluster.ConnectStandaloneAsync();
+        var promised = bank.Transfers.Where(transfer => transfer.AcknowledgedMs <= SafeUntilMs(transfer)).ToArray();
+        Assert.NotEmpty(promised);
+        foreach (var transfer in promised)
+            Safety.Reply(":1", client.Call($"EXISTS {transfer.Receipt}"), $"{transfer}");
+        // This waits until the interrupted transactions have released their locks.
+        Assert.StartsWith("[:", client.Pipeline("MULTI", "DBSIZE", "EXEC")[^1]);
+
+        long SafeUntilMs(Transfer transfer)
+        {
+            var slot = HashSlot.Of(Encoding.ASCII.GetBytes(transfer.Receipt));
+            return plan.Shards.FirstOrDefault(shard => shard.FirstSlot <= slot && slot <= shard.LastSlot) is { } broken
+                ? broken.Survivor?.LossAfterUnixMs ?? 0 : long.MaxValue;
+        }
+    }
+
+    /// <summary>The node joins with an empty disk, and takes over all shards and the metadata.</summary>
+    private static async Task ReplaceAsync(ClusterProcess cluster, int node)
+    {
+        Directory.Delete(cluster.DirOf(node), recursive: true);
+        var words = cluster.ArgumentsOf(node);
+        var join = Array.IndexOf(words, "--join");
+        (words[join], words[join + 1]) = ("--join-existing", $"127.0.0.1:{cluster.AdminPorts[0]}");
+        using (var client = await cluster.ConnectAtOnceAsync())
+            await UntilAsync(cluster, () => Task.FromResult(client.Call("DBSIZE").StartsWith(':')));
+        cluster.Own(NodeProcess.Start(words));
+        using var api = new AdminApi([cluster.AdminPorts[0]]);
+        await UntilAsync(cluster, async () => (await api.ShardsAsync())
+            .All(shard => shard.Replicas.Count(replica => replica.IsVoter) == 2));
+        await api.DrainAsync("n1");
+        await Ctl.RunAsync(cluster.AdminPorts[0], "replicas", "1");
+        await UntilAsync(cluster, async () => (await api.ClusterAsync()).MetaLeader == "n2");
+    }
+
+    private static Task UntilAsync(ClusterProcess cluster, Func<Task<bool>> holds) =>
+        Waiting.UntilAsync(holds, ClusterProcess.ReadyTimeout, cluster.Errors);
+
+    private async Task<RecoveryView> RecoverAsync(ClusterProcess cluster, string lost, params string[] options)
+    {
+        var plan = await Ctl.RunAsync(cluster.AdminPorts[0], "recover", "plan", "--lost", lost, "--json");
+        var watch = Stopwatch.StartNew();
+        try
+        {
+            await Ctl.RunAsync(cluster.AdminPorts[0], ["recover", "apply", "--lost", lost, "--yes", .. options]);
+        }
+        finally
+        {
+            output.WriteLine(cluster.Errors());
+        }
+        new Figures(output).Write($"serving {watch.Elapsed.TotalSeconds:0.0} s after ctl recover apply --lost {lost}");
+        return JsonSerializer.Deserialize<RecoveryView>(plan, JsonSerializerOptions.Web)!;
+    }
+}
