@@ -73,7 +73,7 @@ public class UsageTests
         { "ctl backup --to x --rate 0", "--rate '0' (from the command line): must be a number from 0.1 to 100000" },
         { "ctl backup --to x --fast", "'--fast' is not recognized; expected one of --to, --rate" },
         { "ctl restore --merge", "--from is missing; specify a path" },
-        { "ctl restore --from x --into y", "'--into' is not recognized; expected one of --from, --temp, --merge" },
+        { "ctl restore --from x --into y", "'--into' is not recognized; expected one of --from, --at, --key-file" },
         { "ctl series", "expected one of export, import" },
         { "ctl series export --metric size", "--metric 'size' (from the command line): must be one of readsPerSecond" },
         { "ctl series export --out /no/such/x.csv", "must be a file in an existing directory" },

@@ -34,19 +34,19 @@ internal static class RebuildCommands
 
     private static IEnumerable<KvBytes[]> Adding(
         StoredCollection source, KvBytes key, RespReply[] page) => source.Type switch
-    {
-        KeyType.Json => [["JSON.SET", key, "$", page[0].Bytes]],
-        KeyType.BloomFilter => [["BF.LOADCHUNK", key, page[0].Text, page[1].Bytes]],
-        KeyType.List => [["RPUSH", key, .. Words(page)]],
-        KeyType.Set => [["SADD", key, .. Words(page)]],
-        // ZSCAN returns each score after its member, and ZADD expects it before.
-        KeyType.SortedSet => [["ZADD", key, .. Words(page).Reverse()]],
-        KeyType.Stream => Together(key, page.Select(entry => entry.Items.ToArray()).Select(
-            KvBytes[] (entry) => ["XADD", key, entry[0].Bytes, .. Words(entry[1].Items.ToArray())])),
-        _ => Together(key, source.ExpiryTimes(page).Where(each => each.ExpireAtMs > 0).Select(
-            KvBytes[] (each) => ["HPEXPIREAT", key, $"{each.ExpireAtMs}", "FIELDS", "1", each.Field]))
-            .Prepend(["HSET", key, .. Words(page)]),
-    };
+        {
+            KeyType.Json => [["JSON.SET", key, "$", page[0].Bytes]],
+            KeyType.BloomFilter => [["BF.LOADCHUNK", key, page[0].Text, page[1].Bytes]],
+            KeyType.List => [["RPUSH", key, .. Words(page)]],
+            KeyType.Set => [["SADD", key, .. Words(page)]],
+            // ZSCAN returns each score after its member, and ZADD expects it before.
+            KeyType.SortedSet => [["ZADD", key, .. Words(page).Reverse()]],
+            KeyType.Stream => Together(key, page.Select(entry => entry.Items.ToArray()).Select(
+                KvBytes[] (entry) => ["XADD", key, entry[0].Bytes, .. Words(entry[1].Items.ToArray())])),
+            _ => Together(key, source.ExpiryTimes(page).Where(each => each.ExpireAtMs > 0).Select(
+                KvBytes[] (each) => ["HPEXPIREAT", key, $"{each.ExpireAtMs}", "FIELDS", "1", each.Field]))
+                .Prepend(["HSET", key, .. Words(page)]),
+        };
 
     private static IEnumerable<KvBytes[]> StreamState(StoredCollection source, KvBytes key)
     {

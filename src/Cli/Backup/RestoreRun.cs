@@ -98,23 +98,23 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
 
     private RestoreReport ReportOf(
         IRestoreSource source, int shards, string intoCluster, MetadataRestore? metadata, int usersRestored) => new()
-    {
-        Directory = options.From.Path,
-        FromClusterId = source.ClusterId,
-        IntoClusterId = intoCluster,
-        BackupStarted = source.Time,
-        Shards = shards,
-        KeysWritten = _tally.Written,
-        KeysExpired = _tally.Expired,
-        KeysReadBack = _tally.ReadBack,
-        ValuesCompared = options.Verify && !options.IsDryRun,
-        UsersRestored = usersRestored,
-        PolicyRestored = metadata?.RestoresPolicy ?? false,
-        SettingsRestored = metadata?.SettingsRestored ?? 0,
-        KeysKept = _tally.Kept,
-        VersionsIncrease = _versions.IsPossible,
-        IsDryRun = options.IsDryRun,
-        UserBytes = _tally.UserBytes,
-        Seconds = progress.Seconds,
-    };
+        {
+            Directory = options.From.Path,
+            FromClusterId = source.ClusterId,
+            IntoClusterId = intoCluster,
+            BackupStarted = source.Time,
+            Shards = shards,
+            KeysWritten = _tally.Written,
+            KeysExpired = _tally.Expired,
+            KeysReadBack = _tally.ReadBack,
+            ValuesCompared = options.Verify && !options.IsDryRun,
+            UsersRestored = usersRestored,
+            PolicyRestored = metadata?.RestoresPolicy ?? false,
+            SettingsRestored = metadata?.SettingsRestored ?? 0,
+            KeysKept = _tally.Kept,
+            VersionsIncrease = _versions.IsPossible,
+            IsDryRun = options.IsDryRun,
+            UserBytes = _tally.UserBytes,
+            Seconds = progress.Seconds,
+        };
 }
