@@ -15,8 +15,11 @@ COPY src/Resp/ShardStore.Resp.csproj src/Resp/
 COPY src/Storage/ShardStore.Storage.csproj src/Storage/
 RUN --mount=type=cache,target=/root/.nuget/packages dotnet restore src/Cli
 COPY . .
+# Without precompilation the build takes half as long, but a node is slower in its first minutes.
+ARG PRECOMPILE=true
 RUN --mount=type=cache,target=/root/.nuget/packages \
-    dotnet publish src/Cli -c Release -o /app --no-restore -p:UseAppHost=false -p:RunAnalyzers=false
+    dotnet publish src/Cli -c Release -o /app --no-restore -p:UseAppHost=false -p:RunAnalyzers=false \
+    -p:Precompile="$PRECOMPILE"
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 # libstdc++: ONNX Runtime. tzdata: time zones of usage profiles.

@@ -1,10 +1,13 @@
 # The tests apply this on top of compose.yaml, for machines whose Docker engine has no outbound network or registry.
 # build.network host: the build reaches the package registries through the host's network.
+# PRECOMPILE: the other cluster tests already run the precompiled program.
 # dns 127.0.0.1: looking up a stopped node fails immediately, as it does with a working resolver.
 x-test: &test
   dns: 127.0.0.1
   build:
     network: host
+    args:
+      PRECOMPILE: "false"
 services:
   n1: *test
   n2: *test
