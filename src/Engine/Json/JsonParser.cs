@@ -14,7 +14,6 @@ internal ref struct JsonParser
 {
     private const int PairwiseNamesMax = 32;
     private const int KeptNamesMax = 4096;
-    private const ulong OddMultiplier = 0x9E3779B97F4A7C15;
 
     [ThreadStatic]
     private static List<ulong>? t_names;
@@ -59,17 +58,6 @@ internal ref struct JsonParser
         return output.From(start);
     }
 
-    /// <summary>Two overlapping reads cover most names, which saves a call for each.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ulong HashOf(ReadOnlySpan<byte> name) => (uint)name.Length + name.Length switch
-    {
-        >= 4 and < 8 => ((ulong)MemoryMarshal.Read<uint>(name[^4..]) << 32) | MemoryMarshal.Read<uint>(name),
-        >= 8 and <= 16 => Mix(Mix(MemoryMarshal.Read<ulong>(name))) + MemoryMarshal.Read<ulong>(name[^8..]),
-        _ => XxHash3.HashToUInt64(name),
-    };
-
-    private static ulong Mix(ulong word) => BitOperations.RotateLeft(word * OddMultiplier, 32);
-
     private static bool HasDuplicates(Span<ulong> hashes)
     {
         var isSorted = hashes.Length > PairwiseNamesMax;
@@ -77,11 +65,8 @@ internal ref struct JsonParser
             hashes.Sort();
         for (var i = 1; i < hashes.Length; i++)
         {
-            for (var earlier = isSorted ? i - 1 : 0; earlier < i; earlier++)
-            {
-                if (hashes[earlier] == hashes[i])
-                    return true;
-            }
+            if (isSorted ? hashes[i - 1] == hashes[i] : hashes[..i].Contains(hashes[i]))
+                return true;
         }
         return false;
     }
@@ -140,7 +125,7 @@ internal ref struct JsonParser
         var isRewritten = _copied > at;
         if (isRewritten)
             Drop(end, end);
-        _names.Add(HashOf(isRewritten ? _output.From(start).Span : _text[at..end]));
+        _names.Add(XxHash3.HashToUInt64(isRewritten ? _output.From(start).Span : _text[at..end]));
         return At(end = SkipBlanks(end)) == ':' ? end + 1 : throw Invalid("expected `:`", end, "an object");
     }
 
@@ -170,7 +155,7 @@ internal ref struct JsonParser
     {
         for (; at <= _text.Length - Vector128<byte>.Count; at += Vector128<byte>.Count)
         {
-            var letters = Vector128.LoadUnsafe(ref MemoryMarshal.GetReference(_text), (uint)at);
+            var letters = Vector128.Create(_text[at..]);
             var special = Vector128.Equals(letters, Vector128.Create((byte)'"'))
                 | Vector128.Equals(letters, Vector128.Create((byte)'\\'))
                 | Vector128.LessThan(letters, Vector128.Create((byte)' '));
