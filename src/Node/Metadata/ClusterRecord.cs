@@ -6,7 +6,7 @@ namespace ShardStore.Node.Metadata;
 public sealed record ClusterRecord(
     string ClusterId, long FoundedMs, long Epoch, ulong NextReplica, long NextMigration, long NextEvent)
 {
-    /// <summary>Nodes 1 to that many founded the cluster.</summary>
+    /// <summary>The number of nodes that bootstrapped the cluster. They are numbered from 1.</summary>
     public int FoundingNodes { get; init; }
 
     /// <summary>Recommendations that have been numbered; a number is never used again.</summary>

@@ -3,34 +3,34 @@ using ShardStore.Engine;
 
 namespace ShardStore.Node.Metadata;
 
-/// <summary>A member. Host and Port are what clients are told, PeerHost and PeerPort what other nodes dial.</summary>
+/// <summary>A cluster member. Clients connect to Host and Port, and other nodes to PeerHost and PeerPort.</summary>
 public sealed record NodeRecord(
     int Number, string Name, string HexId, string Host, int Port, int PeerPort, int AdminPort, string Zone,
     double CapacityCores, bool Draining)
 {
     public string PeerHost { get; init; } = "";
 
-    /// <summary>What the node drew when it entered; empty for founding nodes.</summary>
+    /// <summary>A random value that the node chose when it joined. It is empty for the initial nodes.</summary>
     public string EntryNonce { get; init; } = "";
 
-    /// <summary>Of the data directory that the node has for life; empty until it has reported it.</summary>
+    /// <summary>The permanent id of the node's data directory. It is empty until the node has reported it.</summary>
     public string DiskId { get; init; } = "";
 
     /// <summary>The <see cref="CommandLevel"/> that the node has reported (0 for release 1.0.0), or the cluster's
     /// finalized level once there is one.</summary>
     public int Level { get; init; }
 
-    /// <summary>What clients are told to dial that came over TLS; 0 = the node has no such port.</summary>
+    /// <summary>The port that is advertised to TLS clients, or 0 if the node has none.</summary>
     public int TlsPort { get; init; }
 
     /// <summary>The admin API answers https only.</summary>
     public bool IsAdminTls { get; init; }
 
-    /// <summary>Port of the admin API at <see cref="PeerHost"/>, where clients are told an address that means another
-    /// machine to other nodes, as 127.0.0.1 does between containers; else 0.</summary>
+    /// <summary>The port of the admin API at <see cref="PeerHost"/>. It is 0 unless other nodes cannot use the address
+    /// that is advertised to clients, such as 127.0.0.1 between containers.</summary>
     public int InnerAdminPort { get; init; }
 
-    /// <summary>Null until it has reported them.</summary>
+    /// <summary>Null until the node has reported its limits.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public NodeLimits? Limits { get; init; }
 
@@ -49,8 +49,8 @@ public sealed record NodeRecord(
         InnerAdminPort == 0 ? new HostPort(Host, AdminPort) : new HostPort(PeerHost, InnerAdminPort);
 }
 
-/// <summary>What a node has beside its cores. A rate of 0 has no limit.</summary>
-/// <param name="DiskBytes">Of the file system that holds its data directory.</param>
+/// <summary>A node's resources other than CPU. A rate of 0 has no limit.</summary>
+/// <param name="DiskBytes">The size of the file system that holds its data directory.</param>
 public sealed record NodeLimits(
     long DiskBytes, long DiskReserveBytes, long StoreMemoryBytes, double DiskWriteBytesPerSecond,
     double NetworkBytesPerSecond);
