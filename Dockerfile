@@ -15,7 +15,7 @@ COPY src/Resp/ShardStore.Resp.csproj src/Resp/
 COPY src/Storage/ShardStore.Storage.csproj src/Storage/
 RUN --mount=type=cache,target=/root/.nuget/packages dotnet restore src/Cli
 COPY . .
-# Without precompilation the build takes half as long, but a node is slower in its first minutes.
+# Without precompilation the build is faster, but a node is slower in its first minutes.
 ARG PRECOMPILE=true
 RUN --mount=type=cache,target=/root/.nuget/packages \
     dotnet publish src/Cli -c Release -o /app --no-restore -p:UseAppHost=false -p:RunAnalyzers=false \
