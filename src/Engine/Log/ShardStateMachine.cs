@@ -180,7 +180,7 @@ public sealed class ShardStateMachine
             }
             request?.Failure = _context.Failure;
             _context.Reply.DropIfOverdrawn();
-            if (isOutOfTime?.Invoke() != true || i == reader.Count - 1)
+            if (i == reader.Count - 1 || isOutOfTime?.Invoke() != true)
                 continue;
             _doneOfEntry = i + 1;
             return false;
