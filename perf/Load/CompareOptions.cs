@@ -8,10 +8,12 @@ internal sealed record CompareOptions
 
           ./perf/compare [options]
 
-          --stores A,B     of shardstore, valkey, redis, garnet, etcd (all that are installed), standalone and backup
+          --stores A,B     of shardstore, valkey, redis, garnet, etcd (all that are installed), standalone, backup,
+                           one-port (one standalone port) and valkey-single (one primary)
+          --against COMMIT compare with the build of a commit, or with the path of a shardstore.dll
           --data A,B       data sets, of small, 1m, 10m, 4k, zipf, disk (small); each store is started once for each
           --only A,B       loads, of get-p1, set-p1, get-p16, set-p16, one (these five), and of hset, hget, lpush,
-                           lindex, sadd, sismember, zadd, zscore, eval
+                           lindex, sadd, sismember, zadd, zscore, eval, set-1k, json.set, get-1k, json.get
           --rounds N       how often each store is loaded with each load (5)
           --seconds N      length of one load (3)
           --warm-up N      seconds of load on each store before the first round (15)
@@ -39,6 +41,9 @@ internal sealed record CompareOptions
     /// <summary>Load on a store that comes back from a pause: members elect leaders, and threads wake up.</summary>
     public int SettleSeconds { get; init; } = 3;
 
+    /// <summary>The shardstore.dll of another build. The script perf/compare turns a commit into this path.</summary>
+    public string? Against { get; init; }
+
     public bool Cores { get; init; }
     public bool Record { get; init; }
 
@@ -57,11 +62,16 @@ internal sealed record CompareOptions
                 "--rounds" => options with { Rounds = Whole(name, left, 1000) },
                 "--seconds" => options with { Seconds = Whole(name, left, 3600) },
                 "--warm-up" => options with { WarmUpSeconds = Whole(name, left, 3600) },
+                "--against" => options with { Against = Value(name, left) },
                 "--cores" => options with { Cores = true },
                 "--record" => options with { Record = true },
                 _ => throw new ArgumentException($"'{name}' is no option; --help lists them"),
             };
         }
+        if (options is { Against: not null, Cores: true })
+            throw new ArgumentException("--against cannot be combined with --cores");
+        if (options is { Against: not null, Stores: [] })
+            return options with { Stores = [ShardStoreProcesses.Store, ShardStoreProcesses.OnePort] };
         return options.Cores ? ForCores(options) : options;
     }
 

@@ -7,8 +7,8 @@ namespace ShardStore.Load;
 /// <summary>The medians as a table for people and as lines for the record.</summary>
 internal static class ComparisonTable
 {
-    private const string Head = "                 ops/s     ratio    p50 ms    p99 ms  p99.9 ms"
-        + "  CPU µs/op     ratio  less idle     MB  load µs/op";
+    private const string Head = "                     ops/s     ratio    p50 ms    p99 ms  p99.9 ms"
+        + "  CPU µs/op     ratio  less idle     MB  load µs/op  ratios to";
 
     public static IEnumerable<string> Lines(Comparison run, CompareOptions options)
     {
@@ -59,24 +59,37 @@ internal static class ComparisonTable
 
     private static IEnumerable<string> Table(Comparison run, IStoreCluster[] stores, Workload load)
     {
-        var yardstick = stores.FirstOrDefault(store => store.Name != ShardStoreProcesses.Store);
-        var peer = yardstick is null ? null : run.FiguresOf(yardstick, load);
         yield return "";
-        var ratios = peer is null ? "" : $"; ratios to {yardstick!.Name}";
-        yield return $"{load.Words}; {stores[0].KeySet.Words}{ratios}";
+        yield return $"{load.Words}; {stores[0].KeySet.Words}";
         yield return Head;
         foreach (var store in stores)
         {
             if (run.FiguresOf(store, load) is not { } figures)
                 continue;
-            yield return Row(store.Name, figures, peer);
+            var baseline = BaselineOf(store, stores);
+            var peer = baseline is null ? null : run.FiguresOf(baseline, load);
+            yield return Row(store.Name, figures, peer) + (peer is null ? "" : $"  {baseline!.Name}");
             if (figures.AllocatedBytes.Length > 0)
                 yield return $"             allocated bytes/op of each node: {Joined(figures.AllocatedBytes)}";
         }
     }
 
+    /// <summary>An earlier build of the same store, or else its natural counterpart, or else the first peer.</summary>
+    private static IStoreCluster? BaselineOf(IStoreCluster store, IStoreCluster[] stores)
+    {
+        var counterpart = store.Name switch
+        {
+            ShardStoreProcesses.OnePort => RedisProcesses.SingleValkey,
+            ShardStoreProcesses.Standalone or ShardStoreProcesses.WithBackup => ShardStoreProcesses.Store,
+            _ => null,
+        };
+        return Array.Find(stores, other => other.Name == store.Name + ShardStoreProcesses.Earlier)
+            ?? Array.Find(stores, other => other.Name == counterpart)
+            ?? Array.Find(stores, other => other is not ShardStoreProcesses);
+    }
+
     private static string Row(string store, Figures figures, Figures? peer) =>
-        Text($"  {store,-10}{figures.OpsPerSecond,10:F0}{Ratio(figures.OpsPerSecond, peer?.OpsPerSecond),10}")
+        Text($"  {store,-14}{figures.OpsPerSecond,10:F0}{Ratio(figures.OpsPerSecond, peer?.OpsPerSecond),10}")
         + Text($"{figures.MsP50,10:F2}{figures.MsP99,10:F2}{figures.MsP999,10:F2}{figures.CpuMicros,11:F1}")
         + Text($"{Ratio(figures.CpuMicros, peer?.CpuMicros),10}{figures.CpuMicrosBeyondIdle,11:F1}")
         + Text($"{figures.ResidentMb,7:F0}{figures.LoadCpuMicros,12:F1}");

@@ -18,6 +18,8 @@ try
     var kinds = options.Cores
         ? PinnedNodes.Kinds(Console.Error.WriteLine)
         : await StoreList.ChooseAsync(options.Stores, Console.Error.WriteLine);
+    if (options.Against is { } program)
+        kinds = StoreList.Against(program, kinds);
     await using var run = new Comparison(options, Console.Error.WriteLine);
     await run.RunAsync(kinds, stop.Token);
     foreach (var line in options.Cores ? PinnedNodes.Lines(run, options) : ComparisonTable.Lines(run, options))

@@ -2,29 +2,37 @@ using ShardStore.Cli.Bench;
 
 namespace ShardStore.Load;
 
-/// <summary>A cluster of Redis or Valkey: three masters with a replica each.</summary>
+/// <summary>Redis or Valkey with three copies of all data: a cluster of three primaries, or a single primary.</summary>
 internal sealed class RedisProcesses : IStoreCluster
 {
     public const string Redis = "redis";
     public const string Valkey = "valkey";
-    private const int Masters = 3;
-    private const int Nodes = 2 * Masters;
+    public const string SingleValkey = "valkey-single";
+
+    private const int Copies = 3;
     private const int BusOffset = 10_000;
     private readonly string _folder = Directory.CreateTempSubdirectory("redis-load-").FullName;
     private readonly List<StoreProcess> _servers = [];
-    private readonly int[] _ports = [.. Enumerable.Range(Child.FreePorts(Nodes, BusOffset), Nodes)];
+    private readonly int[] _ports;
     private bool _isCluster;
 
     public RedisProcesses(string name, KeySet keys)
     {
         (Name, KeySet) = (name, keys);
+        var count = IsSingle ? Copies : 3 * Copies;
+        _ports = [.. Enumerable.Range(Child.FreePorts(count, BusOffset), count)];
         foreach (var port in _ports)
         {
+            string[] role = !IsSingle ? ["--cluster-enabled", "yes"]
+                : port == _ports[0] ? [] : ["--replicaof", "127.0.0.1", $"{_ports[0]}"];
             var folder = Directory.CreateDirectory(Path.Combine(_folder, $"{port}")).FullName;
             // The timeouts outlast a pause, so that nobody is taken for dead after it.
-            _servers.Add(new StoreProcess($"{name}-server", "--port", $"{port}", "--bind", "127.0.0.1", "--dir", folder,
-                "--cluster-enabled", "yes", "--appendonly", "yes", "--appendfsync", "always", "--save", "",
-                "--cluster-node-timeout", "3600000", "--repl-timeout", "3600"));
+            _servers.Add(new StoreProcess(ProgramOf(name),
+            [
+                "--port", $"{port}", "--bind", "127.0.0.1", "--dir", folder, .. role,
+                "--appendonly", "yes", "--appendfsync", "always", "--save", "",
+                "--cluster-node-timeout", "3600000", "--repl-timeout", "3600",
+            ]));
         }
     }
 
@@ -32,24 +40,29 @@ internal sealed class RedisProcesses : IStoreCluster
 
     public KeySet KeySet { get; }
 
-    public string Words =>
-        "cluster of three masters and three replicas; a write is on the master's disk, its replica follows later";
+    public string Words => $"{(IsSingle ? "one primary" : "three primaries")} with two replicas each; a write is on "
+        + "the primary's disk, and the replicas follow later";
 
     public IReadOnlyList<StoreProcess> Processes => _servers;
 
-    private string[] Endpoints => [.. _ports.Select(port => $"127.0.0.1:{port}")];
+    private bool IsSingle => Name == SingleValkey;
+
+    private string[] Endpoints => [.. (IsSingle ? _ports[..1] : _ports).Select(port => $"127.0.0.1:{port}")];
+
+    public static string ProgramOf(string name) => name == Redis ? "redis-server" : "valkey-server";
 
     public async Task ReadyAsync(CancellationToken stop)
     {
         await AllSayAsync(["PING"], ["PONG"], stop);
-        if (!_isCluster)
+        if (!IsSingle && !_isCluster)
         {
             await Child.RunAsync("redis-cli",
-                ["--cluster", "create", .. Endpoints, "--cluster-replicas", "1", "--cluster-yes"]);
+                ["--cluster", "create", .. Endpoints, "--cluster-replicas", "2", "--cluster-yes"]);
             _isCluster = true;
         }
-        await AllSayAsync(["CLUSTER", "INFO"], ["cluster_state:ok"], stop);
-        await AllSayAsync(["INFO", "replication"], ["connected_slaves:1", "master_link_status:up"], stop);
+        if (!IsSingle)
+            await AllSayAsync(["CLUSTER", "INFO"], ["cluster_state:ok"], stop);
+        await AllSayAsync(["INFO", "replication"], ["connected_slaves:2", "master_link_status:up"], stop);
     }
 
     public Task FillAsync(CancellationToken stop) => RespStore.FillAsync(Endpoints, KeySet, stop);

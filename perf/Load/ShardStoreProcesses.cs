@@ -15,6 +15,12 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     /// <summary>The same cluster, loaded through its standalone ports.</summary>
     public const string Standalone = "standalone";
 
+    /// <summary>The same cluster, loaded through the standalone port of one node.</summary>
+    public const string OnePort = "one-port";
+
+    /// <summary>Follows the name of a store that runs the build given by `--against`.</summary>
+    public const string Earlier = "-old";
+
     /// <summary>The same cluster with a continuous backup to a local directory.</summary>
     public const string WithBackup = "backup";
 
@@ -26,6 +32,7 @@ internal sealed class ShardStoreProcesses : IStoreCluster
 
     private const string AllocatedMetric = "shardstore_dotnet_gc_allocated_bytes_total ";
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(20) };
+    private readonly string _variant;
     private readonly int _nodes;
     private readonly IReadOnlyList<int> _cores;
     private readonly int _port;
@@ -36,16 +43,22 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     /// <param name="nodes">So many nodes share the cores, each its part.</param>
     /// <param name="cores">Numbers of the cores they run on.</param>
     /// <param name="keys">What it will be filled with.</param>
-    public ShardStoreProcesses(string name, int nodes, IReadOnlyList<int> cores, KeySet keys)
+    /// <param name="program">The shardstore.dll of another build.</param>
+    public ShardStoreProcesses(string name, int nodes, IReadOnlyList<int> cores, KeySet keys, string? program = null)
     {
-        (Name, _nodes, _cores, KeySet) = (name, nodes, cores, keys);
+        (Name, _nodes, _cores, KeySet) = (program is null ? name : name + Earlier, nodes, cores, keys);
+        _variant = name;
         _port = Child.FreePorts(nodes, AdminOffset, PeerOffset, StandaloneOffset);
         var share = Math.Max(0.05, (double)cores.Count / nodes).ToString("F2", CultureInfo.InvariantCulture);
-        _dev = new StoreProcess("taskset", "--cpu-list", string.Join(',', cores),
-            "dotnet", Path.Combine(AppContext.BaseDirectory, "shardstore.dll"),
+        string[] standalone = name is Standalone or OnePort ? ["--standalone-port", $"{_port + StandaloneOffset}"] : [];
+        _dev = new StoreProcess("taskset",
+        [
+            "--cpu-list", string.Join(',', cores),
+            "dotnet", program ?? Path.Combine(AppContext.BaseDirectory, "shardstore.dll"),
             "dev", "--processes", "--nodes", $"{nodes}", "--replicas", $"{nodes}", "--balancer", "off",
             "--port", $"{_port}", "--admin-port", $"{_port + AdminOffset}", "--capacity-cores", share,
-            "--memory-mb", $"{keys.MemoryMb}", "--standalone-port", $"{_port + StandaloneOffset}");
+            "--memory-mb", $"{keys.MemoryMb}", .. standalone,
+        ]);
     }
 
     public string Name { get; }
@@ -70,7 +83,7 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     public async Task FillAsync(CancellationToken stop)
     {
         await RespStore.FillAsync(Endpoints, KeySet, stop);
-        if (Name != WithBackup)
+        if (_variant != WithBackup)
             return;
         _repository = Directory.CreateTempSubdirectory("shardstore-backup-");
         using var answer = await _http.PutAsJsonAsync(
@@ -78,9 +91,13 @@ internal sealed class ShardStoreProcesses : IStoreCluster
         answer.EnsureSuccessStatusCode();
     }
 
-    public Task<BenchReport> LoadAsync(Workload load, int seconds, CancellationToken stop) => Name == Standalone
-        ? RespStore.LoadRoundRobinAsync(EndpointsFrom(_port + StandaloneOffset), load, KeySet, seconds, stop)
-        : RespStore.LoadAsync(Endpoints, load, KeySet, seconds, stop);
+    public Task<BenchReport> LoadAsync(Workload load, int seconds, CancellationToken stop)
+    {
+        var standalone = EndpointsFrom(_port + StandaloneOffset)[..(_variant == OnePort ? 1 : _nodes)];
+        return _variant is Standalone or OnePort
+            ? RespStore.LoadRoundRobinAsync(standalone, load, KeySet, seconds, stop)
+            : RespStore.LoadAsync(Endpoints, load, KeySet, seconds, stop);
+    }
 
     public async Task<long[]> AllocatedBytesAsync()
     {

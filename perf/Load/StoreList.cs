@@ -8,8 +8,7 @@ internal static class StoreList
 
     private static readonly StoreKind[] All =
     [
-        new(ShardStoreProcesses.Store, () => Task.FromResult<string?>(null),
-            keys => new ShardStoreProcesses(ShardStoreProcesses.Store, ShardStoreNodes, s_cores, keys)),
+        Variant(ShardStoreProcesses.Store) with { IsDefault = true },
         InMemory(RedisProcesses.Valkey),
         InMemory(RedisProcesses.Redis),
         new(GarnetProcess.Store, GarnetProcess.InstallAsync, keys => new GarnetProcess(keys)),
@@ -19,6 +18,8 @@ internal static class StoreList
         },
         Variant(ShardStoreProcesses.Standalone),
         Variant(ShardStoreProcesses.WithBackup),
+        Variant(ShardStoreProcesses.OnePort),
+        InMemory(RedisProcesses.SingleValkey) with { IsDefault = false },
     ];
 
     public static IEnumerable<string> Names => All.Select(kind => kind.Name);
@@ -40,15 +41,21 @@ internal static class StoreList
         return chosen;
     }
 
-    private static StoreKind Variant(string name) => new(
+    /// <summary>Follows each variant of ShardStore with the same variant of another build.</summary>
+    public static IReadOnlyList<StoreKind> Against(string program, IEnumerable<StoreKind> kinds) =>
+        [.. kinds.SelectMany<StoreKind, StoreKind>(kind => kind.IsOurs ? [kind, Variant(kind.Name, program)] : [kind])];
+
+    private static StoreKind Variant(string name, string? program = null) => new(
         name, () => Task.FromResult<string?>(null),
-        keys => new ShardStoreProcesses(name, ShardStoreNodes, s_cores, keys))
+        keys => new ShardStoreProcesses(name, ShardStoreNodes, s_cores, keys, program))
     {
+        IsOurs = true,
         IsDefault = false,
     };
 
     private static StoreKind InMemory(string name) =>
-        new(name, () => MissingAsync($"{name}-server", "redis-cli"), keys => new RedisProcesses(name, keys))
+        new(name, () => MissingAsync(RedisProcesses.ProgramOf(name), "redis-cli"),
+            keys => new RedisProcesses(name, keys))
         {
             Holds = keys => keys.FitsInMemory,
         };
@@ -71,4 +78,6 @@ internal sealed record StoreKind(string Name, Func<Task<string?>> MissingAsync, 
 
     /// <summary>Whether it is measured without being named.</summary>
     public bool IsDefault { get; init; } = true;
+
+    public bool IsOurs { get; init; }
 }

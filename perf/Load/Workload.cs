@@ -11,6 +11,13 @@ internal sealed record Workload(string Name, double Reads, int Pipeline, int Con
     private const string RateLimiter = "local count = redis.call('incr', KEYS[1]) "
         + "redis.call('pexpire', KEYS[1], 600000) return count + redis.call('pttl', KEYS[1])";
 
+    /// <summary>About 1 KB, with 49 scalar values.</summary>
+    private static readonly string s_document =
+        """{"id":123456,"customer":{"name":"Ada Lovelace","email":"ada@example.com"},"status":"shipped","items":["""
+        + string.Join(',', Enumerable.Range(0, 9).Select(item => $$"""{"sku":"SKU-00000{{item}}","""
+            + """ "title":"Stainless steel water bottle, 750 ml","count":1,"price":19.99,"gift":false}""".TrimStart()))
+        + "]}";
+
     public static readonly Workload[] Strings =
     [
         new("get-p1", 1, 1, 64, "GET, pipeline 1, 64 connections"),
@@ -29,6 +36,10 @@ internal sealed record Workload(string Name, double Reads, int Pipeline, int Con
         Of(reads: 0, "SADD", "s{key}", "{any}"), Of(reads: 1, "SISMEMBER", "s{key}", "{any}"),
         Of(reads: 0, "ZADD", "z{key}", "{any}", "{n}"), Of(reads: 1, "ZSCORE", "z{key}", "{n}"),
         Of(reads: 0, "EVAL", RateLimiter, "1", "r{key}"),
+        Of(reads: 0, "SET", "t{key}", s_document) with { Name = "set-1k" },
+        Of(reads: 0, "JSON.SET", "j{key}", "$", s_document),
+        Of(reads: 1, "GET", "t{key}") with { Name = "get-1k" },
+        Of(reads: 1, "JSON.GET", "j{key}", "$"),
     ];
 
     /// <summary>What warms a store up.</summary>
