@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ShardStore.Cli.Demo;
+using ShardStore.Cli.Demo.Scaling;
 using ShardStore.Cli.Settings;
 using ShardStore.Node;
 using static ShardStore.Cli.Settings.SettingKinds;
@@ -41,16 +42,23 @@ internal static class DemoVerb
 
     private static readonly Setting<bool> Json = Flag("json", "Print a single JSON document and no progress output.");
 
+    private static readonly Setting<bool> Scaling = Flag("scaling",
+        "Compare reactive and predictive scaling instead, on three to six processes that follow a compressed day.");
+
     public static Command Build(IHosts hosts, Func<string, string?> environment)
     {
         var verb = new Command("demo",
             "Replay the same load on a local cluster with reactive and then predictive balancing, and compare the "
             + "results.");
         var options = new SettingOptions(verb,
-            [Nodes, Replicas, Shards, Trace, Speed, Seconds, Port, AdminPort, Json]);
+            [Nodes, Replicas, Shards, Trace, Speed, Seconds, Port, AdminPort, Json, Scaling]);
         verb.SetAction((parsed, stop) =>
         {
             var values = new SettingValues(options.Given(parsed), environment, file: null);
+            Setting[] replay = [Nodes, Replicas, Shards, Trace, Speed, Seconds];
+            var given = options.Given(parsed);
+            if (values.Get(Scaling) && Array.Find(replay, each => given.ContainsKey(each.Name)) is { } own)
+                throw new UsageException(values.Refusal(own, "cannot be combined with --scaling"));
             return hosts.RunDemoAsync(Read(values), parsed.InvocationConfiguration.Output, stop);
         });
         return verb;
@@ -60,7 +68,7 @@ internal static class DemoVerb
     {
         var options = new DemoOptions
         {
-            Nodes = values.Get(Nodes),
+            Nodes = values.Get(Scaling) ? CompressedDay.NodesMax : values.Get(Nodes),
             Replicas = values.Get(Replicas),
             Shards = values.TryGet(Shards, out var shards) ? shards : null,
             TracePath = values.TryGet(Trace, out var trace) ? trace : null,
@@ -69,6 +77,7 @@ internal static class DemoVerb
             Port = values.Get(Port),
             AdminPort = values.Get(AdminPort),
             Json = values.Get(Json),
+            Scaling = values.Get(Scaling),
         };
         if (options.Replicas > options.Nodes)
             throw new UsageException(values.Refusal(

@@ -16,7 +16,8 @@ internal static class DevVerb
     private const int ReplicasUsual = 3;
     private const int RedisPort = 6379;
 
-    private static readonly Setting<int> Nodes = Whole("nodes", "nodes", 3, (1, 32), "Number of nodes.");
+    private static readonly Setting<int> Nodes =
+        Whole("nodes", "nodes", 3, (1, DevOptions.NodesMax), "Number of nodes.");
 
     private static readonly Setting<int> Replicas = NodeSettings.Replicas
         with
@@ -38,7 +39,7 @@ internal static class DevVerb
     { Default = null, DefaultWords = "6379 on the first node, if it is free and the other ports are the defaults" };
 
     private static readonly Setting<bool> Processes = Flag("processes",
-        "Run each node in its own process.");
+        "Run each node in its own process. Automatic scaling can then start and stop nodes.");
 
     private static readonly Setting<string> PasswordFile = SettingKinds.Path("password-file",
         "File that contains the default user's password for a new cluster.")

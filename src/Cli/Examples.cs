@@ -25,6 +25,7 @@ internal static class Examples
         ["demo"] =
         [
             "shardstore demo                           replay the built-in trace with both balancers",
+            "shardstore demo --scaling                 watch a cluster grow before a peak and shrink afterward",
             "shardstore demo --trace requests.csv      columns timestamp,value: the demand on one hot shard",
             "shardstore demo --trace shards.csv        columns timestamp,a,b,…: one shard per column",
             "shardstore demo --json > demo.json        save all measurements of both runs",
@@ -73,6 +74,8 @@ internal static class Examples
             "shardstore simulate --scenario all --without forecasts               measure the benefit of forecasts",
             "shardstore simulate --scenario day-phases --nodes 100 --shards 5000 --forecasters baselines",
         ],
+        ["scaling"] = ["shardstore simulate scaling --trace traces/ --lead-minutes 15 --json"],
+        ["scale"] = ["shardstore ctl scale --watch", "shardstore ctl scale --mode automatic --max-nodes 6"],
         ["train"] =
         [
             "shardstore simulate train --scenario office --days 4 --hidden costly-moves --out agent.json",

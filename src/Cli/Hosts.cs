@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using ShardStore.Cli.Demo;
+using ShardStore.Cli.Demo.Scaling;
 using ShardStore.Cli.Dev;
 using ShardStore.Node;
 using ShardStore.Node.Hosting;
@@ -49,8 +50,13 @@ public sealed class Hosts : IHosts
 
     public Task<int> RunDevAsync(DevOptions options, CancellationToken stop) => new DevCluster(options).RunAsync(stop);
 
-    public Task<int> RunDemoAsync(DemoOptions options, TextWriter output, CancellationToken stop) =>
-        new DemoHost(options, output, output == Console.Out && !Console.IsOutputRedirected).RunAsync(stop);
+    public Task<int> RunDemoAsync(DemoOptions options, TextWriter output, CancellationToken stop)
+    {
+        var isTerminal = output == Console.Out && !Console.IsOutputRedirected;
+        return options.Scaling
+            ? new ScalingDemo(options, output, isTerminal).RunAsync(stop)
+            : new DemoHost(options, output, isTerminal).RunAsync(stop);
+    }
 
     /// <summary>Warnings and worse go to stderr, where whoever looks for trouble looks.</summary>
     internal static ILoggerFactory Logs(LogLevelSwitch level) => LoggerFactory.Create(logging =>

@@ -133,6 +133,7 @@ internal static class SimulateVerb
             Step, Tick, Seed, Seeds, Policy, Forecasters, Model, Agent, Threads, Json, Html,
         ]);
         verb.Add(TrainCommand.Build(environment));
+        verb.Add(ScalingCommand.Build(environment));
         verb.SetAction((parsed, stop) =>
         {
             var values = new SettingValues(options.Given(parsed), environment, file: null);

@@ -136,6 +136,8 @@ public sealed record NodeOptions
 
     public IntegrationOptions Surroundings { get; init; } = new();
 
+    public ScalingOptions Scaling { get; init; } = new();
+
     /// <summary>What of the above must agree with a cluster that exists.</summary>
     public SettingDemands Demands { get; init; } = new();
 }

@@ -14,7 +14,7 @@ public class LayerTests
     private static readonly string[] Order =
     [
         "Hosting", "Surroundings", "Admin", "Server", "Users",
-        "Archive", "Recovery", "Balancing", "Migration", "Ordering", "Scrubbing",
+        "Archive", "Recovery", "Scaling", "Balancing", "Migration", "Ordering", "Scrubbing",
         "Transactions", "Forwarding", "Eviction", "Cluster", "Metadata", "Events", "Backup", "Serving", "Replication",
         "Requests", "Channels", "Telemetry", "Routing", "Transport", "Tls", "Sockets", "Clocks",
     ];

@@ -22,11 +22,7 @@ internal static class DemandProjection
     private static readonly double[] s_levels = [0.5];
 
     /// <summary>Steps that are taken again: whole weeks repeat themselves better than days do.</summary>
-    public static int Period(CapacityInput input)
-    {
-        var week = WeekDays * input.DaySteps;
-        return input.HistorySteps >= week ? week : Math.Min(input.DaySteps, input.HistorySteps);
-    }
+    public static int Period(CapacityInput input) => Period(input.HistorySteps, input.DaySteps);
 
     /// <summary>History and projection, shards in the order of the snapshot's ids; what comes is scored.</summary>
     public static DemandTable Of(CapacityInput input, BalancingPolicy policy)
@@ -81,17 +77,26 @@ internal static class DemandProjection
             history.TryAppend(input.FirstStep + i, past[i]);
         var shape = new SeriesShape(input.StepSeconds, input.SeasonSteps, 0);
         var view = new SeriesView(new SeriesId(1), history, shape) { Usage = usage };
-        var adjustment = usage is null ? null : new UsageAdjustment(view);
-        var values = (adjustment?.Adjusted ?? history).Values;
-        var growth = usage is { LogGrowthPerDay: not 0 } ? 0 : MeasuredGrowth.LogPerDay(values, input.DaySteps);
-        var period = Period(input);
-        var ahead = new double[(input.Days * input.DaySteps) + 1];
+        return Ahead(view, input.DaySteps, (input.Days * input.DaySteps) + 1);
+    }
+
+    /// <summary>The steps that follow the history of one series.</summary>
+    public static double[] Ahead(SeriesView view, int daySteps, int steps)
+    {
+        var adjustment = view.Usage is null ? null : new UsageAdjustment(view);
+        var values = (adjustment?.Adjusted ?? view.History).Values;
+        var growth = view.Usage is { LogGrowthPerDay: not 0 } ? 0 : MeasuredGrowth.LogPerDay(values, daySteps);
+        var period = Period(values.Length, daySteps);
+        var ahead = new double[steps];
         for (var i = 0; i < ahead.Length; i++)
         {
             var back = period * ((i / period) + 1);
-            ahead[i] = values[values.Length - period + (i % period)] * Math.Exp(growth * back / input.DaySteps);
+            ahead[i] = values[values.Length - period + (i % period)] * Math.Exp(growth * back / daySteps);
         }
-        var forecast = new QuantileForecast(input.StepSeconds, s_levels, ahead, "projection", ForecastState.Ok);
+        var forecast = new QuantileForecast(view.Shape.StepSeconds, s_levels, ahead, "projection", ForecastState.Ok);
         return adjustment?.Reapply(forecast).Forecast.Values ?? ahead;
     }
+
+    private static int Period(int historySteps, int daySteps) =>
+        historySteps >= WeekDays * daySteps ? WeekDays * daySteps : Math.Min(daySteps, historySteps);
 }

@@ -56,6 +56,8 @@ public sealed record BalancingPolicy
     public MoveLimits Limits { get; init; } = new();
     public AgentRules Agent { get => field ?? AgentRules.Default; init; } = AgentRules.Default;
 
+    public ScalingRules Scaling { get => field ?? ScalingRules.Default; init; } = ScalingRules.Default;
+
     /// <summary>Shards that are never moved, nor their leadership. Ids from 1.</summary>
     public ImmutableArray<int> PinnedShards { get; init; } = [];
 
@@ -73,5 +75,5 @@ public sealed record BalancingPolicy
     /// <summary>The effective threshold for CPU. Other resources always have the policy's own.</summary>
     internal double CpuThreshold => Tuning.CpuThreshold ?? Triggers.Threshold;
 
-    internal bool IsQuiet(long unixMs) => QuietHours.Any(window => window.Holds((int)(unixMs / 60_000 % (24 * 60))));
+    public bool IsQuiet(long unixMs) => QuietHours.Any(window => window.Holds((int)(unixMs / 60_000 % (24 * 60))));
 }

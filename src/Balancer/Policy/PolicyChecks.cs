@@ -34,6 +34,13 @@ public static class PolicyChecks
         new("$.agent.thresholdMin", 0.2, 1, "fraction of capacity", p => p.Agent.ThresholdMin),
         new("$.agent.thresholdRaiseMax", 0, 0.5, "fraction of capacity", p => p.Agent.ThresholdRaiseMax),
         new("$.agent.movePriceMax", 1, 100, "", p => p.Agent.MovePriceMax),
+        new("$.scaling.minNodes", 1, ScalingRules.NodesMax, "nodes", p => p.Scaling.MinNodes),
+        new("$.scaling.maxNodes", 0, ScalingRules.NodesMax, "nodes", p => p.Scaling.MaxNodes),
+        new("$.scaling.spareNodes", 0, 100, "nodes", p => p.Scaling.SpareNodes),
+        new("$.scaling.startupSeconds", 0, 86_400, "seconds", p => p.Scaling.StartupSeconds),
+        new("$.scaling.marginSeconds", 0, 86_400, "seconds", p => p.Scaling.MarginSeconds),
+        new("$.scaling.providerTimeoutSeconds", 1, 3600, "seconds", p => p.Scaling.ProviderTimeoutSeconds),
+        new("$.scaling.progressTimeoutSeconds", 1, 86_400, "seconds", p => p.Scaling.ProgressTimeoutSeconds),
     ];
 
     /// <summary>Fields that are read, checked and written back, and change nothing.</summary>
@@ -87,6 +94,7 @@ public static class PolicyChecks
                 $"{policy.Triggers.TrustQuantile} is below actQuantile {policy.Triggers.ActQuantile}; it must be "
                 + "at least that");
         }
+        policy.Scaling.Check();
         CheckLists(policy);
     }
 

@@ -142,6 +142,7 @@ public static class PolicyDocument
         "$.execution" => Words<ExecutionMode>(),
         "$.learning" => Words<LearningMode>(),
         "$.splits" => Words<SplitMode>(),
+        "$.scaling.mode" => Words<ScalingMode>(),
         _ => "",
     };
 

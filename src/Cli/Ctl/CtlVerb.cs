@@ -50,6 +50,7 @@ internal static class CtlVerb
         verb.Add(UpgradeCommand.Build(Open));
         verb.Add(PolicyCommand.Build(Open));
         verb.Add(PlanCommand.Build(Open));
+        verb.Add(ScaleCommand.Build(Open));
         verb.Add(ModelCommand.Build(Open));
         verb.Add(SeriesCommand.Build(Open));
         verb.Add(BackupCommand.Build(Open));

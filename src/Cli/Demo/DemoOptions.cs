@@ -21,4 +21,7 @@ public sealed record DemoOptions
     public required int Port { get; init; }
     public required int AdminPort { get; init; }
     public required bool Json { get; init; }
+
+    /// <summary>Compares ways to size the cluster instead of balancers.</summary>
+    public bool Scaling { get; init; }
 }

@@ -23,13 +23,29 @@ public sealed class DevCluster(DevOptions options)
         try
         {
             return options.Processes
-                ? await new DevProcesses(nodes).RunAsync(AnnounceAsync, stop)
+                ? await RunProcessesAsync(nodes, directory, stop)
                 : await RunHereAsync(nodes, stop);
         }
         finally
         {
             if (options.Dir is null)
                 DiskFileSystem.Instance.DeleteDirectory(directory);
+        }
+    }
+
+    private async Task<int> RunProcessesAsync(List<NodeOptions> nodes, string directory, CancellationToken stop)
+    {
+        await using var processes = new DevProcesses(options, directory);
+        try
+        {
+            await processes.StartAsync(nodes, stop);
+            await AnnounceAsync(nodes);
+            await processes.WatchAsync().WaitAsync(stop);
+            return stop.IsCancellationRequested ? 0 : 1;
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            return 0;
         }
     }
 

@@ -9,6 +9,8 @@ namespace ShardStore.Cli.Dev;
 /// AdminPort + i - 1; peers talk on Port + 100 + i - 1.</summary>
 public sealed record DevOptions
 {
+    public const int NodesMax = 32;
+
     public required int Nodes { get; init; }
     public required int Shards { get; init; }
     public required int Replicas { get; init; }

@@ -10,44 +10,60 @@ namespace ShardStore.Cli.Dev;
 
 /// <summary>One process a node: what is measured and killed is then real. A node that dies is said and left dead, as
 /// a machine would be; starting it again is up to whoever killed it.</summary>
-public sealed class DevProcesses(IReadOnlyList<NodeOptions> nodes)
+internal sealed class DevProcesses(DevOptions options, string directory) : IAsyncDisposable
 {
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
 
-    public async Task<int> RunAsync(Func<IReadOnlyList<NodeOptions>, Task> announce, CancellationToken stop)
+    private readonly List<(NodeOptions Node, Process Process)> _initial = [];
+    private AddedProcesses? _added;
+    private ProviderServer? _provider;
+
+    /// <summary>Turns tiered compilation off, which would make a node twice as expensive in its first minute as later,
+    /// and hides what added nodes report when they are removed.</summary>
+    public bool IsDemo { get; init; }
+
+    /// <summary>Returns when the initial nodes are ready.</summary>
+    public async Task StartAsync(IReadOnlyList<NodeOptions> nodes, CancellationToken stop)
     {
-        var running = nodes.Select(Launch).ToList();
-        try
-        {
-            await WaitReadyAsync(running, stop);
-            await announce(nodes);
-            await Task.WhenAny(Hosts.WaitAsync(stop), WatchAsync(running));
-            return stop.IsCancellationRequested ? 0 : 1;
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            return 0;
-        }
-        finally
-        {
-            await EndAsync(running);
-        }
+        _added = new AddedProcesses(options, directory, Launch);
+        _provider = await ProviderServer.StartAsync(_added.ScaleAsync);
+        _added.Resume();
+        foreach (var node in nodes)
+            _initial.Add((node, Launch(node)));
+        await WaitReadyAsync(stop);
     }
 
-    private static Process Launch(NodeOptions node)
+    /// <summary>Reports each initial node that exits, and completes after the last one.</summary>
+    public Task WatchAsync() => Task.WhenAll(_initial.Select(each => SayEndAsync(each.Node, each.Process)));
+
+    public async ValueTask DisposeAsync()
     {
-        var start = new ProcessStartInfo(
-            ThisProgram.Command[0], [.. ThisProgram.Command.Skip(1), .. ArgumentsOf(node)]);
-        return Process.Start(start) ?? throw new IOException($"could not start the process of node {node.Id}");
+        if (_provider is not null)
+            await _provider.DisposeAsync();
+        await EndAsync([.. _initial.Select(each => each.Process), .. _added?.Running ?? []]);
+    }
+
+    private Process Launch(NodeOptions node)
+    {
+        var arguments = ArgumentsOf(node with { Scaling = _provider!.Options });
+        var start = new ProcessStartInfo(ThisProgram.Command[0], [.. ThisProgram.Command.Skip(1), .. arguments]);
+        if (IsDemo)
+            start.Environment["DOTNET_TieredCompilation"] = "0";
+        start.RedirectStandardError = IsDemo && node.Enter is not null;
+        var process = Process.Start(start) ?? throw new IOException($"could not start the process of node {node.Id}");
+        if (start.RedirectStandardError)
+            process.BeginErrorReadLine();
+        return process;
     }
 
     /// <summary>The command line that starts a node as it is here.</summary>
-    public static IReadOnlyList<string> ArgumentsOf(NodeOptions node) =>
+    private static IReadOnlyList<string> ArgumentsOf(NodeOptions node) =>
     [
         "node", "--id", node.Id, "--dir", node.Dir, "--listen", node.Listen.ToString(),
         "--peer-listen", node.PeerListen.ToString(), "--admin-listen", node.AdminListen.ToString(),
-        "--join", string.Join(',', node.Join),
+        node.Enter is null ? "--join" : "--join-existing", node.Enter?.ToString() ?? string.Join(',', node.Join),
+        "--scaling-url", $"{node.Scaling.Url}", "--scaling-token-file", node.Scaling.TokenFile!,
         .. Agreed(NodeSettings.Shards, node.Shards, node.Demands.Shards),
         .. Agreed(NodeSettings.Replicas, node.Replicas, node.Demands.Replicas),
         .. Agreed(NodeSettings.ElectionMs, node.ElectionMs, node.Demands.ElectionMs),
@@ -81,15 +97,15 @@ public sealed class DevProcesses(IReadOnlyList<NodeOptions> nodes)
     private static IEnumerable<string> Agreed(Setting<int> setting, int value, int? demanded) =>
         demanded is null && value == setting.Default?.Value ? [] : ["--" + setting.Name, Text(value)];
 
-    private async Task WaitReadyAsync(List<Process> running, CancellationToken stop)
+    private async Task WaitReadyAsync(CancellationToken stop)
     {
         var waited = Stopwatch.StartNew();
-        foreach (var node in nodes)
+        foreach (var (node, _) in _initial)
         {
             using var client = new AdminClient(LocalCluster.AdminOf(node));
             while (!await IsReadyAsync(client, stop))
             {
-                if (running.Exists(process => process.HasExited))
+                if (_initial.Exists(each => each.Process.HasExited))
                     throw new IOException("a node exited before the cluster was ready; see its output above");
                 if (waited.Elapsed > ReadyTimeout)
                     throw new IOException($"node {node.Id} was not ready within {ReadyTimeout.TotalSeconds:0} s");
@@ -110,12 +126,6 @@ public sealed class DevProcesses(IReadOnlyList<NodeOptions> nodes)
         }
     }
 
-    private async Task WatchAsync(List<Process> running)
-    {
-        var ends = running.Select((process, i) => SayEndAsync(nodes[i], process)).ToList();
-        await Task.WhenAll(ends);
-    }
-
     private static async Task SayEndAsync(NodeOptions node, Process process)
     {
         await process.WaitForExitAsync();
@@ -123,7 +133,7 @@ public sealed class DevProcesses(IReadOnlyList<NodeOptions> nodes)
             $"node {node.Id} (process {process.Id}) exited with code {process.ExitCode}");
     }
 
-    private static async Task EndAsync(List<Process> running)
+    public static async Task EndAsync(List<Process> running)
     {
         foreach (var process in running.Where(process => !process.HasExited))
             Signals.Terminate(process);
@@ -137,6 +147,7 @@ public sealed class DevProcesses(IReadOnlyList<NodeOptions> nodes)
             catch (OperationCanceledException)
             {
                 process.Kill(entireProcessTree: true);
+                await process.WaitForExitAsync(CancellationToken.None);
             }
             process.Dispose();
         }

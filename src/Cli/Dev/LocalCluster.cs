@@ -100,9 +100,10 @@ internal sealed class LocalCluster : IAsyncDisposable
         new($"{(node.Tls.Admin ? Uri.UriSchemeHttps : Uri.UriSchemeHttp)}://{node.AdminListen}");
 
     /// <summary>What the nodes of a cluster on this machine run with.</summary>
-    public static List<NodeOptions> OptionsOf(DevOptions options, string directory)
+    public static List<NodeOptions> OptionsOf(DevOptions options, string directory, IEnumerable<int>? numbers = null)
     {
-        var nodes = Enumerable.Range(1, options.Nodes).Select(number => OptionsOf(options, number, directory)).ToList();
+        numbers ??= Enumerable.Range(1, options.Nodes);
+        var nodes = numbers.Select(number => OptionsOf(options, number, directory)).ToList();
         if (!options.Tls)
             return nodes;
         var certificates = DevCertificates.Make(directory, nodes.Select(node => node.Id));

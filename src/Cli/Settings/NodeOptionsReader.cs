@@ -19,7 +19,8 @@ public static class NodeOptionsReader
     {
         configPath ??= environment("SHARDSTORE_CONFIG") is { Length: > 0 } path ? path : null;
         var file = configPath is null ? null : ConfigFile.Read(configPath, NodeSettings.All);
-        return Build(new SettingValues(commandLine, environment, file));
+        var values = new SettingValues(commandLine, environment, file);
+        return Build(values) with { Scaling = ScalingSettings.Read(values, environment) };
     }
 
     internal static NodeOptions Build(SettingValues values)

@@ -173,7 +173,7 @@ public static class NodeSettings
         CapacityDiskMb, CapacityNetworkMb, Loops,
         MemoryMb, ClientMb, ClientsMb, ForecastStepSeconds, ForecastSeasonSteps, Balancer, Model, ElectionMs,
         HeartbeatMs, CheckpointMb, DiskReserveMb, ScrubMbPerSecond, AllowRemote, .. TlsSettings.All,
-        .. AccessSettings.All, .. SurroundingsSettings.All, .. ServerSettings.All,
+        .. AccessSettings.All, .. SurroundingsSettings.All, .. ScalingSettings.All, .. ServerSettings.All,
     ];
 
     private static Setting<HostPort> WithSources(Setting<HostPort> setting) => setting with

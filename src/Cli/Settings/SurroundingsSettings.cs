@@ -35,11 +35,11 @@ public static class SurroundingsSettings
     {
         AgentListen = AgentAddress(values),
         AlertUrl = Receiver(values, AlertUrl, $"put a token into --{AlertTokenFile.Name}"),
-        AlertTokenFile = TokenFile(values),
+        AlertTokenFile = TokenFile(values, AlertTokenFile, AlertUrl),
         OtlpEndpoint = Receiver(values, OtlpEndpoint, "put a token into OTEL_EXPORTER_OTLP_HEADERS"),
     };
 
-    private static Uri? Receiver(SettingValues values, Setting<string> setting, string remedy)
+    internal static Uri? Receiver(SettingValues values, Setting<string> setting, string remedy)
     {
         if (!values.TryGet(setting, out var text))
             return null;
@@ -49,15 +49,15 @@ public static class SurroundingsSettings
             $"--{setting.Name}: must not contain a user or password; {remedy}");
     }
 
-    private static string? TokenFile(SettingValues values)
+    internal static string? TokenFile(SettingValues values, Setting<string> file, Setting<string> url)
     {
-        if (!values.TryGet(AlertTokenFile, out var path))
+        if (!values.TryGet(file, out var path))
             return null;
-        if (!values.TryGet(AlertUrl, out _))
-            throw new UsageException(values.Refusal(AlertTokenFile, $"is for --{AlertUrl.Name}, which is missing"));
+        if (!values.TryGet(url, out _))
+            throw new UsageException(values.Refusal(file, $"is for --{url.Name}, which is missing"));
         return File.Exists(path)
             ? System.IO.Path.GetFullPath(path)
-            : throw new UsageException(values.Refusal(AlertTokenFile, "must be an existing file"));
+            : throw new UsageException(values.Refusal(file, "must be an existing file"));
     }
 
     private static IPEndPoint? AgentAddress(SettingValues values)

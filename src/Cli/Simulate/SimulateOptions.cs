@@ -68,6 +68,9 @@ internal sealed record SimulateOptions
 
     public bool AsJson { get; init; }
 
+    /// <summary>Reads each trace as the total demand of a cluster.</summary>
+    public bool SumsColumns { get; init; }
+
     /// <summary>Where the report goes; null: nowhere.</summary>
     public string? HtmlPath { get; init; }
 

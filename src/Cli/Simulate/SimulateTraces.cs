@@ -36,7 +36,7 @@ internal static class SimulateTraces
         {
             var name = Path.GetFileNameWithoutExtension(file);
             var trace = Load(file).ReportGaps(warn);
-            if (Refusal(trace) is { } reason)
+            if (Refusal(trace, options) is { } reason)
                 leftOut.Add($"{name}: {reason}");
             else
                 traces.Add(Table(name, trace, options));
@@ -64,10 +64,10 @@ internal static class SimulateTraces
         }
     }
 
-    private static string? Refusal(TraceFile trace)
+    private static string? Refusal(TraceFile trace, SimulateOptions options)
     {
         var points = trace.TimesS.Count;
-        if (trace.Columns.Count == 1)
+        if (trace.Columns.Count == 1 && !options.SumsColumns)
             return "one column, which is one shard and leaves nothing to balance";
         if (points < PointsMin)
             return $"{points} points, at least {PointsMin} are needed";
@@ -80,6 +80,8 @@ internal static class SimulateTraces
     private static DemandTable Table(string name, TraceFile trace, SimulateOptions options)
     {
         var own = trace.TimesS[1] - trace.TimesS[0];
+        if (options.SumsColumns)
+            trace = trace.Summed([[.. Enumerable.Range(0, trace.Columns.Count)]]);
         var parts = options.StepSeconds is null && own is > StepSecondsMax and <= PointSecondsMax
             ? (int)Math.Round(own / StepSecondsUsual) : 1;
         var (columns, count) = (trace.Values, trace.TimesS.Count);

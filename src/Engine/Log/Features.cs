@@ -37,6 +37,9 @@ public static class Features
     public static Feature DisasterRecovery { get; } = new(
         CommandLevel.Release13, "Backups can run continuously, and a restore never lowers key versions.");
 
+    public static Feature Autoscaling { get; } = new(
+        CommandLevel.Release13, "The policy's scaling rules can be changed, and the cluster can resize itself.");
+
     public static Feature RemoteWaiters { get; } = new(
         CommandLevel.Release13, "A client that waits on another node is served before the pusher's next command.");
 

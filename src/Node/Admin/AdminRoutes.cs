@@ -146,8 +146,12 @@ internal sealed class AdminRoutes
         var reshards = new ReshardEndpoints(context);
         var replication = new ReplicationEndpoints(context);
         var upgrade = new UpgradeEndpoints(context);
+        var members = new MemberEndpoints(context);
         return
         [
+            View("GET", $"{Api}/scaling", "Get the schedule of the cluster's size.", members.ScalingAsync),
+            View("GET", $"{Api}/removals/{{number}}",
+                "Check whether the node with this number was removed.", members.RemovalAsync),
             View("GET", $"{Api}/nodes/{{name}}/can-stop",
                 "Check whether every group keeps its quorum if the node stops.",
                 maintenance.CanStopAsync),

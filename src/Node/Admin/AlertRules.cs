@@ -1,6 +1,7 @@
 using System.Globalization;
 using ShardStore.Balancer;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Admin.Views;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Events;
 using ShardStore.Node.Metadata;
@@ -56,7 +57,7 @@ internal static class AlertRules
             yield return New("stall", Warning, EventText.Of(stall, reading.Names)) with { SinceUnixMs = stall.AtMs };
         foreach (var alert in reading.Backup is { } backup ? BackupAlerts.Of(backup, reading.UnixMs) : [])
             yield return alert;
-        foreach (var alert in BalancingAlerts.Of(reading, round))
+        foreach (var alert in BalancingAlerts.Of(reading, round).Concat(ScalingViews.Alerts(reading, round?.Scaling)))
             yield return alert;
         foreach (var alert in round is null ? [] : OfForecast(reading, round))
             yield return alert;

@@ -40,6 +40,10 @@ internal sealed class ClusterReading
 
     public ArchiveProgress? Backup => _source.BackupProgress;
 
+    public string? ScalingProvider => _source.Options.Scaling.ProviderKind;
+
+    public string? ScalingWaitsBecause => _source.ScalingWaitsBecause;
+
     public int SelfNode => _source.SelfNode;
 
     /// <summary>Also of the past.</summary>

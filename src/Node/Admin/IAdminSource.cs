@@ -3,10 +3,10 @@ using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Archive;
 using ShardStore.Node.Backup;
 using ShardStore.Node.Balancing;
-using ShardStore.Node.Clocks;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Recovery;
+using ShardStore.Node.Scaling;
 using ShardStore.Node.Server;
 using ShardStore.Node.Server.Scripting;
 using ShardStore.Node.Telemetry;
@@ -16,7 +16,7 @@ namespace ShardStore.Node.Admin;
 
 /// <summary>What the admin API reads and does: a running node, or what a test says. Safe from any thread; calls that
 /// wait throw <see cref="TimeoutException"/> when the node's loop does not answer.</summary>
-public interface IAdminSource
+public interface IAdminSource : IControllerSource
 {
     NodeOptions Options { get; }
 
@@ -24,8 +24,6 @@ public interface IAdminSource
 
     /// <summary>What the members greet each other with; clients know the cluster by another id.</summary>
     string PeerClusterId { get; }
-
-    IClock Clock { get; }
 
     /// <summary>When this node began to listen to others, on the monotonic clock. Unit: ms.</summary>
     long StartedMs { get; }
@@ -37,12 +35,7 @@ public interface IAdminSource
 
     CommandCalls Calls { get; }
 
-    ClusterTelemetry Telemetry { get; }
-
     LoadKeeper Loads { get; }
-
-    /// <summary>Null on a node that is not the controller, and until its first decision.</summary>
-    ControllerRound? LatestRound { get; }
 
     /// <summary>What applies while no policy has been set.</summary>
     BalancingPolicy DefaultPolicy { get; }
@@ -57,6 +50,9 @@ public interface IAdminSource
 
     MajorityRecovery Recovery { get; }
 
+    /// <inheritdoc cref="Autoscaler.WaitsBecause"/>
+    string? ScalingWaitsBecause => null;
+
     /// <summary>Stores values of CONFIG SET in the cluster. Returns null or the error.</summary>
     Task<string?> StoreParametersAsync(IReadOnlyList<KeyValuePair<string, string>> pairs);
 
@@ -65,8 +61,6 @@ public interface IAdminSource
 
     /// <inheritdoc cref="Routing.IClusterView.IsReachable"/>
     bool IsReachable(int node);
-
-    Task<MetaView> ViewAsync(CancellationToken cancellation);
 
     Task<NodeFigures> FiguresAsync(CancellationToken cancellation);
 
@@ -81,13 +75,7 @@ public interface IAdminSource
 
     TransactionsView Transactions => new();
 
-    /// <summary>Changes the cluster's state, from whichever node.</summary>
-    Task<MetaResult> ProposeAsync(MetaCommand command, CancellationToken cancellation);
-
     Task<MetaResult> CancelAsync(long migration, CancellationToken cancellation);
-
-    /// <summary>Sends a request to any member. The reply says so if the member did not answer.</summary>
-    Task<ControlReply> AskAsync(int node, ControlRequest request, CancellationToken cancellation);
 
     /// <summary>A shard's group as its leader sees it; null when the leader does not say in time.</summary>
     Task<ShardStatus?> StatusAsync(int shard, int leaderNode, CancellationToken cancellation);

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
+using ShardStore.Balancer.Scaling;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
 
@@ -28,6 +29,7 @@ public sealed class BalancerService(
     private readonly PolicyInForce _policy = new();
     private readonly LearningInForce _learning = new(telemetry, loads);
     private readonly RecommendationKeeper _recommendations = new(loads);
+    private readonly ScalePlanning _scaling = new(loads);
     private ControllerRound? _latest;
 
     /// <summary>What applies while no policy has been set.</summary>
@@ -57,17 +59,21 @@ public sealed class BalancerService(
         loads.Origins = view.Reshards.Origins;
         if (!view.Map.Retired.IsEmpty)
             telemetry.ForgetShards(view.Map.Retired.ContainsKey);
+        foreach (var node in telemetry.Nodes().Select(known => known.Utilization.Node).Where(view.Removed.ContainsKey))
+            telemetry.Forget(node);
         foreach (var sample in CostSamples.Of(view, telemetry))
             _costs.Add(sample);
         var second = snapshots.OfSecond(view, _costs.Solve(), nowMonotonicMs);
         _calibration.Observe(second);
+        _scaling.NoteSecond();
         return second;
     }
 
     /// <summary>Forecasts and decides anew.</summary>
     public ControllerRound Decide(MetaView view, long nowMonotonicMs, long unixMs)
     {
-        var known = Forecast(view);
+        var views = Read(view);
+        var known = models.Forecast(views, Steps);
         var round = _early.Complete(known, [.. view.Map.Shards.Select(shard => shard.Id)], Steps, unixMs);
         var forecasts = round.Series.ToDictionary(
             shard => (int)shard.Id.Value,
@@ -80,6 +86,10 @@ public sealed class BalancerService(
         var latest = new ControllerRound(unixMs, snapshot, decision, round)
         {
             Models = models.Report,
+        };
+        latest = latest with
+        {
+            Scaling = _scaling.Plan(view, latest, views, () => TotalDemand.Forecast(views, known, models.Acting)),
         };
         Volatile.Write(ref _latest, latest);
         return latest;
@@ -120,7 +130,7 @@ public sealed class BalancerService(
     }
 
     /// <summary>Where another node is the controller: forecasts what it forecasts.</summary>
-    public ForecastRound Follow(MetaView view) => Forecast(view);
+    public ForecastRound Follow(MetaView view) => models.Forecast(Read(view), Steps);
 
     /// <summary>No longer the controller: what was decided here is no longer true.</summary>
     public void StepDown()
@@ -129,6 +139,7 @@ public sealed class BalancerService(
         JointUses = [];
         Volatile.Write(ref _latest, null);
         _recommendations.Forget();
+        _scaling.Forget();
     }
 
     private ClusterSnapshot Measure(
@@ -145,13 +156,12 @@ public sealed class BalancerService(
     /// <summary>Time since the last step that the forecast knows.</summary>
     private static double AgeOf(SeriesForecast shard, long unixMs) => Math.Max(0, unixMs - shard.StartUnixMs) / 1000.0;
 
-    private ForecastRound Forecast(MetaView view)
+    private SeriesView[] Read(MetaView view)
     {
         _policy.Read(view, DefaultPolicy);
         var shards = view.Map.Shards.Select(shard => shard.Id).Order();
-        SeriesView[] views = [.. series.Read(shards).Select(_policy.WithUsage)];
         models.Read(view);
-        return models.Forecast(views, Steps);
+        return [.. series.Read(shards).Select(_policy.WithUsage)];
     }
 }
 
@@ -160,6 +170,9 @@ public sealed record ControllerRound(
     long AtMs, ClusterSnapshot Snapshot, Decision Decision, ForecastRound Forecasts)
 {
     public required ModelReport Models { get; init; }
+
+    /// <summary>Null if scaling is off.</summary>
+    public ScaleOutlook? Scaling { get; init; }
 
     public QuantileForecast? ForecastOf(int shard) =>
         Forecasts.Series.FirstOrDefault(series => series.Id.Value == shard)?.Forecast;

@@ -18,7 +18,7 @@ public sealed class ModelsInForce(
     private ModelSet _models = ModelSet.Founding;
     private Rival? _rival;
 
-    private DemandForecaster Acting => _held[_models.Acting.Number].Forecaster;
+    public DemandForecaster Acting => _held[_models.Acting.Number].Forecaster;
 
     /// <summary>How the one beside does.</summary>
     public ModelReport Report => new(_models, _rival?.Result, _rival?.Problem);

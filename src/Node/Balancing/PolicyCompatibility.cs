@@ -4,7 +4,7 @@ using ShardStore.Engine;
 
 namespace ShardStore.Node.Balancing;
 
-/// <summary>Keeps policy fields that came with release 1.2.0 away from older nodes, which cannot read a stored policy
+/// <summary>Keeps policy fields of newer releases away from older nodes, which cannot read a stored policy
 /// that has a field they do not know.</summary>
 public static class PolicyCompatibility
 {
@@ -13,10 +13,15 @@ public static class PolicyCompatibility
     /// <exception cref="PolicyException">The document needs a field that some node cannot read.</exception>
     public static string For(int level, string json)
     {
-        if (level >= CommandLevel.Release12)
+        if (Features.Autoscaling.IsEnabledAt(level))
             return json;
         var (policy, usual) = (PolicyDocument.Parse(json), BalancingPolicy.Default.Limits);
         var document = PolicyDocument.ReadObject(json);
+        if (policy.Scaling != ScalingRules.Default)
+            throw new PolicyException("$.scaling", CommandLevel.Requirement(Features.Autoscaling.Level));
+        json = document.Remove("scaling") ? document.ToJsonString() : json;
+        if (level >= CommandLevel.Release12)
+            return json;
         var limits = document["limits"] as JsonObject;
         bool[] dropped =
         [

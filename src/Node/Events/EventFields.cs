@@ -61,7 +61,7 @@ public sealed record EventFields(string Type)
     [JsonIgnore(Condition = WhenWritingNull)]
     public long? Version { get; init; }
 
-    /// <summary>The number of users, or the new replica count.</summary>
+    /// <summary>The number of users, the new replica count or the new number of nodes.</summary>
     [JsonIgnore(Condition = WhenWritingNull)]
     public int? Count { get; init; }
 

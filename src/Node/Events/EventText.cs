@@ -62,6 +62,12 @@ internal static class EventText
         BackupStarted => $"Started a continuous backup to {data.Detail}",
         BackupStopped => "Stopped the continuous backup",
         NodeLost => $"{data.Node} was declared lost and removed with its replicas",
+        ScalingRecommended => $"The cluster has {data.PreviousCount} nodes and needs {data.Count}: {data.Detail}",
+        ScaleOutStarted => $"Scaling out from {data.PreviousCount} to {data.Count} nodes: {data.Detail}",
+        ScaleInStarted => $"Scaling in to {data.Count} nodes by removing {data.Node}: {data.Detail}",
+        ScalingDone => $"Finished scaling to {data.Count} nodes",
+        ScalingCanceled => $"Canceled the scale operation: {data.Detail}",
+        ScalingFailed => $"Scaling failed: {data.Detail}",
         LeadersElected => $"{data.Elections!.Before.Sum(leader => leader.Shards)} shards elected a new leader; they "
             + $"were led by {Leaders(data.Elections.Before)} and are now led by {Leaders(data.Elections.After)}",
         ProcessPaused or RequestsSlow or EventLoopStalled or LogWriteStalled => $"{data.Node}: {Stall(data)}",

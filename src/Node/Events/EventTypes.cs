@@ -47,6 +47,12 @@ public static class EventTypes
     public const string BackupStarted = "backupStarted";
     public const string BackupStopped = "backupStopped";
     public const string NodeLost = "nodeLost";
+    public const string ScalingRecommended = "scalingRecommended";
+    public const string ScaleOutStarted = "scaleOutStarted";
+    public const string ScaleInStarted = "scaleInStarted";
+    public const string ScalingDone = "scalingDone";
+    public const string ScalingCanceled = "scalingCanceled";
+    public const string ScalingFailed = "scalingFailed";
     public const string LeadersElected = "leadersElected";
     public const string ProcessPaused = "processPaused";
     public const string RequestsSlow = "requestsSlow";
@@ -81,6 +87,8 @@ public static class EventTypes
         UpgradeFinalized => EventKinds.Upgrade,
         BackupStarted or BackupStopped => EventKinds.Backup,
         NodeLost => EventKinds.Recovery,
+        ScalingRecommended or ScaleOutStarted or ScaleInStarted or ScalingDone or ScalingCanceled or ScalingFailed =>
+            EventKinds.Scaling,
         LeadersElected => EventKinds.Election,
         ProcessPaused or RequestsSlow or EventLoopStalled or LogWriteStalled => EventKinds.Stall,
         ReplicaCorrupt or ReplicaUnrepairable or LogCorrupt => EventKinds.Corruption,
@@ -109,6 +117,7 @@ public static class EventKinds
     public const string Upgrade = "upgrade";
     public const string Backup = "backup";
     public const string Recovery = "recovery";
+    public const string Scaling = "scaling";
     public const string Election = "election";
     public const string Stall = "stall";
     public const string Corruption = "damage";

@@ -72,7 +72,7 @@ internal sealed class BalancingLoop(ControllerParts parts, IClock clock, ILogger
     private void OnChanged(MetaCommand? command)
     {
         if (!parts.Core.Meta.IsLeader || command is not (AdvanceMigration { Next: MigrationStage.Done }
-            or SetDraining or SetMaintenance or SetReplicaCount or ReportNode or RemoveNode))
+            or SetDraining or SetMaintenance or SetReplicaCount or ReportNode or RemoveNode or SetScaling))
             return;
         Volatile.Write(ref _hasChanged, true);
         _wake.Writer.TryWrite(true);

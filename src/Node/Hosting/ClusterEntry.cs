@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Transport;
+using ShardStore.Storage.Identity;
 
 namespace ShardStore.Node.Hosting;
 
@@ -34,6 +35,26 @@ internal static class ClusterEntry
             // The nonce makes a second try the same entry, and members may have other addresses by then.
             await Task.Delay(s_pause, stop);
         }
+    }
+
+    /// <summary>True only if a member of the directory's own cluster confirms it. A removed node held no
+    /// replica.</summary>
+    public static async Task<bool> WasRemovedAsync(NodeOptions options, NodeIdentity identity, CancellationToken stop)
+    {
+        var members = await Seeds.FindAsync([options.Enter!], stop);
+        var answers = await Task.WhenAll(members.Select(async member =>
+        {
+            using var client = new AdminClient(new Uri($"http://{member}"));
+            try
+            {
+                return await client.GetAsync($"removals/{identity.NodeNumber}", AdminJson.Default.RemovalView, stop);
+            }
+            catch (Exception unanswered) when (unanswered is AdminProblemException or IOException)
+            {
+                return null;
+            }
+        }));
+        return answers.Contains(new RemovalView(identity.ClusterId, IsRemoved: true));
     }
 
     /// <summary>One member after the other, until one answers.</summary>

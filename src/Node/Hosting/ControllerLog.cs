@@ -85,4 +85,7 @@ internal static partial class ControllerLog
 
     [LoggerMessage(121, LogLevel.Warning, "Recovering from a lost majority: {Shards} shards continue on this node")]
     public static partial void Recovering(ILogger logger, int shards);
+
+    [LoggerMessage(4041, LogLevel.Warning, "This node was removed from its cluster; emptying {Directory} to rejoin")]
+    public static partial void Rejoining(ILogger logger, string directory);
 }

@@ -64,6 +64,8 @@ public sealed class NodeAdminSource : IAdminSource
 
     public MajorityRecovery Recovery => _node.Recovery;
 
+    public string? ScalingWaitsBecause => _node.Autoscaler?.WaitsBecause;
+
     public Task<string?> StoreParametersAsync(IReadOnlyList<KeyValuePair<string, string>> pairs) =>
         _node.Resp.State.Options.ClusterParameters!.RestoreAsync(pairs, _node.Resp.State.Config);
 

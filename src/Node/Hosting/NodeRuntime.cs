@@ -13,6 +13,7 @@ using ShardStore.Node.Ordering;
 using ShardStore.Node.Recovery;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
+using ShardStore.Node.Scaling;
 using ShardStore.Node.Server;
 using ShardStore.Node.Sockets;
 using ShardStore.Node.Surroundings;
@@ -139,6 +140,8 @@ public sealed class NodeRuntime : IAsyncDisposable
     internal StallLookout Stalls { get; }
     internal NodeTasks Tasks { get; }
     internal SurroundingsPart? Surroundings { get; set; }
+
+    internal Autoscaler? Autoscaler { get; set; }
     internal bool HasStarted { get; private set; }
     internal bool HasFailed => Volatile.Read(ref _fatal) != 0;
 
@@ -283,7 +286,7 @@ public sealed class NodeRuntime : IAsyncDisposable
 
     private void OnMetadataChanged(MetaCommand? command)
     {
-        if (command is null or FoundCluster or ReportNode or AdmitNode or RemoveNode or RecoverCluster)
+        if (command is null or FoundCluster or ReportNode or AdmitNode or RemoveNode or RecoverCluster or SetScaling)
             UpdatePeers();
     }
 }

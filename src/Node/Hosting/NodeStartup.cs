@@ -3,6 +3,7 @@ using ShardStore.Node.Clocks;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Ordering;
 using ShardStore.Node.Recovery;
+using ShardStore.Node.Scaling;
 using ShardStore.Node.Sockets;
 using ShardStore.Node.Surroundings;
 using ShardStore.Node.Tls;
@@ -26,6 +27,8 @@ internal static class NodeStartup
             AdminTrust.AuthorityFile = authorities;
         if (options.Access.PasswordFile is { } password)
             AdminLogin.PasswordFile = password;
+        if (options.Scaling is { ZoneOfNode: { } machine, Kubernetes: { } kubernetes })
+            options = options with { Zone = await new KubernetesApi(kubernetes).ZoneOfAsync(machine, stop) };
         await SettingsInForce.CheckAsync(options, stop);
         var node = await OpenAsync(options, environment, stop);
         try
@@ -34,11 +37,12 @@ internal static class NodeStartup
             await SettingsInForce.CheckAsync(options, node.Core.Meta.State, stop);
             PortBinding.Bind("peer-listen", options.PeerListen, node.Transport.Start);
             node.Resp.Listen();
+            var source = new NodeAdminSource(node);
             node.Admin = await PortBinding.BindAsync(
                 "admin-listen", options.AdminListen,
-                () => AdminServer.StartAsync(
-                    new NodeAdminSource(node), node.Logger, options.Tls.Admin ? node.Tls : null, stop));
+                () => AdminServer.StartAsync(source, node.Logger, options.Tls.Admin ? node.Tls : null, stop));
             node.Surroundings = new SurroundingsPart(options, node.Admin, node.Logger);
+            node.Autoscaler = new Autoscaler(source, ScaleProviders.Of(options.Scaling));
             return node;
         }
         catch
@@ -58,6 +62,12 @@ internal static class NodeStartup
             DirectoryLevel.RequireSupported(directory.Identity?.FinalizedLevel ?? 0, options.Dir);
             var logger = environment.Loggers.CreateLogger($"shardstore.{options.Id}");
             FileSystemCheck.Run(options.Dir, logger);
+            if (options.Scaling.Rejoins && directory.Identity is { } former
+                && await ClusterEntry.WasRemovedAsync(options, former, stop))
+            {
+                ControllerLog.Rejoining(logger, options.Dir);
+                directory.Erase();
+            }
             var identity = await ClusterMembership.OfAsync(options, directory.Identity, logger, stop);
             var files = options.Tls with { Names = [options.Id, options.PeerAnnounce.Host] };
             tls = TlsStore.Open(files, logger);

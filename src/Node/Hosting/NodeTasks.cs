@@ -14,6 +14,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
     private readonly CancellationTokenSource _stopping = new();
     private Task _serving = Task.CompletedTask;
     private Task _archiving = Task.CompletedTask;
+    private Task _scaling = Task.CompletedTask;
     private Task _searching = Task.CompletedTask;
 
     public Task Controller { get; private set; } = Task.CompletedTask;
@@ -31,6 +32,8 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
         PeerListener = BackgroundLoop.StopNodeOnFailureAsync(node.Transport.Accepting, node.OnFatal, stop);
         _archiving = BackgroundLoop.RestartOnFailureAsync(
             "continuous backup", () => node.Backup.RunAsync(stop), node.Logger, stop);
+        _scaling = BackgroundLoop.RestartOnFailureAsync(
+            "automatic scaling", () => node.Autoscaler!.RunAsync(stop), node.Logger, stop);
         _searching = BackgroundLoop.RestartOnFailureAsync(
             "member discovery",
             () => node.Search.RunAsync(() => node.Peers, () => node.Core.Hosts.First.Post(node.UpdatePeers), stop),
@@ -44,6 +47,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
         await _serving;
         await _searching;
         await _archiving;
+        await _scaling;
     }
 
     public void Dispose() => _stopping.Dispose();

@@ -49,4 +49,8 @@ public sealed record ClusterRecord(
     /// <summary>How often <see cref="RecoverCluster"/> has been applied.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Recoveries { get; init; }
+
+    /// <summary>Null until the first automatic scale operation.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ScalingRecord? Scaling { get; init; }
 }

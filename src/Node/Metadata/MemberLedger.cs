@@ -38,7 +38,11 @@ internal static class MemberLedger
                 : MetaResult.Refused($"{name} is already a member; start it with its data, or use another --id. "
                     + $"If its data is lost, join under another --id, then run ctl drain {name} and ctl remove {name}");
         }
+        if (change.NowMs < state.Cluster!.Scaling?.Operation?.ClosedUntilMs)
+            return MetaResult.Undecided("no node can join while automatic scaling is stopping nodes; try again");
         var number = state.NextNode;
+        if (number > ushort.MaxValue)
+            return MetaResult.Refused($"all {ushort.MaxValue} node numbers are used; restore into a new cluster");
         var hexId = BootstrapLayout.HexIdOf(state.Cluster!.ClusterId, name, number);
         var level = Math.Max(joining.Level, state.FinalizedLevel);
         change.Set(

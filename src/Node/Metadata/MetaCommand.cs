@@ -47,6 +47,7 @@ namespace ShardStore.Node.Metadata;
 [JsonDerivedType(typeof(FinalizeUpgrade), "finalize")]
 [JsonDerivedType(typeof(SetBackup), "backup")]
 [JsonDerivedType(typeof(RecoverCluster), "recover")]
+[JsonDerivedType(typeof(SetScaling), "scaling")]
 public abstract record MetaCommand
 {
     /// <summary>A node exits when it applies a command that it does not know, so a command is proposed only if the

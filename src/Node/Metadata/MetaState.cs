@@ -33,7 +33,8 @@ public sealed class MetaState
     public SortedDictionary<int, NodeRecord> Nodes { get; } = [];
 
     /// <summary>Members of once, by number: what comes from them counts no more.</summary>
-    public SortedDictionary<int, NodeRecord> Removed { get; } = [];
+    public ImmutableSortedDictionary<int, NodeRecord> Removed { get; private set; } =
+        ImmutableSortedDictionary<int, NodeRecord>.Empty;
 
     /// <summary>Immutable, so that whoever got it keeps what it was then.</summary>
     public ImmutableSortedDictionary<int, ShardRecord> Shards { get; private set; } =
@@ -117,7 +118,7 @@ public sealed class MetaState
     {
         Nodes.Remove(record.Number);
         store.Delete(KeySpace.User, Encoding.ASCII.GetBytes($"node/{record.Number:d5}"), index);
-        Removed[record.Number] = record;
+        Removed = Removed.SetItem(record.Number, record);
         Put(store, index, $"removed/{record.Number:d5}", record, MetaJson.Default.NodeRecord);
     }
 
@@ -339,7 +340,7 @@ public sealed class MetaState
                     break;
                 case "removed":
                     var gone = JsonSerializer.Deserialize(value, MetaJson.Default.NodeRecord)!;
-                    state.Removed[gone.Number] = gone;
+                    state.Removed = state.Removed.SetItem(gone.Number, gone);
                     break;
                 case "shard":
                     var shard = JsonSerializer.Deserialize(value, MetaJson.Default.ShardRecord)!;

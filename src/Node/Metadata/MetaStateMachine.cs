@@ -106,6 +106,7 @@ public sealed class MetaStateMachine : IGroupMachine
             FinalizeUpgrade upgrade => UpgradeLedger.Finalize(Change, upgrade),
             RecoverCluster recover => RecoveryLedger.Apply(Change, recover),
             SetBackup backup => Set(backup),
+            SetScaling scaling => ScalingLedger.Apply(Change, scaling),
             LoadModel load => Load(load),
             MoveModel move => Move(move),
             SetLearning learning => Set(learning),

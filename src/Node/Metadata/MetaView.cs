@@ -42,6 +42,15 @@ public sealed record MetaView
 
     public bool HasAllInitialNodes { get; init; }
 
+    /// <inheritdoc cref="ClusterRecord.FoundingNodes"/>
+    public int InitialNodes { get; init; }
+
+    /// <inheritdoc cref="MetaState.Removed"/>
+    public ImmutableSortedDictionary<int, NodeRecord> Removed { get; init; } =
+        ImmutableSortedDictionary<int, NodeRecord>.Empty;
+
+    public ScalingRecord Scaling { get; init; } = ScalingRecord.Empty;
+
     public required ImmutableArray<EventRecord> Events { get; init; }
     /// <inheritdoc cref="ClusterRecord.Parameters"/>
     public IReadOnlyList<KeyValuePair<string, string>> Parameters { get; init; } = [];

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Metadata;
+using ShardStore.Node.Sockets;
 
 namespace ShardStore.Node.Surroundings;
 
@@ -15,7 +16,7 @@ internal sealed class AlertTeller : IAsyncDisposable
     private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
 
     private readonly IAdminSource _source;
-    private readonly AlertReceiver _receiver;
+    private readonly Webhook _receiver;
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _work;
@@ -25,7 +26,7 @@ internal sealed class AlertTeller : IAsyncDisposable
     private long _nextTryMs;
 
     /// <summary>Begins at once; owns the receiver from then on.</summary>
-    public AlertTeller(IAdminSource source, AlertReceiver receiver, ILogger logger)
+    public AlertTeller(IAdminSource source, Webhook receiver, ILogger logger)
     {
         (_source, _receiver, _logger) = (source, receiver, logger);
         _work = Task.Run(RunAsync);
@@ -107,7 +108,7 @@ internal sealed class AlertTeller : IAsyncDisposable
         var scheme = options.Tls.Admin ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
         var dashboard = new UriBuilder(scheme, options.Announce.Host, options.AnnounceAdminPort).Uri;
         var message = AlertmanagerMessage.Of(reading.View.Map.ClusterId, dashboard, due, ledger.LeftOut);
-        var problem = await _receiver.TellAsync(message, _stop.Token);
+        var problem = await _receiver.PostAsync(message.ToJson(), _stop.Token);
         Note(problem, reading.NowMs);
         if (problem is not null)
             return;

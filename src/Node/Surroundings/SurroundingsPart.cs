@@ -8,6 +8,8 @@ namespace ShardStore.Node.Surroundings;
 /// <summary>Tells load balancers, people's pagers and collectors of metrics how the node and its cluster are.</summary>
 public sealed class SurroundingsPart : IAsyncDisposable
 {
+    private static readonly TimeSpan s_alertTimeout = TimeSpan.FromSeconds(10);
+
     private readonly AgentListener? _agent;
     private readonly AlertTeller? _alerts;
     private readonly MetricsTeller? _metrics;
@@ -21,7 +23,7 @@ public sealed class SurroundingsPart : IAsyncDisposable
         if (options.AgentListen is { } listen)
             _agent = Listen(listen, admin, logger);
         if (options.AlertUrl is { } url)
-            _alerts = new AlertTeller(admin.Source, new AlertReceiver(url, options.AlertTokenFile), logger);
+            _alerts = new AlertTeller(admin.Source, new Webhook(url, options.AlertTokenFile, s_alertTimeout), logger);
         if (target is not null)
             _metrics = new MetricsTeller(admin, target, node.Id, logger);
     }

@@ -259,9 +259,20 @@ public sealed class LoadRollups
         if (end <= _droppedAt[level] + (Levels[level].BucketsMax / DropShare))
             return;
         _droppedAt[level] = end;
-        foreach (var rings in _series.Values)
+        foreach (var (key, rings) in _series)
+        {
             rings[level].DropBefore(end - Levels[level].BucketsMax);
+            // A cluster that resizes itself would otherwise reach the limit with the series of removed nodes.
+            if (key.Kind != SeriesKind.Node || HasHistory(rings))
+                continue;
+            _series.Remove(key);
+            _pastChanges.Remove(key);
+            _lastRows.Clear();
+        }
     }
+
+    private bool HasHistory(RollupRing[] rings) =>
+        rings.Where((_, level) => Levels[level].IsReplicated).Any(ring => !ring.IsEmpty);
 
     /// <summary>Step after step names the same series, and to look them up costs more than to add to them.</summary>
     private RollupRing?[] RowsOf(LoadBlock block, int level)

@@ -20,6 +20,8 @@ internal sealed class RollupRing(int bucketsMax)
     /// <summary>One past the newest closed bucket.</summary>
     public long EndBucket => FirstBucket + Count;
 
+    public bool IsEmpty => Count == 0 && _openCount == 0;
+
     /// <summary>Adds to the bucket that is being filled; a later bucket closes the one before. A sample for a bucket
     /// already closed is dropped.</summary>
     public void Add(long bucket, double value)

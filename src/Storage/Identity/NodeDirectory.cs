@@ -89,13 +89,26 @@ public sealed class NodeDirectory : IDisposable
     /// node of another cluster.</summary>
     public void GiveBack()
     {
-        if (!_wasFree)
-            return;
+        if (_wasFree)
+            Erase();
+    }
+
+    /// <summary>Deletes the node's data, so that the directory can be bound again.</summary>
+    public void Erase()
+    {
+        foreach (string file in Directory.GetFiles(Path).Where(file => file != IdentityFile))
+        {
+            string name = System.IO.Path.GetFileName(file);
+            if (!Harmless.Contains(name) && !DirectoryRemover.IsLeftover(name))
+                File.Delete(file);
+        }
         foreach (string directory in Directory.GetDirectories(Path))
         {
             if (!Harmless.Contains(System.IO.Path.GetFileName(directory)))
                 DiskFileSystem.UnlinkAll(directory);
         }
+        if (!_wasFree)
+            DiskFileSystem.Instance.SyncDirectory(Path);
         // Last: what lies in a directory without it is taken for somebody else's.
         File.Delete(IdentityFile);
         Identity = null;

@@ -67,7 +67,8 @@ public class PolicyDocumentTests
     {
         PolicyChecks.Check(BalancingPolicy.Default);
         var numbers = new[] { typeof(ObjectiveWeights), typeof(TriggerRules), typeof(MoveLimits), typeof(AgentRules) }
-            .Sum(type => type.GetProperties().Count(property => property.CanWrite));
+            .Append(typeof(ScalingRules))
+            .Sum(type => type.GetProperties().Count(property => property.CanWrite && !property.PropertyType.IsEnum));
         Assert.Equal(numbers, PolicyChecks.Numbers.Count + PolicyChecks.Retired.Count);
     }
 }

@@ -27,6 +27,7 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         await PolicyAsync();
         await ModelsAsync();
         await ClusterAsync();
+        await ScalingAsync();
         await KeysAsync();
         await AccessAsync();
         await RecoveryAsync();
@@ -52,6 +53,16 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         var plan = new RecoveryView(["n2", "n3"], ["n1"], survivor, [new(1, 0, 16383, survivor)]);
         api.Declare(Get, "recovery", body: null, plan);
         api.Declare(Post, "recovery", new RecoveryRequest(plan.Lost), plan);
+    }
+
+    private async Task ScalingAsync()
+    {
+        for (var second = 0; second < 25; second++)
+        {
+            cluster.PassSecond(cluster.Telemetry.Nodes().Select(node => node.Utilization));
+            cluster.Decide();
+        }
+        await api.GetAsync<ScalingView>("scaling");
     }
 
     private async Task LoadAsync()
@@ -155,6 +166,7 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         });
         await api.GetAsync<IReadOnlyList<AlertView>>("alerts");
         await api.CallAsync(Delete, "/api/v1/nodes/n5");
+        await api.GetAsync<RemovalView>("removals/5");
     }
 
     /// <summary>The other nodes have no admin server, so they must be down, or they would be asked.</summary>

@@ -13,6 +13,7 @@ internal static class DeployFiles
     public static readonly string Scrape = PathOf("prometheus", "scrape.yaml");
     public static readonly string Dashboard = PathOf("grafana", "shardstore.json");
     public static readonly string Haproxy = PathOf("haproxy", "shardstore.cfg");
+    public static readonly string Chart = PathOf("helm", "shardstore");
     public static readonly string Manifests = PathOf("kubernetes", "shardstore.yaml");
 
     /// <summary>What the dashboard asks of Prometheus, with every node chosen.</summary>

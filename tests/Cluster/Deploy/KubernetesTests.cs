@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -90,15 +89,10 @@ public sealed class KubernetesTests
 
     private static HttpClient PrometheusClient(string caFile)
     {
-        var trust = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-        };
-        trust.CustomTrustStore.ImportFromPemFile(caFile);
-        var handler = new SocketsHttpHandler { UseProxy = false, SslOptions = { CertificateChainPolicy = trust } };
+        var http = LocalContainer.ClientFor(caFile);
         var login = Convert.ToBase64String(Encoding.UTF8.GetBytes($"prometheus:{LocalPods.MetricsPassword}"));
-        return new HttpClient(handler) { DefaultRequestHeaders = { Authorization = new("Basic", login) } };
+        http.DefaultRequestHeaders.Authorization = new("Basic", login);
+        return http;
     }
 
     private static async Task<string[]> LinesAsync(HttpClient http, string url)

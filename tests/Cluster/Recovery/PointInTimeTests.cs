@@ -12,7 +12,7 @@ public sealed class PointInTimeTests(ITestOutputHelper output)
 
     private readonly List<long> _eventsMs = [];
 
-    [S3Fact]
+    [CondaFact("minio")]
     public async Task Every_time_is_restored_consistently_after_kills_moves_splits_merges_and_an_outage_of_S3()
     {
         await using var s3 = new S3Server();

@@ -1,6 +1,4 @@
-using ShardStore.Cluster.Tests.Docker;
 using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Ordering;
 
 namespace ShardStore.Cluster.Tests.Recovery;
 
@@ -16,9 +14,6 @@ internal sealed class S3Server : IAsyncDisposable
     private readonly string _folder = ClusterProcess.NewFolder(onDisk: false);
     private readonly int _port = Ports.Free(1)[0];
     private ToolProcess? _process;
-
-    public static string? Missing =>
-        (OnPath("minio") ?? OnPath("micromamba")) is null ? "neither minio nor micromamba is on the PATH" : null;
 
     /// <summary>Runs a program with explicit settings, and without the user's profiles or the instance
     /// metadata.</summary>
@@ -36,9 +31,10 @@ internal sealed class S3Server : IAsyncDisposable
     {
         // MinIO takes each directory in its folder for a bucket.
         Directory.CreateDirectory(Path.Combine(_folder, "objects", Bucket));
+        var program = await CondaTools.InstallAsync("minio", "minio-server");
         _process = ToolProcess.Start(
             "env", "-i", $"HOME={_folder}", $"MINIO_ROOT_USER={User}", $"MINIO_ROOT_PASSWORD={Secret}",
-            "MINIO_UPDATE=off", "MINIO_CALLHOME_ENABLE=off", "MINIO_BROWSER=off", await InstallAsync(), "server",
+            "MINIO_UPDATE=off", "MINIO_CALLHOME_ENABLE=off", "MINIO_BROWSER=off", program, "server",
             "--quiet", "--address", $"127.0.0.1:{_port}", Path.Combine(_folder, "objects"));
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         await Waiting.UntilAsync(
@@ -62,23 +58,4 @@ internal sealed class S3Server : IAsyncDisposable
         await KillAsync();
         Directory.Delete(_folder, recursive: true);
     }
-
-    private static string? OnPath(string program) => Environment.GetEnvironmentVariable("PATH")!.Split(':')
-        .Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
-
-    private static async Task<string> InstallAsync()
-    {
-        var prefix = Path.Combine(ProgramRun.RepositoryRoot(), "artifacts", "tools", "minio");
-        var program = OnPath("minio") ?? Path.Combine(prefix, "bin", "minio");
-        string[] create = ["create", "-y", "-q", "-p", prefix, "--override-channels", "-c", "conda-forge"];
-        if (!File.Exists(program))
-            (await ToolProcess.RunAsync("micromamba", [.. create, "minio-server"])).Checked();
-        return program;
-    }
-}
-
-[AttributeUsage(AttributeTargets.Method)]
-internal sealed class S3FactAttribute : FactAttribute
-{
-    public S3FactAttribute() => Skip = LongTests.Unasked ?? S3Server.Missing;
 }

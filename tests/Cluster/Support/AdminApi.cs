@@ -69,6 +69,9 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
             ClusterProcess.ReadyTimeout, () => $"{view}");
     }
 
+    /// <summary>Null while there is no controller.</summary>
+    public Task<ScalingView?> ScalingAsync() => TryGetAsync<ScalingView>("scaling");
+
     public Task<ReshardsView> ReshardsAsync() => GetAsync<ReshardsView>("reshards");
 
     public Task<MigrationView[]> MigrationsAsync() => GetAsync<MigrationView[]>("migrations");

@@ -67,6 +67,9 @@ internal sealed class TestCluster : IClock
     public MetaResult Apply(MetaCommand command) => Apply(JsonSerializer.SerializeToUtf8Bytes(
         new MetaEnvelope(WallMs, command), MetaJson.Default.MetaEnvelope));
 
+    /// <summary>Changes a shard without the migrations that it would take.</summary>
+    public void Replace(ShardRecord shard) => State.Set(Store, ++_index, shard);
+
     /// <summary>An entry of the log as another build may have written it.</summary>
     public MetaResult ApplyJson(string envelope) => Apply(System.Text.Encoding.UTF8.GetBytes(envelope));
 
@@ -193,6 +196,9 @@ internal sealed class TestCluster : IClock
                 Reshards = State.Reshards,
                 SplitsByDefault = State.Cluster!.SplitsByDefault,
                 ReplicaCount = State.ReplicaCount,
+                InitialNodes = Nodes,
+                Removed = State.Removed,
+                Scaling = State.Cluster.Scaling ?? ScalingRecord.Empty,
                 Level = State.Level,
                 FinalizedLevel = State.FinalizedLevel,
                 HasAllInitialNodes = State.HasAllInitialNodes,

@@ -164,7 +164,7 @@ public sealed class EventTests
         var types = typeof(EventTypes).GetFields().Select(field => (string?)field.GetRawConstantValue())
             .Where(type => EventTypes.KindOf(type!)
                 is not (EventKinds.Reshard or EventKinds.Reads or EventKinds.Upgrade or EventKinds.Backup
-                    or EventKinds.Recovery));
+                    or EventKinds.Recovery or EventKinds.Scaling));
         var read = Stored.Select(row => LegacyEventReader.Parse((string)row[0], (string)row[1])?.Type);
         Assert.Equal(types.Order(), read.Distinct().Order());
     }

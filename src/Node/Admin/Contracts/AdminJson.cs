@@ -19,6 +19,8 @@ namespace ShardStore.Node.Admin.Contracts;
 [JsonSerializable(typeof(WhyView))]
 [JsonSerializable(typeof(ContinuousBackupView))]
 [JsonSerializable(typeof(ContinuousBackupRequest))]
+[JsonSerializable(typeof(ScalingView))]
+[JsonSerializable(typeof(RemovalView))]
 [JsonSerializable(typeof(RecoveryView))]
 [JsonSerializable(typeof(RecoveryRequest))]
 [JsonSerializable(typeof(SettingsView))]

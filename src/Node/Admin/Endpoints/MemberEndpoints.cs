@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Admin.Views;
 using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin.Endpoints;
@@ -53,6 +54,19 @@ internal sealed class MemberEndpoints(AdminContext context)
 
         bool IsRemoved(MetaView view) => view.Nodes.All(now => now.Number != node.Number);
     }
+
+    public async Task RemovalAsync(HttpContext http)
+    {
+        var number = Path.Number(http, "number") is <= ushort.MaxValue and var given
+            ? (int)given
+            : throw AdminProblem.BadQuery("number", Path.Text(http, "number"), "the number of a node");
+        var removed = (await context.Source.ViewAsync(http.RequestAborted)).Removed.GetValueOrDefault(number);
+        var view = new RemovalView(context.Source.PeerClusterId, removed is { IsLost: false });
+        await AdminContext.WriteAsync(http, view, AdminJson.Default.RemovalView);
+    }
+
+    public Task ScalingAsync(HttpContext http) => context.WithRoundAsync(http, (reading, round) =>
+        AdminContext.WriteAsync(http, ScalingViews.Of(reading, round), AdminJson.Default.ScalingView));
 
     /// <summary>A removed node is disconnected at once, so the other voters must be able to continue without it.
     /// The metadata itself refuses a node that holds replicas, and the last one.</summary>

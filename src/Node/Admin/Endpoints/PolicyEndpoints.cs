@@ -6,6 +6,7 @@ using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Admin.Views;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Metadata;
+using ShardStore.Node.Scaling;
 
 namespace ShardStore.Node.Admin.Endpoints;
 
@@ -88,12 +89,15 @@ internal sealed class PolicyEndpoints(AdminContext context)
                 "document: is missing or not an object; GET /api/v1/policy shows the format");
     }
 
-    private static string Checked(string json, MetaView view)
+    private string Checked(string json, MetaView view)
     {
         try
         {
             json = PolicyTimes.Standardize(json);
-            ProfileShards.Check(PolicyDocument.Parse(json).Profiles, view.Map);
+            var policy = PolicyDocument.Parse(json);
+            ProfileShards.Check(policy.Profiles, view.Map);
+            if (policy.Scaling.Mode == ScalingMode.Automatic && context.Source.Options.Scaling.ProviderKind is null)
+                throw new PolicyException("$.scaling.mode", $"automatic needs a provider; {ScaleProviders.Advice}");
             return PolicyCompatibility.For(view.Level, json);
         }
         catch (PolicyException problem)

@@ -6,6 +6,7 @@ import { showLearning } from '../learning.js';
 import { movesPanel, showRecommendations } from '../moves.js';
 import { outlookOf } from '../outlook.js';
 import { readReshards, showReshards } from '../reshards.js';
+import { showScaling } from '../scaling.js';
 import { sum } from '../series.js';
 import { colored, facts, nodeLink, note, withCode } from '../text.js';
 
@@ -15,6 +16,7 @@ export default () => ({
   panels: [
     { id: 'totals', everyMs: 0, refresh: showFacts },
     { id: 'outlook', title: 'Capacity outlook', everyMs: 0, refresh: showOutlook },
+    { id: 'scaling', title: 'Cluster size', everyMs: 2000, refresh: showScaling },
     {
       id: 'recommendations', title: 'Recommended moves', everyMs: 0,
       refresh: async ({ cluster }) => showRecommendations(await read('recommendations'), cluster.unixMs),
@@ -46,6 +48,5 @@ function showFacts({ cluster, nodes }) {
 /** @param {import('../panels.js').State} state */
 function showOutlook({ cluster }) {
   show('outlook', outlookOf(cluster), cluster.overloads && note(cluster.overloads.sentence),
-    note(...withCode('`shardstore ctl plan` estimates when capacity runs out in the next days. To scale out, start a '
-      + 'node with `--join-existing`. To scale in, drain a node and remove it.')));
+    note(...withCode('`shardstore ctl plan` estimates when capacity runs out in the next days.')));
 }

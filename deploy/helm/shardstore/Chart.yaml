@@ -1,0 +1,6 @@
+apiVersion: v2
+name: shardstore
+description: A replicated key-value store for Redis clients that balances and sizes itself from forecasts.
+type: application
+version: 1.3.0
+appVersion: 1.3.0

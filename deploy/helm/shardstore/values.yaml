@@ -1,0 +1,80 @@
+image:
+  # Build it with `docker build -t shardstore:dev .`, and push it to your registry.
+  repository: shardstore
+  tag: dev
+  pullSecrets: []
+
+# The initial number of nodes, at least 3. An upgrade never lowers it, because a node must be drained first.
+replicas: 3
+
+# A node derives its capacity from the limits.
+resources:
+  requests: {cpu: "1", memory: 2Gi}
+  limits: {cpu: "1", memory: 2Gi}
+
+persistence:
+  size: 10Gi
+  storageClass: ""
+
+# The first Pod writes these values into the cluster's policy whenever it starts.
+autoscaling:
+  enabled: false
+  minNodes: 3
+  maxNodes: 6
+
+zones:
+  # Spreads Pods and replicas by the label topology.kubernetes.io/zone. This creates a ClusterRole that can get nodes.
+  enabled: false
+
+# Without existingSecret or issuerRef, the chart generates a CA and a certificate that is valid for ten years.
+tls:
+  enabled: true
+  # A Secret with ca.crt, tls.crt and tls.key, for the names in templates/_helpers.tpl and for 127.0.0.1.
+  existingSecret: ""
+  # A cert-manager issuer that provides ca.crt, such as {name: internal-ca, kind: ClusterIssuer}.
+  issuerRef: {}
+  extraNames: []
+  extraIPs: []
+
+# These apply when the cluster is bootstrapped. Use ACL SETUSER to change users later.
+auth:
+  # A Secret with password, metrics-username and metrics-password. Without it, the chart generates the passwords.
+  existingSecret: ""
+  # A Secret whose key users.acl has further users, in the format of a Redis ACL file.
+  usersSecret: ""
+
+# The first Pod starts the continuous backup whenever it starts. Only `ctl backup stop` stops it.
+backup:
+  # s3://BUCKET/PREFIX, or a directory on one of the extraVolumes that all Pods share.
+  to: ""
+  retention: 7d
+  # A Secret with variables such as AWS_REGION, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  credentialsSecret: ""
+  # A Secret whose key backup.key encrypts the repository.
+  keySecret: ""
+
+monitoring:
+  # Creates a ServiceMonitor, which needs the Prometheus Operator.
+  enabled: false
+  interval: 15s
+  labels: {}
+
+podDisruptionBudget:
+  enabled: true
+
+# The Service for the standalone port.
+service:
+  type: ClusterIP
+  annotations: {}
+
+serviceAccount:
+  annotations: {}
+
+# Further node settings by name, such as {shards: 96, maxmemory-policy: allkeys-lru}.
+settings: {}
+
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+extraVolumes: []
+extraVolumeMounts: []

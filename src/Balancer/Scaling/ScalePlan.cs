@@ -1,0 +1,69 @@
+using System.Collections.Immutable;
+using ShardStore.Balancer.Forecasting;
+
+namespace ShardStore.Balancer.Scaling;
+
+/// <summary>Everything that <see cref="ScalePlanner"/> may know.</summary>
+/// <param name="Demand">What the load needs.</param>
+/// <param name="Nodes">The nodes that serve or have been requested.</param>
+/// <param name="LeadSeconds">The time from the request for a node until it carries its share.</param>
+/// <param name="Policy">The effective policy.</param>
+public sealed record ScaleInput(NodeDemand Demand, int Nodes, double LeadSeconds, BalancingPolicy Policy)
+{
+    /// <summary>The fewest nodes that the replica count, the zones and the metadata allow.</summary>
+    public int PlacementNodes { get; init; } = 1;
+}
+
+/// <summary>A load, expressed as the number of nodes that it would fill exactly to their limits.</summary>
+/// <param name="Forecast">Its quantiles for each coming step.</param>
+/// <param name="Now">The measured load.</param>
+/// <param name="RecentPeak">The highest step within <see cref="ScalePlanner.LookBackSeconds"/>.</param>
+public sealed record NodeDemand(QuantileForecast Forecast, double Now, double RecentPeak)
+{
+    public static NodeDemand None { get; } = new(
+        new(1, ForecastLevels.All, new double[ForecastLevels.Count], "none", ForecastState.NotEnoughHistory), 0, 0);
+
+    /// <summary>The resource that needs the most nodes: now, and then for each step. Empty means CPU.</summary>
+    public ImmutableArray<Resource> Resources { get; init; } = [];
+
+    internal Resource ResourceAt(int step) => Resources.IsEmpty ? Resource.Cpu : Resources[step];
+}
+
+public enum ScaleCause : byte
+{
+    Forecast = 1,
+    CurrentLoad = 2,
+    RecentLoad = 3,
+    Placement = 4,
+    MinNodes = 5,
+    MaxNodes = 6,
+}
+
+/// <summary>A number of nodes, and why it is needed.</summary>
+public readonly record struct ScaleTarget(int Nodes, ScaleCause Cause)
+{
+    public Resource Resource { get; init; }
+
+    /// <summary>The load behind it, in nodes.</summary>
+    public double Load { get; init; }
+
+    /// <summary>The time from this target's start until that load is expected.</summary>
+    public double AheadSeconds { get; init; }
+
+    public string Reason => Cause switch
+    {
+        ScaleCause.Forecast when AheadSeconds >= 1 =>
+            $"the load forecast {Explanations.Duration(AheadSeconds)} ahead {Fills}",
+        ScaleCause.Forecast => $"the forecast load {Fills}",
+        ScaleCause.CurrentLoad => $"the current load {Fills}",
+        ScaleCause.RecentLoad => $"the recent peak {Fills}",
+        ScaleCause.Placement => "the replica count, the zones and the metadata allow no fewer nodes",
+        ScaleCause.MinNodes => "scaling.minNodes allows no fewer nodes",
+        _ => $"scaling.maxNodes allows no more nodes; the load {Fills}",
+    };
+
+    private string Fills => FormattableString.Invariant($"needs the {Resource.Words()} of {Load:0.0} nodes");
+}
+
+/// <summary>A period with a constant number of nodes. Its times are seconds from now.</summary>
+public readonly record struct ScalePeriod(double StartSeconds, double EndSeconds, ScaleTarget Target);

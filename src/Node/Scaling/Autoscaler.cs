@@ -1,0 +1,200 @@
+using ShardStore.Balancer;
+using ShardStore.Balancer.Scaling;
+using ShardStore.Engine;
+using ShardStore.Node.Balancing;
+using ShardStore.Node.Clocks;
+using ShardStore.Node.Cluster;
+using ShardStore.Node.Events;
+using ShardStore.Node.Metadata;
+using ShardStore.Node.Telemetry;
+
+namespace ShardStore.Node.Scaling;
+
+/// <summary>What a background task of the controller reads and does. The calls are thread-safe, and throw
+/// <see cref="TimeoutException"/> if the node's event loop does not answer.</summary>
+public interface IControllerSource
+{
+    IClock Clock { get; }
+
+    ClusterTelemetry Telemetry { get; }
+
+    /// <summary>Null on a node that is not the controller, and until its first decision.</summary>
+    ControllerRound? LatestRound { get; }
+
+    Task<MetaView> ViewAsync(CancellationToken cancellation);
+
+    /// <summary>Changes the cluster metadata, from any node.</summary>
+    Task<MetaResult> ProposeAsync(MetaCommand command, CancellationToken cancellation);
+
+    /// <summary>Sends a request to any member. The reply says so if the member did not answer.</summary>
+    Task<ControlReply> AskAsync(int node, ControlRequest request, CancellationToken cancellation);
+}
+
+/// <summary>Carries out the <see cref="ScaleSteps"/> while this node is the controller.</summary>
+internal sealed class Autoscaler(IControllerSource source, IScaleProvider? provider)
+{
+    // Only executed requests count as demand, so a cluster that rejects many looks idle.
+    private const double ErrorShareMax = 0.05;
+    private const double ErrorsPerSecondMax = 10;
+
+    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
+    private static readonly ControlRequest s_describe = new() { Id = 0, Kind = ControlKind.TellLevel };
+
+    /// <summary>The last time at which the measured load could not be trusted. Null while another node is the
+    /// controller.</summary>
+    private (long AtMs, string Cause)? _disturbance;
+    private (long AtMs, int Nodes) _recommended;
+    private ControllerRound? _handled;
+    private volatile string? _waitsBecause;
+
+    /// <summary>Why the cluster does not change its size although it should.</summary>
+    public string? WaitsBecause => _waitsBecause;
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        while (true)
+        {
+            try
+            {
+                if (await TurnAsync(stop))
+                    continue;
+            }
+            catch (TimeoutException)
+            {
+                _handled = null;
+            }
+            await Task.Delay(s_pause, stop);
+        }
+    }
+
+    /// <summary>Returns whether the record has changed.</summary>
+    internal async Task<bool> TurnAsync(CancellationToken stop)
+    {
+        if (source.LatestRound is not { } round)
+        {
+            (_disturbance, _handled, _waitsBecause) = (null, null, null);
+            return false;
+        }
+        if (_disturbance is null)
+            (_disturbance, _recommended) = ((round.AtMs, "the controller changed"), (round.AtMs, 0));
+        if (ReferenceEquals(round, _handled))
+            return false;
+        var (view, policy) = (await source.ViewAsync(stop), round.Snapshot.Policy);
+        _handled = view.Scaling.Operation is null ? round : null;
+        if (!view.IsLeader || !Features.Autoscaling.IsEnabledAt(view.Level)
+            || policy.Version != (view.Policy?.Version ?? 0))
+            return false;
+        if (round.Scaling is { } outlook && policy.Scaling.Mode == ScalingMode.Recommend)
+            await RecommendAsync(outlook, stop);
+        var step = await NextAsync(view, round, stop);
+        _waitsBecause = step.WaitsBecause;
+        if (step.Change is not { } change || !(await source.ProposeAsync(change, stop)).Ok)
+            return false;
+        _handled = null;
+        if (step.CallsProvider)
+            await CallAsync(change.Record, policy.Scaling, stop);
+        return true;
+    }
+
+    private async Task<ScaleStep> NextAsync(MetaView view, ControllerRound round, CancellationToken stop)
+    {
+        var rules = round.Snapshot.Policy.Scaling;
+        var plan = round.Scaling?.Version == view.Scaling.Version && round.Snapshot.Nodes.Length == view.Nodes.Length
+            ? round.Scaling
+            : null;
+        var conditions = new ScaleConditions();
+        if (rules.Mode == ScalingMode.Automatic)
+        {
+            if (provider is null)
+                return new ScaleStep(WaitsBecause: $"the controller has no provider; {ScaleProviders.Advice}");
+            conditions = WithHistory(ScaleConditions.Of(view, round, provider.Stoppable(view.Nodes)), view, round);
+            if (view.Scaling.Operation?.Stage == ScaleStage.Draining || plan?.Target.Nodes < view.Nodes.Length)
+                conditions = await WithReleasesAsync(conditions, view, stop);
+        }
+        return new ScaleSteps(view, rules, plan, conditions, source.Clock.WallMs).Next();
+    }
+
+    private ScaleConditions WithHistory(ScaleConditions conditions, MetaView view, ControllerRound round)
+    {
+        var loads = view.Nodes.Select(node => source.Telemetry.Node(node.Number)?.Utilization ?? default).ToArray();
+        var fault = conditions.Fault
+            ?? (loads.Any(load => load.IsDamaged || load.IsDiskLow) ? "a node has a full disk or corrupt data" : null);
+        var errorsMax = Math.Max(ErrorsPerSecondMax, ErrorShareMax * loads.Sum(load => load.OpsPerSecond));
+        if (fault is not null)
+            _disturbance = (round.AtMs, "a node was unavailable");
+        else if (loads.Sum(load => load.ErrorsPerSecond ?? 0) > errorsMax)
+            _disturbance = (round.AtMs, "requests were rejected");
+        var restart = view.Events.LastOrDefault(happened => happened.Kind == EventKinds.Restart);
+        if (restart?.AtMs > _disturbance!.Value.AtMs)
+            _disturbance = (restart.AtMs, "a node restarted");
+        var (atMs, cause) = _disturbance.Value;
+        var calm = ScalePlanner.LookBackSeconds(round.Snapshot.Policy);
+        return conditions with
+        {
+            Fault = fault,
+            AgainstDrain = conditions.AgainstDrain
+                ?? (round.AtMs - atMs < 1000 * calm ? $"{cause} within the last {calm:0} s" : null),
+        };
+    }
+
+    /// <summary>The question also finds a failed node long before it counts as down.</summary>
+    private async Task<ScaleConditions> WithReleasesAsync(
+        ScaleConditions conditions, MetaView view, CancellationToken stop)
+    {
+        var answers = await Task.WhenAll(view.Nodes.Select(
+            async node => (node.Name, Release: NodeRelease.Of(await source.AskAsync(node.Number, s_describe, stop)))));
+        var isUpgrading = view.FinalizedLevel < CommandLevel.Current
+            || answers.Any(answer => answer.Release is { } release && release.Version != NodeRelease.Own.Version);
+        return conditions with
+        {
+            Fault = conditions.Fault ?? (isUpgrading ? "an upgrade is in progress" : null),
+            Doubt = answers.Where(answer => answer.Release is null)
+                .Select(answer => $"{answer.Name} does not answer").FirstOrDefault(),
+        };
+    }
+
+    private async Task CallAsync(ScalingRecord record, ScalingRules rules, CancellationToken stop)
+    {
+        // Only a view that follows the commit lists every node that joined before it.
+        var view = await source.ViewAsync(stop);
+        if (view.Scaling.Version != record.Version)
+            return;
+        string? failure = null;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        limit.CancelAfter(TimeSpan.FromSeconds(rules.ProviderTimeoutSeconds));
+        try
+        {
+            await provider!.ScaleAsync(
+                ScaleRequest.Of(view),
+                async () => (await source.ProposeAsync(new SetScaling(record.Version, record), limit.Token)).Ok,
+                limit.Token);
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            failure = $"{provider!.Name} did not finish within {rules.ProviderTimeoutSeconds:0} s";
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            failure = $"{provider!.Name} failed: {problem.Message}";
+        }
+        // If another controller has continued meanwhile, the version has changed and this is refused.
+        var steps = new ScaleSteps(view, rules, plan: null, new ScaleConditions(), source.Clock.WallMs);
+        await source.ProposeAsync(steps.AfterCall(failure).Change!, stop);
+    }
+
+    private async Task RecommendAsync(ScaleOutlook outlook, CancellationToken stop)
+    {
+        var (target, nodes) = (outlook.Target, outlook.Input.Nodes);
+        if (target.Nodes == (_recommended.Nodes > 0 ? _recommended.Nodes : nodes)
+            || outlook.AtMs - _recommended.AtMs < 1000 * ScalePlanner.LookBackSeconds(outlook.Input.Policy))
+            return;
+        _recommended = (outlook.AtMs, target.Nodes);
+        var fields = new EventFields(EventTypes.ScalingRecommended)
+        {
+            Count = target.Nodes,
+            PreviousCount = nodes,
+            Detail = target.Reason,
+        };
+        await source.ProposeAsync(RecordEvent.Of(fields), stop);
+    }
+}

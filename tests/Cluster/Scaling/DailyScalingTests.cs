@@ -1,0 +1,128 @@
+using System.Runtime.CompilerServices;
+using ShardStore.Balancer;
+using ShardStore.Cli.Demo;
+using ShardStore.Cli.Demo.Scaling;
+using ShardStore.Cluster.Tests.Compare;
+using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Admin;
+using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Tests.Ordering;
+using Xunit.Abstractions;
+
+namespace ShardStore.Cluster.Tests.Scaling;
+
+/// <summary>Real processes follow a compressed day.</summary>
+public sealed class DailyScalingTests(ITestOutputHelper output)
+{
+    private readonly Figures _figures = new(output);
+    private readonly DemoKeys _keys = new(CompressedDay.Shards);
+
+    private static long NowMs => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+
+    /// <summary>The network is the scarce resource here, because its use does not depend on how busy the machine
+    /// is.</summary>
+    [LongFact]
+    public async Task The_cluster_grows_before_the_peak_and_shrinks_although_the_controller_dies_in_every_stage()
+    {
+        var day = new CompressedDay(StepSeconds: 2, PeakOps: 160);
+        await using var cluster = new ElasticCluster(ShapeOf(day.StepSeconds, cores: 2, "--capacity-network-mb", "2"));
+        await cluster.StartAsync();
+        cluster.KillControllerIn("starting", "filling", "draining", "stopping");
+        await cluster.AwaitAsync(view => view.DesiredNodes is not null);
+        // The peak lasts until the cluster has grown, and the night until it has shrunk, however slow the machine is.
+        var stop = new StrongBox<int>(CompressedDay.PeakStep * day.StepSeconds);
+        var plan = new DemoLoadPlan(
+            CompressedDay.Shards, 600, (_, at) => day.OpsAt(Math.Min(at, stop.Value)) / CompressedDay.Shards);
+
+        await ReplayAsync(cluster, day, plan, async load =>
+        {
+            await cluster.AwaitAsync(view => view.Nodes == 6);
+            Assert.InRange(load.SecondsAt(cluster.FirstRequest!.Value), 0, CompressedDay.RiseStep * day.StepSeconds);
+            stop.Value = 0;
+            // The forecast would already expect the next day.
+            await cluster.Api.SetPolicyAsync(PolicyDocument.Write(day.Policy(BalancerMode.Reactive)));
+            await cluster.AwaitAsync(view => view is { Nodes: 3, Operation: null, NodeHoursSaved: > 0 });
+        });
+    }
+
+    [SoakFact]
+    public async Task With_CPU_limits_six_nodes_serve_each_peak_and_three_each_night_for_three_days()
+    {
+        Assert.Null(CpuLimit.Missing());
+        var shape = ShapeOf(stepSeconds: 4, ScalingDemo.NodeCores);
+        // The cost of a request drifts by a quarter on a shared machine, and the peak must always need six nodes.
+        var day = new CompressedDay(StepSeconds: 4, 1.25 * await CalibrateAsync(shape));
+        await using var cluster = new ElasticCluster(shape) { LimitsCpu = true };
+        await cluster.StartAsync();
+        string[][] kills = [[], ["starting", "draining"], ["filling", "stopping"]];
+
+        await ReplayAsync(cluster, day, day.Load(kills.Length + 1), async load =>
+        {
+            foreach (var (number, stages) in kills.Index())
+            {
+                cluster.KillControllerIn(stages);
+                await cluster.AwaitAsync(view => view.Nodes == 6);
+                var grown = load.ElapsedS - (number * day.Seconds);
+                var peak = CompressedDay.PeakStep * day.StepSeconds;
+                Assert.InRange(grown, peak / 4.0, peak);
+                await cluster.AwaitAsync(view => view.Nodes < 6);
+                Assert.InRange(load.ElapsedS - (number * day.Seconds), peak, day.Seconds);
+                await cluster.AwaitAsync(view => view is { Nodes: 3, Operation: null });
+                var shrunk = load.ElapsedS - (number * day.Seconds);
+                _figures.Write($"day {number + 1}: six nodes at {grown:0} s, and three at {shrunk:0} s");
+                Assert.InRange(shrunk, CompressedDay.FallStep * day.StepSeconds, 1.1 * day.Seconds);
+            }
+        });
+        Assert.InRange(cluster.CountThrottled(), 12, int.MaxValue);
+    }
+
+    private async Task ReplayAsync(
+        ElasticCluster cluster, CompressedDay day, DemoLoadPlan plan, Func<DemoLoad, Task> check)
+    {
+        using var admin = AdminOf(cluster.Initial);
+        using var load = new DemoLoad(_keys, cluster.Initial.Endpoints, plan);
+        using var stop = new CancellationTokenSource();
+        await load.ConnectAsync(stop.Token);
+        var startMs = day.StartAt(NowMs);
+        await admin.PostAsync("series", day.History(startMs), AdminJson.Default.SeriesImport, stop.Token);
+        await cluster.Api.SetPolicyAsync(PolicyDocument.Write(day.Policy(BalancerMode.Predictive)));
+        load.BeginIn(TimeSpan.FromMilliseconds(startMs - NowMs));
+        var loading = load.RunAsync(stop.Token);
+        try
+        {
+            await check(load);
+            _figures.Write($"scaling: plain clients verified {await cluster.CheckAsync()} writes without an error");
+            Assert.Equal(CompressedDay.NodesMax, cluster.MostProcesses);
+        }
+        finally
+        {
+            foreach (var happened in (await cluster.Api.EventsAsync()).Where(each => each.Kind == "scaling"))
+                output.WriteLine($"{(happened.UnixMs - startMs) / 1000} s: {happened.Text}");
+            await stop.CancelAsync();
+            await loading.ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+    }
+
+    private async Task<double> CalibrateAsync(ClusterShape shape)
+    {
+        await using var cluster = await ClusterProcess.StartAsync(shape);
+        using var admin = AdminOf(cluster);
+        return await ScalingDemo.CalibrateAsync(admin, _keys, cluster.Endpoints, CancellationToken.None);
+    }
+
+    private static AdminClient AdminOf(ClusterProcess cluster) => new(new($"http://127.0.0.1:{cluster.AdminPorts[0]}"));
+
+    private static ClusterShape ShapeOf(int stepSeconds, double cores, params string[] more) => new()
+    {
+        Shards = CompressedDay.Shards,
+        CapacityCores = cores,
+        Loops = 1,
+        Wrapper = ["env", "DOTNET_TieredCompilation=0"],
+        More =
+        [
+            "--forecast-step-seconds", $"{stepSeconds}", "--forecast-season-steps", $"{CompressedDay.Steps}",
+            .. more,
+        ],
+    };
+}

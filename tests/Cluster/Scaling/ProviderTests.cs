@@ -1,0 +1,83 @@
+using System.Text.Json;
+using ShardStore.Cluster.Tests.Support;
+using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Scaling;
+using ShardStore.Node.Tests.Ordering;
+
+namespace ShardStore.Cluster.Tests.Scaling;
+
+public sealed class ProviderTests
+{
+    [LongFact]
+    public async Task A_command_that_fails_hangs_or_starts_no_member_raises_an_alert_and_is_retried_ever_later()
+    {
+        var folder = Directory.CreateTempSubdirectory("shardstore-test-");
+        var command = $"cd {folder}; cat >>calls; case $(wc -l <calls) in 1) exit 7;; 3) sleep 600;; esac";
+        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape
+        {
+            Nodes = 1,
+            Replicas = 1,
+            More = ["--scaling-command", command, "--forecast-step-seconds", "5"],
+        });
+        using var api = new AdminApi(cluster.AdminPorts);
+        await api.SetPolicyAsync("""
+            { "format": 1, "scaling": { "mode": "automatic", "minNodes": 2, "maxNodes": 2,
+              "providerTimeoutSeconds": 3, "progressTimeoutSeconds": 1 } }
+            """);
+
+        foreach (var text in new[] { "exited with code 7", "did not finish within 3 s", "did not join within 1 s" })
+        {
+            await Waiting.UntilAsync(
+                async () => (await api.AlertsAsync())
+                    .Any(each => each.Kind == "scalingFailed" && each.Text.Contains(text)),
+                ClusterProcess.ReadyTimeout, () => text);
+        }
+
+        Assert.Contains("the next attempt is in", await Ctl.RunAsync(cluster.AdminPorts[0], "scale"));
+        var calls = File.ReadLines($"{folder}/calls")
+            .Select(line => JsonSerializer.Deserialize(line, ScaleJson.Default.ScaleRequest)!);
+        Assert.Equal(
+            ["scaleOut 2", "scaleIn 1", "scaleOut 2", "scaleIn 1", "scaleOut 2"],
+            calls.Select(call => $"{call.Action} {call.Nodes}"));
+        await Ctl.RunAsync(cluster.AdminPorts[0], "scale", "--mode", "recommend");
+        await AwaitAsync(api, view => view is { Problem: null, Operation: null, DesiredNodes: 2 });
+        folder.Delete(recursive: true);
+    }
+
+    [LongFact]
+    public async Task Dev_starts_a_process_keeps_it_across_a_restart_and_stops_it_again()
+    {
+        var (folder, ports) = (ClusterProcess.NewFolder(onDisk: false), new DevPorts(2));
+        using var api = new AdminApi([ports.Admin]);
+        foreach (var nodes in new[] { 2, 1 })
+        {
+            await using var dev = NodeProcess.Start(
+                "dev", "--processes", "--nodes", "1", "--shards", "4", "--dir", folder, "--port", $"{ports.Client}",
+                "--admin-port", $"{ports.Admin}", "--memory-mb", "64", "--forecast-step-seconds", "5");
+            try
+            {
+                await AwaitAsync(api, _ => dev.Output.Contains("Ctrl-C"));
+                await api.SetPolicyAsync($$"""
+                    { "format": 1, "triggers": { "horizonMinutes": 0.1 },
+                      "scaling": { "mode": "automatic", "minNodes": {{nodes}}, "maxNodes": {{nodes}} } }
+                    """);
+                await AwaitAsync(api, view => view.Nodes == nodes && view.Operation is null);
+                Assert.All(await api.NodesAsync(), node => Assert.NotEqual(0, node.ReplicasHeld));
+                Assert.Equal(nodes == 2, Directory.Exists($"{folder}/added/n2"));
+            }
+            finally
+            {
+                Assert.Equal(0, await dev.StopAsync());
+            }
+        }
+        Directory.Delete(folder, recursive: true);
+    }
+
+    private static async Task AwaitAsync(AdminApi api, Func<ScalingView, bool> holds)
+    {
+        ScalingView? view = null;
+        await Waiting.UntilAsync(
+            async () => (view = await api.ScalingAsync()) is not null && holds(view), ClusterProcess.ReadyTimeout,
+            () => $"{view}");
+    }
+}
