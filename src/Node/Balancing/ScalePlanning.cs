@@ -57,7 +57,7 @@ internal sealed class ScalePlanning(LoadKeeper loads)
     private readonly Queue<double> _currentOps = [];
     private readonly Queue<NodeSizing> _calibrated = [];
     private (long Step, long Samples, long Policy) _known;
-    private long _calibratedMs;
+    private long? _calibratedMs;
     private int _warmUpLeft = WarmUpSeconds;
     private StepForecast? _step;
     private ScaleOutlook? _last;
@@ -87,7 +87,7 @@ internal sealed class ScalePlanning(LoadKeeper loads)
     /// <summary>Another node is the controller now.</summary>
     public void Forget()
     {
-        (_known, _step, _last) = (default, null, null);
+        (_known, _step, _last, _calibratedMs) = (default, null, null, null);
         _calibrated.Clear();
         _currentOps.Clear();
     }
@@ -106,7 +106,7 @@ internal sealed class ScalePlanning(LoadKeeper loads)
         var (startup, fill) = (record.StartupSeconds ?? policy.Scaling.StartupSeconds, FillSeconds(snapshot));
         var lead = startup + (fill * (record.FillFactor ?? 1)) + policy.Scaling.MarginSeconds;
         var zones = snapshot.Nodes.Where(node => !node.IsLeaving).DistinctBy(node => node.Zone).Count();
-        var input = new ScaleInput(DemandOf(round), nodes - unusable, lead, policy)
+        var input = new ScaleInput(DemandOf(record, round), nodes - unusable, lead, policy)
         {
             PlacementNodes = Math.Max(
                 Math.Max(view.ReplicaCount, zones), Math.Min(view.InitialNodes, ProtectedNodes)),
@@ -121,12 +121,14 @@ internal sealed class ScalePlanning(LoadKeeper loads)
         };
     }
 
-    private NodeDemand DemandOf(ControllerRound round)
+    private NodeDemand DemandOf(ScalingRecord record, ControllerRound round)
     {
-        if (ShowsCosts(round))
+        _calibratedMs ??= round.AtMs;
+        if (ShowsCosts(record, round))
         {
             _calibrated.Enqueue(new NodeSizing(round.Snapshot, _step?.Peak, round.AtMs));
-            _calibratedMs = round.AtMs;
+            if (_calibrated.Count >= CostRoundsMin)
+                _calibratedMs = round.AtMs;
         }
         if (_calibrated.Count > CostRounds)
             _calibrated.Dequeue();
@@ -140,15 +142,16 @@ internal sealed class ScalePlanning(LoadKeeper loads)
     }
 
     /// <summary>Copying shards and starting a node use CPU that no further node would relieve, so the previous costs
-    /// apply for a while.</summary>
-    private bool ShowsCosts(ControllerRound round)
+    /// apply for a while. A new controller has none, and waits as long.</summary>
+    private bool ShowsCosts(ScalingRecord record, ControllerRound round)
     {
         var snapshot = round.Snapshot;
         var settledMs = round.AtMs - (1000 * snapshot.Policy.Limits.SettleSeconds);
-        var isCopying = snapshot.InFlight.Any(move => move.Kind != MoveKind.LeaderTransfer)
+        var isChanging = record.Operation is { Stage: ScaleStage.Starting or ScaleStage.Filling }
+            || snapshot.InFlight.Any(move => move.Kind != MoveKind.LeaderTransfer)
             || snapshot.RecentMoves.Any(move => move.Kind != MoveKind.LeaderTransfer && move.EndedMs > settledMs);
         return _warmUpLeft == 0 && snapshot.Nodes.All(node => node.BackgroundCores is not null)
-            && (!isCopying || _calibrated.Count < CostRoundsMin || round.AtMs - _calibratedMs > CostAgeMsMax);
+            && (!isChanging || round.AtMs - _calibratedMs > CostAgeMsMax);
     }
 
     private StepForecast ForecastStep(
