@@ -57,7 +57,7 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
 
     private async Task ScalingAsync()
     {
-        for (var second = 0; second < 25; second++)
+        for (var second = 0; second < 65; second++)
         {
             cluster.PassSecond(cluster.Telemetry.Nodes().Select(node => node.Utilization));
             cluster.Decide();

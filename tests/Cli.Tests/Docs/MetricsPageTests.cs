@@ -25,6 +25,13 @@ public sealed class MetricsPageTests
     private static async Task<string> ScrapeAsync()
     {
         var cluster = new TestCluster();
+        cluster.Apply(new SetPolicy("""{"format":1,"scaling":{"mode":"automatic","maxNodes":6}}"""));
+        cluster.Apply(new SetScaling(0, ScalingRecord.Empty));
+        for (var second = 0; second < 25; second++)
+        {
+            cluster.PassSecond(cluster.Telemetry.Nodes().Select(node => node.Utilization));
+            cluster.Decide();
+        }
         cluster.Pass(180, heard: [1, 2, 3]);
         cluster.Decide();
         cluster.Foresee(1, outlook => outlook with { BreachMsP50 = cluster.WallMs + 60_000 });
