@@ -29,7 +29,8 @@ public sealed class ShardStateMachineTests
             ["get n", "incr n", "get n", "get n", "incr n", "append n 0", "get n", "incr n", "incr n", "get n"];
         Assert.Equal(
             ["$-1", ":1", "$1\r\n1", "$1\r\n1", ":2", ":2", "$2\r\n20", ":21", ":22", "$2\r\n22"], shard.Write(lines));
-        Assert.Equal(lines.Length, pauses);
+        // The last write does not ask, because the entry is complete after it.
+        Assert.Equal(lines.Length - 1, pauses);
         Assert.Equal([":23"], shard.Write("incr n"));
         Assert.True(shard.AreEqual);
     }

@@ -39,6 +39,8 @@ public sealed class StateCopyTests(ITestOutputHelper output)
         // What it has is on its own disk, too.
         await nodes.StopAsync(away);
         await nodes.StartAsync(away);
+        await OrderedNodes.UntilAsync(
+            () => nodes[away].Core.Meta.Consensus.HasRecovered, () => "the node has not replayed its own log");
         Safety.Equal(expected, await EventsAsync(nodes[away]), "the events of a node");
     }
 
