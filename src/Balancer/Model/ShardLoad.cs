@@ -48,6 +48,8 @@ public sealed record ShardLoad
     /// <summary>The moves that evening out must not undo; see <see cref="DeliberateMove"/>.</summary>
     public ImmutableArray<DeliberateMove> DeliberateMoves { get; init; } = [];
 
+    public EntryNode Entry { get; init; }
+
     /// <summary>Null if the shard must never be split or merged, nor its reads spread.</summary>
     public ShardLayout? Layout { get; init; }
 

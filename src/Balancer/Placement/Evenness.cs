@@ -85,10 +85,34 @@ internal sealed class Evenness
         }
     }
 
-    /// <summary>Whether the move would take a leadership or a replica from where it was put deliberately.</summary>
+    /// <summary>
+    /// Whether some leaders are where their clients are, so that the leaders are not meant to be even.
+    /// </summary>
+    public bool FollowsClients =>
+        Enumerable.Range(0, _shards.Length).Any(shard => LeadershipMove(shard)?.Cause == MoveCause.NearClients);
+
+    /// <summary>
+    /// Whether the move would take a leadership or a replica from where it was put deliberately. Even replicas matter
+    /// more than a leader's distance from its clients.
+    /// </summary>
     public bool WouldUndo(MoveCandidate move) =>
-        (_placement.Leader(move.Shard) == move.From && WasPutOn(move.From, move.Shard, isLeadership: true))
-        || (move.Kind != MoveKind.LeaderTransfer && WasPutOn(move.From, move.Shard, isLeadership: false));
+        (_placement.Leader(move.Shard) == move.From && LeadershipMove(move.Shard) is { } earlier
+            && (move.Kind == MoveKind.LeaderTransfer || earlier.Cause != MoveCause.NearClients))
+        || (move.Kind != MoveKind.LeaderTransfer && WasCopiedTo(move.From, move.Shard));
+
+    /// <summary>
+    /// The deliberate move that explains where the leader is, unless it followed clients that have left.
+    /// </summary>
+    public DeliberateMove? LeadershipMove(int shard)
+    {
+        foreach (var move in _shards[shard].DeliberateMoves)
+        {
+            if (move.IsLeadership && _index.TryFind(move.To, out var to) && to == _placement.Leader(shard)
+                && !(move.Cause == MoveCause.NearClients && _shards[shard].Entry.HaveClientsLeft(move.To)))
+                return move;
+        }
+        return null;
+    }
 
     /// <summary>Whether a replica was deliberately moved away from this node and is still where it was put.</summary>
     public bool WasRelievedOf(int node, int shard)
@@ -101,11 +125,11 @@ internal sealed class Evenness
         return false;
     }
 
-    private bool WasPutOn(int node, int shard, bool isLeadership)
+    private bool WasCopiedTo(int node, int shard)
     {
         foreach (var move in _shards[shard].DeliberateMoves)
         {
-            if (move.IsLeadership == isLeadership && _index.TryFind(move.To, out var to) && to == node)
+            if (!move.IsLeadership && _index.TryFind(move.To, out var to) && to == node)
                 return true;
         }
         return false;
@@ -126,7 +150,7 @@ internal sealed class Evenness
                 {
                     continue;
                 }
-                if (move.IsLeadership && _placement.Leader(shard) == to)
+                if (move == LeadershipMove(shard))
                 {
                     Shift(leaders, from, to, 1);
                 }

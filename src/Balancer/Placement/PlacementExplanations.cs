@@ -22,6 +22,8 @@ internal static class PlacementExplanations
                 $"Shard {shard} has {Replicas(state.Rules.InZone(move.Shard, state.Traits.Zone(move.From)))} in "
                 + $"{Zone(move.From)} and {state.Rules.InZone(move.Shard, state.Traits.Zone(move.To))} in "
                 + $"{Zone(move.To)}.",
+            MoveCause.NearClients =>
+                $"Most requests for shard {shard} arrive at the standalone port of {to}, which has room to lead it.",
             MoveCause.UsedTogether =>
                 $"Transactions often use shard {shard} together with other shards, and {to} has room to lead them.",
             MoveCause.EvenLeaders => Uneven("Leaders", evenness!.Leaders, Count),

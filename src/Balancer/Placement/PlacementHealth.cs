@@ -6,7 +6,7 @@ namespace ShardStore.Balancer;
 public readonly record struct UnderReplicatedShard(ShardId Shard, int Live, int Wanted);
 
 /// <summary>The node that is farthest from its fair share of the leaders, the replicas or the bytes. A distance that
-/// comes from an operator's moves or from relieving an overload does not count.</summary>
+/// comes from a <see cref="DeliberateMove"/> does not count.</summary>
 /// <param name="Node"><see cref="NodeId.None"/> if there is nothing to share.</param>
 /// <param name="Amount">What it has, corrected for such moves.</param>
 /// <param name="Share">What it should have.</param>
@@ -52,7 +52,7 @@ public sealed record PlacementHealth
                     .Select(shard => new UnderReplicatedShard(shard.Id, shard.Voters.Live, shard.Voters.Wanted)),
             ],
             ZoneViolations = [.. all.Where(rules.IsCrowded).Select(shard => shards[shard].Id)],
-            Leaders = Worst(nodes, evenness.Leaders, CountSlackMin),
+            Leaders = Worst(nodes, evenness.Leaders, evenness.FollowsClients ? double.PositiveInfinity : CountSlackMin),
             Replicas = Worst(nodes, evenness.Replicas, CountSlackMin),
             Bytes = Worst(nodes, evenness.Bytes, CountSlackMin * evenness.MeanShardBytes),
         };

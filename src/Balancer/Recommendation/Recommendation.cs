@@ -30,6 +30,8 @@ public enum MoveCause : byte
     EvenBytes = 10,
     /// <summary>The target is to lead the shards that transactions use together with this one.</summary>
     UsedTogether = 11,
+    /// <summary>Most requests for the shard arrive at the standalone port of the target.</summary>
+    NearClients = 12,
 }
 
 public static class MoveCauses
@@ -39,6 +41,9 @@ public static class MoveCauses
 
     /// <summary>Whether the move relieves a node of load.</summary>
     public static bool IsForLoad(this MoveCause cause) => cause is MoveCause.ForecastOverload or MoveCause.Overload;
+
+    /// <summary>Whether the move is meant to make the placement uneven; see <see cref="DeliberateMove"/>.</summary>
+    public static bool IsDeliberate(this MoveCause cause) => cause.IsForLoad() || cause == MoveCause.NearClients;
 
     /// <summary>Whether the move maintains the placement. Releases before 1.2.0 do not know these causes.</summary>
     public static bool IsForPlacement(this MoveCause cause) => cause >= MoveCause.Repair;

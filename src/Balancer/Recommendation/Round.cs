@@ -151,10 +151,10 @@ internal sealed class Round
         _emptiest = null;
     }
 
-    /// <summary>A move for load, or an operator's, leaves the evenness terms as they are.</summary>
+    /// <summary>A deliberate move leaves the evenness terms as they are.</summary>
     private void Place(MoveCandidate move, int span, MoveCause? cause)
     {
-        var isCounted = cause?.IsForLoad() == false;
+        var isCounted = cause?.IsDeliberate() == false;
         var evenness = isCounted ? State.Evenness : null;
         evenness?.Count(move.Shard, -1);
         State.Apply(move, span);

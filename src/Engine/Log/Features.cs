@@ -57,6 +57,12 @@ public static class Features
     public static Feature FollowerKeyUses { get; } = new(
         CommandLevel.Release13, "Reads from followers count as a use of the key for eviction.");
 
+    public static Feature LeadersNearClients { get; } = new(
+        CommandLevel.Release13, "Leaders move to the node whose standalone port receives their requests.");
+
+    public static Feature ReplicaReads { get; } = new(
+        CommandLevel.Release13, "The standalone port serves reads from the node's own followers.");
+
     public static Feature Json { get; } = new(CommandLevel.Release13, "Keys may hold JSON documents.");
 
     public static Feature BloomFilters { get; } = new(CommandLevel.Release13, "Keys may hold Bloom filters.");

@@ -40,6 +40,9 @@ public sealed class BalancerService(
     /// <summary>Any thread may replace these.</summary>
     public ImmutableArray<JointUse> JointUses { get; set; } = [];
 
+    /// <summary>By shard id. Any thread may replace these.</summary>
+    public IReadOnlyDictionary<int, EntryNode>? EntryNodes { get; set; }
+
     /// <summary>The last round of this node as controller, or null.</summary>
     public ControllerRound? Latest => Volatile.Read(ref _latest);
 
@@ -136,7 +139,7 @@ public sealed class BalancerService(
     public void StepDown()
     {
         _learning.StepDown();
-        JointUses = [];
+        (JointUses, EntryNodes) = ([], null);
         Volatile.Write(ref _latest, null);
         _recommendations.Forget();
         _scaling.Forget();
@@ -144,14 +147,20 @@ public sealed class BalancerService(
 
     private ClusterSnapshot Measure(
         MetaView view, Dictionary<int, QuantileForecast> forecasts, BalancingPolicy policy, long nowMonotonicMs,
-        long unixMs) => _calibration.Refine(snapshots.Build(view, forecasts, policy, nowMonotonicMs, unixMs) with
+        long unixMs)
+    {
+        var (snapshot, entries) = (snapshots.Build(view, forecasts, policy, nowMonotonicMs, unixMs), EntryNodes);
+        return _calibration.Refine(snapshot with
         {
+            Shards = [.. snapshot.Shards.Select(shard =>
+                entries?.TryGetValue(shard.Id.Value, out var entry) == true ? shard with { Entry = entry } : shard)],
             Costs = _costs.Solve(),
             JointUses = JointUses,
             Resharding = [.. (view.Reshards.Active?.Shards ?? []).Select(id => new ShardId(id))],
             VetoedShards = RecommendationKeeper.VetoedShards(view, unixMs),
             Kept = RecommendationKeeper.Kept(view, unixMs),
         });
+    }
 
     /// <summary>Time since the last step that the forecast knows.</summary>
     private static double AgeOf(SeriesForecast shard, long unixMs) => Math.Max(0, unixMs - shard.StartUnixMs) / 1000.0;

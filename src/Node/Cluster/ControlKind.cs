@@ -73,4 +73,7 @@ public enum ControlKind : byte
     /// <summary>The two requests of a recovery from a lost majority; for any node.</summary>
     ReportSurvivor = 28,
     ForceRecovery = 29,
+
+    /// <summary>How many requests the node's clients have sent to each shard since the last such question.</summary>
+    EntryRates = 30,
 }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using ShardStore.Engine;
+using ShardStore.Node.Balancing;
 using ShardStore.Node.Channels;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Server;
@@ -29,6 +30,7 @@ internal sealed class ClientFront(NodeCore core, ILogger logger)
         var server = new ServerState(clients, core.Router, core.Routing);
         server.Questions.Connect(core.Metadata);
         JointUseQuery.Serve(core.Control, () => core.Transactions.JointUses.Read(core.Hosts.First.NowMicros));
+        EntryNodeQuery.Serve(core.Control, () => server.Entries.Take(server.NowMicros));
         core.Hosts.First.Ticked += _ => server.Tick();
         return server;
     }

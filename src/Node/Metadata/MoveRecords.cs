@@ -38,6 +38,8 @@ public static class MoveRecords
             || (migration.Kind != MoveKind.AddReplica && shard.LeaderNode == migration.From);
         var after = DeliberateMove.After(shard.DeliberateMoves ?? [], move, movesLeader)
             .RemoveAll(known => !shard.Replicas.Any(replica => replica.Node == known.To.Value));
+        if (!Features.LeadersNearClients.IsEnabledAt(state.Level))
+            after = [.. after.Select(static known => known with { Cause = null })];
         return shard with { DeliberateMoves = after.IsEmpty ? null : after };
     }
 

@@ -185,6 +185,7 @@ public sealed class ConnectionSession
         if (target.Span.Lowest < target.Span.Highest && !target.MayCross)
             Server.Options.Crossings.Add(target.Span.Lowest, target.Span.Highest);
         target.Address(request);
+        Server.Entries.Add(LoopIndex, target.ShardId, IsStandalone);
         if (Blocked is null)
             Tracking?.Track(request);
         if (request.IsWrite && !Server.Awaited.IsEmpty)

@@ -39,6 +39,7 @@ public sealed class ServerState
         (Awaited, Questions) = (new AwaitedKeys(cluster, options.Gateway?.Messenger), new NodeQuestions(this));
         Live.Events.Watcher = KeyChanges = new KeyChanges(cluster, Blocked, options.KeyUses);
         Live.Events.Relay = options.Relay;
+        Entries = new EntryMeter(NowMicros);
         (Monitors, Moves, KeyTraffic) = (new Monitors(this), new MoveNotices(this), new KeyTraffic(Clock));
         options.ClusterParameters?.ApplyTo(Config);
         if (options.Gateway is { } gateway)
@@ -65,6 +66,7 @@ public sealed class ServerState
     public ErrorCounts Errors { get; } = new();
     public ClientTraffic Traffic { get; } = new();
     public KeyTraffic KeyTraffic { get; }
+    internal EntryMeter Entries { get; }
     public SlowLog SlowLog { get; } = new();
     public LatencyEvents Latency { get; } = new();
     public LiveSettings Live { get; }

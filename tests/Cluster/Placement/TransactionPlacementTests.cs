@@ -14,6 +14,8 @@ public sealed class TransactionPlacementTests
         await using var scene = await PlacementScene.StartAsync(
             new() { Shards = 6, HasStandalonePorts = true, More = ["--forecast-step-seconds", "1"] });
         using var client = await scene.Cluster.ConnectStandaloneAsync();
+        // With a single entry node, the leaders would gather there anyway.
+        using var second = await scene.Cluster.ConnectStandaloneAsync(1);
         var used = await UsedShardsAsync();
         var lines = string.Join('\n', Enumerable.Repeat("mset f 1 b 1 k 1 -> +OK", 100));
 
@@ -21,6 +23,7 @@ public sealed class TransactionPlacementTests
         {
             StandaloneNodes.Expect(client, "mset f 1 b 1 -> +OK");
             StandaloneNodes.Expect(client, lines);
+            StandaloneNodes.Expect(second, lines);
             used = await UsedShardsAsync();
             return used[0].Leader == used[1].Leader
                 && used.All(shard => shard is { MigrationId: null, Demand: { WritesPerSecond: > 0, CpuCores: > 0 } });
