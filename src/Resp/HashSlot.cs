@@ -6,6 +6,7 @@ public static class HashSlot
 {
     public const int Count = 16384;
 
+    /// <summary>Row n, of 256 entries, has the checksum of each byte followed by n zero bytes.</summary>
     private static readonly ushort[] Table = BuildTable();
 
     public static int Of(ReadOnlySpan<byte> key) => Crc16(TagOf(key)) & (Count - 1);
@@ -25,6 +26,12 @@ public static class HashSlot
     private static ushort Crc16(ReadOnlySpan<byte> bytes)
     {
         ushort crc = 0;
+        // These four lookups do not wait for each other.
+        for (; bytes.Length >= 4; bytes = bytes[4..])
+        {
+            crc = (ushort)(Table[768 + ((crc >> 8) ^ bytes[0])] ^ Table[512 + ((byte)crc ^ bytes[1])]
+                ^ Table[256 + bytes[2]] ^ Table[bytes[3]]);
+        }
         foreach (var b in bytes)
             crc = (ushort)((crc << 8) ^ Table[(crc >> 8) ^ b]);
         return crc;
@@ -32,10 +39,10 @@ public static class HashSlot
 
     private static ushort[] BuildTable()
     {
-        var table = new ushort[256];
+        var table = new ushort[4 * 256];
         for (var i = 0; i < table.Length; i++)
         {
-            var crc = i << 8;
+            var crc = i < 256 ? i << 8 : table[i - 256];
             for (var bit = 0; bit < 8; bit++)
                 crc = (crc & 0x8000) != 0 ? (crc << 1) ^ 0x1021 : crc << 1;
             table[i] = (ushort)crc;

@@ -8,6 +8,7 @@ public sealed class RespRequestReader
 {
     private const int BetweenRequests = -1;
     private const int BetweenArguments = -1;
+    private const byte Return = (byte)'\r';
 
     private readonly RespLimits _limits;
     private int _argumentsLeft = BetweenRequests;
@@ -147,7 +148,10 @@ public sealed class RespRequestReader
     private bool TryTakeLine(ref ReadOnlySpan<byte> input, out ReadOnlySpan<byte> line, out bool isTooLong)
     {
         line = default;
-        var end = input.IndexOf((byte)'\r');
+        // Most of these lines are too short for a vectorized search to pay.
+        var end = input is [not Return, not Return, var third, var fourth, ..] && (third == Return || fourth == Return)
+            ? (third == Return ? 2 : 3)
+            : input.IndexOf(Return);
         isTooLong = end < 0 && input.Length > LineBytesMax;
         if (end < 0 || input.Length < end + 2)
             return false;

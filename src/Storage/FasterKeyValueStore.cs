@@ -89,7 +89,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
             _log.Memory.Prefetch(_log.Index.HeadOf(hash));
     }
 
-    public IStoreReader OpenReader() => new FasterStoreReader(_log.Readers.Open(), this);
+    public IStoreReader OpenReader() => new FasterStoreReader(_log, this);
 
     public void Put(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {

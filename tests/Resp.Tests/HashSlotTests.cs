@@ -15,6 +15,24 @@ public sealed class HashSlotTests
     public void Slots_are_those_of_the_cluster_specification(string key, int slot) =>
         Assert.Equal(slot, HashSlot.Of(Encoding.UTF8.GetBytes(key)));
 
+    [Fact]
+    public void Keys_of_any_length_agree_with_a_bitwise_checksum()
+    {
+        var random = new Random(1);
+        for (var i = 0; i < 5000; i++)
+        {
+            var (key, crc) = (new byte[i % 40], 0);
+            random.NextBytes(key);
+            foreach (var each in HashSlot.TagOf(key))
+            {
+                crc ^= each << 8;
+                for (var bit = 0; bit < 8; bit++)
+                    crc = (crc << 1) ^ ((crc & 0x8000) != 0 ? 0x1021 : 0);
+            }
+            Assert.Equal(crc & 16383, HashSlot.Of(key));
+        }
+    }
+
     [Theory]
     [InlineData("foo{}{bar}", "foo{}{bar}")]
     [InlineData("foo{{bar}}zap", "{bar")]

@@ -9,6 +9,13 @@ public sealed class CommandTable
 {
     public const int OrdinalMax = 512;
     private const int NameBytesMax = 32;
+    private const int ShortNameBits = 10;
+
+    /// <summary>
+    /// Names of up to seven bytes by their <see cref="Pack"/> value. Those that collide are left out.
+    /// </summary>
+    private readonly (ulong Name, CommandSpec? Spec)[] _byShortName = new (ulong, CommandSpec?)[1 << ShortNameBits];
+
     private readonly Dictionary<string, CommandSpec>.AlternateLookup<ReadOnlySpan<char>> _byName;
 
     public CommandTable(CommandTable? extended, params (string Group, CommandSpec[] Rows)[] families)
@@ -21,6 +28,12 @@ public sealed class CommandTable
         WithSubcommands = all;
         var byName = all.Where(row => !row.Name.Contains('|')).ToDictionary(row => row.Name, StringComparer.Ordinal);
         _byName = byName.GetAlternateLookup<ReadOnlySpan<char>>();
+        foreach (var row in byName.Values.Where(row => row.Name.Length < sizeof(ulong)))
+        {
+            var packed = Pack(Encoding.ASCII.GetBytes(row.Name));
+            if (_byShortName[PlaceOf(packed)].Spec is null)
+                _byShortName[PlaceOf(packed)] = (packed, row);
+        }
         Listed = [.. byName.Values.Where(row => row.IsListed).OrderBy(row => row.Name, StringComparer.Ordinal)];
 
         CommandSpec Complete(CommandSpec row, string group)
@@ -43,10 +56,11 @@ public sealed class CommandTable
     /// <summary>Returns the command or container of that name, in any case, or null.</summary>
     public CommandSpec? Find(ReadOnlySpan<byte> name)
     {
-        Span<char> lower = stackalloc char[NameBytesMax];
-        if (name.Length > NameBytesMax || Ascii.ToLower(name, lower, out var count) != 0)
-            return null;
-        return _byName.TryGetValue(lower[..count], out var spec) ? spec : null;
+        if (name.Length >= sizeof(ulong))
+            return FindByText(name);
+        var packed = Pack(name);
+        var (known, spec) = _byShortName[PlaceOf(packed)];
+        return known == packed ? spec : FindByText(name);
     }
 
     /// <summary>Returns the command to execute. For a container, that is the subcommand.</summary>
@@ -77,6 +91,26 @@ public sealed class CommandTable
                 return spec;
         }
         return null;
+    }
+
+    /// <summary>The length and the lowercase bytes of a name as one number.</summary>
+    private static ulong Pack(ReadOnlySpan<byte> name)
+    {
+        var packed = (ulong)name.Length;
+        foreach (var each in name)
+            packed = (packed << 8) | (char.IsAsciiLetterUpper((char)each) ? each | 0x20u : each);
+        return packed;
+    }
+
+    /// <summary>Fibonacci hashing.</summary>
+    private static int PlaceOf(ulong packed) => (int)((packed * 0x9E3779B97F4A7C15) >> (64 - ShortNameBits));
+
+    private CommandSpec? FindByText(ReadOnlySpan<byte> name)
+    {
+        Span<char> lower = stackalloc char[NameBytesMax];
+        if (name.Length > NameBytesMax || Ascii.ToLower(name, lower, out var count) != 0)
+            return null;
+        return _byName.TryGetValue(lower[..count], out var spec) ? spec : null;
     }
 
     /// <summary>These follow Redis 7.0, so that ACL rules mean the same here.</summary>

@@ -2,13 +2,14 @@ namespace ShardStore.Storage.Faster;
 
 /// <summary>Records of clients for another thread than the store's: what <see cref="ShardRecords"/> reads, with every
 /// check made on a copy.</summary>
-internal sealed class FasterStoreReader(LogReader log, FasterKeyValueStore store) : IStoreReader
+internal sealed class FasterStoreReader(ShardLog log, FasterKeyValueStore store) : IStoreReader
 {
+    private readonly LogReader _reader = log.Readers.Open();
     private readonly RecordCopy _copy = new();
     private readonly KeyRoom _key = new();
     private readonly RecordBuffer _seen = new();
 
-    public bool IsClosed => log.IsClosed;
+    public bool IsClosed => _reader.IsClosed;
 
     public StoreRead TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into, bool mayWait)
     {
@@ -42,20 +43,40 @@ internal sealed class FasterStoreReader(LogReader log, FasterKeyValueStore store
 
     public void Prefetch(KeySpace space, ReadOnlySpan<byte> key) => Touch(space, key, mayWait: true);
 
-    public void Dispose() => log.Dispose();
+    public void Dispose() => _reader.Dispose();
 
     private StoreRead Touch(KeySpace space, ReadOnlySpan<byte> key, bool mayWait)
     {
         StoreLimits.Check(space, key.Length);
         _copy.BeginWithoutValue();
-        return log.TryFind(_key.Of(store.Stored(space), key), _copy, mayWait);
+        return _reader.TryFind(_key.Of(store.Stored(space), key), _copy, mayWait);
     }
 
     private StoreRead Find(ReadOnlySpan<byte> storedKey, bool mayWait, out RecordHeader header)
     {
         header = default;
-        StoreRead read = log.TryFind(storedKey, _copy, mayWait);
+        StoreRead read = TryCopyResident(storedKey) ? StoreRead.Found : _reader.TryFind(storedKey, _copy, mayWait);
         return read != StoreRead.Found || _copy.TryCheck(storedKey, out header) ? read : StoreRead.Unsure;
+    }
+
+    /// <summary>
+    /// Copies the newest record of a hash chain without a FASTER session, which costs more than the copy. The head
+    /// address passes a page before that page is reused, so checking it afterward makes the copy valid.
+    /// </summary>
+    private bool TryCopyResident(ReadOnlySpan<byte> storedKey)
+    {
+        long address = log.Index.PeekHeadOf(HashIndex.HashOf(storedKey));
+        if (address < log.HeadAddress)
+            return false;
+        Volatile.ReadBarrier();
+        ReadOnlySpan<byte> page = log.Pages.PeekFrom(address);
+        if (RawRecord.TryParse(page, address, out RawRecord record) > page.Length
+            || record.Info.Invalid || record.Info.Tombstone || !record.Key.SequenceEqual(storedKey))
+            return false;
+        _copy.Take(record.Value);
+        Volatile.ReadBarrier();
+        _reader.CountRead();
+        return address >= Math.Max(log.HeadAddress, log.BeginAddress) && !IsClosed && !log.Device.HasFailed;
     }
 
     private StoreRead ReadParts(ReadOnlySpan<byte> key, in RecordHeader head, RecordBuffer into, bool mayWait)

@@ -12,7 +12,7 @@ namespace ShardStore.Storage.Faster;
 /// <para>A bucket holds seven entries and the number of its overflow bucket. An entry holds a tag, which is the top 14
 /// bits of a hash, and the address of the newest record with that bucket and tag. Each record links to the one before
 /// it. Those links remain valid in any larger index, so an index is built by adding the log's records in order.</para>
-/// <para>Only the log's own thread uses this class.</para></summary>
+/// <para>Other threads than the log's own may only call <see cref="PeekHeadOf"/>.</para></summary>
 internal sealed unsafe class HashIndex
 {
     private const int BucketBytes = 64;
@@ -129,6 +129,16 @@ internal sealed unsafe class HashIndex
             }
         }
         return 0;
+    }
+
+    /// <summary>The same for another thread. It must not follow links, so it returns 0 for an overflow entry.</summary>
+    public long PeekHeadOf(long hash)
+    {
+        long head = 0;
+        foreach (long entry in new ReadOnlySpan<long>(Bucket(BucketOf(hash)), EntriesPerBucket))
+            head = Math.Max(head, entry >>> TagShift == hash >>> HashToTagShift ? entry : 0);
+        GC.KeepAlive(_memory);
+        return head & AddressMask;
     }
 
     /// <summary>Adds the address of the newest record of each chain in a bucket.</summary>

@@ -50,6 +50,22 @@ internal sealed class LogPages
         return new Span<byte>((byte*)_pointers[slot] + offset, _pageBytes - offset);
     }
 
+    /// <summary>
+    /// The same for another thread, without FASTER's epoch protection. The span keeps its array alive, but it is empty
+    /// or shows another page if this one has been evicted.
+    /// </summary>
+    public ReadOnlySpan<byte> PeekFrom(long address)
+    {
+        int offset = (int)address & (_pageBytes - 1);
+        long slot = (address >> int.TrailingZeroCount(_pageBytes)) & (_pointers.Length - 1);
+        if (_arrays[slot] is not { } array)
+            return [];
+        long start = _pointers[slot] - Marshal.UnsafeAddrOfPinnedArrayElement(array, 0);
+        return start < 0 || start > array.Length - _pageBytes
+            ? []
+            : array.AsSpan((int)start + offset, _pageBytes - offset);
+    }
+
     /// <summary>Starts to flush and evict the pages beyond a limit. It does not wait for the flush, so it must be
     /// called again while the limit is exceeded.</summary>
     public void Limit(int olderPages, bool isExceeded)

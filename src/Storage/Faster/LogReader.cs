@@ -34,6 +34,8 @@ internal sealed class LogReader : IDisposable
 
     public long Reads { get; private set; }
 
+    public void CountRead() => Reads++;
+
     public StoreRead TryFind(ReadOnlySpan<byte> storedKey, RecordCopy into, bool mayWait)
     {
         if (Interlocked.CompareExchange(ref _state, Busy, Idle) != Idle)
@@ -44,7 +46,7 @@ internal sealed class LogReader : IDisposable
         {
             if (_all.ArePaused)
                 return StoreRead.Unsure;
-            Reads++;
+            CountRead();
             Status status = Read(storedKey, into, mayWait);
             if (_disk.IsCutShort)
                 return mayWait ? StoreRead.Unsure : StoreRead.Slow;

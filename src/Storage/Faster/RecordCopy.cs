@@ -30,6 +30,7 @@ internal sealed class RecordCopy
     {
         if (_wanted == 0)
             return;
+        _headBytes = _valueBytes = 0;
         stored[..Math.Min(stored.Length, _head.Length)].CopyTo(_head);
         if (stored.Length == RecordCodec.HeadBytes && _head[0] == RecordCodec.FormatHead)
             _headBytes = RecordCodec.HeadBytes;

@@ -69,6 +69,34 @@ public sealed class FasterReaderTests : StoreReaderContract
         }));
     }
 
+    [Fact]
+    public async Task A_reader_never_goes_back_in_time_while_pages_are_evicted()
+    {
+        const int keys = 3000;
+        using IKeyValueStore store = Engine.Create(Root + "/a");
+        using IStoreReader reader = store.OpenReader();
+        ulong[] written = new ulong[keys];
+        Task writing = Task.Run(() =>
+        {
+            Random random = new(1);
+            for (ulong sequence = 1; sequence <= 60_000; sequence++)
+            {
+                int key = random.Next(keys);
+                store.Put(KeySpace.User, BitConverter.GetBytes(key), new byte[random.Next(500, 1500)], 0, sequence);
+                Volatile.Write(ref written[key], sequence);
+            }
+        });
+        for (int key = 0, found = 0; !writing.IsCompleted || (found == 0 && !writing.IsFaulted); key = (key + 1) % keys)
+        {
+            ulong before = Volatile.Read(ref written[key]);
+            StoreRead read = reader.TryRead(KeySpace.User, BitConverter.GetBytes(key), Buffer, false);
+            Assert.False(read == StoreRead.Missing && before > 0);
+            Assert.False(read == StoreRead.Found && Buffer.Sequence < before);
+            found |= read == StoreRead.Found ? 1 : 0;
+        }
+        await writing;
+    }
+
     private static void WriteBeyondMemory(IKeyValueStore store)
     {
         for (int key = 0; key < 5000; key++)
