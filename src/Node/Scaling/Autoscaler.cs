@@ -185,7 +185,7 @@ internal sealed class Autoscaler(IControllerSource source, IScaleProvider? provi
     private async Task RecommendAsync(ScaleOutlook outlook, CancellationToken stop)
     {
         var (target, nodes) = (outlook.Target, outlook.Input.Nodes);
-        if (target.Nodes == (_recommended.Nodes > 0 ? _recommended.Nodes : nodes)
+        if (!outlook.IsCalibrated || target.Nodes == (_recommended.Nodes > 0 ? _recommended.Nodes : nodes)
             || outlook.AtMs - _recommended.AtMs < 1000 * ScalePlanner.LookBackSeconds(outlook.Input.Policy))
             return;
         _recommended = (outlook.AtMs, target.Nodes);
