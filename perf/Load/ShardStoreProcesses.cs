@@ -18,6 +18,9 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     /// <summary>The same cluster, loaded through the standalone port of one node.</summary>
     public const string OnePort = "one-port";
 
+    /// <summary>The same with all leaders on that node, where the balancer puts them while it has room.</summary>
+    public const string Gathered = "gathered";
+
     /// <summary>Follows the name of a store that runs the build given by `--against`.</summary>
     public const string Earlier = "-old";
 
@@ -50,7 +53,7 @@ internal sealed class ShardStoreProcesses : IStoreCluster
         _variant = name;
         _port = Child.FreePorts(nodes, AdminOffset, PeerOffset, StandaloneOffset);
         var share = Math.Max(0.05, (double)cores.Count / nodes).ToString("F2", CultureInfo.InvariantCulture);
-        string[] standalone = name is Standalone or OnePort ? ["--standalone-port", $"{_port + StandaloneOffset}"] : [];
+        string[] standalone = IsStandalone ? ["--standalone-port", $"{_port + StandaloneOffset}"] : [];
         _dev = new StoreProcess("taskset",
         [
             "--cpu-list", string.Join(',', cores),
@@ -70,6 +73,8 @@ internal sealed class ShardStoreProcesses : IStoreCluster
         : $"{_nodes} nodes; a write is on the disks of {(_nodes / 2) + 1}";
 
     public IReadOnlyList<StoreProcess> Processes => [_dev];
+
+    private bool IsStandalone => _variant is Standalone or OnePort or Gathered;
 
     private string[] Endpoints => EndpointsFrom(_port);
 
@@ -93,8 +98,8 @@ internal sealed class ShardStoreProcesses : IStoreCluster
 
     public Task<BenchReport> LoadAsync(Workload load, int seconds, CancellationToken stop)
     {
-        var standalone = EndpointsFrom(_port + StandaloneOffset)[..(_variant == OnePort ? 1 : _nodes)];
-        return _variant is Standalone or OnePort
+        var standalone = EndpointsFrom(_port + StandaloneOffset)[..(_variant == Standalone ? _nodes : 1)];
+        return IsStandalone
             ? RespStore.LoadRoundRobinAsync(standalone, load, KeySet, seconds, stop)
             : RespStore.LoadAsync(Endpoints, load, KeySet, seconds, stop);
     }
@@ -136,7 +141,7 @@ internal sealed class ShardStoreProcesses : IStoreCluster
                 if (!answer.IsSuccessStatusCode)
                     return false;
             }
-            return await AreLeadersSpreadAsync();
+            return await AreLeadersPlacedAsync();
         }
         catch (Exception refused) when (refused is HttpRequestException or TaskCanceledException)
         {
@@ -146,16 +151,16 @@ internal sealed class ShardStoreProcesses : IStoreCluster
 
     /// <summary>Nodes that start or wake up in time lead as many shards each. On a busy machine some are late, and what
     /// they would have led is passed on to them.</summary>
-    private async Task<bool> AreLeadersSpreadAsync()
+    private async Task<bool> AreLeadersPlacedAsync()
     {
-        var isSpread = true;
+        var isPlaced = true;
         var shards = await _http.GetFromJsonAsync<ShardView[]>(Admin(0, "api/v1/shards"), JsonSerializerOptions.Web);
         foreach (var shard in shards!)
         {
-            var wanted = $"n{((shard.Id - 1) % _nodes) + 1}";
+            var wanted = _variant == Gathered ? "n1" : $"n{((shard.Id - 1) % _nodes) + 1}";
             if (shard.Leader == wanted)
                 continue;
-            isSpread = false;
+            isPlaced = false;
             if (shard.Leader is { } leader)
             {
                 // A refusal is asked again.
@@ -163,6 +168,6 @@ internal sealed class ShardStoreProcesses : IStoreCluster
                     new MigrateRequest(shard.Id, leader, wanted), JsonSerializerOptions.Web);
             }
         }
-        return isSpread;
+        return isPlaced;
     }
 }

@@ -19,6 +19,7 @@ internal static class StoreList
         Variant(ShardStoreProcesses.Standalone),
         Variant(ShardStoreProcesses.WithBackup),
         Variant(ShardStoreProcesses.OnePort),
+        Variant(ShardStoreProcesses.Gathered),
         InMemory(RedisProcesses.SingleValkey) with { IsDefault = false },
     ];
 
@@ -46,7 +47,7 @@ internal static class StoreList
         [.. kinds.SelectMany<StoreKind, StoreKind>(kind => kind.IsOurs ? [kind, Variant(kind.Name, program)] : [kind])];
 
     private static StoreKind Variant(string name, string? program = null) => new(
-        name, () => Task.FromResult<string?>(null),
+        program is null ? name : name + ShardStoreProcesses.Earlier, () => Task.FromResult<string?>(null),
         keys => new ShardStoreProcesses(name, ShardStoreNodes, s_cores, keys, program))
     {
         IsOurs = true,
