@@ -35,7 +35,7 @@ public static class RequiredCounts
         "redirects", "unknown outcomes", "writes sent again", "repeats answered from the session",
         "repeats met at another node", "repeats met at a replica that moved in",
         "keys expired", "expiries watched on two clocks", "keys prefetched", "groups fell asleep among faults",
-        "forwarded requests", "forwarded requests repeated",
+        "forwarded requests", "forwarded requests repeated", "replica reads",
         "jobs delivered", "jobs put back", "jobs delivered again after a crash",
         "pops from h1", "pops from l1", "pops from s1", "pops from x1", "pops from z1",
         "fault: cold key in a pipeline", "fault: lease ends in a pipeline", "fault: leader transfer in a pipeline",

@@ -289,6 +289,7 @@ public sealed class Simulator
         _world.Counters.Count("entries read from disk", _cluster.Present.Sum(node => node.Log!.Counters.DiskReads));
         _world.Counters.Count("log bytes moved", _cluster.Present.Sum(node => node.Log!.Counters.BytesCopied));
         _world.Counters.Count("forwarded requests repeated", _cluster.Alive.Sum(node => node.Core!.Gateway.RetryCount));
+        _world.Counters.Count("replica reads", _cluster.Alive.Sum(node => node.Core!.Gateway.ReplicaReadCount));
         _world.Counters.Count("sectors lost", _cluster.Nodes.Sum(node => node.Disk.SectorsLost));
         _world.Counters.Count("sectors torn", _cluster.Nodes.Sum(node => node.Disk.SectorsTorn));
         var replaced = _cluster.Nodes.Sum(node => node.Disk.Damage.Replaced);

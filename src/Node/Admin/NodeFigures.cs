@@ -86,6 +86,7 @@ public readonly record struct ClientFigures(
     public long InternalErrors { get; init; }
     public long KeysEvicted { get; init; }
     public long RequestsForwarded { get; init; }
+    public long ReplicaReads { get; init; }
     public TransactionsView? Transactions { get; init; }
     public long MessagesDropped { get; init; }
     public long SubscribersDisconnected { get; init; }

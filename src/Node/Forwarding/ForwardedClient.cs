@@ -60,7 +60,7 @@ public sealed class ForwardedClient
             _batch.Insert(_insertAt++, new Attempt(request));
         else if (request.Level < CommandLevel.Release12)
             request.Fail("CLUSTERDOWN The standalone port requires all nodes to have started with 1.2.0 or later");
-        else if (!_isActive && !request.IsCrossShard && _source.TryRead(request))
+        else if (MayReadAtOnce(request) && _source.TryRead(request))
             request.Complete();
         else
             Enqueue(request);
@@ -68,6 +68,9 @@ public sealed class ForwardedClient
 
     /// <summary>The same from any thread.</summary>
     public void Post(ClientRequest request) => Loop.Post(() => Submit(request));
+
+    internal bool MayReadAtOnce(ClientRequest request) =>
+        !_isActive && request is { IsCrossShard: false, Level: >= CommandLevel.Release12 };
 
     /// <summary>Starts an attempt.</summary>
     internal void Send()
@@ -93,7 +96,7 @@ public sealed class ForwardedClient
                 continue;
             if (Batch[i].Node == Loop.Options.Node)
                 SubmitHere(Batch[i..]);
-            else
+            else if (_isRetry || !TryUseReplicas(Batch[i].Node, Batch[i..]))
                 Call(Batch[i].Node, Batch[i..]);
         }
         if (_openCalls == 0)
@@ -242,6 +245,34 @@ public sealed class ForwardedClient
             _source.Submit(request);
         }
         _openCalls += Interlocked.Decrement(ref _openLocal) > 0 ? 1 : 0;
+    }
+
+    /// <summary>
+    /// Takes all requests for a node or none, because a follower's reply could be older than the leader's reply to an
+    /// earlier request.
+    /// </summary>
+    private bool TryUseReplicas(int node, Span<Attempt> attempts)
+    {
+        var reads = _forwarder.Reads;
+        reads.Clear();
+        foreach (ref var attempt in attempts)
+        {
+            if (attempt.Node != node)
+                continue;
+            if (!_forwarder.ReplicaReads.Accepts(attempt.Request))
+                return false;
+            reads.Add(attempt.Request);
+        }
+        if (_forwarder.Gateway.Messenger.IsBackedUp(node))
+            return false;
+        foreach (ref var attempt in attempts)
+        {
+            if (attempt.Node == node)
+                (attempt.Node, attempt.IsSent) = (0, true);
+        }
+        _forwarder.ReplicaReads.Add(this, node, reads);
+        _openCalls++;
+        return true;
     }
 
     private void Call(int node, Span<Attempt> attempts)

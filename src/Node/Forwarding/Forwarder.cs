@@ -25,13 +25,14 @@ internal sealed class Forwarder
     private readonly Action _run;
     private long _lastCallId;
 
-    public Forwarder(IRequestLoop loop, Gateway gateway)
+    public Forwarder(IRequestLoop loop, Gateway gateway, ReadBoard replicas)
     {
         (Loop, _gateway, _run) = (loop, gateway, Run);
         _outbox = new CallOutbox(gateway.Messenger, MessageTopic.ForwardedCalls);
         // Both must differ from those of other loops, other nodes and this node's earlier processes.
         Lanes = new WriteLanes(loop.NextSeed());
         _lastCallId = (long)(loop.NextSeed() >> 16);
+        ReplicaReads = new ReplicaReads(loop, replicas, gateway.Messenger, _lastCallId);
         Leaders = new LeaderFinder(gateway);
         loop.Ticked += Tick;
     }
@@ -39,6 +40,7 @@ internal sealed class Forwarder
     public IRequestLoop Loop { get; }
     public WriteLanes Lanes { get; }
     public LeaderFinder Leaders { get; }
+    public ReplicaReads ReplicaReads { get; }
     public ShardMap Map => _gateway.Cluster.Map;
     public Gateway Gateway => _gateway;
 
@@ -47,6 +49,7 @@ internal sealed class Forwarder
 
     // The clients share these, and use them only within one step.
     public BatchRules Rules { get; } = new();
+    public List<ClientRequest> Reads { get; } = [];
     public Dictionary<int, int> LastWriteOfShard { get; } = [];
 
     /// <summary>Lets the client send in this turn, or at the next tick if it is to pause.</summary>
@@ -103,6 +106,7 @@ internal sealed class Forwarder
             client.Send();
         Lanes.EndTurn();
         _outbox.Flush();
+        ReplicaReads.Flush();
     }
 
     private void Tick(long nowMicros)
@@ -110,6 +114,7 @@ internal sealed class Forwarder
         foreach (var client in _paused)
             Schedule(client);
         _paused.Clear();
+        ReplicaReads.Tick(nowMicros);
         foreach (var (id, call) in _calls)
         {
             var age = nowMicros - call.SentMicros;

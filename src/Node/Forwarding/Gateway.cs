@@ -35,15 +35,25 @@ public sealed class Gateway
     private readonly SettlementSender[] _settlements;
 
     public Gateway(
-        IEnumerable<IRequestLoop> loops, IClusterView cluster, PeerMessenger messenger, IRequestRouter router)
+        IEnumerable<IRequestLoop> loops, IClusterView cluster, PeerMessenger messenger, IRequestRouter router,
+        ReadBoard replicas)
     {
         (Cluster, Messenger, Router) = (cluster, messenger, router);
-        _forwarders = [.. loops.Select(loop => new Forwarder(loop, this))];
+        _forwarders = [.. loops.Select(loop => new Forwarder(loop, this, replicas))];
         _servers = [.. _forwarders.Select(forwarder => new CallServer(forwarder.Loop, this))];
         _settlements = [.. _forwarders.Select(forwarder => new SettlementSender(forwarder))];
-        messenger.Handle(MessageTopic.ForwardedCalls, (node, message) => Deliver(node, message, isReply: false));
-        messenger.Handle(MessageTopic.ForwardedReplies, (node, message) => Deliver(node, message, isReply: true));
+        Handle(MessageTopic.ForwardedCalls, (loop, node, message) => _servers[loop].OnCalls(node, message));
+        Handle(MessageTopic.ForwardedReplies, (loop, _, message) => _forwarders[loop].OnReplies(message));
+        Handle(
+            MessageTopic.ReadIndexRequests,
+            (loop, node, message) => _forwarders[loop].ReplicaReads.OnQuestion(node, message));
+        Handle(MessageTopic.ReadIndexes, (loop, _, message) => _forwarders[loop].ReplicaReads.OnAnswer(message));
+
+        void Handle(MessageTopic topic, Receiver receiver) =>
+            messenger.Handle(topic, (node, message) => Deliver(node, message, receiver));
     }
+
+    private delegate void Receiver(int loop, int fromNode, MessageReader message);
 
     /// <summary>Must be set before the loops start.</summary>
     public IForwardingHooks Hooks { get; set; } = null!;
@@ -52,6 +62,9 @@ public sealed class Gateway
 
     /// <summary>The attempts that were sent to other nodes.</summary>
     public long ForwardedCount => _forwarders.Sum(forwarder => forwarder.ForwardedCount);
+
+    /// <summary>The reads that this node's followers have served instead.</summary>
+    public long ReplicaReadCount => _forwarders.Sum(forwarder => forwarder.ReplicaReads.ServedCount);
 
     /// <summary>The attempts that had to be repeated.</summary>
     public long RetryCount => _forwarders.Sum(forwarder => forwarder.RetryCount);
@@ -75,7 +88,7 @@ public sealed class Gateway
     /// <inheritdoc cref="SettlementSender.Post"/>
     internal void Settle(int loop, Settlement settlement) => _settlements[loop].Post(settlement);
 
-    private void Deliver(int fromNode, ReadOnlySpan<byte> message, bool isReply)
+    private void Deliver(int fromNode, ReadOnlySpan<byte> message, Receiver receiver)
     {
         var loop = new MessageReader(message).ReadInt() % _servers.Length;
         var (length, host, isPooled) = (message.Length, _forwarders[loop].Loop, message.Length <= PooledBytesMax);
@@ -85,10 +98,7 @@ public sealed class Gateway
         {
             try
             {
-                if (isReply)
-                    _forwarders[loop].OnReplies(new MessageReader(copy.AsSpan(0, length)));
-                else
-                    _servers[loop].OnCalls(fromNode, new MessageReader(copy.AsSpan(0, length)));
+                receiver(loop, fromNode, new MessageReader(copy.AsSpan(0, length)));
             }
             catch (PeerProtocolException malformed)
             {

@@ -225,6 +225,7 @@ public sealed class NodeAdminSource : IAdminSource
             InternalErrors = state.Live.Failures.Count,
             KeysEvicted = state.Live.Memory.EvictedCount,
             RequestsForwarded = state.Options.Gateway?.ForwardedCount ?? 0,
+            ReplicaReads = state.Options.Gateway?.ReplicaReadCount ?? 0,
             Transactions = Transactions,
             MessagesDropped = state.Options.Relay?.DroppedCount ?? 0,
             SubscribersDisconnected = state.Options.Relay?.ClosedCount ?? 0,

@@ -44,7 +44,7 @@ public sealed class NodeCore
         Routing = new RoutingPublisher(Hosts, Meta, founding.Peers);
         Router = new RequestRouter([.. Hosts.All.Select(host => host.Mailbox)], first.Reads);
         Messenger = new PeerMessenger(options.Node, first.Transport, first.Post);
-        Gateway = new Gateway(Hosts.All, Routing, Messenger, Router);
+        Gateway = new Gateway(Hosts.All, Routing, Messenger, Router, first.Reads);
         // The first loop already has the metadata group.
         Transactions = new TransactionCoordinator(Hosts.All[^1], Gateway.ForwarderOf(seams.Count - 1), first.Events);
         Gateway.RunAcrossShards = Transactions.Submit;

@@ -178,6 +178,7 @@ public sealed class GroupApplier
             waiting.OnLost();
             waiting = null;
         }
+        _group.Leased?.PublishCommit(_group.Raft.Commit.Value);
         _group.Leased?.BeginChange();
         if (_group.Machine.MayRunInBackground && (_wasSlow || pieces is not null || waiting is { IsSlow: true }
             || entry.Payload.Length >= _host.Options.SlowEntryBytes))

@@ -66,11 +66,15 @@ internal sealed class LeasedReader : IRecordReader
         return IsSure ? size : WriteSize.Unknown;
     }
 
-    /// <summary>A read may take less than a microsecond, but the rounding errors cancel out in the sums.</summary>
-    public void Count(ClientRequest request, long startMicros, long nowMicros)
+    /// <summary>
+    /// A read may take less than a microsecond, but the rounding errors cancel out in the sums. The reads of a run
+    /// share its time. Those of a follower are demand for the leader to count.
+    /// </summary>
+    public void Count(ClientRequest request, long startMicros, long nowMicros, int runLength = 1)
     {
-        Meter.AddRead(request.PayloadBytes, request.Reply.Length);
-        request.CpuTicks = (nowMicros - startMicros) * (Stopwatch.Frequency / 1_000_000);
+        if (request.ReadIndex == 0)
+            Meter.AddRead(request.PayloadBytes, request.Reply.Length);
+        request.CpuTicks = (nowMicros - startMicros) * (Stopwatch.Frequency / 1_000_000) / runLength;
         Meter.AddCpuTicks(request.CpuTicks);
         Meter.Latency.Record(nowMicros - request.SubmittedMicros);
     }

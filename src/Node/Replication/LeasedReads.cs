@@ -19,7 +19,7 @@ public enum LeasedRead
 /// <summary>Lets the loops that connections live on read a shard themselves while its leader holds a lease. The shard's
 /// own loop says until when, and takes it back before a message leaves that could end the lease or show more than the
 /// store has. A read counts only if lease and content were the same after it as before; else the shard's loop
-/// answers.</summary>
+/// answers. A follower is read in the same way, with a read index from the leader in place of the lease.</summary>
 public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
 {
     // One for each loop, and the last for what is read beside them.
@@ -31,8 +31,48 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
     private long _aheadMs;
     // Odd while an entry is being applied.
     private long _version;
+    private ulong _commitIndex;
+    private ulong _followerIndex;
+    private volatile bool _isCaughtUp;
+    private volatile bool _isFollowerWanted;
     private bool _isStale;
     private bool _wasRead;
+
+    /// <summary>Followers open their readers only when the standalone port first asks for them.</summary>
+    public bool IsFollowerWanted => _isFollowerWanted;
+
+    /// <summary>Must be set before an entry is applied, and before a lease is published. Shard's loop.</summary>
+    public void PublishCommit(ulong index) => Volatile.Write(ref _commitIndex, index);
+
+    /// <summary>The index that a follower has applied, or 0 if it must not be read. Shard's loop.</summary>
+    public void PublishApplied(ulong index, bool isCaughtUp, ShardReplica machine)
+    {
+        if (index != 0)
+            OpenIfNew(machine.Store);
+        Volatile.Write(ref _followerIndex, index);
+        _isCaughtUp = index != 0 && isCaughtUp;
+    }
+
+    /// <summary>Whether this follower will probably have applied the leader's next read index. Any loop.</summary>
+    public bool ExpectsReadIndex()
+    {
+        if (!_isFollowerWanted)
+            _isFollowerWanted = true;
+        return _isCaughtUp;
+    }
+
+    /// <summary>
+    /// Returns an index that covers every write which anyone has seen, or 0 without a lease. It also counts the reads
+    /// that the follower has served since it last asked. Any loop.
+    /// </summary>
+    public ulong GrantReadIndex(int loop, int readsServed)
+    {
+        var untilMicros = Volatile.Read(ref _untilMicros);
+        var index = Volatile.Read(ref _commitIndex);
+        Volatile.Read(ref _readers[loop])?.Meter.AddReadsElsewhere(readsServed);
+        NoteRead();
+        return clock.MonotonicMicros < untilMicros ? index : 0;
+    }
 
     /// <summary>The lease as it stands; 0 = none. Shard's loop.</summary>
     public void Publish(long untilMicros, ShardReplica machine)
@@ -68,17 +108,39 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
     /// must answer.</summary>
     public LeasedRead TryRead(int loop, ClientRequest request)
     {
-        var version = Volatile.Read(ref _version);
-        if (Volatile.Read(ref _untilMicros) == 0 || (version & 1) != 0
-            || Volatile.Read(ref _readers[loop]) is not { } reader || _intents!.Blocks(request))
+        if (ValidUntil(request) == 0)
             return LeasedRead.Refused;
         var start = clock.MonotonicMicros;
-        var isAnswered = reader.TryRead(request, TimeAt(start), Volatile.Read(ref _clockMs));
-        Volatile.ReadBarrier();
+        var result = Execute(loop, request, start, out var untilMicros);
+        if (result != LeasedRead.Answered)
+            return result;
         var now = clock.MonotonicMicros;
-        if (isAnswered && now < Volatile.Read(ref _untilMicros) && Volatile.Read(ref _version) == version)
+        if (now >= untilMicros)
         {
-            reader.Count(request, start, now);
+            Discard(request);
+            return LeasedRead.Refused;
+        }
+        ReaderOf(loop).Count(request, start, now);
+        return LeasedRead.Answered;
+    }
+
+    internal LeasedReader ReaderOf(int loop) => _readers[loop]!;
+
+    /// <summary>
+    /// The reply counts only if a later reading of the clock is before <paramref name="untilMicros"/>.
+    /// </summary>
+    internal LeasedRead Execute(int loop, ClientRequest request, long startMicros, out long untilMicros)
+    {
+        untilMicros = 0;
+        var version = Volatile.Read(ref _version);
+        if (ValidUntil(request) == 0 || (version & 1) != 0
+            || Volatile.Read(ref _readers[loop]) is not { } reader || _intents!.Blocks(request))
+            return LeasedRead.Refused;
+        var isAnswered = reader.TryRead(request, TimeAt(startMicros), Volatile.Read(ref _clockMs));
+        Volatile.ReadBarrier();
+        untilMicros = ValidUntil(request);
+        if (isAnswered && Volatile.Read(ref _version) == version)
+        {
             NoteRead();
             return LeasedRead.Answered;
         }
@@ -136,7 +198,10 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
 
     private long TimeAt(long nowMicros) => clock.WallMsAt(nowMicros) + Volatile.Read(ref _aheadMs);
 
-    private static void Discard(ClientRequest request)
+    private long ValidUntil(ClientRequest request) => request.ReadIndex == 0 ? Volatile.Read(ref _untilMicros)
+        : request.ReadIndex <= Volatile.Read(ref _followerIndex) ? long.MaxValue : 0;
+
+    internal static void Discard(ClientRequest request)
     {
         request.Reply.Clear();
         request.Failure = null;

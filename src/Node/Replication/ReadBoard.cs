@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Telemetry;
@@ -25,10 +26,47 @@ public sealed class ReadBoard(int loops, IClock clock)
         return reads;
     }
 
-    /// <summary>Answers a command that only reads keys of one shard, on the loop of its connection, which has nothing
-    /// else under way. False: the shard's loop must answer.</summary>
+    public LeasedReads? Find(int shard) =>
+        _shards is var shards && shard < shards.Length ? Volatile.Read(ref shards[shard]) : null;
+
+    /// <summary>
+    /// Answers a command that only reads keys of one shard, on the loop of its connection. If it returns false, the
+    /// shard's loop must answer.
+    /// </summary>
     public bool TryAnswer(int loop, ClientRequest request) =>
-        request.Spec.ReadsKeysOnly && _shards is var shards && request.ShardId < shards.Length
-        && Volatile.Read(ref shards[request.ShardId]) is { } shard
-        && shard.TryRead(loop, request) == LeasedRead.Answered;
+        request.Spec.ReadsKeysOnly && Find(request.ShardId)?.TryRead(loop, request) == LeasedRead.Answered;
+
+    /// <summary>
+    /// Returns how many reads of a run it has answered, from the first on. One reading of the clock confirms all their
+    /// leases.
+    /// </summary>
+    public int Answer(int loop, ReadOnlySpan<ClientRequest> run)
+    {
+        var readers = default(RunReaders);
+        var (count, startMicros, untilMicros) = (0, clock.MonotonicMicros, long.MaxValue);
+        foreach (var read in run)
+        {
+            if (Find(read.ShardId) is not { } shard
+                || shard.Execute(loop, read, startMicros, out var leaseMicros) != LeasedRead.Answered)
+                break;
+            untilMicros = Math.Min(untilMicros, leaseMicros);
+            readers[count++] = shard.ReaderOf(loop);
+        }
+        var nowMicros = clock.MonotonicMicros;
+        var isLeased = nowMicros < untilMicros;
+        for (var i = 0; i < count; i++)
+        {
+            if (isLeased)
+                readers[i].Count(run[i], startMicros, nowMicros, count);
+            else
+                LeasedReads.Discard(run[i]);
+        }
+        return isLeased ? count : 0;
+    }
+
+    [InlineArray(IRequestRouter.RunReadsMax)]
+    private struct RunReaders
+    {
+        private LeasedReader _first;
+    }
 }

@@ -133,7 +133,14 @@ public sealed class ReplicaGroup
         // What is committed but not applied here, because the own disk is slow, another replica may have shown already.
         var mayRead = !Stopped && IsReadyLeader && !Applier.IsBehind && Raft.AppliedIndex >= Raft.Commit
             && IsServing && _host.Damage.IsSound(this);
+        Leased.PublishCommit(Raft.Commit.Value);
         Leased.Publish(mayRead ? Raft.LeaseUntil(_host.NowMicros) : 0, Shard!);
+        if (!Leased.IsFollowerWanted)
+            return;
+        var isReadable = !Stopped && Raft.Role == RaftRole.Follower && !Applier.IsBehind && IsServing
+            && _host.Damage.IsSound(this);
+        var isCaughtUp = isReadable && Raft.AppliedIndex == Raft.LastIndex && !Raft.IsAsleep && Shard!.Store.IsInMemory;
+        Leased.PublishApplied(isReadable ? Raft.AppliedIndex.Value : 0, isCaughtUp, Shard!);
     }
 
     /// <summary>Works off all that the core has ready. True when there was something.</summary>

@@ -101,6 +101,12 @@ public sealed class ClientRequest : Invocation
     /// <summary>The read must follow the entries in the log, or an entry has to record its time.</summary>
     internal bool NeedsLog { get; set; }
 
+    /// <summary>
+    /// The index that a follower must have applied to answer the read on the connection's loop. With 0, only a leader
+    /// may do that.
+    /// </summary>
+    internal ulong ReadIndex { get; set; }
+
     /// <summary>When it was read from its connection; same clock.</summary>
     public long ReceivedMicros { get; internal set; }
 

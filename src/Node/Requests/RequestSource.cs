@@ -13,10 +13,12 @@ internal sealed class RequestSource(IRequestRouter router, int loop)
 
     public long Id { get; } = Interlocked.Increment(ref s_lastId);
 
+    public bool IsIdle => _submitted == Volatile.Read(ref _completed);
+
     /// <summary>Writes the reply of a read at once if that overtakes nothing. The caller completes it.</summary>
     public bool TryRead(ClientRequest request)
     {
-        if (_submitted == Volatile.Read(ref _completed))
+        if (IsIdle)
             _busyShards = 0;
         return !request.IsWrite && (_busyShards & (1UL << request.ShardId)) == 0 && router.TryRead(loop, request);
     }

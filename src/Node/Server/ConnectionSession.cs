@@ -26,7 +26,6 @@ public sealed class ConnectionSession
         + OutageAdvice.Text;
 
     private readonly RespConnection? _connection;
-    private readonly RequestSource _source;
     private volatile Account? _account;
     private int _standing = Known;
     private volatile bool _isHeld;
@@ -39,7 +38,7 @@ public sealed class ConnectionSession
         Server = server;
         _connection = connection;
         (Id, LoopIndex) = (id, connection?.Loop.Index ?? -1);
-        _source = new RequestSource(server.Router, LoopIndex);
+        Submitter = new RequestSubmitter(server.Router, LoopIndex);
         Remote = remote?.ToString() ?? "?:0";
         Local = local?.ToString() ?? "?:0";
         Address = (remote as IPEndPoint)?.Address.ToString() ?? "?";
@@ -69,7 +68,7 @@ public sealed class ConnectionSession
     internal bool MayCrossShards => IsStandalone && Features.Transactions.IsEnabledAt(Server.Cluster.Map.Level);
 
     /// <summary>Takes the place of the router on the standalone port.</summary>
-    internal ForwardedClient? Forwarding { get; init; }
+    internal ForwardedClient? Forwarding { get => Submitter.Forwarding; init => Submitter.Forwarding = value; }
 
     internal ClientTracking? Tracking { get; private set; }
 
@@ -154,8 +153,7 @@ public sealed class ConnectionSession
 
     public TransactionState Transaction { get; } = new();
 
-    /// <summary>The number of requests handed to the router so far.</summary>
-    internal long SubmittedCount { get; private set; }
+    internal RequestSubmitter Submitter { get; }
 
     /// <summary>The map that the current command is routed by.</summary>
     internal ShardMap Map => _map ?? Server.Cluster.Map;
@@ -211,16 +209,7 @@ public sealed class ConnectionSession
         if (!request.IsWrite && Server.Live.Events.Wants(KeyEventKinds.Missed))
             request.MissedKeys = [];
         Server.KeyTraffic.Prefetch(request.Slot);
-        if (Forwarding is null && _source.TryRead(request))
-        {
-            request.Complete();
-            return;
-        }
-        SubmittedCount++;
-        if (Forwarding is null)
-            _source.Submit(request);
-        else
-            Forwarding.Submit(request);
+        Submitter.Submit(request);
     }
 
     /// <summary>Null until it has listened to something.</summary>

@@ -82,16 +82,18 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
         if (!WaitsForIdle)
             _nextCommand = AllCommands.Table.Find(request.Arguments[0]);
         WaitsForIdle = !WaitsForIdle && CommandDispatcher.NeedsIdle(_session, _nextCommand);
-        if (!WaitsForIdle && _nextCommand is { } next && (_session.Pushed is not null || next.Group == "scripting"))
+        if (!WaitsForIdle && _nextCommand is { } next
+            && (_session.Pushed is not null || _session.Transaction.HasWatches || next.Group == "scripting"))
             WaitsForIdle = !_prerequisites.AreMet(next, request.Arguments.List, IsEmpty);
         if (!WaitsForIdle)
-            Start(request);
+            Start(request, hasSuccessor: !input.IsEmpty);
         return true;
     }
 
     /// <summary>Queues every reply that is complete and next in order, and returns their total size.</summary>
     public long Collect(bool isHungUp)
     {
+        FlushReads();
         var (counts, bytes) = (new AnswerCounts(_session), 0L);
         while (_ring.DoneHead() is { } request)
         {
@@ -130,16 +132,24 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
         StartedCount++;
     }
 
-    private void Start(ClientRequest request)
+    private void Start(ClientRequest request, bool hasSuccessor)
     {
         Add(request);
         var isQuick = request.Arguments.ByteCount <= QuickBytesMax && _nextCommand is { IsScript: false } command
             and not ServerCommand && (command.IsWrite || command.Has(CommandFlags.Fast));
+        var submitter = _session.Submitter;
+        var joinsReads = isQuick && (hasSuccessor || submitter.RunLength > 0) && _recentReplyBytesMax <= QuickBytesMax
+            && _nextCommand is { ReadsKeysOnly: true, HasSingleKey: true };
+        if (!joinsReads)
+            FlushReads();
+        submitter.Deferrable = joinsReads ? request : null;
         if (--_runCommandsLeft <= 0 || !isQuick)
             (_runStartMicros, _runCommandsLeft) = (server.NowMicros, RunCommandsMax);
         request.ReceivedMicros = _session.LastUsedMicros = _runStartMicros;
         request.SubmittedMicros = connection.Loop.RoundStartMicros;
         CommandDispatcher.Dispatch(_session, request, _nextCommand);
+        if (submitter.RunLength == IRequestRouter.RunReadsMax)
+            FlushReads();
         if (!isQuick || request.IsSlow || (request.IsDone && request.Reply.Length > QuickBytesMax))
             EndRun();
         if (_session.Blocked is not null)
@@ -147,6 +157,12 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
         if (request.IsSlow)
             _recentReplyBytesMax = Math.Max(_recentReplyBytesMax, SlowReplyBytes);
         IsInputOver = _session.IsClosing;
+    }
+
+    private void FlushReads()
+    {
+        if (_session.Submitter.Flush())
+            _recentReplyBytesMax = Math.Max(_recentReplyBytesMax, SlowReplyBytes);
     }
 
     /// <summary>Each large request needs a turn of its own, so the requests before it must have been answered.

@@ -8,6 +8,8 @@ internal sealed class RequestRouter(Mailbox[] mailboxes, ReadBoard reads) : IReq
 {
     public bool TryRead(int loop, ClientRequest request) => reads.TryAnswer(loop, request);
 
+    public int Read(int loop, ReadOnlySpan<ClientRequest> run) => reads.Answer(loop, run);
+
     public void Submit(ClientRequest request)
     {
         if (!mailboxes[LoopSpread.LoopOf((ulong)request.ShardId, mailboxes.Length)].TryPost(request))

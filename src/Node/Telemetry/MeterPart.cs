@@ -26,6 +26,9 @@ public sealed class MeterPart
         Grow(ref _bytesOut, bytesOut);
     }
 
+    /// <summary>Reads that a follower has answered, so that their bytes did not pass this node.</summary>
+    public void AddReadsElsewhere(long count) => Grow(ref _reads, count);
+
     public void AddWrite(long bytesIn, long bytesOut)
     {
         Grow(ref _writes, 1);

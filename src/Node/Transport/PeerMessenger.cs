@@ -17,6 +17,8 @@ public enum MessageTopic : byte
     Subscribers = 9,
     AwaitedKeys = 10,
     KeyChangedBy = 11,
+    ReadIndexRequests = 12,
+    ReadIndexes = 13,
 }
 
 /// <summary>Exchanges messages of any size with other nodes. They arrive in order, and are lost only together with the

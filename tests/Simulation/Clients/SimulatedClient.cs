@@ -18,7 +18,7 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
     private const long LongPauseMicrosMax = 5_000_000;
     private const int AttemptsMax = 40;
     private readonly SimulatedWorld _world = cluster.World;
-    private readonly Dictionary<(int Node, bool IsReadOnly), ClientConnection> _connections = [];
+    private readonly Dictionary<(int Node, PipelineMode Mode), ClientConnection> _connections = [];
     private ulong _onceNumber;
     private Operation? _current;
     private int _attempt;
@@ -115,10 +115,11 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
         var read = operation.Kind == OperationKind.Get ? node.GroupOf(operation.Key)?.Raft : null;
         if (read is { Role: RaftRole.Leader } && !read.HoldsLease(node.Clock.Reading))
             _world.Counters.Count("reads met a leader without a lease");
-        var connection = ConnectionTo(node, operation.FromReplica);
+        var connection = ConnectionTo(node, !operation.FromReplica ? PipelineMode.Cluster
+            : _world.Chance(0.5) ? PipelineMode.ReadOnly : PipelineMode.Standalone);
         connection.Send(Words(operation), reply =>
         {
-            if (read is not null && reply is { IsError: false })
+            if (read is not null && reply is { IsError: false } && !connection.IsStandalone)
                 _world.Counters.Count($"reads at a {RoleOf(read)}");
             OnEnd(attempt, reply);
         });
@@ -129,14 +130,14 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
         : raft.Configuration.Voters.Contains(raft.Self) ? "follower" : "learner";
 
     /// <summary>A connection that still owes the reply to an abandoned attempt is replaced.</summary>
-    private ClientConnection ConnectionTo(SimulatedNode node, bool isReadOnly)
+    private ClientConnection ConnectionTo(SimulatedNode node, PipelineMode mode)
     {
-        var connection = _connections.GetValueOrDefault((node.Number, isReadOnly));
+        var connection = _connections.GetValueOrDefault((node.Number, mode));
         if (connection is { IsOpen: true, IsIdle: true })
             return connection;
         connection?.Close();
-        connection = _connections[(node.Number, isReadOnly)] = new ClientConnection(node, isStandalone: false);
-        if (isReadOnly)
+        connection = _connections[(node.Number, mode)] = new ClientConnection(node, mode == PipelineMode.Standalone);
+        if (mode == PipelineMode.ReadOnly)
             connection.Configure("READONLY");
         return connection;
     }

@@ -145,6 +145,7 @@ public sealed class SimulatedNode
     {
         _world.Note($"node {Number} crashes ({why}{(losesPower ? ", power lost" : "")})");
         _world.Counters.Count(losesPower ? "fault: power lost" : "fault: process killed");
+        _world.Counters.Count("replica reads", Core?.Gateway.ReplicaReadCount ?? 0);
         _committer?.TearCommit();
         _durable = _committer is { IsCommitting: false } committer ? committer.Durable : null;
         if (losesPower)

@@ -20,6 +20,9 @@ public sealed class SimulatedNetwork(SimulatedWorld world, int nodes)
     /// <summary>Replicas that send nothing, on nodes that are healthy otherwise.</summary>
     public HashSet<(int Node, ulong Group)> Mute { get; } = [];
 
+    /// <summary>Replicas that receive nothing, on such nodes.</summary>
+    public HashSet<(int Node, ulong Group)> Deaf { get; } = [];
+
     /// <summary>Whether a node's process runs.</summary>
     public Func<int, bool> IsAlive { get; set; } = _ => true;
 

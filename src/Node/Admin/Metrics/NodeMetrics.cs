@@ -69,6 +69,8 @@ internal static class NodeMetrics
             .Sample(figures.Clients.KeysEvicted);
         set.Counter("requests_forwarded_total", "Requests of the standalone port that were sent to other nodes.")
             .Sample(figures.Clients.RequestsForwarded);
+        set.Counter("replica_reads_total", "Reads of the standalone port that a follower on this node served.")
+            .Sample(figures.Clients.ReplicaReads);
         var transactions = figures.Clients.Transactions ?? new();
         set.Counter("transactions_total", "Requests that this node has run as transactions across shards.")
             .Sample(transactions.Completed);

@@ -68,12 +68,13 @@ internal static class CommandDispatcher
     /// completed twice. In that case the exception closes the connection.</summary>
     internal static void ExecuteGuarded(ConnectionSession session, ClientRequest request)
     {
-        var submitted = session.SubmittedCount;
+        var submitted = session.Submitter.SubmittedCount;
         try
         {
             Execute(session, request);
         }
-        catch (Exception failure) when (!request.IsDone && !session.IsHeld && session.SubmittedCount == submitted)
+        catch (Exception failure) when (!request.IsDone && !session.IsHeld
+            && session.Submitter.SubmittedCount == submitted)
         {
             request.Fail(failure);
         }

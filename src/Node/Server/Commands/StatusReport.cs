@@ -135,6 +135,7 @@ internal static class StatusReport
         "evicted_keys:" + Number(server.Live.Memory.EvictedCount),
         "tracking_total_keys:" + Number(server.KeyChanges.Tracking.KeyCount),
         "forwarded_requests:" + Number(server.Options.Gateway?.ForwardedCount ?? 0),
+        "replica_reads:" + Number(server.Options.Gateway?.ReplicaReadCount ?? 0),
         "forwarded_retries:" + Number(server.Options.Gateway?.RetryCount ?? 0),
         "evicted_clients:" + Number(server.Memory.EvictedCount),
         "pubsub_messages_dropped:" + Number(server.Options.Relay?.DroppedCount ?? 0),
