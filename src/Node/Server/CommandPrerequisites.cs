@@ -23,6 +23,8 @@ internal sealed class CommandPrerequisites(RespConnection connection)
     /// </summary>
     public bool AreMet(CommandSpec command, ArgumentList arguments, bool isIdle)
     {
+        if (command.Name == "exec" && _deadlineMicros == 0)
+            PushedKeys.NoteWatches(_session);
         if (_session.Pushed is { } pushed && !AreWaitersServed(pushed, command, arguments, isIdle))
             return false;
         if (_session is { IsStandalone: true, IsAuthenticated: true } && !AreKnown(DigestsIn(command, arguments)))

@@ -47,6 +47,22 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
     }
 
     [Fact]
+    public async Task A_push_that_a_waiting_client_moves_to_a_watched_key_aborts_the_transaction()
+    {
+        for (var node = 0; node < 4; node++)
+        {
+            using var pusher = await ConnectToEmptyAsync();
+            using var watcher = await ConnectToEmptyAsync();
+            using var waiter = await BlockAsync(node, "brpoplpush a b 0");
+            Expect(watcher, "watch b -> +OK\nmulti -> +OK\nllen b -> +QUEUED\nexec -> [:0]");
+            Expect(watcher, "watch b -> +OK\nmulti -> +OK\nllen b -> +QUEUED");
+            Expect(pusher, "lpush a 1 -> :1");
+            Expect(watcher, "exec -> nil");
+            Assert.Equal("\"1\"", waiter.Read());
+        }
+    }
+
+    [Fact]
     public async Task A_long_script_without_keys_aborts_transactions_on_any_shard()
     {
         using var caller = await ConnectToEmptyAsync();

@@ -33,9 +33,8 @@ internal sealed class AwaitedKeys
     private readonly IClusterView _cluster;
     private readonly PeerAnnouncer? _announcer;
     private readonly HashSet<KeyWait> _idle = [];
-    private readonly ConcurrentDictionary<byte[], KeyWait[]>.AlternateLookup<ReadOnlySpan<byte>> _byKey =
-        new ConcurrentDictionary<byte[], KeyWait[]>(new KeyComparer()).GetAlternateLookup<ReadOnlySpan<byte>>();
-
+    private readonly WaitIndex _byKey = new();
+    private readonly WaitIndex _byDestination = new();
     private volatile int _count;
     private long _nextSweepMs;
 
@@ -52,7 +51,9 @@ internal sealed class AwaitedKeys
 
     public bool IsEmpty => _count == 0;
 
-    public KeyWait[] Of(ReadOnlySpan<byte> key) => _byKey.TryGetValue(key, out var waits) ? waits : [];
+    public KeyWait[] Of(ReadOnlySpan<byte> key) => _byKey[key];
+
+    public KeyWait[] MovesTo(ReadOnlySpan<byte> destination) => _byDestination[destination];
 
     public KeyWait Enter(ReadOnlySpan<byte> key, ReadOnlySpan<byte> destination)
     {
@@ -129,8 +130,7 @@ internal sealed class AwaitedKeys
             OfNode(node).ForEach(Remove);
     }
 
-    private List<KeyWait> OfNode(int node) =>
-        [.. _byKey.Dictionary.SelectMany(static pair => pair.Value).Where(wait => wait.Node == node)];
+    private List<KeyWait> OfNode(int node) => [.. _byKey.All.Where(wait => wait.Node == node)];
 
     private KeyWait? Find(int node, ReadOnlySpan<byte> key, ReadOnlySpan<byte> destination)
     {
@@ -145,17 +145,38 @@ internal sealed class AwaitedKeys
     private KeyWait Add(int node, ReadOnlySpan<byte> key, ReadOnlySpan<byte> destination)
     {
         var wait = new KeyWait(node, key.ToArray(), destination.ToArray());
-        _byKey.Dictionary[wait.Key] = [.. Of(key), wait];
+        _byKey.Add(wait.Key, wait);
+        if (!key.SequenceEqual(destination))
+            _byDestination.Add(wait.Destination, wait);
         _count++;
         return wait;
     }
 
     private void Remove(KeyWait wait)
     {
-        if (Array.FindAll(Of(wait.Key), other => other != wait) is [_, ..] others)
-            _byKey.Dictionary[wait.Key] = others;
-        else
-            _byKey.TryRemove(wait.Key, out _);
+        _byKey.Remove(wait.Key, wait);
+        _byDestination.Remove(wait.Destination, wait);
         _count--;
+    }
+
+    /// <summary>Readers need no lock, because each change replaces an array.</summary>
+    private sealed class WaitIndex
+    {
+        private readonly ConcurrentDictionary<byte[], KeyWait[]>.AlternateLookup<ReadOnlySpan<byte>> _waits =
+            new ConcurrentDictionary<byte[], KeyWait[]>(new KeyComparer()).GetAlternateLookup<ReadOnlySpan<byte>>();
+
+        public IEnumerable<KeyWait> All => _waits.Dictionary.SelectMany(static pair => pair.Value);
+
+        public KeyWait[] this[ReadOnlySpan<byte> key] => _waits.TryGetValue(key, out var waits) ? waits : [];
+
+        public void Add(byte[] key, KeyWait wait) => _waits.Dictionary[key] = [.. this[key], wait];
+
+        public void Remove(byte[] key, KeyWait wait)
+        {
+            if (Array.FindAll(this[key], other => other != wait) is [_, ..] others)
+                _waits.Dictionary[key] = others;
+            else
+                _waits.TryRemove(key, out _);
+        }
     }
 }

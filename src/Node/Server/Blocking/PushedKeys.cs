@@ -20,6 +20,7 @@ internal sealed class PushedKeys
         new HashSet<byte[]>(new KeyComparer()).GetAlternateLookup<ReadOnlySpan<byte>>();
 
     private bool _areAllFromScripts = true;
+    private bool _precedeAll;
     private long _lastPushMicros;
     private int _bytes;
     private int _taken;
@@ -37,12 +38,32 @@ internal sealed class PushedKeys
             ShardCommands.VisitKeys(write.Spec, write.Arguments.List, session, Note);
     }
 
+    /// <summary>
+    /// Called before EXEC. Another client may have pushed an element that is about to be moved to a watched key, and a
+    /// single server would have moved it already.
+    /// </summary>
+    public static void NoteWatches(ConnectionSession session)
+    {
+        if (session.Server.Awaited.IsEmpty || session.Server.Live.PipelineOrder == PipelineOrder.Shard)
+            return;
+        foreach (var watched in session.Transaction.Watched)
+        {
+            foreach (var wait in session.Server.Awaited.MovesTo(watched.Key).Take(AwaitedKeys.DestinationsMax))
+            {
+                var pushed = session.Pushed ??= new PushedKeys();
+                (pushed._lastPushMicros, pushed._precedeAll) = (session.LastUsedMicros, true);
+                pushed.Add(wait.Key);
+            }
+        }
+    }
+
     public bool IsOutdated(long nowMicros) => nowMicros - _lastPushMicros > LifetimeMicros;
 
     /// <summary>Whether the waiting clients must be served before a command, which has not been validated.</summary>
     public bool Precede(CommandSpec command, ArgumentList arguments, PipelineOrder order)
     {
-        if (_taken > 0 || _bytes > BytesMax || order == PipelineOrder.Strict || command.Has(CommandFlags.AllShards))
+        if (_precedeAll || _taken > 0 || _bytes > BytesMax || order == PipelineOrder.Strict
+            || command.Has(CommandFlags.AllShards))
             return true;
         if (command.IsScript)
             return !_areAllFromScripts;
