@@ -79,7 +79,7 @@ public sealed class KeyUses
         // A write command may leave a key unchanged. If it has changed the key, that has just been recorded.
         var checksum = AccessTable.ChecksumOf(key);
         _table.Touch(checksum, oncePerTick: spec.IsWrite);
-        if (request.IsWrite || request.Slot < 0)
+        if (request.IsWrite || !request.ReadOnlyConnection)
             return;
         var map = _cluster.Map;
         if (!Features.FollowerKeyUses.IsEnabledAt(map.Level)

@@ -253,6 +253,9 @@ public sealed class ForwardedClient
     /// </summary>
     private bool TryUseReplicas(int node, Span<Attempt> attempts)
     {
+        // Eviction and OBJECT IDLETIME must see a use at once, and only the leader's record of it counts.
+        if (_forwarder.Gateway.Accesses.CountsReads || _forwarder.Gateway.Messenger.IsBackedUp(node))
+            return false;
         var reads = _forwarder.Reads;
         reads.Clear();
         foreach (ref var attempt in attempts)
@@ -263,8 +266,6 @@ public sealed class ForwardedClient
                 return false;
             reads.Add(attempt.Request);
         }
-        if (_forwarder.Gateway.Messenger.IsBackedUp(node))
-            return false;
         foreach (ref var attempt in attempts)
         {
             if (attempt.Node == node)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using ShardStore.Node.Eviction;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
@@ -68,6 +69,8 @@ public sealed class Gateway
 
     /// <summary>The attempts that had to be repeated.</summary>
     public long RetryCount => _forwarders.Sum(forwarder => forwarder.RetryCount);
+
+    public required AccessTable Accesses { get; init; }
 
     internal IClusterView Cluster { get; }
 

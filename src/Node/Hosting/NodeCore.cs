@@ -44,11 +44,11 @@ public sealed class NodeCore
         Routing = new RoutingPublisher(Hosts, Meta, founding.Peers);
         Router = new RequestRouter([.. Hosts.All.Select(host => host.Mailbox)], first.Reads);
         Messenger = new PeerMessenger(options.Node, first.Transport, first.Post);
-        Gateway = new Gateway(Hosts.All, Routing, Messenger, Router, first.Reads);
+        Eviction = new EvictionCoordinator(Hosts, Routing, Messenger);
+        Gateway = new Gateway(Hosts.All, Routing, Messenger, Router, first.Reads) { Accesses = Eviction.Accesses };
         // The first loop already has the metadata group.
         Transactions = new TransactionCoordinator(Hosts.All[^1], Gateway.ForwarderOf(seams.Count - 1), first.Events);
         Gateway.RunAcrossShards = Transactions.Submit;
-        Eviction = new EvictionCoordinator(Hosts, Routing, Messenger);
         var legacy = new LegacyCalls(first, Control, Routing, Router);
         Control.Handler = new ControlHandler(Hosts, Meta, _levels, SlotHistory, legacy.Execute).Handle;
         Migrations = new MigrationRunner(Hosts, Meta, Control, founding.Pace) { Clients = founding.Clients };
