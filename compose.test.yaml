@@ -2,11 +2,8 @@
 # build.network host: the build reaches the package registries through the host's network.
 # PRECOMPILE: the other cluster tests already run the precompiled program.
 # dns 127.0.0.1: looking up a stopped node fails immediately, as it does with a working resolver.
-# environment, healthcheck: without precompilation, each health check needs seconds of CPU that a starting node lacks.
+# healthcheck: without precompilation, each health check needs seconds of CPU that a starting node lacks.
 x-test: &test
-  environment:
-    DOTNET_EnableWriteXorExecute: "0"
-    DOTNET_TieredPGO: "0"
   healthcheck:
     start_interval: 5s
   dns: 127.0.0.1
