@@ -65,6 +65,9 @@ internal sealed class PipelinePlan(SimulatedCluster cluster, RunPlan plan)
         var gapMicrosMax = Pick([5_000, 20_000, 20_000, 80_000]);
         for (var i = 0; i < ClientsPerBurst; i++)
             Send(Connect(leader), tag, new Pace(WriteShare: 0.15 + (0.2 * i), gapMicrosMax), CommandsPerClient);
+        // Followers serve only batches without writes, which the other clients rarely send.
+        _clients.Add(new PipelineClient(cluster, Pick(cluster.Alive), PipelineMode.Standalone, _history));
+        Send(_clients[^1], tag, new Pace(WriteShare: 0, GapMicrosMax: 80_000), CommandsPerClient);
         if (plan.WithFaults)
             leader.Later(_world.Between(0, gapMicrosMax), () => Disturb(leader, tag));
         Start();

@@ -49,6 +49,23 @@ public sealed class EvictionTests(StandaloneNodes nodes) : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData("json.set {0} $ [{1}]", "json.get hot $[0]", "\"[1234567890]\"")]
+    [InlineData("bf.insert {0} capacity 8000 items {2}", "bf.exists hot 1", ":1")]
+    public void Documents_and_filters_are_evicted_unless_they_are_used(string write, string read, string reply)
+    {
+        var numbers = string.Join(',', Enumerable.Repeat(1234567890, 1000));
+        var items = string.Join(' ', Enumerable.Range(1, 100));
+        Expect(_client, $"config set maxmemory {LimitBytes / 2} maxmemory-policy allkeys-lru -> +OK");
+        foreach (var key in Enumerable.Range(0, 200).Select(i => i == 0 ? "hot" : $"cold{i}"))
+        {
+            Assert.DoesNotMatch("^-", _client.Call(string.Format(null, write, key, numbers, items)));
+            Assert.Equal(reply, _client.Call(read));
+        }
+
+        Assert.InRange(int.Parse(_client.Call("dbsize")[1..]), 10, 150);
+    }
+
     [Fact]
     public void Keys_of_other_databases_make_room()
     {
