@@ -81,7 +81,7 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     public async Task ReadyAsync(CancellationToken stop)
     {
         await Child.KeepOffAsync(_cores);
-        await Child.UntilAsync(IsReadyAsync, "shardstore is ready", stop);
+        await Child.UntilAsync(IsReadyAsync, $"{Name} is ready and its leaders are in place", stop);
         await RespStore.ProbeAsync(Endpoints, KeySet, stop);
     }
 

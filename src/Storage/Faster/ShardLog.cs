@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using FASTER.core;
 using ShardStore.Storage.Checkpoints;
 using Session = FASTER.core.ClientSession<FASTER.core.SpanByte, FASTER.core.SpanByte,
@@ -199,13 +198,13 @@ internal sealed class ShardLog : IDisposable
         tailAddress = TailAddress;
         if (!_faster.TryInitiateHybridLogCheckpoint(out Guid token, CheckpointType.FoldOver))
             throw new IOException($"{Directory}: FASTER refused to start a checkpoint while none is running");
-        long started = Stopwatch.GetTimestamp();
+        SpinDeadline deadline = new(s_versionShiftMax, Environment.TickCount64);
         SpinWait wait = default;
         while ((_faster.SystemState.Phase & ~Phase.INTERMEDIATE) is Phase.PREPARE or Phase.IN_PROGRESS)
         {
             _session.Refresh();
             wait.SpinOnce(sleep1Threshold: -1);
-            if (Stopwatch.GetElapsedTime(started) > s_versionShiftMax)
+            if (deadline.HasPassed(Environment.TickCount64))
                 throw new IOException($"{Directory}: a checkpoint's version shift did not end in {s_versionShiftMax}");
         }
         return token;
