@@ -1,4 +1,5 @@
 using ShardStore.Resp;
+using ShardStore.Storage;
 
 namespace ShardStore.Engine;
 
@@ -34,6 +35,8 @@ public static class ExecCommand
         var commandCount = TakeNumber(arguments, ref at);
         context.Reply.WriteArrayHeader((int)commandCount);
         var reply = context.Reply;
+        if (commandCount > 1 && context.Keys.Buffer.Store is { } store)
+            Prefetch(store, Databases.KeysOf(context.Keys.Database), arguments);
         for (var i = 0; i < commandCount; i++)
         {
             var start = reply.Length;
@@ -46,6 +49,21 @@ public static class ExecCommand
             reply.WriteError("ERR the command was executed, but its reply was dropped because the replies of this "
                 + $"transaction exceed {replyBytesMax} bytes");
         }
+    }
+
+    /// <summary>
+    /// Does for the first commands of a transaction what <see cref="EntryPrefetch"/> does for an entry.
+    /// </summary>
+    private static void Prefetch(IKeyValueStore store, KeySpace space, ArgumentList arguments)
+    {
+        Span<long> keys = stackalloc long[EntryPrefetch.GroupCommands];
+        var count = 0;
+        for (var queued = new Queued(arguments); count < keys.Length && queued.MoveNext();)
+        {
+            if (queued.Current.Count > 1)
+                keys[count++] = store.PrefetchIndex(space, queued.Current[1]);
+        }
+        store.PrefetchRecords(keys[..count]);
     }
 
     private static void RunNext(ShardContext context, ArgumentList arguments, ref int at)

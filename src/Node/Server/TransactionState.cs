@@ -4,8 +4,12 @@ using ShardStore.Resp;
 namespace ShardStore.Node.Server;
 
 /// <summary>A command kept between MULTI and EXEC.</summary>
-public sealed record QueuedCommand(CommandSpec Spec, RespArguments Arguments)
+public sealed class QueuedCommand(CommandSpec spec, RespArguments arguments)
 {
+    public CommandSpec Spec { get; internal set; } = spec;
+
+    public RespArguments Arguments => arguments;
+
     /// <summary>Replaces the handler of a command that had to ask the shards when it was queued.</summary>
     public Action<RespWriter>? WriteReply { get; set; }
 }
@@ -17,8 +21,14 @@ public sealed record WatchedKey(byte[] Key, KeyVersion Version);
 /// versions which arrive late have no effect. Owned by the connection's loop.</summary>
 public sealed class TransactionState
 {
+    // These bound what an idle connection keeps for its next transaction.
+    private const int SpareCommandsMax = 16;
+    private const int SpareCommandBytesMax = 512;
+
     private List<WatchedKey> _watched = [];
     private List<QueuedCommand> _queue = [];
+    private List<QueuedCommand>? _spareQueue;
+    private Stack<QueuedCommand>? _spareCommands;
 
     public bool IsOpen { get; private set; }
 
@@ -33,24 +43,53 @@ public sealed class TransactionState
     public IReadOnlyList<WatchedKey> Watched => _watched;
 
     /// <summary>WATCH was sent; its versions may not be here yet.</summary>
-    public bool HasWatches { get; set; }
+    public bool HasWatches { get; private set; }
 
     public void Open() => IsOpen = true;
 
     public void Break() => IsBroken |= IsOpen;
 
-    public void Add(QueuedCommand command)
+    /// <summary>Queues a copy of the arguments.</summary>
+    public QueuedCommand Add(CommandSpec spec, ArgumentList arguments)
     {
+        var command = _spareCommands is { Count: > 0 } ? _spareCommands.Pop() : new(spec, new RespArguments());
+        command.Spec = spec;
+        command.Arguments.AddAll(arguments);
         _queue.Add(command);
         QueuedBytes += command.Arguments.ByteCount;
+        return command;
+    }
+
+    /// <summary>
+    /// Keeps the memory of a taken queue, once its commands have been copied into the request for the shard.
+    /// </summary>
+    public void Recycle(List<QueuedCommand> queue)
+    {
+        if (queue.Count > SpareCommandsMax)
+            return;
+        foreach (var command in queue)
+        {
+            // The connection's own commands may still be in use: PUBLISH sends its message after the reply.
+            if (command.Spec.Scope != CommandScope.Shard || command.Arguments.ByteCount > SpareCommandBytesMax)
+                continue;
+            command.Arguments.Clear();
+            (_spareCommands ??= new()).Push(command);
+        }
+        queue.Clear();
+        _spareQueue = queue;
     }
 
     /// <summary>The list that versions are to be added to.</summary>
-    public List<WatchedKey> BeginWatch() => _watched;
+    public List<WatchedKey> BeginWatch()
+    {
+        HasWatches = true;
+        return _watched;
+    }
 
     public void Unwatch()
     {
-        _watched = [];
+        if (HasWatches)
+            _watched = [];
         HasWatches = false;
     }
 
@@ -66,7 +105,7 @@ public sealed class TransactionState
     {
         IsOpen = false;
         IsBroken = false;
-        _queue = [];
+        (_queue, _spareQueue) = (_spareQueue ?? [], null);
         QueuedBytes = 0;
         Unwatch();
     }

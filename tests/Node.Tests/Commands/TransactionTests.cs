@@ -67,6 +67,28 @@ public sealed class TransactionTests
     }
 
     [Fact]
+    public async Task Pipelined_transactions_of_any_size_keep_their_own_commands_and_messages()
+    {
+        await using var cluster = LocalCluster.Start();
+        using var client = await cluster.ConnectAsync();
+        using var subscriber = await cluster.ConnectAsync();
+        subscriber.Call("subscribe news");
+        int[] sizes = [1, 3, 40, 2, 14, 15, 16, 1, 2];
+
+        var replies = client.Pipeline(sizes.SelectMany((size, round) => (string[])
+        [
+            "multi", $"publish news {round}",
+            .. Enumerable.Repeat($"append k{round} {new string('v', 40 * size)}", size), $"strlen k{round}", "exec",
+        ]));
+
+        Assert.Equal(
+            sizes.Select(size => $"{40 * size * size}]"),
+            replies.Where(reply => reply[0] == '[').Select(reply => reply.Split(':')[^1]));
+        for (var round = 0; round < sizes.Length; round++)
+            Assert.Equal($"[\"message\", \"news\", \"{round}\"]", subscriber.Read());
+    }
+
+    [Fact]
     public async Task All_keys_must_be_on_one_shard()
     {
         const string crossSlot = "-CROSSSLOT Keys in request don't hash to the same slot";

@@ -33,10 +33,7 @@ internal static class TransactionCommands
             request.Fail(error);
             return;
         }
-        var arguments = new RespArguments();
-        arguments.AddAll(request.Arguments.List);
-        var command = new QueuedCommand(request.Spec, arguments);
-        session.Transaction.Add(command);
+        var command = session.Transaction.Add(request.Spec, request.Arguments.List);
         if (request.Spec.Name == "info")
         {
             StatusReportCommand.Queue(session, request, command);
@@ -125,7 +122,6 @@ internal static class TransactionCommands
             request.Fail(error);
             return;
         }
-        transaction.HasWatches = true;
         var watches = transaction.BeginWatch();
         var command = new RespArguments();
         command.Add("shardstore.versions"u8);

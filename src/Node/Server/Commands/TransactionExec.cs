@@ -67,10 +67,11 @@ internal static class TransactionExec
         }
         arguments.Add(queue.Count);
         // A transaction that the replies of its local commands have made too large is refused when it is submitted.
-        foreach (var command in queue.TakeWhile(_ => arguments.ByteCount <= ReplicaHostOptions.CommandBytesMax))
-            AddCommand(session, request, command);
+        for (var i = 0; i < queue.Count && arguments.ByteCount <= ReplicaHostOptions.CommandBytesMax; i++)
+            AddCommand(session, request, queue[i]);
         request.Spec = ShardCommands.Table.Resolve(arguments.List)!;
         request.IsWrite = queue.Exists(command => command.Spec.IsWrite);
+        session.Transaction.Recycle(queue);
         if (request.Script is null)
             session.Submit(request, target);
         else
