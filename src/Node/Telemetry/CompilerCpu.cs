@@ -15,6 +15,7 @@ internal sealed class CompilerCpu(string procDirectory)
     private const int SystemField = 12;
     private const long TickMicros = 10_000;
 
+    private readonly string _tasks = Path.Combine(procDirectory, "task");
     private Dictionary<string, long> _ticksOfThreads = [];
     private long _ticks;
     private long _methods = -1;
@@ -26,18 +27,20 @@ internal sealed class CompilerCpu(string procDirectory)
         var methods = JitInfo.GetCompiledMethodCount();
         if (methods != _methods)
         {
-            var threads = ReadThreads();
+            // There is one such thread at a time, so the others are read only after it has exited.
+            var threads = ReadThreads(_ticksOfThreads.Keys);
+            if (threads.Count == 0)
+                threads = ReadThreads(OrNull(() => Directory.GetDirectories(_tasks)) ?? []);
             _ticks += threads.Sum(thread => Math.Max(0, thread.Value - _ticksOfThreads.GetValueOrDefault(thread.Key)));
             (_methods, _ticksOfThreads) = (methods, threads);
         }
         return _ticks * TickMicros;
     }
 
-    private Dictionary<string, long> ReadThreads()
+    private static Dictionary<string, long> ReadThreads(IEnumerable<string> directories)
     {
         var threads = new Dictionary<string, long>();
-        var tasks = Path.Combine(procDirectory, "task");
-        foreach (var thread in OrNull(() => Directory.GetDirectories(tasks)) ?? [])
+        foreach (var thread in directories)
         {
             if (OrNull(() => File.ReadAllText(Path.Combine(thread, "stat")))?.Split(Name) is not [_, var rest])
                 continue;
