@@ -40,13 +40,13 @@ public sealed class EvictionTests(StandaloneNodes nodes) : IAsyncLifetime
         }
 
         Expect(_client, $"exists {string.Join(' ', kept)} -> :100");
-        Assert.InRange(int.Parse(_client.Call("dbsize")[1..]), 700, 1600);
         for (var node = 0; node < nodes.Cluster.Count; node++)
         {
             using var other = await nodes.Cluster.ConnectAsync(node);
             await Waiting.UntilAsync(
                 () => Statistic(other, "used_memory") <= LimitBytes, Waiting.EndTimeout, () => other.Call("info"));
         }
+        Assert.InRange(int.Parse(_client.Call("dbsize")[1..]), 700, 1600);
     }
 
     [Theory]
