@@ -2,9 +2,11 @@
 # build.network host: the build reaches the package registries through the host's network.
 # PRECOMPILE: the other cluster tests already run the precompiled program.
 # dns 127.0.0.1: looking up a stopped node fails immediately, as it does with a working resolver.
-# healthcheck: without precompilation, each health check needs seconds of CPU that a starting node lacks.
+# healthcheck: without precompilation, each health check needs seconds of CPU that the nodes lack.
 x-test: &test
   healthcheck:
+    interval: 60s
+    start_period: 120s
     start_interval: 5s
   dns: 127.0.0.1
   build:

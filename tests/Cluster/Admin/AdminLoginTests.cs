@@ -24,7 +24,7 @@ public sealed class AdminLoginTests : IDisposable
     }
 
     [ToolFact(RedisCli)]
-    public async Task With_the_password_every_node_answers_and_a_new_one_enters()
+    public async Task With_the_password_every_node_answers_a_new_one_joins_and_a_scraper_may_only_look()
     {
         await using var cluster = await ClusterProcess.StartAsync();
         await SetPasswordAsync(cluster);
@@ -46,13 +46,11 @@ public sealed class AdminLoginTests : IDisposable
             async () => (await CtlAsync(added.AdminPort, "http", "recommendations")).ExitCode == 0, Patience,
             () => process.Errors + process.Output);
         Assert.DoesNotContain(Password, cluster.Errors() + process.Errors + process.Output);
+        await AssertScraperMayOnlyLookAsync(cluster);
     }
 
-    [ToolFact(RedisCli)]
-    public async Task A_scrape_needs_a_user_that_may_look_and_can_do_no_more()
+    private async Task AssertScraperMayOnlyLookAsync(ClusterProcess cluster)
     {
-        await using var cluster = await ClusterProcess.StartAsync();
-        await SetPasswordAsync(cluster);
         var made = await ToolProcess.RunAsync(
             RedisCli, "-p", $"{cluster.Ports[1]}", "--no-auth-warning", "-a", Password,
             "acl", "setuser", "prometheus", "on", ">scrape", "+admin|view");
@@ -92,12 +90,7 @@ public sealed class AdminLoginTests : IDisposable
     [LongToolFact(RedisCli)]
     public async Task Nodes_that_speak_https_pass_requests_on_as_well()
     {
-        await using var cluster = await TlsCluster.StartAsync();
-        for (var node = 0; node < cluster.Nodes.Count; node++)
-        {
-            await cluster.RestartAsync(node, "optional");
-            await cluster.Nodes.WaitReadyAsync();
-        }
+        await using var cluster = await TlsCluster.StartSecureAsync(securesAdmin: true);
         await SetPasswordAsync(cluster.Nodes);
         await WithEveryNodeAsync(cluster.Nodes, "https", "--ca", cluster.Authority);
     }

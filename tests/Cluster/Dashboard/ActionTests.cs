@@ -11,7 +11,7 @@ public sealed class ActionTests
     private static readonly ClusterShape Shape = new() { Shards = 6, Replicas = 1 };
 
     [ToolFact(BrowserPage.Browser)]
-    public async Task A_node_is_drained_let_back_in_and_given_a_shard()
+    public async Task A_node_is_drained_let_back_in_and_given_a_shard_and_a_refusal_is_explained()
     {
         await using var cluster = await ClusterProcess.StartAsync(Shape);
         using var api = new AdminApi(cluster.AdminPorts);
@@ -40,14 +40,12 @@ public sealed class ActionTests
         await page.WaitTextAsync("has started: shard 4, ");
         await Waiting.UntilAsync(
             async () => (await api.ShardAsync(4)).Leader == "n3", Patience, () => "shard 4 does not come to n3");
+        await page.ClickButtonAsync("Close");
+        await AssertRefusalIsExplainedAsync(api, page);
     }
 
-    [ToolFact(BrowserPage.Browser)]
-    public async Task A_refusal_is_shown_in_the_words_of_the_cluster()
+    private static async Task AssertRefusalIsExplainedAsync(AdminApi api, BrowserPage page)
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
-        using var api = new AdminApi(cluster.AdminPorts);
-        await using var page = await BrowserPage.OpenAsync(cluster.AdminPorts[0], "/balancing");
         await page.ClickButtonAsync("Move a shard …");
         var from = (await api.ShardAsync(1)).Leader!;
         var to = from == "n1" ? "n2" : "n1";

@@ -10,7 +10,7 @@ public sealed class DockerTests
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
     [DockerFact]
-    public async Task A_compose_cluster_serves_the_host_survives_a_crash_and_stops_cleanly()
+    public async Task A_compose_cluster_serves_the_host_survives_a_crash_stops_cleanly_grows_and_heals()
     {
         using var cluster = new ComposeCluster();
         cluster.Build();
@@ -40,18 +40,11 @@ public sealed class DockerTests
         await UntilAsync(() => IsHealthy(cluster, 3), "n3 is healthy again");
         await AssertAllAsync(client);
         Assert.Equal("Bern", Redis(cluster, "get", "city"));
+        await GrowAndHealAsync(cluster, client);
     }
 
-    [DockerFact]
-    public async Task A_compose_cluster_grows_by_a_fourth_node_and_heals_when_a_node_is_removed()
+    private static async Task GrowAndHealAsync(ComposeCluster cluster, ShardStoreClient client)
     {
-        using var cluster = new ComposeCluster();
-        cluster.Build();
-        cluster.Up();
-        await using var client = await ShardStoreClient.ConnectAsync(
-            new ClientOptions { Endpoints = [$"127.0.0.1:{cluster.Port(1)}"], Deadline = Deadline });
-        for (var i = 0; i < Keys; i++)
-            (await client.SetAsync($"key{i}", $"value{i}")).EnsureDone();
         cluster.Docker("exec", cluster.Container(1), "sh", "-c",
             """echo '{"format":1,"limits":{"repairAfterSeconds":10}}' >/tmp/policy.json"""
             + " && dotnet shardstore.dll ctl policy set /tmp/policy.json");

@@ -8,6 +8,7 @@ using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 namespace ShardStore.Cluster.Tests.Import;
 
 /// <summary>Logging in to a source, and finding out what would stop its import.</summary>
+[Collection(nameof(ImportCollection))]
 public sealed class ImportSourceTests(StandaloneNodes nodes) : ImportTestBase(nodes)
 {
     [ToolFact(RedisProcess.Path)]

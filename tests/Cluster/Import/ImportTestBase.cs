@@ -4,9 +4,11 @@ using ShardStore.Node.Tests.Commands;
 
 namespace ShardStore.Cluster.Tests.Import;
 
-/// <summary>Runs imports into a cluster of the test class's own. The cluster is not shared with other classes, because
-/// imported multi-key commands prevent splits between their keys.</summary>
-public abstract class ImportTestBase(StandaloneNodes nodes) : IClassFixture<StandaloneNodes>, IDisposable
+/// <summary>
+/// Runs imports into a cluster. Imported multi-key commands prevent splits between their keys, so a class that splits
+/// shards needs a cluster of its own.
+/// </summary>
+public abstract class ImportTestBase(StandaloneNodes nodes) : IAsyncLifetime
 {
     private protected const string Library =
         "\"#!lua name=imported\\nredis.register_function('one', function() return 1 end)\"";
@@ -15,10 +17,16 @@ public abstract class ImportTestBase(StandaloneNodes nodes) : IClassFixture<Stan
     private protected string Folder { get; } = Directory.CreateTempSubdirectory("shardstore-test-").FullName;
     private protected string Admin => $"http://127.0.0.1:{nodes.Cluster.AdminPorts[0]}";
 
-    public void Dispose()
+    public async Task InitializeAsync()
+    {
+        using var client = await nodes.ConnectToEmptyAsync();
+        Assert.Equal("+OK", client.Call("function flush"));
+    }
+
+    public Task DisposeAsync()
     {
         Directory.Delete(Folder, recursive: true);
-        GC.SuppressFinalize(this);
+        return Task.CompletedTask;
     }
 
     private protected Task<RedisProcess> StartRedisAsync(params string[] options) => RedisProcess.StartAsync(
@@ -33,3 +41,6 @@ public abstract class ImportTestBase(StandaloneNodes nodes) : IClassFixture<Stan
     private protected Task<ToolResult> ImportAsync(string from, params string[] options) =>
         ToolProcess.RunAsync("dotnet", [NodeProcess.Program, .. Arguments(from, options)]);
 }
+
+[CollectionDefinition(nameof(ImportCollection))]
+public sealed class ImportCollection : ICollectionFixture<StandaloneNodes>;

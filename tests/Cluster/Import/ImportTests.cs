@@ -6,6 +6,7 @@ using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 namespace ShardStore.Cluster.Tests.Import;
 
 /// <summary>Each RDB file beside this class was saved by the server that it is named after.</summary>
+[Collection(nameof(ImportCollection))]
 public sealed class ImportTests(StandaloneNodes nodes) : ImportTestBase(nodes)
 {
     /// <summary>The last ones span shards, or extend a TTL that has almost expired.</summary>

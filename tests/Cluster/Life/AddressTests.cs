@@ -9,27 +9,21 @@ public sealed class AddressTests
     private static readonly ClusterShape Shape = new() { Shards = 3 };
 
     [Fact]
-    public async Task All_nodes_come_back_under_other_addresses()
-    {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
-        await WriteAsync(cluster);
-        for (var node = 0; node < cluster.Count; node++)
-            await cluster.StopAsync(node);
-        cluster.TakePorts();
-        for (var node = 0; node < cluster.Count; node++)
-            cluster.Start(node);
-        await cluster.WaitReadyAsync();
-        await ReadAsync(cluster);
-    }
-
-    [Fact]
-    public async Task One_node_comes_back_under_another_address_while_the_others_run_on()
+    public async Task One_node_and_then_all_nodes_come_back_under_other_addresses()
     {
         await using var cluster = await ClusterProcess.StartAsync(Shape);
         await WriteAsync(cluster);
         await cluster.StopAsync(2);
         cluster.TakePorts(only: 2);
         cluster.Start(2);
+        await cluster.WaitReadyAsync();
+        await ReadAsync(cluster);
+
+        for (var node = 0; node < cluster.Count; node++)
+            await cluster.StopAsync(node);
+        cluster.TakePorts();
+        for (var node = 0; node < cluster.Count; node++)
+            cluster.Start(node);
         await cluster.WaitReadyAsync();
         await ReadAsync(cluster);
     }

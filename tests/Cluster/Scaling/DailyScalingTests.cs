@@ -49,7 +49,10 @@ public sealed class DailyScalingTests(ITestOutputHelper output)
     public async Task With_CPU_limits_six_nodes_serve_each_peak_and_three_each_night_for_three_days()
     {
         Assert.Null(CpuLimit.Missing());
-        var shape = ShapeOf(stepSeconds: 4, ScalingDemo.NodeCores);
+        var shape = ShapeOf(stepSeconds: 4, ScalingDemo.NodeCores) with
+        {
+            Wrapper = ["env", "DOTNET_TieredCompilation=0"],
+        };
         // The cost of a request drifts by a quarter on a shared machine, and the peak must always need six nodes.
         var day = new CompressedDay(StepSeconds: 4, 1.25 * await CalibrateAsync(shape));
         await using var cluster = new ElasticCluster(shape) { LimitsCpu = true };
@@ -118,7 +121,6 @@ public sealed class DailyScalingTests(ITestOutputHelper output)
         Shards = CompressedDay.Shards,
         CapacityCores = cores,
         Loops = 1,
-        Wrapper = ["env", "DOTNET_TieredCompilation=0"],
         More =
         [
             "--forecast-step-seconds", $"{stepSeconds}", "--forecast-season-steps", $"{CompressedDay.Steps}",

@@ -6,7 +6,7 @@ using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 
 namespace ShardStore.Cluster.Tests.Standalone;
 
-public sealed class DatabaseTests(StandaloneNodes nodes) : ImportTestBase(nodes)
+public sealed class DatabaseTests(StandaloneNodes nodes) : ImportTestBase(nodes), IClassFixture<StandaloneNodes>
 {
     [ToolFact(RedisProcess.Path)]
     public async Task Commands_transactions_and_scripts_reply_as_in_Redis()

@@ -36,11 +36,10 @@ internal sealed class TlsCluster : IAsyncDisposable
 
     public static async Task<TlsCluster> StartAsync() => new(await ClusterProcess.StartAsync());
 
-    /// <summary>TLS between nodes from the first moment on, and for clients beside the plain ports. The admin API
-    /// speaks http.</summary>
-    public static async Task<TlsCluster> StartSecureAsync()
+    /// <summary>TLS between nodes from the first moment on, and for clients beside the plain ports.</summary>
+    public static async Task<TlsCluster> StartSecureAsync(bool securesAdmin = false)
     {
-        var cluster = new TlsCluster(await ClusterProcess.BeginAsync(), securesAdmin: false);
+        var cluster = new TlsCluster(await ClusterProcess.BeginAsync(), securesAdmin);
         try
         {
             for (var node = 0; node < cluster.Nodes.Count; node++)
