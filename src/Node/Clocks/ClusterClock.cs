@@ -18,6 +18,11 @@ public sealed class ClusterClock(IClock machine) : IClock
     /// <summary>So long a new process waits for more clocks where those it knows disagree.</summary>
     private const long DisagreedMicros = 10_000_000;
 
+    /// <summary>
+    /// Members report their clocks once per second, so a delayed report has been replaced after this time.
+    /// </summary>
+    private const long ReplacedMicros = 1_500_000;
+
     private const long HeardMicrosMax = 30_000_000;
     private const long LookMicros = 100_000;
 
@@ -124,9 +129,12 @@ public sealed class ClusterClock(IClock machine) : IClock
     {
         long[] settled = [.. _heard.Values.Select(heard => heard.Settled).OfType<long>()];
         var agreed = settled.Length > 0 ? Middle(settled) : Agreed(own);
-        // What others told is as old as its way was long.
-        if (agreed is { } told && Agree(told, own))
+        // A report is late by its time in transit, which includes any pause of this process.
+        var mayBeLate = own - agreed is > 0 and var lag && lag <= now - _bornMicros + HeardMicrosMax;
+        if (agreed is { } told && (Agree(told, own) || (mayBeLate && Array.Exists(settled, each => Agree(each, own)))))
             agreed = own;
+        else if (mayBeLate && now - _firstHeardMicros < ReplacedMicros)
+            agreed = null;
         Follow(agreed ?? _heard.Values.Select(heard => heard.Machine).Append(own).Min());
         var isAlone = _heard.Count == 0;
         var isTimeOver = isAlone ? now - _bornMicros >= AloneMicros : now - _firstHeardMicros >= DisagreedMicros;

@@ -101,6 +101,28 @@ public sealed class ClusterClockTests
     }
 
     [Fact]
+    public void A_process_that_was_paused_at_its_start_does_not_adopt_the_time_of_a_delayed_report()
+    {
+        var delayed = new ClockReading(_machine.TrueMs, _machine.TrueMs);
+        _machine.Pass(5_000);
+        _clock.Hear(2, delayed);
+        _clock.Hear(3, delayed);
+        Assert.False(_clock.IsSettled);
+
+        _clock.Hear(3, new ClockReading(_machine.TrueMs, _machine.TrueMs));
+        Assert.Equal(_machine.TrueMs, _clock.Reading.SettledMs);
+    }
+
+    [Fact]
+    public void A_clock_that_is_seconds_ahead_is_overruled_once_newer_reports_confirm_it()
+    {
+        _machine.WrongMs = 4_000;
+        _machine.Pass(5_000);
+        Live(seconds: 3);
+        Assert.Equal(_machine.TrueMs, _clock.Reading.SettledMs);
+    }
+
+    [Fact]
     public void Of_two_clocks_that_disagree_neither_moves_the_time()
     {
         Live(seconds: 5);
