@@ -30,7 +30,8 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
     public string? Missing => !_connections.TrueForAll(connection => connection.IsIdle) ? "transactions are in progress"
         : cluster.Alive.SelectMany(node => node.Core!.Loops).SelectMany(loop => loop.Requests.Shards)
             .FirstOrDefault(shard => shard.Shard.Commands.Intents.All.Length + shard.Locks.ReservationCount > 0)
-            is { } locked ? $"shard {locked.Group.Id} has locks or intents" : null;
+            is { } locked ? $"shard {locked.Group.Id} has {locked.Locks.ReservationCount} reservations and "
+            + $"{locked.Shard.Commands.Intents.All.Length} intents" : null;
 
     public void Start() => _world.Events.After(_world.Between(500_000, 4_000_000), Burst);
 

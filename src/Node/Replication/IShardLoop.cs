@@ -47,6 +47,11 @@ public interface IRequestServer
     /// <summary>The number of requests that wait for a leader or for eviction, and are retried at each tick.</summary>
     int HeldNow { get; }
 
+    /// <summary>
+    /// Whether a lock or a waiting request of the group depends on ticks to notice that its time is over.
+    /// </summary>
+    bool HasDeadlines(ReplicaGroup group);
+
     /// <summary>Returns the node that leads a shard as far as this node knows, or 0.</summary>
     int LeaderOf(int shardId);
 

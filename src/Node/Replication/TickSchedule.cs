@@ -97,7 +97,7 @@ internal sealed class TickSchedule(ReplicaHost host)
 
     private bool CanRest(ReplicaGroup group) =>
         group.Raft.IsAsleep && !group.Applier.IsBehind && !group.Checkpoints.HasWork && !HasStoreWork(group)
-        && group is { CopyIn: null, CopyOut: null }
+        && group is { CopyIn: null, CopyOut: null } && !host.Requests.HasDeadlines(group)
         && !(group.Raft.Role == RaftRole.Leader && group.IsServing && HasExpirySoon(group.Machine));
 
     private static bool HasStoreWork(ReplicaGroup group) =>

@@ -57,6 +57,8 @@ internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector) 
 
     public int LeaderOf(int shardId) => redirector.LeaderOf(shardId, _shards.GetValueOrDefault(shardId)?.Group);
 
+    public bool HasDeadlines(ReplicaGroup group) => _shards.GetValueOrDefault((int)group.Id)?.HasDeadlines == true;
+
     public void OnGroupAdded(ReplicaGroup group) => _shards.Add((int)group.Id, new ShardRequests(this, group));
 
     public void OnGroupRemoved(ReplicaGroup group)

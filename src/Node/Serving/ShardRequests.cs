@@ -50,6 +50,10 @@ internal sealed class ShardRequests
     public bool AreWritesApplied => Group.IsReadyLeader && !_proposals.HasUnproposed
         && Group.Checkpoints.Applied >= Locks.LastWrite && Shard.Commands.Intents.AnyHolder() is null;
 
+    public bool HasDeadlines => HasWaiting || Locks.ReservationCount > 0;
+
+    private bool HasWaiting => Array.Exists(_waiting, static list => list?.Count > 0);
+
     public bool CanServe(ClientRequest request) => Group.Raft.Role == RaftRole.Leader
         ? Group.AcceptsWrites
         : request is { ReadOnlyConnection: true, IsWrite: false } && Group.IsServing && !Group.Raft.Leader.IsNone
@@ -178,7 +182,7 @@ internal sealed class ShardRequests
     {
         if (Dispatcher.HeldNow > 0 && Shard.Commands.Lifecycle.IsSealed)
             Dispatcher.RetryHeld();
-        if (_expiry.CanContinue || Array.Exists(_waiting, static list => list?.Count > 0))
+        if (_expiry.CanContinue || HasWaiting)
             Activate();
     }
 }

@@ -53,6 +53,22 @@ public sealed class HibernationTests
     }
 
     [Fact]
+    public void A_write_that_waits_for_a_lock_continues_on_time_although_its_shard_is_asleep()
+    {
+        var locks = Node.Core!.Loops.SelectMany(loop => loop.Requests.Shards)
+            .Single(each => each.Group == _leader).Locks;
+        var connection = new ShardConnection(Node);
+        locks.PauseWrites();
+        var replies = connection.Send($"set {KeyOfShard} 1");
+        _calm.Run(1_000_000);
+        for (; locks.IsPaused; _calm.Run(50_000))
+            Assert.True(AreAllAsleep && _leader.IsTicked && !connection.IsIdle);
+
+        _calm.Run(200_000);
+        Assert.Equal("+OK", replies[0]);
+    }
+
+    [Fact]
     public void No_shard_sleeps_while_a_member_may_be_too_old_for_it()
     {
         Node.Core!.Hosts.Of(_leader.Id).Hibernation.IsAllowed = false;

@@ -23,6 +23,8 @@ public sealed class RegressionSeedTests
     [InlineData(73016290, "a push that overtook an earlier write after a split had separated them")]
     [InlineData(74014566, "CROSSSLOT from a leader that knew the cluster, but none of its nodes yet")]
     [InlineData(74014735, "a new replica that was sent a checkpoint at index 0 again and again")]
+    [InlineData(83008148, "a key that expired early, because a paused node adopted the time of a delayed report")]
+    [InlineData(83010668, "a reservation that never expired, because its shard was asleep")]
     public void A_seed_that_failed_once_stays_clean(int seed, string found)
     {
         var run = Simulator.Run(seed);
