@@ -4,7 +4,8 @@ using ShardStore.Node.Events;
 namespace ShardStore.Node.Metadata;
 
 /// <summary>Records and commands of the meta group as JSON: rare, small, and readable in a dump.</summary>
-[JsonSourceGenerationOptions(DefaultIgnoreCondition = JsonIgnoreCondition.Never)]
+[JsonSourceGenerationOptions(
+    GenerationMode = JsonSourceGenerationMode.Metadata, DefaultIgnoreCondition = JsonIgnoreCondition.Never)]
 [JsonSerializable(typeof(MetaEnvelope))]
 [JsonSerializable(typeof(ClusterRecord))]
 [JsonSerializable(typeof(NodeRecord))]
