@@ -43,6 +43,17 @@ internal static partial class HabitRules
         }
     }
 
+    public static IEnumerable<Finding> NamespaceLayouts(SourceFile file) =>
+        file.Syntax.DescendantNodes().OfType<BaseNamespaceDeclarationSyntax>()
+            .Where(space => space is NamespaceDeclarationSyntax || space.Usings.Count > 0)
+            .Select(space => At(file, space, "namespace", "use a file-scoped namespace, after the using directives"));
+
+    public static IEnumerable<Finding> ImplicitAccessibilities(SourceFile file) =>
+        file.Syntax.DescendantNodes().OfType<MemberDeclarationSyntax>()
+            .Where(member => NeedsAccessibility(member) && !member.Modifiers.Any(
+                word => SyntaxFacts.IsAccessibilityModifier(word.Kind()) || word.IsKind(SyntaxKind.FileKeyword)))
+            .Select(member => At(file, member, "accessibility", "add an accessibility modifier"));
+
     public static IEnumerable<Finding> Regions(SourceFile file) =>
         file.Syntax.DescendantNodes(descendIntoTrivia: true).OfType<RegionDirectiveTriviaSyntax>()
             .Select(region => At(file, region, "region", "#region: make it a type"));
@@ -78,6 +89,15 @@ internal static partial class HabitRules
             .Where(name => FinalizedLevel().IsMatch(name.ToString()))
             .Select(name => At(file, name, "feature-gate", $"{name}: add a feature to Features and ask it instead"));
     }
+
+    private static bool NeedsAccessibility(MemberDeclarationSyntax member) => member switch
+    {
+        { Parent: InterfaceDeclarationSyntax } or DestructorDeclarationSyntax => false,
+        BaseNamespaceDeclarationSyntax or GlobalStatementSyntax or EnumMemberDeclarationSyntax => false,
+        TypeDeclarationSyntax { Keyword.Text: "extension" } => false,
+        ConstructorDeclarationSyntax => !member.Modifiers.Any(SyntaxKind.StaticKeyword),
+        _ => !member.ChildNodes().OfType<ExplicitInterfaceSpecifierSyntax>().Any(),
+    };
 
     private static bool IsInLoop(SyntaxNode node) => node.Ancestors()
         .TakeWhile(above => above is not MemberDeclarationSyntax)

@@ -32,6 +32,12 @@ public class SourceRulesTests
     public void Partial_is_for_source_generators() => Check("partial", HabitRules.Partials);
 
     [Fact]
+    public void Namespaces_are_file_scoped() => Check("namespace", HabitRules.NamespaceLayouts);
+
+    [Fact]
+    public void Accessibility_is_explicit() => Check("accessibility", HabitRules.ImplicitAccessibilities);
+
+    [Fact]
     public void There_are_no_regions() => Check("region", HabitRules.Regions);
 
     [Fact]
