@@ -85,11 +85,9 @@ internal sealed class Evenness
         }
     }
 
-    /// <summary>
-    /// Whether some leaders are where their clients are, so that the leaders are not meant to be even.
-    /// </summary>
-    public bool FollowsClients =>
-        Enumerable.Range(0, _shards.Length).Any(shard => LeadershipMove(shard)?.Cause == MoveCause.NearClients);
+    /// <summary>The leaders that are where their clients are. Each of them excuses one leader of unevenness.</summary>
+    public int LeadersNearClients =>
+        Enumerable.Range(0, _shards.Length).Count(shard => LeadershipMove(shard)?.Cause == MoveCause.NearClients);
 
     /// <summary>
     /// Whether the move would take a leadership or a replica from where it was put deliberately. Even replicas matter

@@ -52,7 +52,7 @@ public sealed record PlacementHealth
                     .Select(shard => new UnderReplicatedShard(shard.Id, shard.Voters.Live, shard.Voters.Wanted)),
             ],
             ZoneViolations = [.. all.Where(rules.IsCrowded).Select(shard => shards[shard].Id)],
-            Leaders = Worst(nodes, evenness.Leaders, evenness.FollowsClients ? double.PositiveInfinity : CountSlackMin),
+            Leaders = Worst(nodes, evenness.Leaders, CountSlackMin + evenness.LeadersNearClients),
             Replicas = Worst(nodes, evenness.Replicas, CountSlackMin),
             Bytes = Worst(nodes, evenness.Bytes, CountSlackMin * evenness.MeanShardBytes),
         };

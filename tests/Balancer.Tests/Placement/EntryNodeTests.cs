@@ -20,6 +20,14 @@ public class EntryNodeTests
     }
 
     [Fact]
+    public void One_leader_near_its_clients_does_not_excuse_the_unevenness_of_the_others()
+    {
+        Enter(2, share: 1);
+        _cluster.Shards(shard => shard.Id.Value == 1 ? shard : shard with { DeliberateMoves = [] });
+        Assert.True(PlacementHealth.Of(_cluster.Snapshot).Leaders.IsBeyondTolerance);
+    }
+
+    [Fact]
     public void Leaders_move_only_when_the_traffic_has_clearly_changed()
     {
         Assert.Empty(Enter(1, share: 0.7));
