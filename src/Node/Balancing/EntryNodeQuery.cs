@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.Cluster;
@@ -11,32 +10,28 @@ namespace ShardStore.Node.Balancing;
 /// loop. <code>reply: (shard:4 standalone:float32 cluster:float32)*</code></summary>
 internal static class EntryNodeQuery
 {
-    public static void Serve(ControlPlane control, Func<EntryRate[]> take) => control.Handle(
-        [ControlKind.EntryRates],
-        (request, done) =>
-            done(new() { Id = request.Id, Ok = true, Reply = MemoryMarshal.AsBytes(take().AsSpan()).ToArray() }));
+    public static void Serve(ControlPlane control, Func<EntryRate[]> take) =>
+        control.ServeRows(ControlKind.EntryRates, take);
 
     /// <summary>
     /// Does not call back while older nodes may be members, because they cannot read the resulting moves.
     /// </summary>
     public static void Ask(ControlPlane control, ShardMap map, Action<IReadOnlyDictionary<int, EntryNode>> done)
     {
-        var (entries, left) = (new Dictionary<int, EntryNode>(), map.Nodes.Length);
-        foreach (var node in Features.LeadersNearClients.IsEnabledAt(map.Level) ? map.Nodes : [])
+        if (!Features.LeadersNearClients.IsEnabledAt(map.Level))
+            return;
+        control.GatherRows<EntryRate>(ControlKind.EntryRates, [.. map.Nodes.Select(node => node.Number)], rows =>
         {
-            control.Ask(node.Number, new ControlRequest { Id = 0, Kind = ControlKind.EntryRates }, reply =>
+            var entries = new Dictionary<int, EntryNode>();
+            foreach (var (node, (shard, standalone, cluster)) in rows)
             {
-                foreach (var (shard, standalone, cluster) in MemoryMarshal.Cast<byte, EntryRate>(reply.Reply))
-                {
-                    var known = entries.GetValueOrDefault(shard);
-                    var total = known.TotalPerSecond + standalone + cluster;
-                    entries[shard] = standalone > known.PerSecond
-                        ? new EntryNode(new NodeId(node.Number), standalone, total)
-                        : known with { TotalPerSecond = total };
-                }
-                if (--left == 0)
-                    done(entries);
-            });
-        }
+                var known = entries.GetValueOrDefault(shard);
+                var total = known.TotalPerSecond + standalone + cluster;
+                entries[shard] = standalone > known.PerSecond
+                    ? new EntryNode(new NodeId(node), standalone, total)
+                    : known with { TotalPerSecond = total };
+            }
+            done(entries);
+        });
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Transport;
@@ -45,6 +46,28 @@ public sealed class ControlPlane(int self, IClock clock, IPeerTransport transpor
             return;
         }
         _waiting[request.Id] = (node, done, clock.MonotonicMicros + TimeoutMicros);
+    }
+
+    /// <summary>Answers a kind of request with a table of fixed-size rows.</summary>
+    public void ServeRows<TRow>(ControlKind kind, Func<TRow[]> read) where TRow : unmanaged =>
+        Handle([kind], (request, done) =>
+            done(new() { Id = request.Id, Ok = true, Reply = MemoryMarshal.AsBytes(read().AsSpan()).ToArray() }));
+
+    /// <summary>Collects the rows of all nodes that answer. Without nodes, it does not call back.</summary>
+    public void GatherRows<TRow>(ControlKind kind, int[] nodes, Action<List<(int Node, TRow Row)>> done)
+        where TRow : unmanaged
+    {
+        var (rows, left) = (new List<(int, TRow)>(), nodes.Length);
+        foreach (var node in nodes)
+        {
+            Ask(node, new ControlRequest { Id = 0, Kind = kind }, reply =>
+            {
+                foreach (var row in MemoryMarshal.Cast<byte, TRow>(reply.Reply))
+                    rows.Add((node, row));
+                if (--left == 0)
+                    done(rows);
+            });
+        }
     }
 
     /// <summary>Bytes of one of the two channels.</summary>
