@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
+using Microsoft.Extensions.Logging;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Transport;
@@ -39,7 +40,8 @@ internal static class ClusterEntry
 
     /// <summary>True only if a member of the directory's own cluster confirms it. A removed node held no
     /// replica.</summary>
-    public static async Task<bool> WasRemovedAsync(NodeOptions options, NodeIdentity identity, CancellationToken stop)
+    public static async Task<bool> WasRemovedAsync(
+        NodeOptions options, NodeIdentity identity, ILogger logger, CancellationToken stop)
     {
         var members = await Seeds.FindAsync([options.Enter!], stop);
         var answers = await Task.WhenAll(members.Select(async member =>
@@ -51,6 +53,7 @@ internal static class ClusterEntry
             }
             catch (Exception unanswered) when (unanswered is AdminProblemException or IOException)
             {
+                ControllerLog.RemovalUnknown(logger, $"{member}", unanswered.Message);
                 return null;
             }
         }));

@@ -88,4 +88,7 @@ internal static partial class ControllerLog
 
     [LoggerMessage(4041, LogLevel.Warning, "This node was removed from its cluster; emptying {Directory} to rejoin")]
     public static partial void Rejoining(ILogger logger, string directory);
+
+    [LoggerMessage(4042, LogLevel.Information, "Could not ask {Member} whether this node was removed: {Reason}")]
+    public static partial void RemovalUnknown(ILogger logger, string member, string reason);
 }

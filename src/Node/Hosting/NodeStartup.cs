@@ -63,7 +63,7 @@ internal static class NodeStartup
             var logger = environment.Loggers.CreateLogger($"shardstore.{options.Id}");
             FileSystemCheck.Run(options.Dir, logger);
             if (options.Scaling.Rejoins && directory.Identity is { } former
-                && await ClusterEntry.WasRemovedAsync(options, former, stop))
+                && await ClusterEntry.WasRemovedAsync(options, former, logger, stop))
             {
                 ControllerLog.Rejoining(logger, options.Dir);
                 directory.Erase();
