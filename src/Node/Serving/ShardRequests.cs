@@ -44,15 +44,15 @@ internal sealed class ShardRequests
 
     public ShardLocks Locks { get; }
 
+    public bool HasDeadlines => HasWaiting || Locks.ReservationCount > 0;
+
     public ShardOutages Outages => _expiry.Outages;
+
+    private bool HasWaiting => Array.Exists(_waiting, static list => list?.Count > 0);
 
     /// <summary>Every write that this leader has admitted is applied, and no transaction is undecided.</summary>
     public bool AreWritesApplied => Group.IsReadyLeader && !_proposals.HasUnproposed
         && Group.Checkpoints.Applied >= Locks.LastWrite && Shard.Commands.Intents.AnyHolder() is null;
-
-    public bool HasDeadlines => HasWaiting || Locks.ReservationCount > 0;
-
-    private bool HasWaiting => Array.Exists(_waiting, static list => list?.Count > 0);
 
     public bool CanServe(ClientRequest request) => Group.Raft.Role == RaftRole.Leader
         ? Group.AcceptsWrites
