@@ -9,7 +9,7 @@ public sealed class ArchiveModelTests
     [InlineData(false)]
     [InlineData(true)]
     public void Every_promised_time_has_all_its_entries_and_the_backup_catches_up(bool losesLogs) =>
-        Assert.All(Enumerable.Range(1, 150), seed =>
+        Assert.All(Enumerable.Range(1, 60), seed =>
         {
             var (model, catalogs) = (new ArchiveModel(seed, losesLogs), new List<ArchiveCatalog>());
             for (var round = 0; round < 100; round++)

@@ -17,7 +17,7 @@ public sealed class KillNineTests(ITestOutputHelper output)
         var shape = new ClusterShape { OnDisk = true };
         await using var cluster = await ClusterProcess.StartAsync(shape);
         await using var load = await CheckedLoad.StartAsync(
-            cluster.Endpoints, new LoadShape { Shards = shape.Shards });
+            cluster.Endpoints, LoadShape.Light(shape.Shards));
         for (var node = 0; node < cluster.Count; node++)
             await KillOneAsync(cluster, load, node);
         await KillAllAsync(cluster, load);

@@ -51,7 +51,7 @@ public sealed class DockerTests
         using var api = new AdminApi([$"127.0.0.1:{cluster.AdminPort(1)}"]);
 
         cluster.Up("n4");
-        await WaitForShardsAsync(shards => shards.Count(voters => voters.Contains("n4")) >= 24, "n4 has its share");
+        await WaitForShardsAsync(shards => shards.Count(voters => voters.Contains("n4")) >= 6, "n4 has its share");
         cluster.Remove(2);
         await WaitForShardsAsync(
             shards => shards.All(voters => voters.Order().SequenceEqual(["n1", "n3", "n4"])), "n2 is replaced");

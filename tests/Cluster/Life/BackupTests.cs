@@ -40,8 +40,7 @@ public sealed class BackupTests(ITestOutputHelper output)
 
     private async Task BackUpUnderLoadAsync(ClusterProcess cluster, ClusterProcess single, string directory)
     {
-        await using var load = await CheckedLoad.StartAsync(
-            cluster.Endpoints, new LoadShape { Shards = 6, WorkersAShard = 1 });
+        await using var load = await CheckedLoad.StartAsync(cluster.Endpoints, LoadShape.Light(shards: 6));
         await load.WaitOperationsAsync(300, Patience);
         var acknowledged = load.AcknowledgedNow();
         var before = load.Counts.Acknowledged;

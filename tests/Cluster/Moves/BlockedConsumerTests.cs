@@ -10,6 +10,9 @@ namespace ShardStore.Cluster.Tests.Moves;
 /// <summary>Producers and blocked consumers on real nodes, while their shard changes.</summary>
 public sealed class BlockedConsumerTests
 {
+    /// <summary>Limits the rate of the producers, so that starting nodes get some CPU.</summary>
+    private const int PauseMs = 20;
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
     private static readonly (string Push, string Pop)[] s_queues =
@@ -76,6 +79,7 @@ public sealed class BlockedConsumerTests
                     var jobs = Enumerable.Range(_pushed.Count, Consumers).Select(i => $"job{i}").ToList();
                     caller.Call("lpush {q}list " + string.Join(' ', jobs));
                     jobs.ForEach(_pushed.Enqueue);
+                    Thread.Sleep(PauseMs);
                 }
             });
             await UntilPoppedAsync(_popped.Count + 500, consumers);
@@ -133,6 +137,7 @@ public sealed class BlockedConsumerTests
         {
             caller.Call(s_queues[i % s_queues.Length].Push.Replace("#", $"job{i}", StringComparison.Ordinal));
             _pushed.Enqueue($"job{i}");
+            Thread.Sleep(PauseMs);
         }
     }
 

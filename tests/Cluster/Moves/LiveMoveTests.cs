@@ -16,7 +16,7 @@ public sealed class LiveMoveTests(LoadedCluster loaded, ITestOutputHelper output
     [Fact]
     public async Task A_live_move_fails_no_call_and_loses_no_write()
     {
-        await using var load = await loaded.StartLoadAsync("live");
+        await using var load = await loaded.StartLoadAsync("live", workers: 4);
         var plain = await PlainClient.StartAsync(
             loaded.Cluster.Ports[0], LoadedCluster.ShardId, LoadedCluster.ShardCount);
         await load.WaitServedAsync(Patience);

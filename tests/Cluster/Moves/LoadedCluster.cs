@@ -55,8 +55,9 @@ public sealed class LoadedCluster : IAsyncLifetime
             await Cluster.DisposeAsync();
     }
 
-    internal Task<CheckedLoad> StartLoadAsync(string name) => CheckedLoad.StartAsync(
-        Cluster.Endpoints, new LoadShape { Name = name, Shards = ShardCount, WorkersAShard = 4, ValueBytes = 1_000 });
+    internal Task<CheckedLoad> StartLoadAsync(string name, int workers = 1) => CheckedLoad.StartAsync(
+        Cluster.Endpoints,
+        new LoadShape { Name = name, Shards = ShardCount, WorkersAShard = workers, ValueBytes = 1_000 });
 
     /// <summary>Begins to move the shard away from its leader to a node that has no replica of it.</summary>
     internal async Task<Move> BeginMoveAsync()

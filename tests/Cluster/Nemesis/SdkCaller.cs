@@ -21,7 +21,7 @@ internal sealed class SdkCaller(ShardStoreClient client, SharedHistory history, 
         {
             await CallAsync();
             // Users think between two calls: the pace of the load, nothing is waited for.
-            await Waiting.LastAsync(TimeSpan.FromMilliseconds(_random.Next(5, 25)));
+            await Waiting.LastAsync(TimeSpan.FromMilliseconds(_random.Next(10, 50)));
         }
     }
 

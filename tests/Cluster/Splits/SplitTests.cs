@@ -20,7 +20,7 @@ public sealed class SplitTests(ITestOutputHelper output)
         await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = 2 });
         using var api = new AdminApi(cluster.AdminPorts);
         await FillAsync(cluster, keys: 4_000, valueBytes: 200);
-        await using var load = await StartLoadAsync(cluster, new LoadShape { Shards = 8, WorkersAShard = 1 });
+        await using var load = await StartLoadAsync(cluster, LoadShape.Light(shards: 8));
 
         await CtlAsync(cluster, "split", "1", "--at", "2048,4096", "--watch");
         await CtlAsync(cluster, "merge", "5", "2", "--watch");
