@@ -85,7 +85,7 @@ internal sealed class Evenness
         }
     }
 
-    /// <summary>The leaders that are where their clients are. Each of them excuses one leader of unevenness.</summary>
+    /// <summary>The number of leaders that follow their clients. Each raises the tolerated unevenness by one.</summary>
     public int LeadersNearClients =>
         Enumerable.Range(0, _shards.Length).Count(shard => LeadershipMove(shard)?.Cause == MoveCause.NearClients);
 
