@@ -30,7 +30,7 @@ internal sealed class LogScrub(AppendLog log, ulong salt) : IScrub
                 _offset = _end;
                 continue;
             }
-            read += ReadPiece(segment);
+            read += ReadPiece(segment, bytesMax - read);
         }
         return read;
     }
@@ -53,13 +53,16 @@ internal sealed class LogScrub(AppendLog log, ulong salt) : IScrub
         return segment;
     }
 
-    private int ReadPiece(LogSegment segment)
+    /// <summary>Reads many batches at once, because pinning a segment competes with commits for their lock.</summary>
+    private int ReadPiece(LogSegment segment, int bytesMax)
     {
         var from = _offset;
         try
         {
             _window ??= new LogSegmentWindow(segment.File);
-            _offset += _offset == 0 ? ReadHeader(segment) : ReadBatch(segment);
+            do
+                _offset += _offset == 0 ? ReadHeader(segment) : ReadBatch(segment);
+            while (_offset < _end && _offset - from < bytesMax);
             if (_offset == _end)
                 segment.File.ForgetCached();
             return _offset - from;
