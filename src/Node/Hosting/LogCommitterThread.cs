@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Replication;
+using ShardStore.Node.Sockets;
 using ShardStore.Node.Telemetry;
 using ShardStore.Storage.Log;
 
@@ -29,7 +30,8 @@ public sealed class LogCommitterThread : ILogCommitter, IDisposable
     private readonly ConcurrentQueue<(LogBatch Batch, Action Done)> _arrived = new();
     private readonly List<(LogBatch Batch, Action Done)> _waiting = [];
     private readonly List<LogBatch> _together = [];
-    private readonly AutoResetEvent _wake = new(false);
+    // The thread is woken for almost every commit, and .NET's events need several locks and system calls for that.
+    private readonly Epoll _wake = new();
     private readonly Thread _thread;
     private volatile bool _isStopping;
     private int _isAsleep;
@@ -62,14 +64,14 @@ public sealed class LogCommitterThread : ILogCommitter, IDisposable
         _arrived.Enqueue((batch, done));
         // The exchange also orders the look at the thread behind the entry in its queue.
         if (Interlocked.Exchange(ref _isAsleep, 0) != 0)
-            _wake.Set();
+            _wake.Wake();
     }
 
     /// <summary>Batches that wait are still made durable, unless there is no room.</summary>
     public void Dispose()
     {
         _isStopping = true;
-        _wake.Set();
+        _wake.Wake();
         if (Thread.CurrentThread == _thread)
             return;
         _thread.Join();
@@ -175,7 +177,7 @@ public sealed class LogCommitterThread : ILogCommitter, IDisposable
     {
         Interlocked.Exchange(ref _isAsleep, 1);
         if (_arrived.IsEmpty && !_isStopping)
-            _wake.WaitOne(milliseconds);
+            _wake.Wait(milliseconds);
         Volatile.Write(ref _isAsleep, 0);
     }
 }
