@@ -110,7 +110,7 @@ public sealed class NodeCore
         var requests = new RequestDispatcher(host, new Redirector(host, Routing, Router, moved.Forward));
         host.Requests = requests;
         var recovery = new IntentRecovery(Gateway.ForwarderOf(host.Options.Loop));
-        host.Ticked += now => recovery.Tick(now, host.TickedGroups);
+        host.Ticked += now => recovery.Tick(now, host.InspectedGroups);
         var log = host == Hosts.First ? new LogRepair(Hosts) : null;
         return new LoopCore(new MetaLink(host, _records, Control), Routing, founding, tally, log)
         {

@@ -149,7 +149,7 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
         // A closed shard has only a part of its content, which the log cannot complete.
         if (group.Applier.IsBusy || group.IsClosed || (!HasWork && nowMicros < _nextLookMicros))
             return;
-        _nextLookMicros = nowMicros + host.Options.StoreLookMicros;
+        _nextLookMicros = nowMicros + host.Options.InspectionMicros;
         if (_running)
             PollRunning();
         MeasureStore();

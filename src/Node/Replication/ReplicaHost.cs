@@ -109,6 +109,12 @@ public sealed class ReplicaHost : IShardLoop
     /// index, because marking a group dirty may add to it.</summary>
     public IReadOnlyList<ReplicaGroup> TickedGroups => _schedule.Ticked;
 
+    /// <summary>
+    /// The ticked groups whose less urgent checks are due. Each check of a group costs several cache misses, so most
+    /// ticks leave out the groups that are awake.
+    /// </summary>
+    public IReadOnlyList<ReplicaGroup> InspectedGroups => _schedule.Inspected;
+
     /// <summary>On the loop: a group's role, leader or term changed.</summary>
     public event Action<ReplicaGroup>? LeadershipChanged;
 
@@ -327,6 +333,7 @@ public sealed class ReplicaHost : IShardLoop
             if (group.Raft.HasReady)
                 MarkDirty(group);
         }
+        _schedule.ChooseInspected(now);
         _maintenance.Count();
         _seams.Memory.Report(Options.Loop, _maintenance.LiveBytes);
         Snapshots.Tick(now);

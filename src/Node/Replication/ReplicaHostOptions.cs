@@ -24,8 +24,8 @@ public sealed record ReplicaHostOptions
     /// <summary>How often groups look at the clock. Unit: ms. Default 20: a fifth of a heartbeat.</summary>
     public int TickMs { get; init; } = 20;
 
-    /// <summary>How often a store without pending work is checked for a due checkpoint or compaction.</summary>
-    internal long StoreLookMicros => 5_000L * TickMs;
+    /// <summary>How often a group is checked for work that is not urgent, such as a due checkpoint.</summary>
+    internal long InspectionMicros => 5_000L * TickMs;
 
     /// <summary>How often groups that are asleep look at the clock. Unit: ms. Default 2,000.</summary>
     public int RestMs { get; init; } = 2_000;

@@ -42,29 +42,36 @@ internal sealed class StorageMaintenance(ReplicaHost host)
 
     public void Tick(long nowMicros)
     {
-        ReplicaGroup? chosen = null;
-        var isLooking = !_isRunning && nowMicros >= _nextLookMicros;
         for (var i = 0; i < host.TickedGroups.Count; i++)
-        {
-            var group = host.TickedGroups[i];
-            MeasureAbandonedPages(group);
-            if (group.Applier.IsBusy || group.IsBroken || group.Machine.Store.Maintenance is not { } store)
-                continue;
-            store.Tick(nowMicros / 1000);
-            if (isLooking && (chosen is null || PlaceOf(group) < PlaceOf(chosen))
-                && store.HasWork(group.Checkpoints.IsIdle))
-                chosen = group;
-        }
-        if (isLooking && chosen is null)
-            _nextLookMicros = nowMicros + host.Options.StoreLookMicros;
-        // Compaction writes before it frees anything.
-        if (chosen is not null && host.Space.HasRoomFor(2 * chosen.Checkpoints.PendingBytes))
-            RunSlice(chosen, chosen.Machine.Store.Maintenance!);
+            MeasureAbandonedPages(host.TickedGroups[i]);
+        for (var i = 0; i < host.InspectedGroups.Count; i++)
+            FreeStoreOf(host.InspectedGroups[i])?.Tick(nowMicros / 1000);
+        if (!_isRunning && nowMicros >= _nextLookMicros)
+            CompactNext(nowMicros);
         if (host.Options.Loop == 0 && nowMicros >= _nextCleaningMicros)
             CleanLog(nowMicros);
     }
 
-    /// <summary>The groups take turns in the order of their ids, which wraps around.</summary>
+    private static IStoreMaintenance? FreeStoreOf(ReplicaGroup group) =>
+        group.Applier.IsBusy || group.IsBroken ? null : group.Machine.Store.Maintenance;
+
+    private void CompactNext(long nowMicros)
+    {
+        ReplicaGroup? chosen = null;
+        for (var i = 0; i < host.TickedGroups.Count; i++)
+        {
+            var group = host.TickedGroups[i];
+            if ((chosen is null || PlaceOf(group) < PlaceOf(chosen))
+                && FreeStoreOf(group)?.HasWork(group.Checkpoints.IsIdle) == true)
+                chosen = group;
+        }
+        if (chosen is null)
+            _nextLookMicros = nowMicros + host.Options.InspectionMicros;
+        // Compaction writes before it frees anything.
+        else if (host.Space.HasRoomFor(2 * chosen.Checkpoints.PendingBytes))
+            RunSlice(chosen, chosen.Machine.Store.Maintenance!);
+    }
+/// <summary>The groups take turns in the order of their ids, which wraps around.</summary>
     private ulong PlaceOf(ReplicaGroup group) => unchecked(group.Id - _lastGroup - 1);
 
     private void Count(ReplicaGroup group, long liveBytes, long pendingBytes)

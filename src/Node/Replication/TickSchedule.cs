@@ -13,15 +13,19 @@ internal sealed class TickSchedule(ReplicaHost host)
     private const long QuietAfterMicros = 1_000_000;
 
     private readonly List<ReplicaGroup> _ticked = [];
+    private readonly List<ReplicaGroup> _inspected = [];
     private readonly Queue<(ReplicaGroup Group, long DueMicros)> _resting = new();
     private long _tickedMicros;
     private long _soonestMicros;
     private long _busyMicros;
+    private long _nextInspectionMicros;
 
     public long NextTickMicros { get; private set; }
 
     /// <summary>Groups may be added while this is read, so read it by index.</summary>
     public IReadOnlyList<ReplicaGroup> Ticked => _ticked;
+
+    public IReadOnlyList<ReplicaGroup> Inspected => _inspected;
 
     public void Activate(ReplicaGroup group)
     {
@@ -41,7 +45,11 @@ internal sealed class TickSchedule(ReplicaHost host)
         TickSoon();
     }
 
-    public void Remove(ReplicaGroup group) => _ticked.Remove(group);
+    public void Remove(ReplicaGroup group)
+    {
+        _ticked.Remove(group);
+        _inspected.Remove(group);
+    }
 
     public void BeginTick(long nowMicros)
     {
@@ -54,8 +62,22 @@ internal sealed class TickSchedule(ReplicaHost host)
         }
     }
 
+    /// <summary>A sleeping group is always inspected, because it may rest again after this tick.</summary>
+    public void ChooseInspected(long nowMicros)
+    {
+        var isDue = nowMicros >= _nextInspectionMicros;
+        if (isDue)
+            _nextInspectionMicros = nowMicros + host.Options.InspectionMicros;
+        foreach (var group in _ticked)
+        {
+            if (isDue || group.Raft.IsAsleep)
+                _inspected.Add(group);
+        }
+    }
+
     public void EndTick(long nowMicros)
     {
+        _inspected.Clear();
         var kept = 0;
         for (var i = 0; i < _ticked.Count; i++)
         {

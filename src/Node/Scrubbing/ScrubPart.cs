@@ -59,9 +59,9 @@ public sealed class ScrubPart
     public void Tick(long nowMicros)
     {
         Scrubber.Tick(nowMicros);
-        for (var i = 0; i < _host.TickedGroups.Count; i++)
+        for (var i = 0; i < _host.InspectedGroups.Count; i++)
         {
-            var group = _host.TickedGroups[i];
+            var group = _host.InspectedGroups[i];
             if (group.Machine.Store.Damage is { } damage)
                 _host.Damage.Report(group, damage);
         }
