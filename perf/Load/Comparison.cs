@@ -25,7 +25,7 @@ internal sealed class Comparison(CompareOptions options, Action<string> tell) : 
             _idle[store] = [];
             await store.ReadyAsync(stop);
             await store.FillAsync(stop);
-            await WarmUpAsync(store, options.WarmUpSeconds, stop);
+            await WarmUpAsync(store, stop);
             await Child.SignalAsync("STOP", store.Processes);
         }
         for (var round = 0; round < options.Rounds; round++)
@@ -61,7 +61,7 @@ internal sealed class Comparison(CompareOptions options, Action<string> tell) : 
     {
         await Child.SignalAsync("CONT", store.Processes);
         await store.ReadyAsync(stop);
-        await WarmUpAsync(store, options.SettleSeconds, stop);
+        await LoadMixedAsync(store, options.SettleSeconds, stop);
         foreach (var load in options.Loads.Where(store.Takes))
         {
             var measurement = await Measurement.TakeAsync(store, load, options.Seconds, stop);
@@ -74,8 +74,21 @@ internal sealed class Comparison(CompareOptions options, Action<string> tell) : 
         await Child.SignalAsync("STOP", store.Processes);
     }
 
+    /// <summary>
+    /// Each workload has its own hot code, which a JIT compiler would otherwise optimize during the measured rounds.
+    /// </summary>
+    private async Task WarmUpAsync(IStoreCluster store, CancellationToken stop)
+    {
+        Workload[] loads = [.. options.Loads.Where(store.Takes)];
+        foreach (var load in loads)
+        {
+            Note(store, await store.LoadAsync(load, Math.Max(1, options.WarmUpSeconds / loads.Length), stop));
+            stop.ThrowIfCancellationRequested();
+        }
+    }
+
     /// <summary>The same for all, but for what a store's protocol lacks.</summary>
-    private async Task WarmUpAsync(IStoreCluster store, int seconds, CancellationToken stop)
+    private async Task LoadMixedAsync(IStoreCluster store, int seconds, CancellationToken stop)
     {
         var load = store.Takes(Workload.Mixed) ? Workload.Mixed : Workload.Mixed with { Pipeline = 1 };
         Note(store, await store.LoadAsync(load, seconds, stop));

@@ -42,7 +42,7 @@ internal sealed record Workload(string Name, double Reads, int Pipeline, int Con
         Of(reads: 1, "JSON.GET", "j{key}", "$"),
     ];
 
-    /// <summary>What warms a store up.</summary>
+    /// <summary>The load on a store that has just been resumed.</summary>
     public static readonly Workload Mixed =
         new("mixed", 0.5, 16, 64, "half GET, half SET, pipeline 16, 64 connections");
 
