@@ -223,6 +223,32 @@ public sealed class BlockingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Clients_keep_their_order_in_a_new_term()
+    {
+        var router = await HoldRequestsAsync();
+        var gone = await BlockOnAsync("other");
+        var first = await BlockOnAsync("k");
+        gone.Dispose();
+        await UntilBlockedAsync(1);
+        var second = await BlockOnAsync("k");
+        var map = _cluster.Map;
+
+        _cluster.Map = new ShardMap(4, "test", map.Nodes, [map.Shards[0] with { LeaderTerm = 2 }]);
+        _cluster.Server.State.Tick();
+        Answer(router.Take(), "$1 1");
+        Answer(router.Take(), "$1 2");
+
+        Assert.Equal(("1", "2"), (Read(first), Read(second)));
+
+        async Task<RespClient> BlockOnAsync(string key)
+        {
+            var client = await SendAsync($"brpoplpush {key} {key} 0");
+            Answer(router.Take(), "*-1");
+            return client;
+        }
+    }
+
+    [Fact]
     public async Task A_node_that_stops_closes_waiting_connections()
     {
         var client = await BlockAsync("blpop k 0");

@@ -15,12 +15,13 @@ internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
 
     private readonly Lock _gate = new();
     private readonly WaitQueues _queues = new();
-    private readonly HashSet<BlockedCall> _calls = [];
+    private readonly Dictionary<BlockedCall, long> _arrivals = [];
     private readonly Queue<BlockedCall> _woken = new();
     private readonly Queue<ServiceBarrier> _barriers = new();
 
     // Orders the barriers and the starts of steps.
     private long _moment;
+    private long _lastArrival;
     private ShardMap? _seenMap;
     private bool _isRunning;
 
@@ -31,7 +32,7 @@ internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
     {
         lock (_gate)
         {
-            _calls.Add(call);
+            _arrivals.Add(call, ++_lastArrival);
             call.Leadership = LeadershipOf(call.Slot);
             call.CurrentAt = call.StepAt = _moment;
             call.Join(_queues);
@@ -63,7 +64,7 @@ internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
     {
         lock (_gate)
         {
-            _calls.Remove(call);
+            _arrivals.Remove(call);
             Count -= call.IsWaiting ? 1 : 0;
             call.IsWaiting = false;
             foreach (var (queue, place) in call.Places)
@@ -83,7 +84,7 @@ internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
     {
         lock (_gate)
         {
-            if (!_calls.Contains(call))
+            if (!_arrivals.ContainsKey(call))
                 return false;
             if (reason > call.Interruption)
                 call.Interruption = reason;
@@ -130,13 +131,7 @@ internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
         if (Interlocked.Exchange(ref _seenMap, map) == map)
             return;
         lock (_gate)
-        {
-            foreach (var call in _calls)
-            {
-                if (call.Leadership != LeadershipOf(call.Slot))
-                    Wake(call);
-            }
-        }
+            WakeInOrder(call => call.Leadership != LeadershipOf(call.Slot));
         RunWoken();
     }
 
@@ -176,10 +171,7 @@ internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
     public void WakeForwarded()
     {
         lock (_gate)
-        {
-            foreach (var call in _calls.Where(call => call.IsForwarded))
-                Wake(call);
-        }
+            WakeInOrder(call => call.IsForwarded);
         RunWoken();
     }
 
@@ -216,6 +208,12 @@ internal sealed class BlockedClients(IClusterView cluster) : IKeyWatcher
             queue.Barriers.Dequeue().PassQueue();
         if (unserved is { IsParked: true })
             Wake(unserved);
+    }
+
+    private void WakeInOrder(Func<BlockedCall, bool> isAffected)
+    {
+        foreach (var call in _arrivals.Keys.Where(isAffected).OrderBy(call => _arrivals[call]))
+            Wake(call);
     }
 
     private void Wake(WaitQueue queue, int count)
