@@ -48,6 +48,11 @@ public sealed class ForwardedClient
         };
     }
 
+    /// <summary>Keeps the complete order, whatever pipeline-order says.</summary>
+    internal bool IsStrict { get; init; }
+
+    private PipelineOrder Order => IsStrict ? PipelineOrder.Strict : _forwarder.Gateway.Hooks.PipelineOrder;
+
     private Span<Attempt> Batch => CollectionsMarshal.AsSpan(_batch);
 
     private IRequestLoop Loop => _forwarder.Loop;
@@ -138,7 +143,7 @@ public sealed class ForwardedClient
     {
         (_isRetry, _isReassigned, _progressMicros) = (false, false, Loop.NowMicros);
         var queued = CollectionsMarshal.AsSpan(_queued);
-        var (rules, order) = (_forwarder.Rules, _forwarder.Gateway.Hooks.PipelineOrder);
+        var (rules, order) = (_forwarder.Rules, Order);
         var together = BatchRules.CountTransaction(queued, order);
         foreach (var request in queued[..(together > 0 ? together : rules.CountBatch(queued, order))])
             _batch.Add(new Attempt(request));
@@ -202,7 +207,7 @@ public sealed class ForwardedClient
         _forwarder.LastWriteOfShard.Clear();
         // After a split, requests that one shard would have kept in order may have to wait for each other.
         var count = !_isReassigned ? _batch.Count : BatchRules.CountOrdered(
-            [.. _batch.Select(static each => each.Request)], _forwarder.Gateway.Hooks.PipelineOrder);
+            [.. _batch.Select(static each => each.Request)], Order);
         foreach (ref var attempt in Batch[..Math.Min(count, BatchRequestsMax)])
         {
             var request = attempt.Request;

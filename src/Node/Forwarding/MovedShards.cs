@@ -23,8 +23,9 @@ internal sealed class MovedShards(Forwarder forwarder, LegacyCalls legacy)
             legacy.Send(forwarder.Loop, request, leader);
             return WaitReason.None;
         }
+        // The cluster port keeps the order of all requests to a shard, not only of those to one slot.
         if (!_clients.TryGetValue(queue, out var client))
-            _clients[queue] = client = new ForwardedClient(forwarder, isBackedUp: static () => false);
+            _clients[queue] = client = new(forwarder, isBackedUp: static () => false) { IsStrict = true };
         var copy = request.NewPart(new CopyOwner(this, request), request.Spec, request.Arguments.List);
         (copy.ShardId, copy.Slot, copy.IsWrite) = (request.ShardId, request.Slot, request.IsWrite);
         client.Submit(copy);
