@@ -80,6 +80,36 @@ public sealed class PipelinedReadTests
     }
 
     [Fact]
+    public void A_repeated_read_that_follows_its_shard_precedes_a_later_write_to_another_slot()
+    {
+        var (group, previous) = (_calm.Leader!, _calm.NodeOf(_calm.Leader!));
+        var next = _calm.Cluster.Node((previous.Number % 3) + 1);
+        var client = Connect();
+        client.Send("HELLO 3", "CLIENT MAINT_NOTIFICATIONS ON", "SET b old", "SET c old");
+        _calm.WaitUntil(() => client.IsIdle);
+        previous.OnLoopOf(CalmCluster.Shard, host =>
+        {
+            group.Raft.TransferLeadership(next.Group(CalmCluster.Shard)!.Raft.Self, host.NowMicros);
+            host.MarkDirty(group);
+        });
+        _calm.WaitUntil(() => group.LeaderNode == next.Number && _calm.Leader is not null);
+
+        _calm.Cluster.Network.Block(next.Number, previous.Number);
+        var replies = client.Send("GET b", "SET c new");
+        _calm.Run(50_000);
+        var observer = Connect();
+        var seen = observer.Send("GET c", "SET b late");
+        _calm.WaitUntil(() => observer.IsIdle);
+        _calm.Cluster.Network.Break(next.Number, previous.Number);
+        _calm.Cluster.Network.Unblock(next.Number, previous.Number);
+        _calm.WaitUntil(() => client.IsIdle);
+
+        Assert.Equal("late", replies[0]);
+        Assert.DoesNotMatch("^-", replies[1]);
+        Assert.Equal("old", seen[0]);
+    }
+
+    [Fact]
     public void A_client_that_never_pauses_returns_to_reads_under_the_lease()
     {
         var reader = Connect();

@@ -25,6 +25,7 @@ public sealed class RegressionSeedTests
     [InlineData(74014735, "a new replica that was sent a checkpoint at index 0 again and again")]
     [InlineData(83008148, "a key that expired early, because a paused node adopted the time of a delayed report")]
     [InlineData(83010668, "a reservation that never expired, because its shard was asleep")]
+    [InlineData(85001659, "a read that followed its shard to another node, and ran again after a later write")]
     public void A_seed_that_failed_once_stays_clean(int seed, string found)
     {
         var run = Simulator.Run(seed);
