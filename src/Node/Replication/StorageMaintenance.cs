@@ -71,7 +71,8 @@ internal sealed class StorageMaintenance(ReplicaHost host)
         else if (host.Space.HasRoomFor(2 * chosen.Checkpoints.PendingBytes))
             RunSlice(chosen, chosen.Machine.Store.Maintenance!);
     }
-/// <summary>The groups take turns in the order of their ids, which wraps around.</summary>
+
+    /// <summary>The groups take turns in the order of their ids, which wraps around.</summary>
     private ulong PlaceOf(ReplicaGroup group) => unchecked(group.Id - _lastGroup - 1);
 
     private void Count(ReplicaGroup group, long liveBytes, long pendingBytes)
