@@ -169,6 +169,8 @@ public sealed class ShardStateMachine
             (_context.Level, _context.MemoryBytesMax) = (reader.Level, reader.MemoryBytesMax);
             _context.Keys.Database = reader.Database;
             var request = waiting?[next++];
+            if (next < waiting?.Count)
+                waiting[next].Prefetch();
             if (request is not null && request.Writer != _writer)
                 ChangeWriter(request.Writer);
             _context.Reply = ReplyFor(request, protocol);

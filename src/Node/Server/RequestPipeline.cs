@@ -135,6 +135,8 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
     private void Start(ClientRequest request, bool hasSuccessor)
     {
         Add(request);
+        if (hasSuccessor)
+            _ring.PrefetchNext();
         var isQuick = request.Arguments.ByteCount <= QuickBytesMax && _nextCommand is { IsScript: false } command
             and not ServerCommand && (command.IsWrite || command.Has(CommandFlags.Fast));
         var submitter = _session.Submitter;

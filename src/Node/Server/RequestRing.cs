@@ -30,13 +30,20 @@ internal sealed class RequestRing(int size, IRequestOwner owner)
     /// <summary>Puts <see cref="Next"/> behind the others, before anyone can complete it.</summary>
     public void Publish() => _tail++;
 
+    /// <summary>Prefetches the request that will be filled next.</summary>
+    public void PrefetchNext() => _slots[_tail & (_slots.Length - 1)]?.Prefetch();
+
     /// <summary>The oldest request if its reply is complete.</summary>
     public ClientRequest? DoneHead()
     {
         if (IsEmpty)
             return null;
         var request = _slots[_head & _mask]!;
-        return request.IsDone ? request : null;
+        if (!request.IsDone)
+            return null;
+        if (Count > 1)
+            _slots[(_head + 1) & _mask]!.Prefetch();
+        return request;
     }
 
     /// <summary>Frees the complete replies after the client has left.</summary>
