@@ -26,6 +26,7 @@ internal static class FitRenewal
 
         due.Sort((a, b) => a.Age == b.Age ? a.Index.CompareTo(b.Index) : b.Age.CompareTo(a.Age));
         var fits = 0;
+        var evenShare = (records.Length + pace.FitEverySamples - 1) / pace.FitEverySamples;
         foreach (var (_, index) in due)
         {
             if (fits == pace.FitsPerRound)
@@ -35,7 +36,9 @@ internal static class FitRenewal
 
             // One that has nothing to estimate costs nothing and takes no place.
             var fit = forecaster.Fit(series[index].History.Values, series[index].PlacedShape);
-            records[index].KeepFit(member, fit, series[index].History.LastStep);
+            // Fits beyond an even share are renewed early. Series that start together would otherwise always be due
+            // together, and on every node at once.
+            records[index].KeepFit(member, fit, series[index].History.LastStep - (fits / evenShare));
             fits += fit is null ? 0 : 1;
         }
     }

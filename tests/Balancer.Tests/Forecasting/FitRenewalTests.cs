@@ -26,6 +26,29 @@ public class FitRenewalTests
         Assert.InRange(model.OldestFit, 0, FitRenewal.EverySamples);
     }
 
+    [Theory]
+    [InlineData(12, 1)]
+    [InlineData(16, 2)]
+    [InlineData(48, 4)]
+    public void Series_that_start_together_are_renewed_at_different_times(int count, int fitsPerRound)
+    {
+        var model = new Counting();
+        var forecaster = new DemandForecaster([model]);
+        var histories = Enumerable.Range(0, count).Select(i => GeneratedLoad.History([1, 2, i])).ToArray();
+        Ask(forecaster, histories);
+        var perRound = new List<int>();
+        for (var round = 0; round < 2 * FitRenewal.EverySamples; round++)
+        {
+            var before = model.Fits;
+            Array.ForEach(histories, h => h.Append(1));
+            Ask(forecaster, histories);
+            perRound.Add(model.Fits - before);
+        }
+
+        Assert.Equal((fitsPerRound, 2 * count), (perRound.Max(), perRound.Sum()));
+        Assert.InRange(model.OldestFit, 0, FitRenewal.EverySamples);
+    }
+
     [Fact]
     public void Only_so_many_are_renewed_in_a_round_the_stalest_first()
     {
