@@ -39,7 +39,7 @@ internal sealed class CompareSession(CompareArguments asked, bool record, TextWr
         try
         {
             var trace = asked.Trace.Length > 0 ? TraceFile.Load(asked.Trace) : null;
-            var likely = new PlanSearch(asked, CompareCalibration.Assumed).Find(trace, 1);
+            var likely = new PlanSearch(asked, asked.KnownCost ?? CompareCalibration.Assumed).Find(trace, 1);
             Introduce(likely);
             var cost = asked.KnownCost ?? await new CompareCalibration(likely, StartAsync).MeasureAsync();
             var how = asked.KnownCost is null ? "calibrated" : "as given";

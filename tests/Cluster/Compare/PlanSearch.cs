@@ -29,7 +29,8 @@ internal sealed class PlanSearch(CompareArguments asked, NodeCost cost)
     /// <summary>No node is when the replay begins: what was wrong from the start is not to be foreseen.</summary>
     public const double StartShareMax = 0.7;
 
-    private const int DrawsMax = 10_000;
+    private const int DrawsMax = 200_000;
+    private const int SeedsPerRound = 10_000;
 
     /// <summary>Parts of one made trace that are tried: another part is drawn faster than days are made.</summary>
     private const int DrawsATrace = 20;
@@ -43,9 +44,12 @@ internal sealed class PlanSearch(CompareArguments asked, NodeCost cost)
     /// <exception cref="TraceFormatException">Nothing drawn fits; the text says why.</exception>
     public ComparePlan Find(TraceFile? trace, int round)
     {
-        var random = new Random(asked.Seed + (DrawsMax * round));
+        var random = new Random(asked.Seed + (SeedsPerRound * round));
         var misses = new Dictionary<string, int>();
         TraceFile? made = null;
+        // Shifts of one series almost never rise together, so the shards that a node leads replay the same one.
+        var tenants = trace?.Columns.Count == 1 ? asked.Nodes : asked.ShardsWanted;
+        trace = trace is null ? null : ShiftedTrace.Widen(trace);
         for (var draw = 0; draw < Draws; draw++)
         {
             string misfit;
@@ -53,7 +57,7 @@ internal sealed class PlanSearch(CompareArguments asked, NodeCost cost)
                 made = GeneratedTrace.Build(random.Next());
             try
             {
-                var plan = Scaled(ScriptOf(made ?? trace!.Summed(Draw(random, trace.Columns.Count)), random));
+                var plan = Scaled(ScriptOf(made ?? trace!.Summed(Draw(random, trace.Columns.Count, tenants)), random));
                 if (Misfit(plan) is not { } found)
                     return plan;
                 misfit = found;
@@ -80,11 +84,11 @@ internal sealed class PlanSearch(CompareArguments asked, NodeCost cost)
     }
 
     /// <summary>A column each shard. Sums of several would hardly differ from each other.</summary>
-    private int[][] Draw(Random random, int columns)
+    private int[][] Draw(Random random, int columns, int tenants)
     {
         var places = Enumerable.Range(0, columns).ToArray();
         random.Shuffle(places);
-        return [.. places.Take(asked.ShardsWanted).Select(column => new[] { column })];
+        return [.. places.Take(asked.ShardsWanted).Select((_, shard) => new[] { places[shard % tenants] })];
     }
 
     private DemoScript ScriptOf(TraceFile trace, Random random)

@@ -89,6 +89,26 @@ public sealed class PlanSearchTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void A_single_series_becomes_shifted_columns()
+    {
+        var wide = ShiftedTrace.Widen(Made((_, step) => step).Summed([[0]]));
+
+        Assert.Equal((ShiftedTrace.Columns, DaySteps), (wide.Columns.Count, wide.SeasonSteps));
+        Assert.Equal([0, 67, 135], wide.Values.Take(3).Select(column => column[0]));
+        Assert.Equal([4319, 66, 134], wide.Values.Take(3).Select(column => column[^1]));
+    }
+
+    [Fact]
+    public void With_a_single_series_the_shards_of_a_node_rise_together()
+    {
+        var shards = new PlanSearch(Asked(5), Cost).Find(Days().Summed([[0]]), 1).Script.Trace.Values;
+
+        Assert.Equal(16, shards.Count);
+        Assert.Equal(shards.Take(11), shards.Skip(5));
+        Assert.NotEqual(shards[0], shards[1]);
+    }
+
+    [Fact]
     public void The_history_ends_where_the_load_begins_and_goes_on_in_it()
     {
         const long beganMs = 1_800_000_000_000;
