@@ -61,6 +61,8 @@ internal sealed class CompareRun(
         MigrationView[] moves =
             [.. (await cluster.Api.MigrationsAsync()).Where(move => move.PolicyVersion is not null)];
         Show(watch, moves, beganMs);
+        foreach (var (error, count) in load.Traffic.Tally.ErrorsByText)
+            Say(mode, $"{count} requests failed: {error}");
         return FiguresOf(mode, load, (watch, beganMs), (moves, await cluster.Api.ForecastsAsync()));
     }
 
