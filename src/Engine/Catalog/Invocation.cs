@@ -1,16 +1,13 @@
-using System.Runtime.CompilerServices;
-using System.Runtime.Intrinsics.X86;
 using ShardStore.Resp;
+using ShardStore.Storage;
 
 namespace ShardStore.Engine;
 
 /// <summary>One call of a command: its arguments, its reply, and what its execution observed.</summary>
 public class Invocation
 {
-    private const int CacheLineBytes = 64;
-
     /// <summary>A new call and its buffers, up to the first bytes of the reply.</summary>
-    private const int PrefetchedBytes = 11 * CacheLineBytes;
+    private const int PrefetchedLines = 11;
 
     /// <summary>The first argument is the command's name.</summary>
     public RespArguments Arguments { get; } = new();
@@ -74,16 +71,5 @@ public class Invocation
         }
     }
 
-    /// <summary>
-    /// Starts to load the call into the processor's cache. Its buffers are allocated right after it, and the garbage
-    /// collector keeps that order, so one range covers them. A prefetch never faults, so nothing has to be pinned, and
-    /// a wrong guess only costs time.
-    /// </summary>
-    public unsafe void Prefetch()
-    {
-        var call = this;
-        var start = (byte*)Unsafe.As<Invocation, nint>(ref call);
-        for (var at = 0; Sse.IsSupported && at < PrefetchedBytes; at += CacheLineBytes)
-            Sse.Prefetch0(start + at);
-    }
+    public void Prefetch() => CpuCache.Prefetch(this, PrefetchedLines);
 }

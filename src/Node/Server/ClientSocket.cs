@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using ShardStore.Node.Sockets;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Server;
 
@@ -37,6 +38,8 @@ internal sealed class ClientSocket(Wire wire, EventLoop loop, ILogger logger) : 
     {
         IsReadable |= events.HasFlag(SocketEvents.Readable);
         IsHungUp |= events.HasFlag(SocketEvents.HungUp);
+        CpuCache.Prefetch(wire.Socket, lines: 3);
+        _connection.Prefetch();
         _connection.Visit();
     }
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using System.Runtime.Intrinsics.X86;
 using ShardStore.Engine;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Requests;
@@ -8,6 +7,7 @@ using ShardStore.Node.Routing;
 using ShardStore.Node.Sockets;
 using ShardStore.Node.Telemetry;
 using ShardStore.Resp;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Server;
 
@@ -44,12 +44,12 @@ public sealed class KeyTraffic(IClock clock)
     internal unsafe void Prefetch(int slot)
     {
         var index = EventLoop.CurrentIndex;
-        if (!Sse.IsSupported || slot < 0 || index < 0 || _loops[index] is not { } loop)
+        if (slot < 0 || index < 0 || _loops[index] is not { } loop)
             return;
-        Sse.Prefetch0(Unsafe.AsPointer(ref loop.Requests[slot]));
+        CpuCache.Prefetch(Unsafe.AsPointer(ref loop.Requests[slot]));
         // The first and the last counter may be in different cache lines.
-        Sse.Prefetch0(Unsafe.AsPointer(ref loop.Slots[slot].CpuTicks));
-        Sse.Prefetch0(Unsafe.AsPointer(ref loop.Slots[slot].BytesOut));
+        CpuCache.Prefetch(Unsafe.AsPointer(ref loop.Slots[slot].CpuTicks));
+        CpuCache.Prefetch(Unsafe.AsPointer(ref loop.Slots[slot].BytesOut));
     }
 
     /// <summary>Called on the connection's loop for a request that was answered without an error.</summary>

@@ -56,6 +56,8 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
 
     private int NextBytes => _ring.IsFull ? 0 : _ring.Next.Arguments.ByteCount;
 
+    public void PrefetchNext() => _ring.PrefetchNext();
+
     /// <summary>Makes the next command read the clock again.</summary>
     public void EndRun() => _runCommandsLeft = 0;
 

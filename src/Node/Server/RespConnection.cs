@@ -5,6 +5,7 @@ using ShardStore.Node.Server.Blocking;
 using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Sockets;
 using ShardStore.Resp;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Server;
 
@@ -179,6 +180,16 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
             Loop.AtEnd(this);
         else
             Loop.Post(this);
+    }
+
+    /// <summary>With many connections, none stays in the processor's cache from one request to the next.</summary>
+    public void Prefetch()
+    {
+        CpuCache.Prefetch(_requests, lines: 6);
+        CpuCache.Prefetch(Session, lines: 5);
+        CpuCache.Prefetch(_pushes, lines: 2);
+        CpuCache.Prefetch(_replies, lines: 5);
+        _requests.PrefetchNext();
     }
 
     /// <summary>Reads, executes and sends whatever is possible without waiting. Loop only.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net.Sockets;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Sockets;
 
@@ -181,6 +182,11 @@ internal sealed class EventLoop : IEventLoop, IDisposable
         _awakeSince = Stopwatch.GetTimestamp();
         RoundStartMicros = Clocks.SystemClock.NowMicros;
         Interlocked.Exchange(ref _isAsleep, 0);
+        for (var place = 0; place < count; place++)
+        {
+            if (_epoll.At(place, out _) is >= 0 and var descriptor)
+                CpuCache.Prefetch(_sockets[descriptor], lines: 3);
+        }
         for (var place = 0; place < count; place++)
         {
             var descriptor = _epoll.At(place, out var events);

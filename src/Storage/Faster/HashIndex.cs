@@ -1,7 +1,6 @@
 using System.Numerics;
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using System.Runtime.Intrinsics.X86;
 using FASTER.core;
 using ShardStore.Storage.Files;
 
@@ -65,8 +64,7 @@ internal sealed unsafe class HashIndex
     public long Prefetch(ReadOnlySpan<byte> storedKey)
     {
         long hash = HashOf(storedKey);
-        if (Sse.IsSupported)
-            Sse.Prefetch0(Bucket(BucketOf(hash)));
+        CpuCache.Prefetch(Bucket(BucketOf(hash)));
         return hash;
     }
 

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using System.Runtime.Intrinsics.X86;
 
 namespace ShardStore.Storage.Faster;
 
@@ -10,8 +9,7 @@ internal sealed class LogMemory : IDisposable
 {
     /// <summary>Freeing a page takes some tens of microseconds, and the log's thread may be an event loop.</summary>
     private const int EvictedPagesMax = 16;
-    private const int CacheLineBytes = 64;
-    private const int PrefetchedBytes = 4 * CacheLineBytes;
+    private const int PrefetchedLines = 4;
     private const long AgingMs = 1000;
 
     /// <summary>The weight loses 1/32 per second, which is a half-life of 22 s.</summary>
@@ -67,12 +65,10 @@ internal sealed class LogMemory : IDisposable
     /// <summary>Starts to load a record into the processor's cache, so that the misses of several overlap.</summary>
     public unsafe void Prefetch(long address)
     {
-        if (!Sse.IsSupported || address < _log.HeadAddress)
+        if (address < _log.HeadAddress)
             return;
         // A prefetch never faults, so it may reach beyond the page.
-        byte* record = (byte*)Unsafe.AsPointer(ref MemoryMarshal.GetReference(From(address)));
-        for (int at = 0; at < PrefetchedBytes; at += CacheLineBytes)
-            Sse.Prefetch0(record + at);
+        CpuCache.Prefetch(Unsafe.AsPointer(ref MemoryMarshal.GetReference(From(address))), PrefetchedLines);
     }
 
     /// <summary>Called after each write.</summary>

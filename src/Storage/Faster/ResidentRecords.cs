@@ -1,4 +1,3 @@
-using System.Runtime.Intrinsics.X86;
 using FASTER.core;
 
 namespace ShardStore.Storage.Faster;
@@ -9,8 +8,6 @@ namespace ShardStore.Storage.Faster;
 /// record of its hash chain is left to the session.</summary>
 internal readonly struct ResidentRecords(LogAccessor<SpanByte, SpanByte> log, LogPages pages)
 {
-    private const int CacheLineBytes = 64;
-
     /// <summary>Beyond this, the processor's own prefetcher has taken over.</summary>
     private const int PrefetchedBytesMax = 2048;
 
@@ -44,9 +41,8 @@ internal readonly struct ResidentRecords(LogAccessor<SpanByte, SpanByte> log, Lo
             return [];
         fixed (byte* value = record.Value)
         {
-            int prefetched = Sse.IsSupported ? Math.Min(record.Value.Length, PrefetchedBytesMax) : 0;
-            for (int at = CacheLineBytes; at < prefetched; at += CacheLineBytes)
-                Sse.Prefetch0(value + at);
+            int lines = (Math.Min(record.Value.Length, PrefetchedBytesMax) - 1) / CpuCache.LineBytes;
+            CpuCache.Prefetch(value + CpuCache.LineBytes, lines);
             return record.Info.Invalid || record.Info.Tombstone || !record.Key.SequenceEqual(storedKey)
                 ? []
                 : new Span<byte>(value, record.Value.Length);
