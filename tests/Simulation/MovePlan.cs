@@ -30,8 +30,7 @@ public sealed class MovePlan(SimulatedCluster cluster)
         var shards = core.Meta.State.Shards.Values.ToArray();
         if (shards.Length == 0)
             return;
-        var active = core.Meta.State.ActiveMigrations.FirstOrDefault();
-        if (active is not null && _world.Chance(0.15))
+        if (core.Meta.State.ActiveMigrations is [var active, ..] && _world.Chance(0.15))
         {
             _world.Counters.Count("cancels asked");
             core.Migrations.Cancel(active.Id, _ => { });

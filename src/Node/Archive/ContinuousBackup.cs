@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using ShardStore.Node.Archive.Objects;
+using ShardStore.Node.Clocks;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
@@ -70,7 +71,7 @@ public sealed partial class ContinuousBackup : IAsyncDisposable
     {
         while (true)
         {
-            await Task.Delay(s_leaderPoll, stop);
+            await Polling.NextAsync(s_leaderPoll, stop);
             if (_progress is null || await ControlledAsync(stop) is not { } cluster)
                 continue;
             using var term = CancellationTokenSource.CreateLinkedTokenSource(stop);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
+using ShardStore.Node.Clocks;
 using ShardStore.Node.Replication;
 
 namespace ShardStore.Node.Hosting;
@@ -79,7 +80,7 @@ public sealed class DiskSpaceWatch : IDiskSpace, IDisposable
         {
             Measure();
             var period = FreeBytes > _reserveBytes + AmpleBytes ? AmplePeriod : Period;
-            _timer.Change(period, period);
+            _timer.Change(Polling.UntilNext(period), period);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -54,6 +54,8 @@ internal sealed class MembershipReports
     private void LogAwaited(int[] awaited, long nowMicros)
     {
         _nextLogMicros ??= nowMicros + FirstLogMicros;
+        if (awaited.Length == 0)
+            return;
         var addresses = string.Join(", ", _members.Peers.Where(peer => awaited.Contains(peer.Node))
             .Select(peer => new HostPort(peer.Host, peer.Port)));
         if (addresses.Length == 0 || (nowMicros < _nextLogMicros && (_logged.Length == 0 || addresses == _logged)))

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using ShardStore.Node.Clocks;
 using ShardStore.Node.Events;
 
 namespace ShardStore.Node.Hosting;
@@ -19,10 +20,11 @@ internal sealed class StallLookout(NodeCore core, LogCommitterThread committer, 
     {
         await Task.Delay(WarmUp, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _isWarm = true;
-        using var timer = new PeriodicTimer(Period);
-        await using var registration = stop.Register(timer.Dispose);
-        while (await timer.WaitForNextTickAsync(CancellationToken.None))
+        while (!stop.IsCancellationRequested)
+        {
             Watch.Look();
+            await Polling.NextAsync(Period, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     private static StallWatch Of(NodeCore core, LogCommitterThread committer, string node, ILogger logger)

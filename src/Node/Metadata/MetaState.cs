@@ -28,6 +28,7 @@ public sealed class MetaState
     public const int HistoryBatchesMax = 20_000;
 
     private readonly Dictionary<int, (ShardRecord Record, ShardEntry Entry)> _entries = [];
+    private MigrationRecord[]? _activeMigrations;
 
     public ClusterRecord? Cluster { get; private set; }
     public SortedDictionary<int, NodeRecord> Nodes { get; } = [];
@@ -97,7 +98,9 @@ public sealed class MetaState
     public bool HasAllInitialNodes => Cluster is { } cluster && Nodes.Count > 0
         && Enumerable.Range(1, cluster.FoundingNodes).All(node => Nodes.ContainsKey(node) || Removed.ContainsKey(node));
 
-    public IEnumerable<MigrationRecord> ActiveMigrations => Migrations.Values.Where(migration => !migration.IsOver);
+    /// <summary>A snapshot. It is cached because the controller reads it at every tick.</summary>
+    public IReadOnlyList<MigrationRecord> ActiveMigrations =>
+        _activeMigrations ??= [.. Migrations.Values.Where(migration => !migration.IsOver)];
 
     public void Set(IRecordWriter store, ulong index, ClusterRecord record)
     {
@@ -145,6 +148,7 @@ public sealed class MetaState
             Migrations.Remove(oldest);
             store.Delete(KeySpace.User, Encoding.ASCII.GetBytes($"migration/{oldest:d10}"), index);
         }
+        _activeMigrations = null;
     }
 
     public void Set(IRecordWriter store, ulong index, EventRecord record)

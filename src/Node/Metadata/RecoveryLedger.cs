@@ -25,7 +25,7 @@ internal static class RecoveryLedger
         var sole = recover.Replicas.ToDictionary(replica => replica.Shard);
         if (state.Reshards.Active is { } reshard)
             ReshardLedger.Recover(change, recover.IsSealed, isBroken: reshard.Shards.Any(sole.ContainsKey), Reason);
-        foreach (var move in state.ActiveMigrations.ToArray())
+        foreach (var move in state.ActiveMigrations)
         {
             if (sole.ContainsKey(move.Shard) || recover.Lost.Contains(move.From) || recover.Lost.Contains(move.To))
                 MigrationLedger.Abandon(change, move, Reason);

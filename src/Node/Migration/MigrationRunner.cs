@@ -29,7 +29,9 @@ public sealed class MigrationRunner(ReplicaHosts hosts, MetaGroup meta, ControlP
         if (meta.State.Reshards.Active?.Id is var active && active != _reshard?.Id)
             _reshard = active is null ? null : new ReshardDriver(hosts.First, meta, control, pace, active.Value);
         _reshard?.Tick(nowMicros);
-        foreach (var migration in meta.State.ActiveMigrations.ToArray())
+        if (meta.State.ActiveMigrations.Count == 0 && _running.Count == 0)
+            return;
+        foreach (var migration in meta.State.ActiveMigrations)
         {
             if (!_running.TryGetValue(migration.Id, out var steps))
                 _running[migration.Id] = steps = New(migration.Id);

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using ShardStore.Node.Clocks;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Transport;
@@ -41,15 +42,14 @@ internal sealed class DecisionFollower(
     {
         for (var turn = 0; !stop.IsCancellationRequested; turn++)
         {
-            var others = Others();
             // The leader, where one is known: it also passes on the load of all nodes.
-            if (IsNeeded() && others.Count > 0
+            if (IsNeeded() && Others() is { Count: > 0 } others
                 && await ListenAsync(others.Contains(Leader) ? Leader : others[turn % others.Count], stop))
                 continue;
             var isNeeded = IsNeeded();
             if (!isNeeded)
                 Volatile.Write(ref _leader, 0);
-            await Task.Delay(isNeeded ? s_pause : s_unneededPause, stop)
+            await (isNeeded ? Task.Delay(s_pause, stop) : Polling.NextAsync(s_unneededPause, stop))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

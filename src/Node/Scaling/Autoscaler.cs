@@ -63,7 +63,7 @@ internal sealed class Autoscaler(IControllerSource source, IScaleProvider? provi
             {
                 _handled = null;
             }
-            await Task.Delay(s_pause, stop);
+            await Polling.NextAsync(s_pause, stop);
         }
     }
 

@@ -25,8 +25,7 @@ public sealed class CommandCalls
     public long CallsOf(CommandSpec spec) => Sum(spec, Calls);
 
     /// <summary>The number of commands that were called or refused, including unknown ones.</summary>
-    public long Total =>
-        AllCommands.Table.WithSubcommands.Append(CommandSpec.None).Sum(spec => Sum(spec, Calls) + Sum(spec, Refused));
+    public long Total => _parts.Sum(TotalOf);
 
     internal void CountCall(int loop, CommandSpec spec) => Own(loop, spec)[Calls]++;
 
@@ -75,6 +74,14 @@ public sealed class CommandCalls
                 found.Add(((long)Math.Round((1024L << span) / 1000.0), sum));
         }
         return found;
+    }
+
+    private static long TotalOf(long[]? part)
+    {
+        var total = 0L;
+        for (var at = 0; at < part?.Length; at += Fields)
+            total += Volatile.Read(ref part[at + Calls]) + Volatile.Read(ref part[at + Refused]);
+        return total;
     }
 
     private static int SpanOf(long micros) =>

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Balancing;
+using ShardStore.Node.Clocks;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Sockets;
 
@@ -61,7 +62,7 @@ internal sealed class AlertTeller : IAsyncDisposable
             {
                 return;
             }
-            await Task.Delay(LookAgain, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Polling.NextAsync(LookAgain, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

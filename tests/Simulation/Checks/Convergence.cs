@@ -19,7 +19,7 @@ public sealed class Convergence(SimulatedCluster cluster)
         if (cluster.Present.FirstOrDefault(node => node.Core!.Meta.State.Cluster is null) is { } unfounded)
             return $"node {unfounded.Number} knows no cluster";
         var meta = cluster.Present.First().Core!.Meta.State;
-        if (meta.ActiveMigrations.FirstOrDefault() is { } migration)
+        if (meta.ActiveMigrations is [var migration, ..])
             return $"migration {migration}";
         if (meta.Reshards.Active is { } reshard)
             return $"{ReshardRules.Name(reshard)} is in stage {reshard.Stage}";

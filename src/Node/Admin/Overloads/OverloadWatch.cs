@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using ShardStore.Node.Clocks;
 
 namespace ShardStore.Node.Admin.Overloads;
 
@@ -49,7 +50,7 @@ internal sealed class OverloadWatch : IAsyncDisposable
             {
                 AdminLog.OverloadsFailed(_logger, failure);
             }
-            await Task.Delay(s_lookAgain, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Polling.NextAsync(s_lookAgain, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

@@ -47,7 +47,7 @@ internal sealed class TrackingTable(IClusterView cluster)
 
     public int KeyCount => _keys.Count;
 
-    public IEnumerable<ClientTracking> Clients => _listeners.OfType<ClientTracking>();
+    public IEnumerable<ClientTracking> Clients => _listeners.IsEmpty ? [] : _listeners.OfType<ClientTracking>();
 
     /// <summary>Adds a listener, or replaces its prefixes.</summary>
     public void Set(IKeyListener listener, IEnumerable<byte[]> prefixes)
