@@ -12,11 +12,13 @@ namespace ShardStore.Balancer.Scaling;
 /// </summary>
 public sealed class ScalePlanner
 {
-    /// <summary>An overloaded minute costs as much as running the cluster for this many minutes.</summary>
+    /// <summary>
+    /// An overloaded minute costs as much as running the nodes that it may need for this many minutes.
+    /// </summary>
     private const double OverloadPrice = 15;
 
     /// <summary>Keeping a node is cheaper than replacing it, and the difference prevents oscillation.</summary>
-    private const double KeepFactor = 3;
+    private const double KeepFactor = 10;
 
     /// <summary>A load above the forecast's 0.95 quantile is assumed to rise as far again, by at most this
     /// share.</summary>
@@ -97,7 +99,9 @@ public sealed class ScalePlanner
         var reach = Math.Clamp(step - StepAt(seconds) + StepAt(0), 1, _forecast.Steps);
         var median = Median(step) + (seconds == 0 ? Surge() : 0);
         var errors = Quantiles(reach);
-        var overload = price * Math.Max(median, 1);
+        var smallest = Math.Max(_input.Policy.Scaling.MinNodes, _input.PlacementNodes);
+        // An overload affects the requests of a burst, however few the median expects.
+        var overload = price * Math.Max(median + errors[^1] - Median(reach), smallest);
         var (best, lowest) = (0, double.PositiveInfinity);
         for (var nodes = Whole(median); nodes < lowest && nodes <= ScalingRules.NodesMax; nodes++)
         {

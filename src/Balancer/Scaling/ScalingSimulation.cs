@@ -37,6 +37,7 @@ public sealed class ScalingSimulation
     private const double StabilizationSeconds = 300;
 
     private const int SearchRounds = 24;
+    private const double LowestTarget = 2.0 / (1 << SearchRounds);
 
     private readonly DemandTable _demand;
     private readonly BalancingPolicy _policy;
@@ -111,19 +112,23 @@ public sealed class ScalingSimulation
     /// <summary>The cost changes in jumps, so this is the cheapest setting found that costs at least as much.</summary>
     private ScalingScore ReactiveAt(double nodeHours)
     {
+        // Where the load is often zero, no target costs enough, so the rule gets a higher minimum as well.
+        var minNodes = _policy.Scaling.MinNodes;
+        while (minNodes < _policy.Scaling.Ceiling && Reactive(LowestTarget, minNodes).NodeHours < nodeHours)
+            minNodes++;
         var (low, high) = (0.0, 2.0);
         var scores = new List<ScalingScore>();
         for (var round = 0; round < SearchRounds; round++)
         {
             var middle = (low + high) / 2;
-            scores.Add(Reactive(middle));
+            scores.Add(Reactive(middle, minNodes));
             (low, high) = scores[^1].NodeHours >= nodeHours ? (middle, high) : (low, middle);
         }
         return scores.MinBy(score =>
             (score.NodeHours < nodeHours, Math.Abs(score.NodeHours - nodeHours), score.OverloadedMinutes))!;
     }
 
-    internal ScalingScore Reactive(double target)
+    internal ScalingScore Reactive(double target, int minNodes = 0)
     {
         var recommendations = new int[(int)Math.Ceiling(StabilizationSeconds / _demand.TickSeconds) + 1];
         var score = Replay(ScalingStrategy.Reactive, (tick, nodes) =>
@@ -131,7 +136,7 @@ public sealed class ScalingSimulation
             var exact = LastLoad(tick) * _policy.Triggers.Threshold / target;
             var wanted = Math.Abs((exact / nodes) - 1) <= ReactiveTolerance ? nodes : Allowed(exact);
             recommendations[tick % recommendations.Length] = wanted;
-            return Math.Max(wanted, Math.Min(nodes, recommendations.Max()));
+            return Math.Max(Math.Max(wanted, minNodes), Math.Min(nodes, recommendations.Max()));
         });
         return score with { TargetUtilization = target };
     }

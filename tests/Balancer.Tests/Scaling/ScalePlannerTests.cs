@@ -46,6 +46,16 @@ public sealed class ScalePlannerTests
     }
 
     [Fact]
+    public void Frequent_bursts_buy_nodes_although_the_median_load_is_low()
+    {
+        double[] bursty = [0.1, 0.1, 0.1, 0.2, 6, 7, 7.5];
+        var input = InputOf(_ => 0.1);
+        var forecast = input.Demand.Forecast with { Values = bursty };
+
+        Assert.Equal(8, Target(input with { Demand = input.Demand with { Forecast = forecast } }).Nodes);
+    }
+
+    [Fact]
     public void The_target_covers_the_current_load_within_the_limits_and_does_not_change_once_it_is_reached()
     {
         var random = new Random(1);

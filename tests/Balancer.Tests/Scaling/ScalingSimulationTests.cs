@@ -23,6 +23,17 @@ public sealed class ScalingSimulationTests
         Assert.InRange(predictive.OverloadedMinutes / reactive.OverloadedMinutes, 0, 0.3);
     }
 
+    [Fact]
+    public void The_reactive_rule_gets_as_many_node_hours_also_if_the_load_is_mostly_zero()
+    {
+        var random = new Random(1);
+
+        var scores = Of(_ => random.Next(8) == 0 ? 10 : 0).Run(new DemandForecaster([]), () => { });
+
+        Assert.True(scores[2].NodeHours > 9 * 48);
+        Assert.InRange(scores[1].NodeHours / scores[2].NodeHours, 1, 1.1);
+    }
+
     /// <summary>The jump takes five minutes, and is noticed one minute later.</summary>
     [Fact]
     public void A_reactive_cluster_is_overloaded_for_the_lead_time_after_a_jump()
