@@ -32,6 +32,22 @@ public sealed class EntryPartsTests
         Assert.Equal("wxyz"u8.ToArray(), EntryParts.Join(collected.Add(3, parts[1])!));
     }
 
+    [Theory]
+    [InlineData("01030662", "6162")]
+    [InlineData("010308", null)]
+    public void Interleaving_ends_with_the_last_part_or_a_cancellation(string end, string? payload)
+    {
+        var (collected, first) = (new EntryParts(), EntryParts.Split("ab"u8, 1, interleaves: true)[0]);
+        Assert.Equal("01030561", Convert.ToHexString(first.Span));
+        collected.Add(1, first);
+        Assert.True(collected.IsInterleaving);
+
+        var pieces = collected.Add(5, Convert.FromHexString(end));
+
+        Assert.Equal(payload, pieces is null ? null : Convert.ToHexString(EntryParts.Join(pieces)));
+        Assert.True(collected is { IsEmpty: true, IsInterleaving: false });
+    }
+
     [Fact]
     public void The_stored_format_is_version_kind_flags_and_bytes() => Assert.Equal(
         ["01030161", "01030062", "01030263"],
@@ -39,6 +55,7 @@ public sealed class EntryPartsTests
 
     [Theory]
     [InlineData("0103")]
+    [InlineData("01030961")]
     [InlineData("01030461")]
     [InlineData("01030261")]
     public void A_malformed_part_or_one_without_its_beginning_is_rejected(string hex)

@@ -1,20 +1,33 @@
 namespace ShardStore.Engine;
 
-/// <summary>Splits a large entry into consecutive small ones, so that it does not hold up the other shards that share
-/// the log file and the peer connections, and puts it together again. It takes effect at the index of its last part.
-/// Any other entry discards the parts before it, which a leader has left unfinished.
+/// <summary>Splits a large entry into small ones, so that it does not hold up other writes, and puts it together again.
+/// It takes effect at the index of its last part. Other entries may lie between interleaved parts, which only a
+/// <see cref="Cancellation"/> or a new term discards. Any other entry discards parts that are not interleaved.
 /// <code>version:1 kind:1 flags:1 bytes</code></summary>
 public sealed class EntryParts
 {
     private const int HeadBytes = 3;
     private const byte FlagFirst = 1;
     private const byte FlagLast = 2;
+    private const byte FlagInterleaved = 4;
+    private const byte FlagCancel = 8;
 
     private readonly List<ReadOnlyMemory<byte>> _parts = [];
 
+    public static ReadOnlyMemory<byte> Cancellation { get; } =
+        new byte[] { EntryCodec.FormatVersion, (byte)ShardEntryKind.Part, FlagCancel };
+
+    public bool IsEmpty => _parts.Count == 0;
+
+    /// <summary>Some interleaved parts have been added, but not their last one.</summary>
+    public bool IsInterleaving { get; private set; }
+
+    public static bool IsInterleaved(ReadOnlySpan<byte> payload) =>
+        payload is [_, _, var flags, ..] && IsPart(payload) && (flags & FlagInterleaved) != 0;
+
     public static bool IsPart(ReadOnlySpan<byte> payload) => EntryCodec.KindOf(payload) == ShardEntryKind.Part;
 
-    public static ReadOnlyMemory<byte>[] Split(ReadOnlySpan<byte> payload, int partBytes)
+    public static ReadOnlyMemory<byte>[] Split(ReadOnlySpan<byte> payload, int partBytes, bool interleaves = false)
     {
         var parts = new ReadOnlyMemory<byte>[(payload.Length + partBytes - 1) / partBytes];
         for (var i = 0; i < parts.Length; i++)
@@ -23,7 +36,8 @@ public sealed class EntryParts
             // With a common array, any part that is still cached or queued would keep the whole entry in memory.
             var part = GC.AllocateUninitializedArray<byte>(HeadBytes + length);
             (part[0], part[1]) = (EntryCodec.FormatVersion, (byte)ShardEntryKind.Part);
-            part[2] = (byte)((i == 0 ? FlagFirst : 0) | (i == parts.Length - 1 ? FlagLast : 0));
+            part[2] = (byte)((i == 0 ? FlagFirst : 0) | (i == parts.Length - 1 ? FlagLast : 0)
+                | (interleaves ? FlagInterleaved : 0));
             payload[..length].CopyTo(part.AsSpan(HeadBytes));
             parts[i] = part;
             payload = payload[length..];
@@ -48,19 +62,29 @@ public sealed class EntryParts
     /// </summary>
     public ReadOnlyMemory<byte>[]? Add(ulong index, ReadOnlyMemory<byte> part)
     {
-        if (part.Span is not [_, _, <= (FlagFirst | FlagLast) and var flags, ..])
+        if (part.Span is not [_, _, <= FlagCancel and var flags, ..])
             throw new InvalidDataException($"Raft entry {index} is a part without valid flags.");
+        if (flags == FlagCancel)
+        {
+            Discard();
+            return null;
+        }
         if ((flags & FlagFirst) != 0)
             _parts.Clear();
         else if (_parts.Count == 0)
             throw new InvalidDataException($"Raft entry {index} is a part that follows no first part.");
         _parts.Add(part[HeadBytes..]);
+        IsInterleaving = (flags & FlagInterleaved) != 0;
         if ((flags & FlagLast) == 0)
             return null;
         ReadOnlyMemory<byte>[] pieces = [.. _parts];
-        _parts.Clear();
+        Discard();
         return pieces;
     }
 
-    public void Discard() => _parts.Clear();
+    public void Discard()
+    {
+        _parts.Clear();
+        IsInterleaving = false;
+    }
 }

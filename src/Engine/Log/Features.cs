@@ -63,6 +63,9 @@ public static class Features
     public static Feature ReplicaReads { get; } = new(
         CommandLevel.Release13, "The standalone port serves reads from the node's own followers.");
 
+    public static Feature InterleavedParts { get; } = new(
+        CommandLevel.Release13, "Small writes overtake a large value of their shard while it is replicated.");
+
     public static Feature Json { get; } = new(CommandLevel.Release13, "Keys may hold JSON documents.");
 
     public static Feature BloomFilters { get; } = new(CommandLevel.Release13, "Keys may hold Bloom filters.");

@@ -38,7 +38,7 @@ public sealed class LogReplay(ShardStateMachine shard, ulong appliedIndex)
     {
         if (EntryParts.IsPart(payload.Span))
             payload = _parts.Add(Index + 1, payload) is { } pieces ? EntryParts.Join(pieces) : default;
-        else
+        else if (!_parts.IsInterleaving)
             _parts.Discard();
         if (shard.Lifecycle.IsServing && EntryCodec.TimeOf(payload.Span) > untilMs)
             return false;

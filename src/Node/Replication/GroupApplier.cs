@@ -21,6 +21,7 @@ public sealed class GroupApplier
     private readonly EntryParts _parts = new();
     private readonly Func<bool> _isSlow;
     private readonly object _atWork = new();
+    private Term _partsTerm;
     private bool _isAtWork;
     private bool _wasSlow;
     private int _fetches;
@@ -41,6 +42,11 @@ public sealed class GroupApplier
 
     /// <summary>Entries are waiting for nothing but time in a turn.</summary>
     public bool CanContinue => _entries.Count > 0 && !IsBusy && _fetches == 0 && !WaitsForCopy;
+
+    /// <summary>
+    /// No checkpoint is possible, because the store may contain entries that follow a part which it lacks.
+    /// </summary>
+    public bool IsInterleaving => _parts.IsInterleaving;
 
     private bool WaitsForCopy =>
         _group.CopyOut is { IsBackedUp: true } || _group.CopyIn?.Blocks(_entries.Peek()) == true;
@@ -158,11 +164,13 @@ public sealed class GroupApplier
         if (entry.Kind != EntryKind.Command || _group.Machine is not ShardReplica
             || !EntryParts.IsPart(entry.Payload.Span))
         {
-            _parts.Discard();
+            if (!_parts.IsInterleaving || entry.Term != _partsTerm)
+                _parts.Discard();
         }
-        else if ((pieces = _parts.Add(entry.Index.Value, entry.Payload)) is null)
+        else if ((pieces = AddPart(entry)) is null)
         {
-            OnApplied(entry, isComplete: false);
+            waiting?.OnOver();
+            OnApplied(entry);
             return;
         }
         if (entry.Kind != EntryKind.Command || _group.IsBroken)
@@ -202,6 +210,15 @@ public sealed class GroupApplier
         End(entry, waiting, damage);
     }
 
+    private ReadOnlyMemory<byte>[]? AddPart(in LogEntry entry)
+    {
+        // If one large write follows another, no tick may ever fall between them.
+        if (_parts.IsEmpty && EntryParts.IsInterleaved(entry.Payload.Span))
+            _group.Checkpoints.BeginIfDue(_host.NowMicros);
+        _partsTerm = entry.Term;
+        return _parts.Add(entry.Index.Value, entry.Payload);
+    }
+
     private void ApplyInBackground(LogEntry entry, IProposal? waiting, ReadOnlyMemory<byte>[]? pieces = null) =>
         RunInBackground(() =>
         {
@@ -236,12 +253,12 @@ public sealed class GroupApplier
         OnApplied(entry);
     }
 
-    private void OnApplied(in LogEntry entry, bool isComplete = true)
+    private void OnApplied(in LogEntry entry)
     {
         if (_group.Stopped)
             return;
         _host.EntriesApplied++;
         _group.Raft.Applied(entry.Index);
-        _group.Checkpoints.OnApplied(entry, isComplete);
+        _group.Checkpoints.OnApplied(entry, isComplete: _parts.IsEmpty);
     }
 }

@@ -119,7 +119,7 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
     /// newest one is there already.</summary>
     public bool TryBeginNow()
     {
-        if (_running || group.Applier.IsBusy)
+        if (_running || group.Applier.IsBusy || group.Applier.IsInterleaving)
             return false;
         if (Applied == _checkpointed)
             return true;
@@ -152,12 +152,18 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
         _nextLookMicros = nowMicros + host.Options.InspectionMicros;
         if (_running)
             PollRunning();
+        BeginIfDue(nowMicros);
+        if (_cutWanted > CutPosition && nowMicros >= _nextCutMicros && host.Damage.IsSound(group))
+            CutAsWanted();
+    }
+
+    /// <summary>The store must not be in use in the background.</summary>
+    public void BeginIfDue(long nowMicros)
+    {
         MeasureStore();
         _isDue = !_running && IsDue(nowMicros);
         if (!_running && (_wanted || _isDue) && Holds == 0 && HasRoom && !group.IsBroken)
             Begin(isUrgent: false);
-        if (_cutWanted > CutPosition && nowMicros >= _nextCutMicros && host.Damage.IsSound(group))
-            CutAsWanted();
     }
 
     /// <summary>After the loop's last turn: whether a checkpoint is possible, and would shorten the next start.
@@ -201,7 +207,7 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
     {
         if (!HasChanged)
         {
-            _wanted = false;
+            _wanted &= group.Applier.IsInterleaving;
             return;
         }
         if (!host.CheckpointSlots.TryTake(isUrgent))
@@ -224,6 +230,8 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
 
     private bool TryBeginInStore()
     {
+        if (group.Applier.IsInterleaving)
+            return false;
         var configuration = ConfigurationCodec.Encode(group.Raft.Configuration);
         var state = new CheckpointState(Applied.Value, _appliedTerm.Value, configuration, group.Machine.ClockMs);
         return group.Machine.Store.TryBeginCheckpoint(state);

@@ -15,9 +15,12 @@ namespace ShardStore.Node.Serving;
 internal sealed class LargeWrites(IShardLoop loop, ReplicaGroup group, ShardRequests requests, ShardProposals proposals)
 {
     private (Term Term, LogIndex Index) _awaited;
+    private InterleavedWrite? _interleaved;
 
     /// <summary>A request has started, but is not in the log yet.</summary>
     public bool IsPreparing { get; private set; }
+
+    public bool IsInterleaving => _interleaved is not null;
 
     public bool IsInProgress =>
         IsPreparing || (group.Raft.Term == _awaited.Term && group.Raft.AppliedIndex < _awaited.Index);
@@ -52,6 +55,14 @@ internal sealed class LargeWrites(IShardLoop loop, ReplicaGroup group, ShardRequ
         else
             Propose(request, timeMs);
         return WaitReason.None;
+    }
+
+    public void Continue()
+    {
+        if (_interleaved?.Continue() is not { } index)
+            return;
+        _interleaved = null;
+        End(index);
     }
 
     /// <summary>The request writes a large value, or reads one without a lease.</summary>
@@ -93,10 +104,19 @@ internal sealed class LargeWrites(IShardLoop loop, ReplicaGroup group, ShardRequ
         batch.IsSlow = true;
         ReadOnlyMemory<byte>[] parts = [];
         var holdsUpOthers = HasLargeValue(request) || WriteSize.MayEnlargeKeys(request);
-        loop.Background.Run(() => parts = proposals.Encode(batch.Requests, timeMs), failure =>
+        // A step holds locks meanwhile, and a node that is short of disk space must be able to take checkpoints.
+        var interleaves = Features.InterleavedParts.IsEnabledAt(request.Level) && request.Spec is not TransactionStep
+            && loop.Admission.LowNodes.Count == 0;
+        loop.Background.Run(() => parts = proposals.Encode(batch.Requests, timeMs, interleaves), failure =>
         {
             if (failure is not null)
                 ExceptionDispatchInfo.Throw(failure);
+            if (EntryParts.IsInterleaved(parts[0].Span))
+            {
+                _interleaved = new InterleavedWrite(requests, proposals, batch, _awaited.Term, parts);
+                Continue();
+                return;
+            }
             var index = proposals.Propose(batch, _awaited.Term, parts);
             End(holdsUpOthers ? index : default);
         });

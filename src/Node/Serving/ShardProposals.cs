@@ -32,6 +32,8 @@ internal sealed class ShardProposals
 
     public bool HasUnproposed => _open is not null || _large.IsInProgress;
 
+    public bool IsInterleaving => _large.IsInterleaving;
+
     public long TimeMs => Math.Max(_requests.Locks.TimeMsMin, _requests.Shard.Commands.TimeAt(_loop.Clock.WallMs));
 
     private bool HasOpenScripts => _scripts is not null && _open?.Requests[0].Script is not null;
@@ -72,6 +74,8 @@ internal sealed class ShardProposals
 
     public ClientBatch NewBatch() => _requests.Dispatcher.NewBatch(_requests.Shard.Meter);
 
+    public void ContinueLargeWrite() => _large.Continue();
+
     public void Flush()
     {
         if (_open is not { } batch)
@@ -89,14 +93,14 @@ internal sealed class ShardProposals
     }
 
     /// <summary>May run in the background.</summary>
-    public ReadOnlyMemory<byte>[] Encode(List<ClientRequest> requests, long timeMs)
+    public ReadOnlyMemory<byte>[] Encode(List<ClientRequest> requests, long timeMs, bool interleaves = false)
     {
         var bytes = requests.Sum(request => request.Logged.ByteCount + (2 * request.Logged.Count));
         var payload = new ArrayBufferWriter<byte>(bytes + EntryHeadBytesMax);
         var slowBytes = _loop.Options.SlowEntryBytes;
         ShardStateMachine.Encode(requests, timeMs, payload);
         return requests is [{ Level: >= CommandLevel.Release12 }] && payload.WrittenCount >= slowBytes
-            ? EntryParts.Split(payload.WrittenSpan, slowBytes / PartsPerSlowEntry)
+            ? EntryParts.Split(payload.WrittenSpan, slowBytes / PartsPerSlowEntry, interleaves)
             : [payload.WrittenMemory];
     }
 

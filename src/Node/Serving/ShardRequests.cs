@@ -44,7 +44,7 @@ internal sealed class ShardRequests
 
     public ShardLocks Locks { get; }
 
-    public bool HasDeadlines => HasWaiting || Locks.ReservationCount > 0;
+    public bool HasDeadlines => HasWaiting || Locks.ReservationCount > 0 || _proposals.IsInterleaving;
 
     public ShardOutages Outages => _expiry.Outages;
 
@@ -124,6 +124,7 @@ internal sealed class ShardRequests
     {
         _isActive = false;
         _proposals.Flush();
+        _proposals.ContinueLargeWrite();
         _followerReads.Ask(Dispatcher.TurnNumber);
         _expiry.Continue();
         if (_expiry.CanContinue || (Locks.HasChanged && _waiting[WaitReason.Lock - WaitReason.Disk]?.Count > 0))
@@ -182,7 +183,7 @@ internal sealed class ShardRequests
     {
         if (Dispatcher.HeldNow > 0 && Shard.Commands.Lifecycle.IsSealed)
             Dispatcher.RetryHeld();
-        if (_expiry.CanContinue || HasWaiting)
+        if (_expiry.CanContinue || HasWaiting || _proposals.IsInterleaving)
             Activate();
     }
 }
