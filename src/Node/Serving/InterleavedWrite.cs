@@ -1,5 +1,6 @@
 using ShardStore.Engine;
 using ShardStore.Node.Replication;
+using ShardStore.Node.Requests;
 using ShardStore.Raft;
 
 namespace ShardStore.Node.Serving;
@@ -25,6 +26,12 @@ internal sealed class InterleavedWrite(
     private bool _isOver;
 
     private bool IsLeader => !_group.Stopped && _group.Raft.Role == RaftRole.Leader && _group.Raft.Term == term;
+
+    /// <summary>
+    /// A script or a transaction across shards cannot overtake this write, and holds up others while it waits.
+    /// </summary>
+    private bool IsUrgent => requests.WaitingFor(WaitReason.Script).Count > 0
+        || requests.WaitingFor(WaitReason.LargeWrite).Any(static queue => queue.Next?.Spec is TransactionStep);
 
     /// <summary>
     /// Returns the index of the last part, 0 if the write was canceled, or null if it has to be called again.
@@ -59,10 +66,11 @@ internal sealed class InterleavedWrite(
     {
         if (!IsLeader || !_group.AcceptsWrites)
             return false;
-        var end = Math.Min(parts.Length - 1, _applied + Math.Max(WindowPartsMin, parts.Length / RoundTripsMax));
+        var window = IsUrgent ? parts.Length : Math.Max(WindowPartsMin, parts.Length / RoundTripsMax);
+        var end = Math.Min(parts.Length - 1, _applied + window);
         while (_proposed < end && TryPropose(parts[_proposed]))
             _proposed++;
-        return _proposed == end;
+        return _proposed >= end;
     }
 
     private bool TryPropose(ReadOnlyMemory<byte> part) => _group.Propose(part, this, out _) == ProposeResult.Ok;

@@ -77,6 +77,16 @@ public sealed class InterleavedWriteTests
         Assert.Null(last[0]);
     }
 
+    [Fact]
+    public void The_remaining_parts_are_proposed_at_once_when_a_script_waits_for_them()
+    {
+        BeginLargeWrite();
+
+        new ShardConnection(_node).Send("EVAL return(redis.call('INCR',KEYS[1])) 1 {b}n");
+
+        RunUntil(() => _group.Raft.LastIndex.Value - _group.Raft.AppliedIndex.Value > 20);
+    }
+
     private string[] BeginLargeWrite()
     {
         var replies = new ShardConnection(_node).Send($"APPEND b {_value}");
