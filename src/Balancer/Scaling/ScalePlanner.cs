@@ -100,7 +100,7 @@ public sealed class ScalePlanner
         var median = Median(step) + (seconds == 0 ? Surge() : 0);
         var errors = Quantiles(reach);
         var smallest = Math.Max(_input.Policy.Scaling.MinNodes, _input.PlacementNodes);
-        // An overload affects the requests of a burst, however few the median expects.
+        // Overloads happen during bursts, so their cost follows the highest quantile and not the median.
         var overload = price * Math.Max(median + errors[^1] - Median(reach), smallest);
         var (best, lowest) = (0, double.PositiveInfinity);
         for (var nodes = Whole(median); nodes < lowest && nodes <= ScalingRules.NodesMax; nodes++)

@@ -212,7 +212,7 @@ public sealed class GroupApplier
 
     private ReadOnlyMemory<byte>[]? AddPart(in LogEntry entry)
     {
-        // If one large write follows another, no tick may ever fall between them.
+        // Ticks could always miss the short gap between two large writes, and the log would grow without limit.
         if (_parts.IsEmpty && EntryParts.IsInterleaved(entry.Payload.Span))
             _group.Checkpoints.BeginIfDue(_host.NowMicros);
         _partsTerm = entry.Term;

@@ -207,6 +207,7 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
     {
         if (!HasChanged)
         {
+            // Writes between the parts of a large entry count as a change only after its last part.
             _wanted &= group.Applier.IsInterleaving;
             return;
         }

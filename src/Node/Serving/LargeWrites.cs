@@ -104,7 +104,7 @@ internal sealed class LargeWrites(IShardLoop loop, ReplicaGroup group, ShardRequ
         batch.IsSlow = true;
         ReadOnlyMemory<byte>[] parts = [];
         var holdsUpOthers = HasLargeValue(request) || WriteSize.MayEnlargeKeys(request);
-        // A step holds locks meanwhile, and a node that is short of disk space must be able to take checkpoints.
+        // Interleaving prolongs a transaction's locks, and delays the checkpoints that a nearly full disk needs.
         var interleaves = Features.InterleavedParts.IsEnabledAt(request.Level) && request.Spec is not TransactionStep
             && loop.Admission.LowNodes.Count == 0;
         loop.Background.Run(() => parts = proposals.Encode(batch.Requests, timeMs, interleaves), failure =>
