@@ -74,11 +74,14 @@ public sealed class ScalingSimulation
     private QuantileForecast[] Forecasts(DemandForecaster forecaster, Action advanced)
     {
         var source = new ShardForecasts(_demand, forecaster);
+        double[] minutes =
+            [.. Enumerable.Range(0, _demand.Steps * _demand.TicksPerStep).Select(tick => _demand.Ops(0, tick))];
         var forecasts = new QuantileForecast[_demand.ScoredSteps];
         for (var step = 0; step < forecasts.Length; step++)
         {
             source.Forecast(_demand.HistorySteps + step);
-            forecasts[step] = source.At(0)[0];
+            var known = (_demand.HistorySteps + step) * _demand.TicksPerStep;
+            forecasts[step] = ShortPeaks.Widen(source.At(0)[0], minutes.AsSpan(..known));
             advanced();
         }
         return forecasts;

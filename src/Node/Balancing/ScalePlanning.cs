@@ -160,9 +160,26 @@ internal sealed class ScalePlanning(LoadKeeper loads)
         var total = TotalDemand.Sum(series).History;
         var steps = (int)Math.Ceiling(ScalePlanner.LookBackSeconds(snapshot.Policy) / loads.StepSeconds);
         return new StepForecast(
-            snapshot.Policy.Mode == BalancerMode.Reactive ? null : forecast(),
+            snapshot.Policy.Mode == BalancerMode.Reactive ? null : ShortPeaks.Widen(forecast(), Minutes(series)),
             total.Values[^Math.Min(steps, total.Count)..].ToArray().Max(),
             PeakOf(total, snapshot.Nodes.Average(node => node.CapacityCores)));
+    }
+
+    /// <summary>The requests of all shards in each minute up to the end of the last step.</summary>
+    private double[] Minutes(IReadOnlyList<SeriesView> series)
+    {
+        var sums = new double[ShortPeaks.WindowMinutes];
+        var first = ((series.Max(shard => shard.History.LastStep) + 1) * loads.StepSeconds / 60) - sums.Length;
+        foreach (var shard in series)
+        {
+            var ops = loads.Series(new MeasureKey(SeriesKind.Shard, (int)shard.Id.Value, LoadMeasure.Ops), 60);
+            for (var minute = 0; minute < sums.Length; minute++)
+            {
+                var at = first + minute - (ops.StartUnixMs / 60_000);
+                sums[minute] += at >= 0 && at < ops.Values.Length ? ops.Values[at] : double.NaN;
+            }
+        }
+        return sums;
     }
 
     /// <summary>Of the busiest steps of the last season, the one with the median cost. Removed nodes count

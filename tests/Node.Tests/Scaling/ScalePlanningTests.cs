@@ -1,0 +1,71 @@
+using ShardStore.Balancer.Forecasting;
+using ShardStore.Balancer.Scaling;
+using ShardStore.Node.Balancing;
+using ShardStore.Node.Telemetry;
+using ShardStore.Node.Tests.Admin;
+
+namespace ShardStore.Node.Tests.Scaling;
+
+/// <summary>The controller's path from telemetry to the size of the cluster, in virtual time.</summary>
+public sealed class ScalePlanningTests
+{
+    private const int StepSeconds = 300;
+    private const float CoresPerOp = 0.001f;
+
+    private readonly TestCluster _cluster = new();
+    private readonly BalancerService _balancer;
+
+    public ScalePlanningTests()
+    {
+        var loads = new LoadKeeper(StepSeconds);
+        _balancer = new BalancerService(
+            loads, new DemandSeries(loads, seasonSteps: 1), TestCluster.ModelsOf(new DemandForecaster([])),
+            new SnapshotBuilder(_cluster.Telemetry, loads, new UnconnectedTransport(), selfNode: 1),
+            _cluster.Telemetry);
+    }
+
+    /// <summary>Every step has the same mean in both cases. A node has room for 1,440 requests per second.</summary>
+    [Theory]
+    [InlineData(1500, 1500, 3)]
+    [InlineData(7100, 100, 5)]
+    public void The_size_covers_peaks_that_are_shorter_than_a_step(int peakOps, int otherOps, int nodes)
+    {
+        _cluster.WallMs += (1000 * StepSeconds) - (_cluster.WallMs % (1000 * StepSeconds));
+        for (var second = 0; second < 60 * (ShortPeaks.WindowMinutes + 1); second++)
+            Serve(second % StepSeconds / 60 == 2 ? peakOps : otherOps);
+
+        var plan = Plans(otherOps).Last();
+
+        Assert.True(plan.IsCalibrated);
+        Assert.Equal(nodes, plan.Target.Nodes);
+    }
+
+    [Fact]
+    public void A_controller_that_has_just_started_does_not_trust_its_costs() =>
+        Assert.All(Plans(ops: 7000), plan => Assert.Equal((false, 3), (plan.IsCalibrated, plan.Target.Nodes)));
+
+    private List<ScaleOutlook> Plans(int ops) => [.. Enumerable.Range(0, 10).Select(_ =>
+    {
+        Serve(ops);
+        return _balancer.Decide(_cluster.ViewOf(1), _cluster.MonotonicMicros / 1000, _cluster.WallMs).Scaling!;
+    })];
+
+    /// <summary>One second on nodes with two cores.</summary>
+    private void Serve(float ops)
+    {
+        var (nowMs, shardOps) = ((_cluster.MonotonicMicros += 1_000_000) / 1000, ops / TestCluster.Shards);
+        for (var node = 1; node <= TestCluster.Nodes; node++)
+        {
+            ShardDemand[] demands = [.. _cluster.State.Shards.Values.Where(shard => shard.LeaderNode == node).Select(
+                shard => new ShardDemand(shard.Id, shardOps, 0) { CpuMicrosPerSecond = shardOps * CoresPerOp * 1e6f })];
+            var used = new NodeUtilization(node, (uint)(nowMs / 1000))
+            {
+                CpuShare = demands.Length * shardOps * CoresPerOp / 2,
+            };
+            _cluster.Telemetry.Accept(new UtilizationBlock(used, 0, demands), direct: true, nowMs);
+        }
+        _balancer.Observe(_cluster.ViewOf(1), nowMs);
+        _balancer.AddSamples(_cluster.ViewOf(1), nowMs, _cluster.WallMs);
+        _cluster.WallMs += 1_000;
+    }
+}
