@@ -177,6 +177,8 @@ internal sealed class BenchExchange(IBenchCommands commands, BenchTarget target,
         {
             target.Tally.OnMoved();
             target.Topology.Patch(redirect.Slot, redirect.Target);
+            // The shard's other slots have moved too, and their old node may be gone before they are used again.
+            target.Topology.RefreshSoon();
         }
         else if (redirect.Kind == RedirectKind.Ask)
         {
