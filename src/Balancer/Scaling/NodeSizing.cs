@@ -119,6 +119,7 @@ public sealed class NodeSizing
     /// left.</summary>
     private static double Reconcile(PlanState state, int[] live, double background, double[] costs)
     {
+        background -= RaiseToAttributed(state.Shards, costs) / live.Length;
         var served = state.Shards.Zip(costs, (shard, cost) => shard.PresentOps * cost).Sum();
         if (served <= 0)
             return background;
@@ -131,6 +132,24 @@ public sealed class NodeSizing
         var factor = modeled > measured && measured > 0 ? measured / modeled : 1;
         TensorPrimitives.Multiply(costs, factor * Math.Max(0, 1 + (added / served)), costs);
         return factor * (background - (added / live.Length));
+    }
+
+    /// <summary>A node that starts uses much CPU without serving requests, which can drive the fitted costs to zero.
+    /// A request costs at least what its leader has measured. Returns the cores that this adds.</summary>
+    private static double RaiseToAttributed(ShardLoad[] shards, double[] costs)
+    {
+        var added = 0.0;
+        foreach (var (at, shard) in shards.Index().Where(each => each.Item.Demand.OpsPerSecond >= 1))
+        {
+            var leader = (shard.AttributedCpuCores ?? 0) / shard.Demand.OpsPerSecond;
+            if (costs[at] >= leader)
+                continue;
+            var followerShare = CostModel.Prior.FollowerCores(shard.Demand) / CostModel.Prior.LeaderCores(shard.Demand);
+            var cost = leader * (1 + (followerShare * (shard.Replicas.Count(replica => replica.IsVoter) - 1)));
+            added += (cost - costs[at]) * shard.PresentOps;
+            costs[at] = cost;
+        }
+        return added;
     }
 
     /// <summary>Each shard counts with its part of the requests in that step. Step 0 is the present.</summary>

@@ -27,6 +27,19 @@ public sealed class NodeSizingTests
         Assert.Equal(1.5 / 0.72, Demand(12_000).Now, 6);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1e-12)]
+    public void Requests_need_nodes_although_a_starting_node_has_driven_their_fitted_cost_to_zero(double seconds)
+    {
+        ChangeNodes(node => node with { BackgroundCores = 0.4, LatelyUnexplainedCores = 0.4 });
+        for (var id = 1; id <= 3; id++)
+            _cluster.ChangeShard(id, shard => shard with { AttributedCpuCores = 0.4 });
+        var snapshot = _cluster.Snapshot() with { Costs = CostModel.Prior with { ReadCpuSeconds = seconds } };
+
+        Assert.Equal(4.8 / 0.72, new NodeSizing(snapshot, null, TestCluster.NowMs).NodesFor(48_000), 2);
+    }
+
     [Fact]
     public void A_learned_threshold_replaces_the_policy_s()
     {
