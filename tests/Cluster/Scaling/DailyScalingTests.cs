@@ -53,8 +53,8 @@ public sealed class DailyScalingTests(ITestOutputHelper output)
         {
             Wrapper = ["env", "DOTNET_TieredCompilation=0"],
         };
-        // The cost of a request drifts by a quarter on a shared machine, and the peak must always need six nodes.
-        var day = new CompressedDay(StepSeconds: 4, 1.25 * await CalibrateAsync(shape));
+        // The cost of a request drifts on a shared machine, and the peak must need six nodes without saturating them.
+        var day = new CompressedDay(StepSeconds: 4, 1.1 * await CalibrateAsync(shape));
         await using var cluster = new ElasticCluster(shape) { LimitsCpu = true };
         await cluster.StartAsync();
         string[][] kills = [[], ["starting", "draining"], ["filling", "stopping"]];

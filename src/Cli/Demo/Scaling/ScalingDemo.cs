@@ -22,7 +22,7 @@ internal sealed class ScalingDemo(DemoOptions options, TextWriter output, bool i
     private const double PeakNodes = 4.8;
 
     private const int CalibrationSeconds = 8;
-    private const int CalibrationRounds = 3;
+    private const int CalibrationRounds = 4;
     private const int ReportSeconds = 10;
 
     private readonly DemoProgress _progress = new(output, isTerminal, options.Json);
@@ -65,7 +65,8 @@ internal sealed class ScalingDemo(DemoOptions options, TextWriter output, bool i
             double[] used = [.. seconds.Skip(2).Select(second => second.Utilization * second.Nodes).Order()];
             if (used.Length < CalibrationSeconds / 2 || load.FailedFrom(0) > 0)
                 throw new IOException("this machine is too busy to calibrate the demo. Stop other work and try again.");
-            ops *= Math.Clamp(PeakNodes * DemoPolicy.Threshold / used[used.Length / 2], 0.2, 5);
+            // New processes also compile code, so the quieter seconds show the cost of the requests.
+            ops *= Math.Clamp(PeakNodes * DemoPolicy.Threshold / used[used.Length / 4], 0.2, 5);
         }
         return ops;
     }
