@@ -35,6 +35,8 @@ internal static class RowBuilder
         var (curves, before, after) = state.Resources
             .Select(curves => (curves, Before: round.Outlooks.Of(curves, NodeChange.None(move.From)),
                 After: round.Outlooks.Of(curves, action.AtSource(state))))
+            // A swap can add load later, and an idle resource would then seem to gain the most.
+            .Where(relief => relief.curves == state.Cpu || relief.Before.ExcessSeconds > 0)
             .MaxBy(relief => relief.Before.ExcessSeconds - relief.After.ExcessSeconds);
         var (cost, slowest) = (TransferCosts.Of(round, move), TransferCosts.Of(round, action.Slower));
         var breachMs = isForLoad ? before.BreachMsAct : null;

@@ -160,6 +160,20 @@ public class SwapTests
         Assert.DoesNotContain(cluster.Decide().Recommendations, row => row.To == Empty && row.From == Hot);
     }
 
+    [Fact]
+    public void A_swap_whose_returned_shard_grows_later_does_not_blame_an_idle_resource()
+    {
+        var cluster = Coarse()
+            .ChangeNode(1, node => node with { Capacity = node.Capacity with { MemoryBytes = 1e12 } })
+            .ChangeShard(3, shard => shard with { Forecast = TestCluster.Curve(step => step < 4 ? 0.3 : 0.7) })
+            .ChangeShard(4, shard => shard with { Forecast = TestCluster.Curve(step => step < 4 ? 0.26 : 0.7) });
+
+        var rows = cluster.Decide().Recommendations;
+
+        Assert.Contains(rows, row => row.SwappedFor is not null);
+        Assert.All(rows, row => Assert.Equal(Resource.Cpu, row.Expected.Resource));
+    }
+
     /// <summary>Shards 1 and 2 are alike, and so the first of them is chosen.</summary>
     [Theory]
     [InlineData(false)]
