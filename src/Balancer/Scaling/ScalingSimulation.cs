@@ -79,9 +79,10 @@ public sealed class ScalingSimulation
         var forecasts = new QuantileForecast[_demand.ScoredSteps];
         for (var step = 0; step < forecasts.Length; step++)
         {
-            source.Forecast(_demand.HistorySteps + step);
-            var known = (_demand.HistorySteps + step) * _demand.TicksPerStep;
-            forecasts[step] = ShortPeaks.Widen(source.At(0)[0], minutes.AsSpan(..known));
+            var known = _demand.HistorySteps + step;
+            source.Forecast(known);
+            var means = DailyRange.Narrow(source.At(0)[0], _stepMeans.AsSpan(..known), _demand.SeasonSteps);
+            forecasts[step] = ShortPeaks.Widen(means, minutes.AsSpan(..(known * _demand.TicksPerStep)));
             advanced();
         }
         return forecasts;

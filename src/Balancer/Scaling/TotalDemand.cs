@@ -42,17 +42,21 @@ public static class TotalDemand
     public static QuantileForecast Forecast(
         IReadOnlyList<SeriesView> shards, ForecastRound round, DemandForecaster forecaster)
     {
-        var parts = shards.Zip(round.Series).Where(part => part.First.Usage is not null).ToList();
-        if (shards.Where(shard => shard.Usage is null).ToArray() is [_, ..] plain && Sum(plain) is var sum)
-            parts.Add((sum, forecaster.Forecast([sum], ForecastLevels.StepsMax).Series[0]));
         var season = shards[0].Shape.SeasonSteps;
+        var parts = shards.Zip(round.Series.Select(series => series.Forecast))
+            .Where(part => part.First.Usage is not null).ToList();
+        if (shards.Where(shard => shard.Usage is null).ToArray() is [_, ..] plain && Sum(plain) is var sum)
+        {
+            var forecast = forecaster.Forecast([sum], ForecastLevels.StepsMax).Series[0].Forecast;
+            parts.Add((sum, DailyRange.Narrow(forecast, sum.History.Values, season)));
+        }
         var steps = parts.TrueForAll(part => part.First.History.Count >= season)
             ? Math.Clamp(season, ForecastLevels.StepsMax, StepsMax)
             : ForecastLevels.StepsMax;
         var values = new double[steps * ForecastLevels.Count];
         foreach (var (series, forecast) in parts)
-            Add(values, series, forecast.Forecast);
-        return parts[^1].Second.Forecast with { Values = values };
+            Add(values, series, forecast);
+        return parts[^1].Second with { Values = values };
     }
 
     private static void Add(double[] values, SeriesView series, QuantileForecast forecast)
