@@ -145,11 +145,11 @@ public sealed class LoadCalibration(int latelySamples = 0)
     private void AddUnexplained(ClusterSnapshot snapshot, NodeIndex nodes)
     {
         var explained = new double[snapshot.Nodes.Length];
-        var lift = Lift;
+        var (lift, costs) = (Lift, ShardCosts.Plausible(snapshot.Costs, snapshot.Shards.AsSpan()));
         for (var i = 0; i < snapshot.Shards.Length; i++)
         {
             var shard = snapshot.Shards[i];
-            var (leader, follower) = ShardCosts.CoresPerOp(shard.Demand, PricedCores(i, shard, lift), snapshot.Costs);
+            var (leader, follower) = ShardCosts.CoresPerOp(shard.Demand, PricedCores(i, shard, lift), costs);
             foreach (var replica in shard.Replicas)
             {
                 nodes.TryFind(replica.Node, out var node);

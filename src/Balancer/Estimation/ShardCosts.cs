@@ -23,8 +23,31 @@ internal sealed class ShardCosts
 
     /// <summary>Cores per op: the cost model at the shard's own mix of reads and writes, corrected by CPU that was
     /// attributed to it.</summary>
-    public static ShardCosts OfCpu(ShardLoad[] shards, CostModel model) =>
-        new(shards, shard => CoresPerOp(shard.Demand, shard.AttributedCpuCores, model));
+    public static ShardCosts OfCpu(ShardLoad[] shards, CostModel model)
+    {
+        var plausible = Plausible(model, shards);
+        return new(shards, shard => CoresPerOp(shard.Demand, shard.AttributedCpuCores, plausible));
+    }
+
+    /// <summary>A node that starts uses much CPU without serving requests, which can drive the fitted costs to zero.
+    /// If most shards contradict the fit, the prior replaces it, scaled to the CPU that was attributed.</summary>
+    public static CostModel Plausible(CostModel model, ReadOnlySpan<ShardLoad> shards)
+    {
+        var (prior, majority, attributed, expected) = (CostModel.Prior, 0, 0.0, 0.0);
+        foreach (var shard in shards)
+        {
+            if (shard.AttributedCpuCores is not { } cores || shard.Demand.OpsPerSecond < 1)
+                continue;
+            majority += cores > AttributionFactorMax * model.LeaderCores(shard.Demand) ? 1 : -1;
+            (attributed, expected) = (attributed + cores, expected + prior.LeaderCores(shard.Demand));
+        }
+        return majority <= 0 || model.SampleWeight == 0 ? model : model with
+        {
+            ReadCpuSeconds = prior.ReadCpuSeconds * attributed / expected,
+            WriteCpuSeconds = prior.WriteCpuSeconds * attributed / expected,
+            FollowerWriteCpuSeconds = prior.FollowerWriteCpuSeconds * attributed / expected,
+        };
+    }
 
     /// <summary>Bytes of an op, or those of a replica where the resource is filled.</summary>
     public static ShardCosts OfBytes(ShardLoad[] shards, Resource resource) => new(shards, shard =>
