@@ -29,34 +29,38 @@ public sealed class NodeSizing
     /// <summary>The measured CPU is smoothed, so it lags behind a rising load.</summary>
     private const double MeasuredSlack = 1.25;
 
+    /// <summary>The relative standard error of the CPU that a higher load adds, before and after a peak was measured.
+    /// Costs that are measured at a low load are noisy, and the extrapolation multiplies that noise.</summary>
+    private const double ExtrapolationError = 0.2, InterpolationError = 0.1;
+
     private readonly ResourceModel[] _models;
-    private readonly PeakUse? _peak;
     private readonly double _snapshotOps;
     private readonly double _horizonSeconds;
 
     /// <param name="snapshot">A cluster with at least one node that is not down.</param>
-    /// <param name="peak">Null if the CPU use at the peak is unknown.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
-    public NodeSizing(ClusterSnapshot snapshot, PeakUse? peak, long nowMs)
+    public NodeSizing(ClusterSnapshot snapshot, long nowMs)
     {
         var state = new PlanState(snapshot, nowMs);
         _models = [.. state.Resources.Select(curves => ModelOf(state, curves)).OfType<ResourceModel>()];
         _snapshotOps = snapshot.Shards.Sum(shard => shard.PresentOps);
-        _peak = peak?.OpsPerSecond > PeakRatioMin * _snapshotOps ? peak : null;
         _horizonSeconds = 60 * snapshot.Policy.Triggers.HorizonMinutes;
     }
 
-    public double NodesFor(double ops) => Need(ops, 0, 0).Nodes;
+    public double NodesFor(double ops, PeakUse? peak) => Need(ops, peak).Nodes;
 
     /// <param name="ops">The forecast of all requests. Null assumes that the current load stays.</param>
     /// <param name="currentOps">The measured requests.</param>
     /// <param name="recentPeakOps">The highest recent step.</param>
-    public NodeDemand Demand(QuantileForecast? ops, double currentOps, double recentPeakOps)
+    /// <param name="peak">Null if the CPU use at the peak is unknown.</param>
+    public NodeDemand Demand(QuantileForecast? ops, double currentOps, double recentPeakOps, PeakUse? peak)
     {
         var width = ForecastLevels.Count;
-        var (now, recent) = (Need(currentOps, 0, 0), Need(recentPeakOps, 0, 0));
-        var needs = ops?.Values.Select((value, at) => Need(value, (at / width) + 1, ops.StepSeconds)).ToArray()
+        var (now, recent) = (Need(currentOps, peak), Need(recentPeakOps, peak));
+        var needs = ops?.Values.Select((value, at) => Need(value, peak, (at / width) + 1, ops.StepSeconds)).ToArray()
             ?? [.. Enumerable.Repeat(now, width)];
+        for (var row = 0; row < needs.Length; row += width)
+            AddCostError(needs.AsSpan(row, width), now.Nodes, peak is null ? ExtrapolationError : InterpolationError);
         var shape = ops ?? new QuantileForecast(
             _horizonSeconds, ForecastLevels.All, [], "current", ForecastState.NotEnoughHistory);
         var medians = needs.Where((_, at) => at % width == ForecastLevels.MedianColumn);
@@ -66,14 +70,27 @@ public sealed class NodeSizing
         };
     }
 
-    private (double Nodes, Resource Resource) Need(double ops, int step, double stepSeconds)
+    /// <summary>The errors of the cost and of the forecast are independent, so their squares add up.</summary>
+    private static void AddCostError(Span<(double Nodes, Resource Resource)> quantiles, double now, double error)
+    {
+        var (median, resource) = quantiles[ForecastLevels.MedianColumn];
+        if (resource != Resource.Cpu || median <= now)
+            return;
+        for (var column = ForecastLevels.MedianColumn + 1; column < quantiles.Length; column++)
+        {
+            var ofCost = Gauss.Sigmas(ForecastLevels.All[column]) * error * (median - now);
+            quantiles[column].Nodes = median + double.Hypot(quantiles[column].Nodes - median, ofCost);
+        }
+    }
+
+    private (double Nodes, Resource Resource) Need(double ops, PeakUse? peak, int step = 0, double stepSeconds = 0)
     {
         var highest = (Nodes: 0.0, Resource: Resource.Cpu);
         foreach (var model in _models)
         {
             // Growth is measured over a minute, which says nothing about the rest of the day.
             var growth = model.GrowthPerSecond * Math.Min(step * stepSeconds, _horizonSeconds);
-            var nodes = (Amount(model, ops, step) + growth) / model.Room;
+            var nodes = (Amount(model, ops, peak, step) + growth) / model.Room;
             if (nodes > highest.Nodes)
                 highest = (nodes, model.Resource);
         }
@@ -81,13 +98,14 @@ public sealed class NodeSizing
     }
 
     /// <summary>Requests are batched, so each one costs less CPU in a busy cluster than in an idle one.</summary>
-    private double Amount(ResourceModel model, double ops, int step)
+    private double Amount(ResourceModel model, double ops, PeakUse? peak, int step)
     {
-        if (model.Resource != Resource.Cpu || _peak is null || ops <= _snapshotOps)
+        if (model.Resource != Resource.Cpu || ops <= _snapshotOps
+            || peak is null || peak.OpsPerSecond <= PeakRatioMin * _snapshotOps)
             return model.Constant + (ops * model.PerOp[Math.Min(step, model.PerOp.Length - 1)]);
-        var now = Amount(model, _snapshotOps, step);
-        var atPeak = Math.Max(now, _peak.Cores - (_peak.Nodes * model.Overhead));
-        return double.Lerp(now, atPeak, (ops - _snapshotOps) / (_peak.OpsPerSecond - _snapshotOps));
+        var now = Amount(model, _snapshotOps, peak, step);
+        var atPeak = Math.Max(now, peak.Cores - (peak.Nodes * model.Overhead));
+        return double.Lerp(now, atPeak, (ops - _snapshotOps) / (peak.OpsPerSecond - _snapshotOps));
     }
 
     /// <summary>Null if no running node has a limit for the resource.</summary>
@@ -119,7 +137,6 @@ public sealed class NodeSizing
     /// left.</summary>
     private static double Reconcile(PlanState state, int[] live, double background, double[] costs)
     {
-        background -= RaiseToAttributed(state.Shards, costs) / live.Length;
         var served = state.Shards.Zip(costs, (shard, cost) => shard.PresentOps * cost).Sum();
         if (served <= 0)
             return background;
@@ -132,24 +149,6 @@ public sealed class NodeSizing
         var factor = modeled > measured && measured > 0 ? measured / modeled : 1;
         TensorPrimitives.Multiply(costs, factor * Math.Max(0, 1 + (added / served)), costs);
         return factor * (background - (added / live.Length));
-    }
-
-    /// <summary>A node that starts uses much CPU without serving requests, which can drive the fitted costs to zero.
-    /// A request costs at least what its leader has measured. Returns the cores that this adds.</summary>
-    private static double RaiseToAttributed(ShardLoad[] shards, double[] costs)
-    {
-        var added = 0.0;
-        foreach (var (at, shard) in shards.Index().Where(each => each.Item.Demand.OpsPerSecond >= 1))
-        {
-            var leader = (shard.AttributedCpuCores ?? 0) / shard.Demand.OpsPerSecond;
-            if (costs[at] >= leader)
-                continue;
-            var followerShare = CostModel.Prior.FollowerCores(shard.Demand) / CostModel.Prior.LeaderCores(shard.Demand);
-            var cost = leader * (1 + (followerShare * (shard.Replicas.Count(replica => replica.IsVoter) - 1)));
-            added += (cost - costs[at]) * shard.PresentOps;
-            costs[at] = cost;
-        }
-        return added;
     }
 
     /// <summary>Each shard counts with its part of the requests in that step. Step 0 is the present.</summary>

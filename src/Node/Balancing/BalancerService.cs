@@ -78,11 +78,8 @@ public sealed class BalancerService(
         var views = Read(view);
         var known = models.Forecast(views, Steps);
         var round = _early.Complete(known, [.. view.Map.Shards.Select(shard => shard.Id)], Steps, unixMs);
-        var forecasts = round.Series.ToDictionary(
-            shard => (int)shard.Id.Value,
-            shard => shard.Forecast with { AgeSeconds = AgeOf(shard, unixMs) });
         var policy = _learning.Tune(view, _policy.Policy);
-        var snapshot = _demand.Refine(Measure(view, forecasts, policy, nowMonotonicMs, unixMs), nowMonotonicMs);
+        var snapshot = _demand.Refine(Measure(view, round, policy, nowMonotonicMs, unixMs), nowMonotonicMs);
         _learning.Learn(view, snapshot, unixMs);
         snapshot = Layouts.Complete(snapshot, view, unixMs);
         var decision = Planner.Decide(snapshot, unixMs, seed: (ulong)view.Map.Epoch);
@@ -118,10 +115,8 @@ public sealed class BalancerService(
         if (Latest is not { } last)
             return [];
         _policy.Read(view, DefaultPolicy);
-        var forecasts = last.Forecasts.Series.ToDictionary(
-            shard => (int)shard.Id.Value, shard => shard.Forecast with { AgeSeconds = AgeOf(shard, unixMs) });
         var policy = _learning.Tune(view, _policy.Policy);
-        var snapshot = Measure(view, forecasts, policy, nowMonotonicMs, unixMs) with
+        var snapshot = Measure(view, last.Forecasts, policy, nowMonotonicMs, unixMs) with
         {
             Corrections = last.Snapshot.Corrections,
         };
@@ -132,8 +127,17 @@ public sealed class BalancerService(
         return RecommendationKeeper.Starts(view, last with { AtMs = unixMs, Snapshot = snapshot, Decision = decision });
     }
 
-    /// <summary>Where another node is the controller: forecasts what it forecasts.</summary>
-    public ForecastRound Follow(MetaView view) => models.Forecast(Read(view), Steps);
+    /// <summary>Where another node is the controller: forecasts and measures as the controller does.</summary>
+    public ForecastRound Follow(MetaView view, long nowMonotonicMs, long unixMs)
+    {
+        var round = models.Forecast(Read(view), Steps);
+        _scaling.Follow(
+            view, _policy.Policy.Scaling.Mode,
+            () => Measure(view, round, _learning.Tune(view, _policy.Policy), nowMonotonicMs, unixMs), unixMs);
+        // An agent that stayed would miss what the controller learns next.
+        _learning.StepDown();
+        return round;
+    }
 
     /// <summary>No longer the controller: what was decided here is no longer true.</summary>
     public void StepDown()
@@ -146,9 +150,10 @@ public sealed class BalancerService(
     }
 
     private ClusterSnapshot Measure(
-        MetaView view, Dictionary<int, QuantileForecast> forecasts, BalancingPolicy policy, long nowMonotonicMs,
-        long unixMs)
+        MetaView view, ForecastRound round, BalancingPolicy policy, long nowMonotonicMs, long unixMs)
     {
+        var forecasts = round.Series.ToDictionary(
+            shard => (int)shard.Id.Value, shard => shard.Forecast with { AgeSeconds = AgeOf(shard, unixMs) });
         var (snapshot, entries) = (snapshots.Build(view, forecasts, policy, nowMonotonicMs, unixMs), EntryNodes);
         return _calibration.Refine(snapshot with
         {

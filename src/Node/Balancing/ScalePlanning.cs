@@ -37,28 +37,13 @@ internal sealed class ScalePlanning(LoadKeeper loads)
     /// <summary>The first nodes are never removed, because the others find the cluster through them.</summary>
     public const int ProtectedNodes = 3;
 
-    /// <summary>The current load is the median of this many rounds, so that a short burst starts no node.</summary>
-    private const int CurrentRounds = 5;
-
-    /// <summary>Bytes per request are measured within single seconds, so the costs are the median of this many
-    /// rounds.</summary>
-    private const int CostRounds = 9;
-    private const int CostRoundsMin = 3;
-    private const long CostAgeMsMax = 60_000;
-
-    /// <summary>A process that has just started uses its CPU to compile code and to load its data.</summary>
-    private const int WarmUpSeconds = 20;
-
     private const int PeakSteps = 7;
 
     /// <summary>The time that a move takes without any data.</summary>
     private const double MoveSeconds = 2;
 
-    private readonly Queue<double> _currentOps = [];
-    private readonly Queue<NodeSizing> _calibrated = [];
+    private readonly SizingSamples _samples = new();
     private (long Step, long Samples, long Policy) _known;
-    private long? _calibratedMs;
-    private int _warmUpLeft = WarmUpSeconds;
     private StepForecast? _step;
     private ScaleOutlook? _last;
 
@@ -68,29 +53,42 @@ internal sealed class ScalePlanning(LoadKeeper loads)
     {
         var (snapshot, policy) = (round.Snapshot, round.Snapshot.Policy);
         if (policy.Scaling.Mode == ScalingMode.Off || snapshot.Nodes.All(node => node.State == NodeState.Down))
+        {
+            _samples.Clear();
             return _last = null;
-        _currentOps.Enqueue(snapshot.Shards.Sum(shard => shard.LatelyOpsPerSecond ?? shard.Demand.OpsPerSecond));
-        if (_currentOps.Count > CurrentRounds)
-            _currentOps.Dequeue();
+        }
+        _samples.AddLoad(snapshot);
         var known = (series.Select(shard => shard.History.LastStep).DefaultIfEmpty().Max(),
             series.Sum(shard => (long)shard.History.Count), policy.Version);
         if (known != _known)
             (_known, _step) = (known, series.Count > 0 ? ForecastStep(snapshot, series, forecast) : null);
         else if (policy.Scaling.Mode == ScalingMode.Recommend && IsCurrent(view, round))
             return _last;
+        _samples.AddCosts(view, snapshot, round.AtMs);
         return _last = OutlookOf(view, round);
     }
 
     /// <summary>Called each second on every node.</summary>
-    public void NoteSecond() => _warmUpLeft = Math.Max(0, _warmUpLeft - 1);
+    public void NoteSecond() => _samples.NoteSecond();
+
+    /// <summary>A round on a node that is not the controller. In the automatic mode it measures costs too, because
+    /// a failover is the worst time to measure them, and nodes may be needed at that moment.</summary>
+    public void Follow(MetaView view, ScalingMode mode, Func<ClusterSnapshot> measure, long unixMs)
+    {
+        if (mode != ScalingMode.Automatic)
+        {
+            _samples.Clear();
+        }
+        else if (view.KnowsAllHolders() && measure() is var snapshot
+            && snapshot.Nodes.Any(node => node.State != NodeState.Down))
+        {
+            _samples.AddLoad(snapshot);
+            _samples.AddCosts(view, snapshot, unixMs);
+        }
+    }
 
     /// <summary>Another node is the controller now.</summary>
-    public void Forget()
-    {
-        (_known, _step, _last, _calibratedMs) = (default, null, null, null);
-        _calibrated.Clear();
-        _currentOps.Clear();
-    }
+    public void Forget() => (_known, _step, _last) = (default, null, null);
 
     private bool IsCurrent(MetaView view, ControllerRound round) => _last is { IsCalibrated: true }
         && _last.Input.Nodes + _last.Unusable == view.Nodes.Length && round.AtMs - _last.AtMs < 60_000;
@@ -106,7 +104,7 @@ internal sealed class ScalePlanning(LoadKeeper loads)
         var (startup, fill) = (record.StartupSeconds ?? policy.Scaling.StartupSeconds, FillSeconds(snapshot));
         var lead = startup + (fill * (record.FillFactor ?? 1)) + policy.Scaling.MarginSeconds;
         var zones = snapshot.Nodes.Where(node => !node.IsLeaving).DistinctBy(node => node.Zone).Count();
-        var input = new ScaleInput(DemandOf(record, round), nodes - unusable, lead, policy)
+        var input = new ScaleInput(DemandOf(round), nodes - unusable, lead, policy)
         {
             PlacementNodes = Math.Max(
                 Math.Max(view.ReplicaCount, zones), Math.Min(view.InitialNodes, ProtectedNodes)),
@@ -117,41 +115,18 @@ internal sealed class ScalePlanning(LoadKeeper loads)
             Unusable = unusable,
             StartupSeconds = startup,
             FillEstimateSeconds = fill,
-            IsCalibrated = _calibrated.Count >= CostRoundsMin,
+            IsCalibrated = _samples.IsCalibrated,
         };
     }
 
-    private NodeDemand DemandOf(ScalingRecord record, ControllerRound round)
+    private NodeDemand DemandOf(ControllerRound round)
     {
-        _calibratedMs ??= round.AtMs;
-        if (ShowsCosts(record, round))
-        {
-            _calibrated.Enqueue(new NodeSizing(round.Snapshot, _step?.Peak, round.AtMs));
-            if (_calibrated.Count >= CostRoundsMin)
-                _calibratedMs = round.AtMs;
-        }
-        if (_calibrated.Count > CostRounds)
-            _calibrated.Dequeue();
-        if (_calibrated.Count < CostRoundsMin)
+        if (!_samples.IsCalibrated)
             return NodeDemand.None;
-        var current = _currentOps.Order().ElementAt(_currentOps.Count / 2);
-        var sizing = _calibrated.OrderBy(each => each.NodesFor(current)).ElementAt(_calibrated.Count / 2);
         var ageSeconds = Math.Max(0, (round.AtMs / 1000.0) - ((_known.Step + 1) * loads.StepSeconds));
-        return sizing.Demand(
-            _step?.Ops is { } ops ? ops with { AgeSeconds = ageSeconds } : null, current, _step?.RecentPeakOps ?? 0);
-    }
-
-    /// <summary>Copying shards and starting a node use CPU that no further node would relieve, so the previous costs
-    /// apply for a while. A new controller has none, and waits as long.</summary>
-    private bool ShowsCosts(ScalingRecord record, ControllerRound round)
-    {
-        var snapshot = round.Snapshot;
-        var settledMs = round.AtMs - (1000 * snapshot.Policy.Limits.SettleSeconds);
-        var isChanging = record.Operation is { Stage: ScaleStage.Starting or ScaleStage.Filling }
-            || snapshot.InFlight.Any(move => move.Kind != MoveKind.LeaderTransfer)
-            || snapshot.RecentMoves.Any(move => move.Kind != MoveKind.LeaderTransfer && move.EndedMs > settledMs);
-        return _warmUpLeft == 0 && snapshot.Nodes.All(node => node.BackgroundCores is not null)
-            && (!isChanging || round.AtMs - _calibratedMs > CostAgeMsMax);
+        return _samples.MedianSizing(_step?.Peak).Demand(
+            _step?.Ops is { } ops ? ops with { AgeSeconds = ageSeconds } : null, _samples.CurrentOps,
+            _step?.RecentPeakOps ?? 0, _step?.Peak);
     }
 
     private StepForecast ForecastStep(

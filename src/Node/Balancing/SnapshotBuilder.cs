@@ -60,18 +60,20 @@ public sealed class SnapshotBuilder(
         var (finished, records) = (MoveRecords.Finished(view), view.Shards.ToDictionary(shard => shard.Id));
         var transfers = finished.Where(move => move is { Kind: MoveKind.LeaderTransfer, Succeeded: true }
             && unixMs - move.EndedMs < LeaderReportMs).ToLookup(move => move.Shard);
+        // Only the controller records single seconds, so the other nodes cannot smooth their samples.
         return new ClusterSnapshot
         {
             Nodes = [.. view.Nodes.Select(node => _resources.Complete(
-                NodeOf(node, nowMonotonicMs) with
+                (view.IsLeader ? NodeOf(node, nowMonotonicMs) : MeasuredOf(node, nowMonotonicMs)) with
                 {
                     InMaintenance = node.IsInMaintenance(unixMs),
                     SilentSeconds = SilentMs(node.Number, nowMonotonicMs) / 1000.0,
                 },
                 node.Limits, policy.Limits.TargetFillMax))],
-            Shards = [.. view.Map.Shards.Select(shard => SmoothedOf(shard, forecasts.GetValueOrDefault(shard.Id)))
+            Shards = [.. view.Map.Shards.Select(shard => view.IsLeader ? SmoothedOf(shard) : ShardOf(shard))
                 .Select(shard => shard with
                 {
+                    Forecast = forecasts.GetValueOrDefault(shard.Id.Value),
                     Leader = LeaderOf(shard, transfers[shard.Id].LastOrDefault()),
                     DeliberateMoves = records.GetValueOrDefault(shard.Id.Value)?.DeliberateMoves ?? [],
                 })],
@@ -149,7 +151,7 @@ public sealed class SnapshotBuilder(
         };
     }
 
-    private ShardLoad SmoothedOf(Routing.ShardEntry shard, QuantileForecast? forecast)
+    private ShardLoad SmoothedOf(Routing.ShardEntry shard)
     {
         var measured = ShardOf(shard);
         var (now, lately) = (MeanOver(DemandSecondsMax), MeanOver(LatelySecondsMax));
@@ -169,7 +171,6 @@ public sealed class SnapshotBuilder(
             },
             LatelyOpsPerSecond = Mean(shard.Id, LoadMetric.ReadsPerSecond, lately)
                 + Mean(shard.Id, LoadMetric.WritesPerSecond, lately),
-            Forecast = forecast,
         };
     }
 

@@ -91,12 +91,12 @@ internal sealed class BalancingLoop(ControllerParts parts, IClock clock, ILogger
         var (monotonicMs, unixMs) = (clock.MonotonicMicros / 1000, clock.WallMs);
         if (!view.IsLeader)
         {
-            Follow(view, monotonicMs);
+            Follow(view, monotonicMs, unixMs);
             return;
         }
         if (isSecond)
             Gather(view, monotonicMs, unixMs);
-        if (!mayPlan || view.Map.Shards.IsEmpty || !AllHoldersKnown(view))
+        if (!mayPlan || view.Map.Shards.IsEmpty || !view.KnowsAllHolders())
             return;
         if (isSecond && IsTime(monotonicMs))
             Decide(view, monotonicMs, unixMs);
@@ -142,12 +142,12 @@ internal sealed class BalancingLoop(ControllerParts parts, IClock clock, ILogger
         _nextTellMs = monotonicMs + TellPauseMs;
     }
 
-    private void Follow(MetaView view, long monotonicMs)
+    private void Follow(MetaView view, long monotonicMs, long unixMs)
     {
         parts.Balancer.StepDown();
         parts.Balancer.Observe(view, monotonicMs);
         if (IsTime(monotonicMs))
-            parts.Balancer.Follow(view);
+            parts.Balancer.Follow(view, monotonicMs, unixMs);
     }
 
     /// <summary>Whether the next round is due; then the one after it waits for a fifth of a step.</summary>
@@ -157,14 +157,6 @@ internal sealed class BalancingLoop(ControllerParts parts, IClock clock, ILogger
             return false;
         _nextRoundMs = monotonicMs + (long)(1000 * SnapshotBuilder.DecisionSeconds(parts.Loads.StepSeconds)) - 500;
         return true;
-    }
-
-    /// <summary>False while initial members have yet to report themselves: the planner refuses half a cluster.
-    /// </summary>
-    private static bool AllHoldersKnown(MetaView view)
-    {
-        var known = view.Nodes.Select(node => node.Number).ToHashSet();
-        return view.Map.Shards.All(shard => shard.Replicas.All(replica => known.Contains(replica.Node)));
     }
 
     private void Propose(IEnumerable<MetaCommand> commands)

@@ -73,5 +73,12 @@ public sealed record MetaView
 
     public IEnumerable<MigrationRecord> Active => Migrations.Where(migration => !migration.IsOver);
 
+    /// <summary>False until all initial members have reported themselves. The planner rejects such a cluster.</summary>
+    internal bool KnowsAllHolders()
+    {
+        var known = Nodes.Select(node => node.Number).ToHashSet();
+        return Map.Shards.All(shard => shard.Replicas.All(replica => known.Contains(replica.Node)));
+    }
+
     internal NodeNames Names() => new(Events, Nodes.Select(node => (node.Number, node.Name)));
 }

@@ -32,12 +32,31 @@ public sealed class NodeSizingTests
     [InlineData(1e-12)]
     public void Requests_need_nodes_although_a_starting_node_has_driven_their_fitted_cost_to_zero(double seconds)
     {
-        ChangeNodes(node => node with { BackgroundCores = 0.4, LatelyUnexplainedCores = 0.4 });
         for (var id = 1; id <= 3; id++)
             _cluster.ChangeShard(id, shard => shard with { AttributedCpuCores = 0.4 });
-        var snapshot = _cluster.Snapshot() with { Costs = CostModel.Prior with { ReadCpuSeconds = seconds } };
+        var snapshot = _cluster.Snapshot() with { Costs = new() { ReadCpuSeconds = seconds, SampleWeight = 100 } };
+        var calibration = new LoadCalibration(latelySamples: 7);
+        for (var second = 0; second < 30; second++)
+            calibration.Observe(snapshot);
 
-        Assert.Equal(4.8 / 0.72, new NodeSizing(snapshot, null, TestCluster.NowMs).NodesFor(48_000), 2);
+        snapshot = calibration.Refine(snapshot);
+
+        Assert.All(snapshot.Nodes, node => Assert.Equal(0, node.BackgroundCores!.Value, 6));
+        Assert.Equal(4.8 / 0.72, new NodeSizing(snapshot, TestCluster.NowMs).NodesFor(48_000, null), 2);
+    }
+
+    /// <summary>The peak really needs 5.3 nodes, and its requests are forecast exactly.</summary>
+    [Theory]
+    [InlineData(3)]
+    [InlineData(6)]
+    public void The_size_covers_the_first_peak_although_its_cost_is_underestimated_by_a_fifth(int nodes)
+    {
+        double[] ops = [.. ForecastLevels.All.Select(_ => 0.8 * 5.3 * 7200)];
+        var forecast = new QuantileForecast(300, ForecastLevels.All, ops, "test", ForecastState.Ok);
+
+        var demand = new NodeSizing(_cluster.Snapshot(), TestCluster.NowMs).Demand(forecast, 12_000, 0, null);
+
+        Assert.Equal(6, new ScalePlanner(new(demand, nodes, 900, BalancingPolicy.Default)).Target().Nodes);
     }
 
     [Fact]
@@ -97,5 +116,5 @@ public sealed class NodeSizingTests
         _cluster.ChangeNode(1, change).ChangeNode(2, change).ChangeNode(3, change);
 
     private NodeDemand Demand(double ops, PeakUse? peak = null) =>
-        new NodeSizing(_cluster.Snapshot(), peak, TestCluster.NowMs).Demand(null, ops, 0);
+        new NodeSizing(_cluster.Snapshot(), TestCluster.NowMs).Demand(null, ops, 0, peak);
 }

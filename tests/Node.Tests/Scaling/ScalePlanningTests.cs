@@ -44,6 +44,25 @@ public sealed class ScalePlanningTests
     public void A_controller_that_has_just_started_does_not_trust_its_costs() =>
         Assert.All(Plans(ops: 7000), plan => Assert.Equal((false, 3), (plan.IsCalibrated, plan.Target.Nodes)));
 
+    /// <summary>A former controller still has the seconds that it recorded, and must not measure with them.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_new_controller_knows_the_size_in_its_first_round(bool wasController)
+    {
+        _balancer.DefaultPolicy = new() { Scaling = new() { Mode = Balancer.ScalingMode.Automatic, MaxNodes = 9 } };
+        if (wasController)
+            Plans(ops: 100);
+        for (var second = 0; second < 60; second++)
+        {
+            Serve(ops: 7000, isController: false);
+            _balancer.StepDown();
+            _balancer.Follow(_cluster.ViewOf(2), _cluster.MonotonicMicros / 1000, _cluster.WallMs);
+        }
+
+        Assert.All(Plans(ops: 7000), plan => Assert.Equal(7000 / 1440.0, plan.Input.Demand.Now, tolerance: 0.1));
+    }
+
     private List<ScaleOutlook> Plans(int ops) => [.. Enumerable.Range(0, 10).Select(_ =>
     {
         Serve(ops);
@@ -51,7 +70,7 @@ public sealed class ScalePlanningTests
     })];
 
     /// <summary>One second on nodes with two cores.</summary>
-    private void Serve(float ops)
+    private void Serve(float ops, bool isController = true)
     {
         var (nowMs, shardOps) = ((_cluster.MonotonicMicros += 1_000_000) / 1000, ops / TestCluster.Shards);
         for (var node = 1; node <= TestCluster.Nodes; node++)
@@ -64,8 +83,9 @@ public sealed class ScalePlanningTests
             };
             _cluster.Telemetry.Accept(new UtilizationBlock(used, 0, demands), direct: true, nowMs);
         }
-        _balancer.Observe(_cluster.ViewOf(1), nowMs);
-        _balancer.AddSamples(_cluster.ViewOf(1), nowMs, _cluster.WallMs);
+        _balancer.Observe(_cluster.ViewOf(isController ? 1 : 2), nowMs);
+        if (isController)
+            _balancer.AddSamples(_cluster.ViewOf(1), nowMs, _cluster.WallMs);
         _cluster.WallMs += 1_000;
     }
 }

@@ -33,11 +33,11 @@ public class ControllerFailoverTests
                 Assert.True(controller.Loads.TryMerge(batch, out _));
                 Assert.True(follower.Loads.TryMerge(batch, out _));
             }
-            led = controller.Balancer.Follow(cluster.ViewOf(1));
+            led = controller.Balancer.Follow(cluster.ViewOf(1), 0, cluster.WallMs);
             // A follower looks at its own times, and sometimes once more.
-            followed = follower.Balancer.Follow(cluster.ViewOf(2));
+            followed = follower.Balancer.Follow(cluster.ViewOf(2), 0, cluster.WallMs);
             if (minute % 3 == 0)
-                followed = follower.Balancer.Follow(cluster.ViewOf(2));
+                followed = follower.Balancer.Follow(cluster.ViewOf(2), 0, cluster.WallMs);
         }
 
         Assert.Equal(ShardCount, led.Series.Count);
