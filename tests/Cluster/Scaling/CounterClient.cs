@@ -8,6 +8,8 @@ namespace ShardStore.Cluster.Tests.Scaling;
 /// so a reply reveals any lost or repeated write.</summary>
 internal sealed class CounterClient
 {
+    public const double PauseSeconds = 0.15;
+
     private readonly long[] _counts = new long[40];
     private readonly Task _running;
     private volatile bool _isStopping;
@@ -30,7 +32,7 @@ internal sealed class CounterClient
     {
         // The increment that was in progress when the node died may or may not have been applied.
         var doubts = new int[_counts.Length];
-        for (RespClient? client = null; ; await Waiting.LastAsync(TimeSpan.FromMilliseconds(150)))
+        for (RespClient? client = null; ; await Waiting.LastAsync(TimeSpan.FromSeconds(PauseSeconds)))
         {
             var isNew = client is null;
             try

@@ -53,8 +53,8 @@ public sealed class DailyScalingTests(ITestOutputHelper output)
         {
             Wrapper = ["env", "DOTNET_TieredCompilation=0"],
         };
-        // The cost of a request drifts on a shared machine, and the peak must need six nodes without saturating them.
-        var day = new CompressedDay(StepSeconds: 4, 1.1 * await CalibrateAsync(shape));
+        // The plain clients and this test's polling use the rest of the CPU.
+        var day = new CompressedDay(StepSeconds: 4, 0.9 * await CalibrateAsync(shape));
         await using var cluster = new ElasticCluster(shape) { LimitsCpu = true };
         await cluster.StartAsync();
         string[][] kills = [[], ["starting", "draining"], ["filling", "stopping"]];
@@ -87,7 +87,8 @@ public sealed class DailyScalingTests(ITestOutputHelper output)
         using var stop = new CancellationTokenSource();
         await load.ConnectAsync(stop.Token);
         var startMs = day.StartAt(NowMs);
-        await admin.PostAsync("series", day.History(startMs), AdminJson.Default.SeriesImport, stop.Token);
+        var history = day.History(startMs, cluster.CounterOps);
+        await admin.PostAsync("series", history, AdminJson.Default.SeriesImport, stop.Token);
         await cluster.Api.SetPolicyAsync(PolicyDocument.Write(day.Policy(BalancerMode.Predictive)));
         load.BeginIn(TimeSpan.FromMilliseconds(startMs - NowMs));
         var loading = load.RunAsync(stop.Token);

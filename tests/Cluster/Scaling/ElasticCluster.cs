@@ -31,6 +31,8 @@ internal sealed class ElasticCluster(ClusterShape shape) : IAsyncDisposable
 
     public bool LimitsCpu { get; init; }
 
+    public double CounterOps => _clients.Count / CounterClient.PauseSeconds;
+
     public int MostProcesses { get; private set; }
 
     /// <summary>The timestamp of the first call of the provider.</summary>

@@ -37,11 +37,14 @@ internal sealed record CompressedDay(int StepSeconds, double PeakOps)
     public long StartAt(long unixMs) => unixMs - (unixMs % (1000L * StepSeconds));
 
     /// <summary>The week before, with noise, as the cluster would have recorded it.</summary>
-    public SeriesImport History(long startMs)
+    /// <param name="startMs">The start of the first day that follows.</param>
+    /// <param name="otherOps">The constant load of other clients.</param>
+    public SeriesImport History(long startMs, double otherOps = 0)
     {
         var random = new Random(1);
         double?[] values = [.. Enumerable.Range(0, HistoryDays * Steps).Select(step =>
-            OpsAt((step + 0.5) * StepSeconds) / Shards * (1 + (HistoryNoise * ((2 * random.NextDouble()) - 1))))];
+            (OpsAt((step + 0.5) * StepSeconds) + otherOps) / Shards
+            * (1 + (HistoryNoise * ((2 * random.NextDouble()) - 1))))];
         return new SeriesImport
         {
             Metric = "opsPerSecond",
@@ -51,7 +54,8 @@ internal sealed record CompressedDay(int StepSeconds, double PeakOps)
         };
     }
 
-    /// <summary>The horizon shrinks with the day. Cooldowns shrink less, because moves cost as much as ever.</summary>
+    /// <summary>The horizon shrinks with the day. Cooldowns shrink less, because moves cost as much as ever,
+    /// but they end in time to correct a move during the same peak.</summary>
     public BalancingPolicy Policy(BalancerMode mode)
     {
         var policy = DemoPolicy.Of(mode, StepSeconds);
@@ -59,7 +63,7 @@ internal sealed record CompressedDay(int StepSeconds, double PeakOps)
         {
             Splits = SplitMode.Off,
             Triggers = policy.Triggers with { HorizonMinutes = Math.Max(0.1, 4 * StepSeconds / 60.0) },
-            Limits = policy.Limits with { CooldownSeconds = Seconds, LeaderCooldownSeconds = 3 * StepSeconds },
+            Limits = policy.Limits with { CooldownSeconds = 4 * StepSeconds, LeaderCooldownSeconds = StepSeconds },
             Scaling = new ScalingRules
             {
                 Mode = ScalingMode.Automatic,

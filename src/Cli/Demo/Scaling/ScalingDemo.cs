@@ -84,6 +84,8 @@ internal sealed class ScalingDemo(DemoOptions options, TextWriter output, bool i
         await admin.PutAsync("policy", policy, AdminJson.Default.PolicyView, stop);
         load.BeginIn(TimeSpan.FromMilliseconds(startMs - SystemClock.Instance.WallMs));
         var seconds = await WatchAsync(admin, load, Report, stop);
+        foreach (var (error, count) in load.Traffic.Tally.ErrorsByText)
+            _progress.Say($"Failed requests: {count} ({error})");
         return new ScalingDemoRun(seconds, load.FailedFrom(0));
 
         void Report(ClusterSecond second)
