@@ -134,7 +134,7 @@ public sealed class BalancerService(
         _scaling.Follow(
             view, _policy.Policy.Scaling.Mode,
             () => Measure(view, round, _learning.Tune(view, _policy.Policy), nowMonotonicMs, unixMs), unixMs);
-        // An agent that stayed would miss what the controller learns next.
+        // Tune has loaded the tuning agent. A new controller must load it again, with the latest learned state.
         _learning.StepDown();
         return round;
     }
