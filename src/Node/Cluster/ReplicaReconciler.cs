@@ -16,8 +16,6 @@ public sealed class ReplicaReconciler
     private readonly ReplicaHost _host;
     private readonly MetaLink _meta;
     private readonly ReplicaFactory _replicas;
-    // Shards whose last replica here is still in the log, because its end is not durable yet.
-    private readonly HashSet<int> _leaving = [];
     private readonly Dictionary<int, ShardRecord> _reconciled = [];
     private int _created;
     private long _nextSecondMicros;
@@ -29,6 +27,7 @@ public sealed class ReplicaReconciler
         _meta = meta;
         _replicas = replicas;
         meta.Changed += () => _pending = true;
+        host.RemovalDurable += () => _pending = true;
     }
 
     /// <summary>Called at each tick: cheap when nothing changed. True when it has removed a replica.</summary>
@@ -76,14 +75,14 @@ public sealed class ReplicaReconciler
         var group = _host.Group((ulong)shard.Id);
         if (group is not null && group.Identity.Replica.Value != wanted?.ReplicaId)
         {
-            Remove(shard.Id, group);
+            _host.Remove(group);
             return true;
         }
         if (group is not null || wanted is null)
             _reconciled[shard.Id] = shard;
         else if (_created == CreatedPerSecondMax)
             _pending = true;
-        else if (!_leaving.Contains(shard.Id))
+        else if (!_host.IsLeaving((ulong)shard.Id))
             Create(shard, new ReplicaId(wanted.ReplicaId));
         return false;
     }
@@ -92,17 +91,5 @@ public sealed class ReplicaReconciler
     {
         _created++;
         _replicas.Create(shard, replica);
-    }
-
-    // The next replica of the shard has the same stream in the log, and would find the entries of this one in it.
-    private void Remove(int shard, ReplicaGroup group)
-    {
-        _leaving.Add(shard);
-        _host.Remove(group);
-        _host.Pump.WhenDurable(() =>
-        {
-            _leaving.Remove(shard);
-            _pending = true;
-        });
     }
 }

@@ -45,6 +45,7 @@ public sealed class ReplicaHost : IShardLoop
 
     private readonly List<ReplicaGroup> _groups = [];
     private readonly Dictionary<ulong, ReplicaGroup> _groupsById = [];
+    private readonly HashSet<ulong> _leaving = [];
     private readonly List<ReplicaGroup> _dirty = [];
     private readonly HostSeams _seams;
     private readonly StorageMaintenance _maintenance;
@@ -120,6 +121,9 @@ public sealed class ReplicaHost : IShardLoop
 
     public event Action<ReplicaGroup>? GroupRemoved;
 
+    /// <summary>A group has stopped <see cref="IsLeaving">leaving</see>.</summary>
+    public event Action? RemovalDurable;
+
     /// <summary>On the loop, once after any number of such changes, and before more requests are routed.</summary>
     public event Action? LeadershipsChanged;
 
@@ -173,6 +177,7 @@ public sealed class ReplicaHost : IShardLoop
 
     public void Add(ReplicaGroup group)
     {
+        Invariant.Check(!IsLeaving(group.Id), "a replica was added before the removal of its predecessor was durable");
         _groupsById.Add(group.Id, group);
         _groups.Insert(_groups.FindLastIndex(other => other.Id < group.Id) + 1, group);
         if (group.Shard is not null)
@@ -192,9 +197,18 @@ public sealed class ReplicaHost : IShardLoop
         _schedule.Remove(group);
         _maintenance.OnRemoved(group);
         Pump.Batch.DropStream(group.Id);
-        Pump.WhenDurable(() => group.Applier.WhenFree(
-            () => Discard(group, group.Machine.Store, group.Identity.Directory)));
+        _leaving.Add(group.Id);
+        Pump.WhenDurable(() =>
+        {
+            _leaving.Remove(group.Id);
+            group.Applier.WhenFree(() => Discard(group, group.Machine.Store, group.Identity.Directory));
+            RemovalDurable?.Invoke();
+        });
     }
+
+    /// <summary>True until the removal of the group's last replica is durable. A new replica has the same stream in the
+    /// log, and would find the entries of the old one in it.</summary>
+    public bool IsLeaving(ulong group) => _leaving.Contains(group);
 
     /// <summary>Closes and deletes a store that nothing refers to any more. In the background: it may have to wait for
     /// a checkpoint, and hundreds of files take their time.</summary>
