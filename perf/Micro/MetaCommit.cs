@@ -65,7 +65,7 @@ public class MetaCommit
     {
         _directory = Directory.CreateTempSubdirectory("shardstore-bench-").FullName;
         var ports = FreePorts(3 * Nodes);
-        var environment = new NodeEnvironment { Loggers = NullLoggerFactory.Instance };
+        var environment = new NodeEnvironment { Loggers = NullLoggerFactory.Instance, OnFatal = Environment.FailFast };
         for (var node = 0; node < Nodes; node++)
             _nodes.Add(await NodeRuntime.StartAsync(OptionsOf(node, kind, ports), environment));
         var deadline = DateTime.UtcNow + s_patience;

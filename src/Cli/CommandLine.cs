@@ -17,17 +17,20 @@ public static partial class CommandLine
         "A replicated, sharded key-value store that moves shards before a node is overloaded. It works with any Redis "
         + "client.";
 
-    public static Task<int> RunAsync(string[] args, IHosts hosts, Func<string, string?> environment) =>
-        RunAsync(args, Build(hosts, environment), Console.Out, Console.Error);
+    public static async Task<int> RunAsync(string[] args, IHosts hosts, Func<string, string?> environment)
+    {
+        using var stop = new CancellationTokenSource();
+        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => Stop(signal, stop));
+        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => Stop(signal, stop));
+        return await RunAsync(args, Build(hosts, environment), Console.Out, Console.Error, stop.Token);
+    }
 
-    internal static async Task<int> RunAsync(string[] args, RootCommand root, TextWriter output, TextWriter errors)
+    internal static async Task<int> RunAsync(
+        string[] args, RootCommand root, TextWriter output, TextWriter errors, CancellationToken stop = default)
     {
         var parsed = Parse(root, Array.ConvertAll(args, Spelled));
         if (parsed.Errors.Count > 0 && parsed.Action is not Examples.HelpWithExamples)
             return Fail(ExitCode.BadUsage, UsageText.Of(parsed));
-        using var stop = new CancellationTokenSource();
-        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => Stop(signal, stop));
-        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => Stop(signal, stop));
         try
         {
             // No time-out of the parser's: how long a drain may take is the host's decision.
@@ -38,7 +41,7 @@ public static partial class CommandLine
                 Output = output,
                 Error = errors,
             };
-            return await parsed.InvokeAsync(configuration, stop.Token);
+            return await parsed.InvokeAsync(configuration, stop);
         }
         catch (UsageException e)
         {

@@ -17,6 +17,13 @@ public sealed class Hosts : IHosts
     {
         var level = new LogLevelSwitch(options.LogLevel ?? LogLevel.Information);
         using var loggers = Logs(level);
+        return await RunNodeAsync(options, new() { Loggers = loggers, LogLevel = level, OnFatal = Exit }, stop);
+    }
+
+    /// <summary>Runs a node until it is stopped, and restarts it whenever it asks for that.</summary>
+    internal static async Task<int> RunNodeAsync(
+        NodeOptions options, NodeEnvironment environment, CancellationToken stop)
+    {
         var unit = new SystemdUnit(Environment.GetEnvironmentVariable("NOTIFY_SOCKET"));
         try
         {
@@ -24,13 +31,8 @@ public sealed class Hosts : IHosts
             while (!stop.IsCancellationRequested)
             {
                 using var life = CancellationTokenSource.CreateLinkedTokenSource(stop);
-                var environment = new NodeEnvironment
-                {
-                    Loggers = loggers,
-                    LogLevel = level,
-                    Restart = () => _ = life.CancelAsync(),
-                };
-                await using var node = await NodeRuntime.StartAsync(options, environment, stop);
+                await using var node = await NodeRuntime.StartAsync(
+                    options, environment with { Restart = () => _ = life.CancelAsync() }, stop);
                 await unit.FollowAsync(node.IsReady, $"serves clients on {options.Listen}", life.Token);
                 if (stop.IsCancellationRequested)
                     unit.ReportStopping();
@@ -58,12 +60,17 @@ public sealed class Hosts : IHosts
             : new DemoHost(options, output, isTerminal).RunAsync(stop);
     }
 
-    /// <summary>Warnings and worse go to stderr, where whoever looks for trouble looks.</summary>
-    internal static ILoggerFactory Logs(LogLevelSwitch level) => LoggerFactory.Create(logging =>
+    /// <summary>Reports why a node cannot continue, and exits the process.</summary>
+    internal static void Exit(string reason, Exception failure)
     {
-        // Functions, because they are asked for each message and so follow the switch.
-        logging.SetMinimumLevel(LogLevel.Debug).AddFilter(logged => logged >= level.Level)
-            .AddFilter("Microsoft", logged => logged >= LogLevel.Warning && logged >= level.Level);
+        // The logger writes in the background, so the process would be gone before the line appears.
+        Console.Error.WriteLine("shardstore: " + reason.ReplaceLineEndings(" "));
+        Environment.Exit(ExitCode.Failed);
+    }
+
+    /// <summary>Warnings and worse go to stderr, where whoever looks for trouble looks.</summary>
+    internal static ILoggerFactory Logs(LogLevelSwitch level) => Logs(level, logging =>
+    {
         logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Warning);
         logging.AddSimpleConsole(console =>
         {
@@ -71,6 +78,12 @@ public sealed class Hosts : IHosts
             console.TimestampFormat = "HH:mm:ss.fff ";
         });
     });
+
+    internal static ILoggerFactory Logs(LogLevelSwitch level, Action<ILoggingBuilder> addOutput) =>
+        // Functions, because they are asked for each message and so follow the switch.
+        LoggerFactory.Create(logging => addOutput(logging.SetMinimumLevel(LogLevel.Debug)
+            .AddFilter(logged => logged >= level.Level)
+            .AddFilter("Microsoft", logged => logged >= LogLevel.Warning && logged >= level.Level)));
 
     internal static async Task WaitAsync(CancellationToken stop)
     {

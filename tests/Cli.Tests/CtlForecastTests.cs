@@ -3,7 +3,6 @@ using ShardStore.Node.Admin.Contracts;
 namespace ShardStore.Cli.Tests;
 
 /// <summary>`ctl forecast`, and what moves are expected to cost.</summary>
-[Trait("Category", "Timing")]
 public sealed class CtlForecastTests : IAsyncLifetime
 {
     private FakeAdmin _admin = null!;

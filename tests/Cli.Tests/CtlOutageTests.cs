@@ -3,7 +3,6 @@ using ShardStore.Node.Tests.Admin;
 namespace ShardStore.Cli.Tests;
 
 /// <summary>What ctl prints when nodes have stopped reporting to a real admin server.</summary>
-[Trait("Category", "Timing")]
 public sealed class CtlOutageTests : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new();

@@ -4,7 +4,6 @@ using ShardStore.Node.Admin.Contracts;
 
 namespace ShardStore.Cli.Tests;
 
-[Trait("Category", "Timing")]
 public sealed class CtlTests : IAsyncLifetime
 {
     private FakeAdmin _admin = null!;

@@ -3,7 +3,6 @@ using ShardStore.Balancer.Forecasting;
 namespace ShardStore.Cli.Tests;
 
 /// <summary>`ctl model`: what people see of a trial, and what is refused before it is sent.</summary>
-[Trait("Category", "Timing")]
 public sealed class ModelTests : IAsyncLifetime
 {
     private const string Acts = """

@@ -8,7 +8,6 @@ namespace ShardStore.Cli.Tests;
 
 /// <summary>`ctl plan` against a served cluster of four nodes of two cores, with two days of minutes as its history.
 /// </summary>
-[Trait("Category", "Timing")]
 public sealed class PlanTests : IAsyncLifetime
 {
     private const int Points = 2 * 1440;

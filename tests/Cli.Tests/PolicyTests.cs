@@ -1,7 +1,6 @@
 namespace ShardStore.Cli.Tests;
 
 /// <summary>`ctl policy` beyond get and set.</summary>
-[Trait("Category", "Timing")]
 public sealed class PolicyTests : IAsyncLifetime
 {
     private readonly string _file = Path.GetTempFileName();

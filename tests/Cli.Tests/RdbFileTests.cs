@@ -1,6 +1,6 @@
 using ShardStore.Cli.Backup;
 using ShardStore.Cli.Import;
-using ShardStore.Cli.Tests.Docs;
+using ShardStore.Tests;
 
 namespace ShardStore.Cli.Tests;
 

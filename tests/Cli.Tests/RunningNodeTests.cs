@@ -1,16 +1,16 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Cli.Tests;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Tests.Admin;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cli.Tests;
 
 /// <summary>A whole node: disk, log, consensus, controller, and `ctl` against its admin port.</summary>
-[Trait("Category", "Timing")]
 public sealed class RunningNodeTests : IAsyncLifetime
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
+    private readonly NodeFailures _failures = new();
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("shardstore-admin-");
     private NodeRuntime _node = null!;
     private AdminBench _bench = null!;
@@ -21,6 +21,7 @@ public sealed class RunningNodeTests : IAsyncLifetime
     {
         await StopAsync();
         _directory.Delete(recursive: true);
+        _failures.Dispose();
     }
 
     [Fact]
@@ -104,7 +105,7 @@ public sealed class RunningNodeTests : IAsyncLifetime
     {
         var options = TestCluster.OptionsOf("n1", Path.Combine(_directory.FullName, "n1"));
         Directory.CreateDirectory(options.Dir);
-        _node = await NodeRuntime.StartAsync(options, new NodeEnvironment { Loggers = NullLoggerFactory.Instance });
+        _node = await NodeRuntime.StartAsync(options, _failures.Environment);
         _bench = AdminBench.Of(_node.Admin!);
         await UntilAsync(async () => (await _bench.TextAsync("/readyz")).Status == 200);
     }

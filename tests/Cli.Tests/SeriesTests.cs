@@ -8,7 +8,6 @@ using ShardStore.Cli.Tests.Evaluate;
 namespace ShardStore.Cli.Tests;
 
 /// <summary>The load history of a cluster to a file and back.</summary>
-[Trait("Category", "Timing")]
 public sealed class SeriesTests : IAsyncLifetime
 {
     private const int Points = 300;

@@ -1,13 +1,12 @@
 using System.Diagnostics;
 using System.Text;
-using ShardStore.Cluster.Tests.Surroundings;
 using ShardStore.Discovery;
+using ShardStore.Tests.Fakes;
 using Xunit;
 
 namespace ShardStore.Client.Tests;
 
 /// <summary>Where addresses may stand, and what is said when there are none.</summary>
-[Trait("Category", "Timing")]
 public sealed class AddressSourceTests : IDisposable
 {
     private readonly string _path = Path.GetTempFileName();

@@ -4,7 +4,6 @@ using Xunit;
 namespace ShardStore.Client.Tests;
 
 /// <summary>What one connection does when the node splits, delays, cuts or garbles its replies.</summary>
-[Trait("Category", "Timing")]
 public sealed class ClientConnectionTests
 {
     private static Task<ShardStoreClient> ConnectAsync(FakeNode node, Func<ClientOptions, ClientOptions>? change = null)

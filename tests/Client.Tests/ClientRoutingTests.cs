@@ -4,7 +4,6 @@ using Xunit;
 namespace ShardStore.Client.Tests;
 
 /// <summary>Redirects, "not now", shifted reads and lost nodes, against scripted nodes.</summary>
-[Trait("Category", "Timing")]
 public sealed class ClientRoutingTests
 {
     private static Task<ShardStoreClient> ConnectAsync(params FakeNode[] nodes) =>

@@ -4,7 +4,6 @@ using Xunit;
 namespace ShardStore.Client.Tests;
 
 /// <summary>Clients that connect at their first call, and what they tell of their connections.</summary>
-[Trait("Category", "Timing")]
 public sealed class LateConnectionTests
 {
     [Fact]

@@ -1,13 +1,12 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using ShardStore.Cluster.Tests.Surroundings;
+using ShardStore.Tests.Fakes;
 using Xunit;
 
 namespace ShardStore.Client.Tests;
 
 /// <summary>Clients that are told where nodes are named, not which.</summary>
-[Trait("Category", "Timing")]
 public sealed class SeedTests : IDisposable
 {
     private const string Service = "_redis._tcp.example.com";

@@ -1,5 +1,5 @@
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests;
 
@@ -8,7 +8,7 @@ public sealed class OneNodeTests
     [LongFact]
     public async Task A_cluster_of_three_forms()
     {
-        await using var cluster = await ClusterProcess.StartAsync();
+        await using var cluster = await LiveCluster.StartAsync();
         using var client = await cluster.ConnectAsync(1);
         Assert.Equal("\"hi\"", client.Call("echo hi"));
         await cluster.StopAsync(0);

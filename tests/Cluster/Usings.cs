@@ -1,9 +1,6 @@
 global using Xunit;
 
-// Tests wait for processes most of the time: two classes or collections run side by side. Those that measure belong to
-// Support.MeasuringCollection.
-[assembly: CollectionBehavior(MaxParallelThreads = 2)]
+// The tests wait for their nodes most of the time, so more of them run side by side than there are cores. Those that
+// measure belong to Support.MeasuringCollection.
+[assembly: CollectionBehavior(MaxParallelThreads = 3)]
 [assembly: TestCollectionOrderer("ShardStore.Cluster.Tests.Support.CollectionOrder", "ShardStore.Cluster.Tests")]
-
-// These tests run real processes against the real clock. The few that do not are in the category Deterministic.
-[assembly: AssemblyTrait("Category", "Timing")]

@@ -1,3 +1,4 @@
+using ShardStore.Tests.Fakes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Engine.Tests;

@@ -1,4 +1,5 @@
 using System.Text;
+using ShardStore.Tests.Fakes;
 
 namespace ShardStore.Engine.Tests;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
-using ShardStore.Cluster.Tests.Commands;
 using ShardStore.Resp;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Engine.Tests;
 

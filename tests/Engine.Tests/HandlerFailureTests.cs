@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using ShardStore.Resp;
 using ShardStore.Storage;
+using ShardStore.Tests.Fakes;
 
 namespace ShardStore.Engine.Tests;
 

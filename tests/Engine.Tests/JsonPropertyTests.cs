@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ShardStore.Tests;
 
 namespace ShardStore.Engine.Tests;
 
@@ -14,9 +15,7 @@ public sealed class JsonPropertyTests
     private readonly Replicas _shard = new();
     private Random _random = null!;
 
-    public static TheoryData<int> Seeds =>
-        int.TryParse(Environment.GetEnvironmentVariable("SHARDSTORE_TEST_SEED"), out var first)
-            ? new(Enumerable.Range(first, 20)) : [1, 2];
+    public static TheoryData<int> Seeds => [TestSeed.Value, TestSeed.Value + 1];
 
     [Theory]
     [MemberData(nameof(Seeds))]

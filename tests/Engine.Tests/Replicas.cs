@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using ShardStore.Resp;
+using ShardStore.Tests.Fakes;
 
 namespace ShardStore.Engine.Tests;
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using ShardStore.Storage;
+using ShardStore.Tests.Fakes;
 
 namespace ShardStore.Engine.Tests;
 

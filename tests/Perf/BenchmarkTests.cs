@@ -1,13 +1,12 @@
 using System.Reflection;
 using BenchmarkDotNet.Attributes;
 using ShardStore.Micro;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Perf.Tests;
 
 /// <summary>Every benchmark runs once, so that none rots between the days on which somebody measures.</summary>
-[Trait("Category", "Timing")]
 public sealed class BenchmarkTests
 {
     public static TheoryData<string, string> Benchmarks()

@@ -1,12 +1,13 @@
 using System.Diagnostics;
 using System.Text.Json;
 using ShardStore.Load;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Perf.Tests;
 
 /// <summary>The comparison with other stores, small: one node, paused and loaded, and gone at the end.</summary>
-[Trait("Category", "Timing")]
+[Trait("Category", Categories.Processes)]
 public sealed class ComparisonTests
 {
     [Fact]

@@ -1,9 +1,9 @@
 using System.Text;
-using Xunit.Abstractions;
+using ShardStore.Tests;
 
 namespace ShardStore.Resp.Tests;
 
-public sealed class RespRequestReaderTests(ITestOutputHelper output)
+public sealed class RespRequestReaderTests
 {
     private const string Requests =
         "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$5\r\na\r\nbc\r\n" + "*0\r\n" + "PING\r\n" + "\r\n"
@@ -78,9 +78,7 @@ public sealed class RespRequestReaderTests(ITestOutputHelper output)
     [Fact]
     public void Random_bytes_never_throw_and_never_claim_memory()
     {
-        var seed = int.TryParse(Environment.GetEnvironmentVariable("SHARDSTORE_TEST_SEED"), out var given)
-            ? given : Random.Shared.Next();
-        output.WriteLine($"Replay with SHARDSTORE_TEST_SEED={seed}");
+        var seed = TestSeed.Value;
         var random = new Random(seed);
         const string alphabet = "*$:+-0123456789\r\n\r\n \"'\\xabGET";
         for (var round = 0; round < 20_000; round++)

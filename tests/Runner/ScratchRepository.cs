@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ShardStore.Tests;
 
 namespace ShardStore.Runner.Tests;
 
@@ -27,8 +28,13 @@ internal sealed class ScratchRepository : IDisposable
     /// <summary>After how many seconds a test counts as hung.</summary>
     public int SilenceSeconds { get; init; } = 120;
 
+    public bool RunsLongTests { get; init; }
+
     /// <summary>The names of the sample tests, once for each time they ran.</summary>
     public string[] Runs => File.ReadAllLines(At("runs"));
+
+    /// <summary>The seed of each of those runs.</summary>
+    public string[] Seeds => File.ReadAllLines(At("runs.seeds"));
 
     public string[] AptCalls => File.ReadAllLines(At("apt-calls"));
 
@@ -50,6 +56,8 @@ internal sealed class ScratchRepository : IDisposable
         start.Environment["PATH"] = $"{At("bin")}:{start.Environment["PATH"]}";
         start.Environment["SAMPLE_RUNS"] = At("runs");
         start.Environment["SHARDSTORE_TEST_SILENCE_SECONDS"] = $"{SilenceSeconds}";
+        start.Environment["SHARDSTORE_LONG_TESTS"] = RunsLongTests ? "1" : null;
+        start.Environment.Remove(TestSeed.Variable);
         using var process = Process.Start(start)!;
         try
         {

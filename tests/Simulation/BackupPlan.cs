@@ -7,9 +7,9 @@ using ShardStore.Node.Hosting;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Resp;
-using ShardStore.Simulation.Clients;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Storage;
+using ShardStore.Tests.Histories;
 
 namespace ShardStore.Simulation;
 

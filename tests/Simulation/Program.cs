@@ -15,6 +15,6 @@ public static class Program
         }
         if (options.CrashPoints)
             return CrashPoints.Run(options);
-        return options.Bug.Length > 0 ? BugHunt.Run(options) : new SeedSession(options).Run();
+        return options.Bug.Length > 0 ? BugHunt.Run(options, arguments) : new SeedSession(options).Run();
     }
 }

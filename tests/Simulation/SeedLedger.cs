@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using ShardStore.Simulation.Mutation;
+using ShardStore.Tests;
 
 namespace ShardStore.Simulation;
 
@@ -19,7 +20,7 @@ public sealed class SeedLedger : IDisposable
     private SeedLedger(string path)
     {
         _path = path;
-        Commit = CommitOf(SourceRoot.Path);
+        Commit = CommitOf(DocPages.Root);
     }
 
     public string Commit { get; }

@@ -8,7 +8,7 @@ public sealed record SimulationArguments
     private const string Usage = "allowed are --first SEED, --seeds COUNT, --minutes MINUTES, --threads COUNT, --calm, "
         + "--reshards, --until-violation, --ledger FILE, --bug NAME and --crash-points";
 
-    public const int PlantedSeeds = 300;
+    public const int PlantedSeeds = 1_500;
 
     public int First { get; init; } = 1;
     public int Seeds { get; init; } = 50;
@@ -27,7 +27,7 @@ public sealed record SimulationArguments
     /// <summary>Every disk operation of a calm run, one at a time.</summary>
     public bool CrashPoints { get; init; }
 
-    /// <summary>Which known bug to plant; "all", "list", or empty.</summary>
+    /// <summary>Which known bug to plant; "all", "ci", "build", "list", or empty.</summary>
     public string Bug { get; init; } = "";
 
     /// <summary>Where runs of a commit are noted, and from where they go on; empty = nowhere.</summary>

@@ -7,6 +7,7 @@ using ShardStore.Simulation.Clients;
 using ShardStore.Simulation.Faults;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
+using ShardStore.Tests.Histories;
 
 namespace ShardStore.Simulation;
 

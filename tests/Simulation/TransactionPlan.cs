@@ -4,6 +4,7 @@ using ShardStore.Resp;
 using ShardStore.Simulation.Clients;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
+using ShardStore.Tests.Histories;
 
 namespace ShardStore.Simulation;
 

@@ -56,6 +56,7 @@ internal sealed class DemoCluster : IAsyncDisposable
                 LocalCluster.OptionsOf(dev, cluster._directory.FullName), new NodeEnvironment
                 {
                     Loggers = cluster._loggers,
+                    OnFatal = Hosts.Exit,
                     Shared = new SharedProcess(new ProcessReadings(), ownWorkOnly: true),
                     History = history is null ? [] : [history],
                 });

@@ -57,6 +57,7 @@ public sealed class DevCluster(DevOptions options)
         {
             Loggers = loggers,
             LogLevel = level,
+            OnFatal = Hosts.Exit,
             Shared = new SharedProcess(new ProcessReadings()),
         };
         await using var cluster = await LocalCluster.StartAsync(nodes, environment);

@@ -73,6 +73,10 @@ public sealed class AdminServer : IAsyncDisposable
         return new AdminServer(app, context, endPoint);
     }
 
+    /// <summary>Closes the port and all connections without answering the requests in progress.</summary>
+    internal Task AbortAsync() =>
+        _app.Services.GetRequiredService<IServer>().StopAsync(new CancellationToken(canceled: true));
+
     public async ValueTask DisposeAsync()
     {
         await _overloads.DisposeAsync();

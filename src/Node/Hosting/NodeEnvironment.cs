@@ -21,12 +21,11 @@ public sealed record NodeEnvironment
     /// cannot.</summary>
     public Action? Restart { get; init; }
 
-    /// <summary>A node that cannot go on calls this once, with the reason; by default it is said on stderr and the
-    /// process ends with code 1.</summary>
-    public Action<string, Exception> OnFatal { get; init; } = (reason, _) =>
-    {
-        // Not by the logger: it writes later, when this process is gone.
-        Console.Error.WriteLine("shardstore: " + reason.ReplaceLineEndings(" "));
-        Environment.Exit(1);
-    };
+    /// <summary>Once this is cancelled, disposing of the node has the effect of killing its process: peers and clients
+    /// lose their connections, no leadership is transferred, and no checkpoint is written.</summary>
+    public CancellationToken Killed { get; init; }
+
+    /// <summary>Called once, with the reason, by a node that cannot continue. Only the owner knows whether the whole
+    /// process should exit.</summary>
+    public required Action<string, Exception> OnFatal { get; init; }
 }

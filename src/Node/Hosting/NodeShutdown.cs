@@ -8,11 +8,13 @@ internal static class NodeShutdown
     /// <summary>Transfers the node's leaderships, answers the requests in progress and closes all files.</summary>
     public static async Task RunAsync(NodeRuntime node)
     {
-        if (node.HasStarted)
-        {
+        var isKilled = node.Environment.Killed.IsCancellationRequested;
+        if (isKilled)
+            await DisconnectAsync(node);
+        else if (node.HasStarted)
             await LastHandover.RunAsync(node.Loops, node.Clock, node.Logger);
+        if (node.HasStarted)
             await node.Core.Meta.Consensus.DisposeAsync();
-        }
         await node.Tasks.CancelAsync();
         await node.Backup.DisposeAsync();
         if (node.Surroundings is not null)
@@ -28,6 +30,8 @@ internal static class NodeShutdown
             await node.Tls.DisposeAsync();
         node.Loops.Dispose();
         node.Committer.Dispose();
+        if (node.HasStarted && !node.HasFailed && !isKilled)
+            FinalCheckpoints.Begin(node.Core.Hosts.Groups, node.Log);
         CloseStores(node);
         node.Log.Dispose();
         node.Space.Dispose();
@@ -37,10 +41,16 @@ internal static class NodeShutdown
         node.Tasks.Dispose();
     }
 
+    /// <summary>Clients come first, because they would otherwise receive errors about the lost peers.</summary>
+    private static async Task DisconnectAsync(NodeRuntime node)
+    {
+        await node.Tasks.StopAcceptingAsync();
+        await node.Resp.AbortAsync();
+        await Task.WhenAll(node.Transport.DisposeAsync().AsTask(), node.Admin?.AbortAsync() ?? Task.CompletedTask);
+    }
+
     private static void CloseStores(NodeRuntime node)
     {
-        if (node.HasStarted && !node.HasFailed)
-            FinalCheckpoints.Begin(node.Core.Hosts.Groups, node.Log);
         foreach (var group in node.Core.Hosts.Groups)
         {
             group.Stop();

@@ -40,12 +40,18 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
             node.Logger, stop);
     }
 
-    /// <summary>Cancels all tasks, and waits for those that admit clients, add peers or order uploads.</summary>
-    public async Task CancelAsync()
+    /// <summary>Cancels all tasks, and waits for those that admit clients or add peers.</summary>
+    public async Task StopAcceptingAsync()
     {
         await _stopping.CancelAsync();
         await _serving;
         await _searching;
+    }
+
+    /// <summary>Also waits for the tasks that order uploads or nodes.</summary>
+    public async Task CancelAsync()
+    {
+        await StopAcceptingAsync();
         await _archiving;
         await _scaling;
     }

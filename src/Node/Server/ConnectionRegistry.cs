@@ -61,6 +61,13 @@ internal sealed class ConnectionRegistry
             await _left.WaitAsync().ConfigureAwait(false);
     }
 
+    public async Task AbortAsync()
+    {
+        AbortAll();
+        while (!_open.IsEmpty)
+            await _left.WaitAsync().ConfigureAwait(false);
+    }
+
     private void AbortAll()
     {
         foreach (var connection in _open.Values)

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Node.Sockets;
@@ -23,7 +22,7 @@ public sealed class RespServer : IAsyncDisposable
     {
         var options = (State = state).Options;
         if (loops is null)
-            _ownLoop = new EventLoop("clients", ExceptionDispatchInfo.Throw);
+            _ownLoop = new EventLoop("clients");
         _loops = loops ?? [_ownLoop!];
         foreach (var loop in _loops)
             loop.Second += () => State.Connections.CheckProgress(loop);
@@ -88,14 +87,19 @@ public sealed class RespServer : IAsyncDisposable
     }
 
     /// <summary>Takes no new clients, answers what is in flight, aborts what is left after the drain time.</summary>
-    public async Task StopAsync()
+    public Task StopAsync() => StopAsync(() => State.Connections.CloseAsync(State.Options.DrainTime));
+
+    /// <summary>Closes all connections without answering the requests in progress.</summary>
+    internal Task AbortAsync() => StopAsync(State.Connections.AbortAsync);
+
+    private async Task StopAsync(Func<Task> closeConnections)
     {
         if (_isStopped)
             return;
         _isStopped = true;
         foreach (var listener in Listeners)
             await listener.StopAsync().ConfigureAwait(false);
-        await State.Connections.CloseAsync(State.Options.DrainTime).ConfigureAwait(false);
+        await closeConnections().ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net.Sockets;
+using System.Runtime.ExceptionServices;
 using ShardStore.Storage;
 
 namespace ShardStore.Node.Sockets;
@@ -49,12 +50,15 @@ internal sealed class EventLoop : IEventLoop, IDisposable
     private long _nextSecondMs = Environment.TickCount64 + SecondMs;
     private long _awakeSince = Stopwatch.GetTimestamp();
     private long _awakeTicks;
+    private ExceptionDispatchInfo? _failure;
     private int _isAsleep;
     private volatile bool _stopping;
 
-    public EventLoop(string name, Action<Exception> onFatal)
+    /// <summary>Without <paramref name="onFatal"/>, <see cref="Dispose"/> throws the first failure of the loop.
+    /// </summary>
+    public EventLoop(string name, Action<Exception>? onFatal = null)
     {
-        _onFatal = onFatal;
+        _onFatal = onFatal ?? (failure => _failure ??= ExceptionDispatchInfo.Capture(failure));
         _thread = new Thread(Run) { Name = name, IsBackground = true };
     }
 
@@ -132,6 +136,7 @@ internal sealed class EventLoop : IEventLoop, IDisposable
         if (!IsCurrent && _thread.IsAlive)
             _thread.Join();
         _epoll.Dispose();
+        _failure?.Throw();
     }
 
     private void WakeNow()

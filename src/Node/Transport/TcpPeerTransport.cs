@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 using ShardStore.Node.Sockets;
 
@@ -35,7 +34,7 @@ public sealed class TcpPeerTransport : IAsyncDisposable
         IReadOnlyList<EventLoop>? loops = null)
     {
         if (loops is null)
-            _ownLoop = new EventLoop("peers", ExceptionDispatchInfo.Throw);
+            _ownLoop = new EventLoop("peers");
         _loops = loops ?? [_ownLoop!];
         (_options, _receiver, _utilization, _log) = (options, receiver, utilization, log);
         _self = new PeerGreeting(options.Node, options.Name, options.ClusterId, options.DiskId);

@@ -1,10 +1,11 @@
 using ShardStore.Balancer.Capacity;
+using ShardStore.Tests;
 using Xunit;
 using Xunit.Abstractions;
 
 namespace ShardStore.Balancer.Tests.Capacity;
 
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public class CapacityStudyTests(ITestOutputHelper output)
 {
     private static readonly CapacityChange s_oneMore = new() { AddedNodes = 1 };

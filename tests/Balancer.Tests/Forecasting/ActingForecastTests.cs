@@ -1,11 +1,12 @@
 using ShardStore.Balancer.Forecasting;
+using ShardStore.Tests;
 using Xunit;
 using Xunit.Abstractions;
 
 namespace ShardStore.Balancer.Tests.Forecasting;
 
 /// <summary>The whole forecaster with every model it has, sample by sample as a controller runs it.</summary>
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public class ActingForecastTests(ITestOutputHelper output)
 {
     private const int Steps = 12;

@@ -13,7 +13,6 @@ public class MeasuredAlone
 }
 
 [Collection(MeasuredAlone.Name)]
-[Trait("Category", "Timing")]
 public class ForecastCostTests(ITestOutputHelper output)
 {
     [Fact]

@@ -1,11 +1,12 @@
 using ShardStore.Balancer.Forecasting;
+using ShardStore.Tests;
 using Xunit;
 using Xunit.Abstractions;
 
 namespace ShardStore.Balancer.Tests.Forecasting;
 
 /// <summary>Each method on the loads it is made for, and on those where nothing beats the last value.</summary>
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public class ForecastSkillTests(ITestOutputHelper output)
 {
     private const int Steps = 12;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ShardStore.Balancer.Forecasting;
+using ShardStore.Tests;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -25,26 +26,20 @@ public class ProtocolTests(ITestOutputHelper output)
         { "ses", SimpleSmoothing.MethodName },
     };
 
-    [Theory]
+    [TraceTheory("../reference.csv", "../tasks.csv")]
     [MemberData(nameof(Methods))]
     public void Agrees_with_the_reference_to_its_digits(string reference, string method)
     {
-        var folder = Environment.GetEnvironmentVariable("SHARDSTORE_TRACES");
-        var figures = string.IsNullOrEmpty(folder) ? "" : Path.Combine(folder, "..", "reference.csv");
-        if (!File.Exists(figures))
-        {
-            output.WriteLine("Skipped: SHARDSTORE_TRACES names no folder with figures beside it.");
-            return;
-        }
-
-        var tasks = File.ReadLines(Path.Combine(folder!, "..", "tasks.csv")).Skip(1).Select(l => l.Split(','))
+        var folder = TraceFiles.Folder;
+        var figures = Path.Combine(folder, "..", "reference.csv");
+        var tasks = File.ReadLines(Path.Combine(folder, "..", "tasks.csv")).Skip(1).Select(l => l.Split(','))
             .Where((t, i) => i % EverySeries == 0 && t[1] == "value").ToArray();
         var expected = File.ReadLines(figures).Skip(1).Select(l => l.Split(','))
             .Where(f => f[0] == "single" && f[2] == reference).ToLookup(f => (f[1], Whole(f[3])), f => f);
         var forecaster = Assert.Single(StatisticalForecasters.Create(), f => f.Name == method);
         foreach (var task in tasks)
         {
-            var errors = MeanErrors(forecaster, Read(Path.Combine(folder!, task[0] + ".csv")), task);
+            var errors = MeanErrors(forecaster, Read(Path.Combine(folder, task[0] + ".csv")), task);
             foreach (var horizon in new[] { 1, 6, 12, 30 })
             {
                 var figure = Number(Assert.Single(expected[(task[0], horizon)])[5]);

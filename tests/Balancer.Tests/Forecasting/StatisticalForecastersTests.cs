@@ -1,10 +1,11 @@
 using ShardStore.Balancer.Forecasting;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Balancer.Tests.Forecasting;
 
 /// <summary>What holds for every forecaster that fits a series, whatever its method.</summary>
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public class StatisticalForecastersTests
 {
     private const int Steps = ForecastLevels.StepsMax;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ShardStore.Balancer.Forecasting;
+using ShardStore.Tests;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -7,7 +8,7 @@ namespace ShardStore.Balancer.Tests.Forecasting;
 
 /// <summary>
 /// Runs the whole forecaster over real loads, sample by sample as a controller would. The traces are not part of the
-/// repository: SHARDSTORE_TRACES names their folder, and without it this says that it skips.
+/// repository: SHARDSTORE_TRACES names their folder, and without it this test is skipped.
 /// </summary>
 public class TraceTests(ITestOutputHelper output)
 {
@@ -15,18 +16,11 @@ public class TraceTests(ITestOutputHelper output)
     private const int SeriesMax = 16;
     private const int SamplesMax = 1200;
 
-    [Fact]
+    [TraceFact]
     public void What_acts_is_better_than_the_last_value_on_real_loads()
     {
-        var folder = Environment.GetEnvironmentVariable("SHARDSTORE_TRACES");
-        if (string.IsNullOrEmpty(folder))
-        {
-            output.WriteLine("Skipped: SHARDSTORE_TRACES names no folder with load traces.");
-            return;
-        }
-
         // Single series of one column, every third in the order of their names.
-        var paths = Directory.GetFiles(folder, "*.csv").Order(StringComparer.Ordinal)
+        var paths = Directory.GetFiles(TraceFiles.Folder, "*.csv").Order(StringComparer.Ordinal)
             .Where(p => File.ReadLines(p).First(l => l[0] != '#') == "timestamp,value")
             .Where((_, i) => i % 3 == 0).Take(SeriesMax).ToArray();
         var (logs, count) = (0.0, 0);

@@ -1,8 +1,9 @@
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Balancer.Tests.Learning;
 
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public class TuningKnobsTests
 {
     [Fact]

@@ -1,3 +1,4 @@
+using ShardStore.Tests;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -5,7 +6,7 @@ namespace ShardStore.Balancer.Tests.Placement;
 
 /// <summary>From any placement the planner reaches a valid one, copies little more than it must, and then rests.
 /// </summary>
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public class RandomPlacementTests(ITestOutputHelper output)
 {
     private static readonly bool s_isLong = Environment.GetEnvironmentVariable("SHARDSTORE_SOAK_TESTS") is not null;

@@ -1,11 +1,11 @@
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Balancer.Tests;
 
 /// <summary>Under a demand that does not change the planner comes to an end, and to a good one. Each case is a seed; a
 /// failure names it.</summary>
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public class PlannerConvergenceTests
 {
     private const int Cases = 32;

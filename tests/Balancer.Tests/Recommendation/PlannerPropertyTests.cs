@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Balancer.Tests;
 
 /// <summary>What holds for any cluster, whatever the rules make of it. Each case is a seed; a failure names it.
 /// </summary>
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public class PlannerPropertyTests
 {
     private const int Cases = 200;

@@ -1,13 +1,13 @@
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Balancer.Simulation;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
 using Xunit;
 using static ShardStore.Balancer.Simulation.SimulatedStrategy;
 
 namespace ShardStore.Balancer.Tests.Simulation;
 
 /// <summary>What is left out of predictive balancing is gone, and nothing else.</summary>
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public class AblationTests
 {
     private static readonly PredictivePart[] s_all = Enum.GetValues<PredictivePart>();

@@ -1,9 +1,10 @@
 using ShardStore.Balancer.Simulation;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Balancer.Tests.Simulation;
 
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public class ScenarioTests
 {
     public static TheoryData<string> Names => [.. ScenarioCatalog.All.Select(scenario => scenario.Name)];

@@ -1,11 +1,12 @@
 using ShardStore.Balancer.Simulation;
+using ShardStore.Tests;
 using Xunit;
 using static ShardStore.Balancer.Simulation.SimulatedStrategy;
 
 namespace ShardStore.Balancer.Tests.Simulation;
 
 /// <summary>Zones and quiet hours hold in the simulation as they do in a cluster.</summary>
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public class SimulatedRulesTests
 {
     [Theory]

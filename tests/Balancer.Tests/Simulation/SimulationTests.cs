@@ -1,13 +1,13 @@
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Balancer.Simulation;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
 using Xunit;
 using Xunit.Abstractions;
 using static ShardStore.Balancer.Simulation.SimulatedStrategy;
 
 namespace ShardStore.Balancer.Tests.Simulation;
 
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public class SimulationTests(ITestOutputHelper output)
 {
     [Fact]

@@ -1,5 +1,6 @@
 using ShardStore.Cli.Backup.Continuous;
 using ShardStore.Node.Archive;
+using ShardStore.Tests;
 
 namespace ShardStore.Cli.Tests.Backup;
 
@@ -9,7 +10,7 @@ public sealed class ArchiveModelTests
     [InlineData(false)]
     [InlineData(true)]
     public void Every_promised_time_has_all_its_entries_and_the_backup_catches_up(bool losesLogs) =>
-        Assert.All(Enumerable.Range(1, 60), seed =>
+        Assert.All(Enumerable.Range(1, LongTests.Sample(quick: 20, full: 150)), seed =>
         {
             var (model, catalogs) = (new ArchiveModel(seed, losesLogs), new List<ArchiveCatalog>());
             for (var round = 0; round < 100; round++)

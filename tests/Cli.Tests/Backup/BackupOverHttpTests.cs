@@ -12,7 +12,6 @@ namespace ShardStore.Cli.Tests.Backup;
 
 /// <summary>The backup's resource and `ctl backup` on two served nodes, each of which says what the test wants about
 /// its shards; the content is that of a real store.</summary>
-[Trait("Category", "Timing")]
 public sealed class BackupOverHttpTests : IAsyncLifetime
 {
     private readonly SampleStore _store = new();

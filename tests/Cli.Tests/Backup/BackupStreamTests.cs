@@ -6,7 +6,6 @@ using ShardStore.Storage.Files;
 namespace ShardStore.Cli.Tests.Backup;
 
 /// <summary>A shard's backup as bytes: what is written is read, and nothing that was changed passes.</summary>
-[Trait("Category", "Timing")]
 public sealed class BackupStreamTests : IDisposable
 {
     private readonly SampleStore _store = new();

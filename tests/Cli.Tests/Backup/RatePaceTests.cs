@@ -3,7 +3,6 @@ using ShardStore.Cli.Backup;
 
 namespace ShardStore.Cli.Tests.Backup;
 
-[Trait("Category", "Timing")]
 public sealed class RatePaceTests
 {
     [Fact]

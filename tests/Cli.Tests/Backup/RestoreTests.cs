@@ -1,22 +1,22 @@
 using System.Net;
 using System.Text.Json;
-using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Cli.Tests;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Tests.Admin;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cli.Tests.Backup;
 
 /// <summary>`ctl restore` into a node of this process, from a backup made by hand.</summary>
-[Trait("Category", "Timing")]
 public sealed class RestoreTests : IAsyncLifetime
 {
     private const long FarEndMs = 2_208_988_800_000;
     private static readonly byte[] Grown = [.. Enumerable.Range(0, 34 << 20).Select(i => (byte)(i % 251))];
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
+    private readonly NodeFailures _failures = new();
     private readonly SampleStore _store = new();
     private NodeRuntime _node = null!;
     private readonly int _port = Ports.Free(1)[0];
@@ -37,7 +37,7 @@ public sealed class RestoreTests : IAsyncLifetime
             AnnounceAdminPort = _adminPort,
         };
         System.IO.Directory.CreateDirectory(options.Dir);
-        _node = await NodeRuntime.StartAsync(options, new NodeEnvironment { Loggers = NullLoggerFactory.Instance });
+        _node = await NodeRuntime.StartAsync(options, _failures.Environment);
         await Waiting.UntilAsync(() => _node.IsReady(), Deadline, () => "the node is not ready");
     }
 
@@ -45,6 +45,7 @@ public sealed class RestoreTests : IAsyncLifetime
     {
         await _node.DisposeAsync();
         _store.Dispose();
+        _failures.Dispose();
     }
 
     [Fact]

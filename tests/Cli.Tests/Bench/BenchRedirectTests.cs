@@ -5,7 +5,6 @@ using ShardStore.Resp;
 
 namespace ShardStore.Cli.Tests.Bench;
 
-[Trait("Category", "Timing")]
 public sealed class BenchRedirectTests
 {
     /// <summary>Otherwise, rarely used slots still point to a drained node when it stops.</summary>

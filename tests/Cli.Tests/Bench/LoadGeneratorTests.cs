@@ -3,12 +3,12 @@ using System.Text.Json;
 using ShardStore.Cli.Bench;
 using ShardStore.Client;
 using ShardStore.Client.Tests;
+using ShardStore.Tests;
 
 namespace ShardStore.Cli.Tests.Bench;
 
 /// <summary>Short loads against real Redis. Machines differ, so the tests look at counts, not at speed.</summary>
-[Trait("Category", "Timing")]
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public sealed class LoadGeneratorTests(RedisCluster cluster) : IClassFixture<RedisCluster>
 {
     private BenchOptions Options => new()

@@ -3,12 +3,11 @@ using System.Net.Sockets;
 using System.Text.Json;
 using ShardStore.Cli.Demo;
 using ShardStore.Node;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
 
 namespace ShardStore.Cli.Tests.Demo;
 
-[Trait("Category", "Timing")]
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public class DemoRunTests
 {
     private static readonly DemoOptions Options = new()

@@ -4,6 +4,7 @@ using System.Reflection;
 using System.Text.RegularExpressions;
 using ShardStore.Balancer;
 using ShardStore.Cli.Settings;
+using ShardStore.Tests;
 
 namespace ShardStore.Cli.Tests.Docs;
 

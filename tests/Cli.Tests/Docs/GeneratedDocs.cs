@@ -1,3 +1,5 @@
+using ShardStore.Tests;
+
 namespace ShardStore.Cli.Tests.Docs;
 
 /// <summary>Parts of the manual that are generated from the program. Their tests compare them, or rewrite them when

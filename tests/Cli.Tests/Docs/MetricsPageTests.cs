@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 using ShardStore.Node.Events;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Tests.Admin;
+using ShardStore.Tests;
 
 namespace ShardStore.Cli.Tests.Docs;
 
-[Trait("Category", "Timing")]
 public sealed class MetricsPageTests
 {
     [Fact]

@@ -7,7 +7,6 @@ using ShardStore.Node.Users;
 
 namespace ShardStore.Cli.Tests.Docs;
 
-[Trait("Category", "Timing")]
 public sealed class OpenApiTests
 {
     private static readonly JsonSerializerOptions Readable = new()

@@ -9,7 +9,6 @@ namespace ShardStore.Cli.Tests.Docs;
 
 /// <summary>Tables of docs/reference.md come from the program. With SHARDSTORE_WRITE_DOCS=1 this test writes them.
 /// </summary>
-[Trait("Category", "Timing")]
 public sealed partial class ReferencePageTests
 {
     private const string Unknown = "| ? |";

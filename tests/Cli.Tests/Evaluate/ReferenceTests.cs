@@ -1,4 +1,5 @@
 using System.Globalization;
+using ShardStore.Tests;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cli.Tests.Evaluate;
@@ -12,15 +13,10 @@ public class ReferenceTests(ITestOutputHelper output)
 {
     private const int Digits = 5;
 
-    [Fact]
+    [TraceFact("../reference.csv")]
     public async Task Yardsticks_agree_with_the_reference_to_its_printed_digits()
     {
-        if (Environment.GetEnvironmentVariable("SHARDSTORE_TRACES") is not { Length: > 0 } traces
-            || !File.Exists(Path.Combine(traces, "..", "reference.csv")))
-        {
-            output.WriteLine("Skipped: SHARDSTORE_TRACES names no folder with load traces beside a reference.csv.");
-            return;
-        }
+        var traces = TraceFiles.Folder;
         using var folder = new TraceFolder();
         var run = await CliRun.OfAsync("forecast", "evaluate", "--data", traces, "--csv", folder.At("scores.csv"),
             "--models", "naive,snaive,mean12,ses", "--only", "aws*,azure*,tweets*,nasa*,gentd26*");

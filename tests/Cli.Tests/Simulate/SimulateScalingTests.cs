@@ -1,9 +1,10 @@
 using System.Text.Json;
 using ShardStore.Cli.Tests.Evaluate;
+using ShardStore.Tests;
 
 namespace ShardStore.Cli.Tests.Simulate;
 
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public class SimulateScalingTests
 {
     [Fact]

@@ -1,10 +1,11 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using ShardStore.Cli.Tests.Evaluate;
+using ShardStore.Tests;
 
 namespace ShardStore.Cli.Tests.Simulate;
 
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public partial class SimulateTests
 {
     private static readonly string[] s_figures =

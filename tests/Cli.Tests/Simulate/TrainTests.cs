@@ -1,10 +1,11 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using ShardStore.Cli.Tests.Evaluate;
+using ShardStore.Tests;
 
 namespace ShardStore.Cli.Tests.Simulate;
 
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public class TrainTests
 {
     private static readonly string[] s_small =

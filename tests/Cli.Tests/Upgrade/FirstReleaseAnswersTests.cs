@@ -1,11 +1,10 @@
 using System.Text.Json;
-using ShardStore.Cli.Tests.Docs;
+using ShardStore.Tests;
 
 namespace ShardStore.Cli.Tests.Upgrade;
 
 /// <summary>During an upgrade `ctl` asks nodes of release 1.0.0, too, whose answers lack what came later. The file has
 /// what such a cluster answered.</summary>
-[Trait("Category", "Timing")]
 public sealed class FirstReleaseAnswersTests : IAsyncLifetime
 {
     private FakeAdmin _admin = null!;

@@ -5,7 +5,6 @@ namespace ShardStore.Client.Tests;
 
 /// <summary>The SDK against real Redis: what it says about commands, slots and redirects must be true elsewhere than
 /// in our own fakes.</summary>
-[Trait("Category", "Timing")]
 public sealed class RedisClusterTests(RedisCluster cluster) : IClassFixture<RedisCluster>
 {
     private Task<ShardStoreClient> ConnectAsync() =>

@@ -1,12 +1,14 @@
 using System.Net.Http.Headers;
 using System.Text;
 using ShardStore.Cluster.Tests.Life;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Cluster.Tests.Tls;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Admin;
 
 /// <summary>A cluster with a password, through the programs that ask its admin API.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class AdminLoginTests : IDisposable
 {
     private const string RedisCli = "/usr/bin/redis-cli";
@@ -26,7 +28,7 @@ public sealed class AdminLoginTests : IDisposable
     [ToolFact(RedisCli)]
     public async Task With_the_password_every_node_answers_a_new_one_joins_and_a_scraper_may_only_look()
     {
-        await using var cluster = await ClusterProcess.StartAsync();
+        await using var cluster = await LiveCluster.StartAsync();
         await SetPasswordAsync(cluster);
         await WithEveryNodeAsync(cluster, "http");
         var (code, _, errors) = await NodeProcess.RunAsync(
@@ -49,7 +51,7 @@ public sealed class AdminLoginTests : IDisposable
         await AssertScraperMayOnlyLookAsync(cluster);
     }
 
-    private async Task AssertScraperMayOnlyLookAsync(ClusterProcess cluster)
+    private async Task AssertScraperMayOnlyLookAsync(LiveCluster cluster)
     {
         var made = await ToolProcess.RunAsync(
             RedisCli, "-p", $"{cluster.Ports[1]}", "--no-auth-warning", "-a", Password,
@@ -70,7 +72,7 @@ public sealed class AdminLoginTests : IDisposable
     [Fact]
     public async Task A_node_that_cannot_know_its_users_answers_nobody_but_probes()
     {
-        await using var cluster = await ClusterProcess.StartAsync();
+        await using var cluster = await LiveCluster.StartAsync();
         for (var node = 0; node < cluster.Count; node++)
             await cluster.KillAsync(node);
         cluster.Start(2);
@@ -95,7 +97,7 @@ public sealed class AdminLoginTests : IDisposable
         await WithEveryNodeAsync(cluster.Nodes, "https", "--ca", cluster.Authority);
     }
 
-    private static async Task SetPasswordAsync(ClusterProcess cluster)
+    private static async Task SetPasswordAsync(LiveCluster cluster)
     {
         var set = await ToolProcess.RunAsync(
             RedisCli, "-p", $"{cluster.Ports[0]}", "config", "set", "requirepass", Password);
@@ -103,7 +105,7 @@ public sealed class AdminLoginTests : IDisposable
     }
 
     /// <summary>Only the controller knows recommendations: two of three nodes ask it.</summary>
-    private async Task WithEveryNodeAsync(ClusterProcess cluster, string scheme, params string[] options)
+    private async Task WithEveryNodeAsync(LiveCluster cluster, string scheme, params string[] options)
     {
         foreach (var port in cluster.AdminPorts)
         {
@@ -119,13 +121,13 @@ public sealed class AdminLoginTests : IDisposable
         }
     }
 
-    private async Task<(int ExitCode, string Output, string Errors)> CtlAsync(
+    private async Task<ToolResult> CtlAsync(
         int port, string scheme, params string[] words)
     {
         await using var ctl = NodeProcess.StartUnder(
             WithPassword(), ["ctl", .. words, "--admin", $"{scheme}://127.0.0.1:{port}"]);
         await ctl.WaitForExitAsync(Patience);
-        return (ctl.ExitCode, ctl.Output, ctl.Errors);
+        return new ToolResult(ctl.ExitCode, ctl.Output, ctl.Errors);
     }
 
     private string[] WithPassword() => ["env", $"SHARDSTORE_PASSWORD_FILE={_passwordFile}"];

@@ -1,4 +1,4 @@
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.BadInput;
 
@@ -28,7 +28,7 @@ internal sealed class DamageTrial : IDisposable
 
     public string Call(string command) => _trial.Call(command);
 
-    public Task<NodeProcess> StartAsync(params string[] more) => _trial.StartAsync(["--dir", Dir, .. more]);
+    public Task<InProcessCommand> StartAsync(params string[] more) => _trial.StartAsync(["--dir", Dir, .. more]);
 
     /// <summary>The node must refuse in one line with these words, and leave every byte as it was.</summary>
     public async Task AssertRefusedAsync(string file, params string[] words)

@@ -1,9 +1,11 @@
 using System.Security.Cryptography;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.BadInput;
 
 /// <summary>A model that cannot be used: the node says why, naming the file, and goes on with the baselines.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class ModelTests : IDisposable
 {
     private static readonly string Shipped = Path.Combine(

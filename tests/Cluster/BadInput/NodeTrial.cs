@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Net;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.BadInput;
 
@@ -32,27 +34,27 @@ internal sealed class NodeTrial : IDisposable
     /// <summary>Starts the node, which must end by itself.</summary>
     public async Task<ToolResult> RunAsync(params string[] more)
     {
-        var (code, output, errors) = await NodeProcess.RunAsync(Arguments(more));
+        var (code, output, errors) = await InProcessCommand.RunAsync(Arguments(more));
         return new ToolResult(code, output, errors);
     }
 
     /// <summary>Starts the node and waits until it serves keys.</summary>
-    public async Task<NodeProcess> StartAsync(params string[] more)
+    public async Task<InProcessCommand> StartAsync(params string[] more)
     {
-        var node = NodeProcess.Start(Arguments(more));
+        var node = InProcessCommand.Start(Arguments(more));
         await Waiting.UntilAsync(
             async () =>
             {
                 Safety.Check(!node.HasExited, $"the node exited:\n{node.Errors}{node.Output}");
                 return await IsServingAsync();
             },
-            ClusterProcess.ReadyTimeout, () => node.Errors + node.Output);
+            LiveCluster.ReadyTimeout, () => node.Errors + node.Output);
         return node;
     }
 
     public string Call(string command)
     {
-        using var client = ShardStore.Node.Tests.Commands.RespClient.ConnectAsync(ClientPort).GetAwaiter().GetResult();
+        using var client = RespClient.ConnectAsync(ClientPort).GetAwaiter().GetResult();
         return client.Call(command);
     }
 
@@ -66,7 +68,7 @@ internal sealed class NodeTrial : IDisposable
     {
         try
         {
-            using var client = await ShardStore.Node.Tests.Commands.RespClient.ConnectAsync(ClientPort);
+            using var client = await RespClient.ConnectAsync(ClientPort);
             return !client.Call("GET any").StartsWith('-');
         }
         catch (Exception refused) when (refused is System.Net.Sockets.SocketException or IOException)

@@ -1,15 +1,15 @@
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.BadInput;
 
 /// <summary>A node that all tests of bad input share, and that must serve on after each.</summary>
 public sealed class OneNode : IAsyncLifetime
 {
-    internal ClusterProcess Cluster { get; private set; } = null!;
+    internal LiveCluster Cluster { get; private set; } = null!;
     internal int Port => Cluster.Ports[0];
 
     public async Task InitializeAsync() =>
-        Cluster = await ClusterProcess.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1, Shards = 4 });
+        Cluster = await LiveCluster.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1, Shards = 4 });
 
     public Task DisposeAsync() => Cluster?.DisposeAsync().AsTask() ?? Task.CompletedTask;
 

@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
 using System.Text;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Storage.Files;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.BadInput;
 
@@ -51,7 +52,7 @@ public sealed class PeerNonsenseTests(OneNode node)
     {
         using var trial = new NodeTrial();
         var at = NodeTrial.At(node.Cluster.PeerPorts[0]);
-        await using var other = NodeProcess.Start(
+        await using var other = InProcessCommand.Start(
             trial.Arguments("--join", $"{trial.PeerListen},{at}", "--shards", "4"));
         other.ExpectExit();
         await Waiting.UntilAsync(

@@ -1,4 +1,5 @@
 using System.Text;
+using ShardStore.Tests;
 
 namespace ShardStore.Cluster.Tests.BadInput;
 
@@ -54,7 +55,7 @@ public sealed class RespGarbageTests(OneNode node)
     [Fact]
     public async Task Random_bytes_never_stop_the_node()
     {
-        var seed = Random.Shared.Next();
+        var seed = TestSeed.Value;
         var random = new Random(seed);
         for (var i = 0; i < 200; i++)
         {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.BadInput;
 

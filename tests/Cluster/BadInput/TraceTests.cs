@@ -1,4 +1,5 @@
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.BadInput;
 
@@ -40,7 +41,7 @@ public sealed class TraceTests : IDisposable
 
     private static async Task<ToolResult> ReplayAsync(string file)
     {
-        var (code, output, errors) = await NodeProcess.RunAsync("bench", "--replay", file, "--seconds", "1");
+        var (code, output, errors) = await InProcessCommand.RunAsync("bench", "--replay", file, "--seconds", "1");
         return new ToolResult(code, output, errors);
     }
 }

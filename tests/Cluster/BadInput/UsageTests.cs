@@ -1,4 +1,5 @@
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.BadInput;
 
@@ -27,7 +28,7 @@ public sealed class UsageTests
     public async Task A_bad_command_line_is_refused_in_one_line(string what, string line, params string[] words)
     {
         using var trial = new NodeTrial();
-        var (code, output, errors) = await NodeProcess.RunAsync(
+        var (code, output, errors) = await InProcessCommand.RunAsync(
             line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
         Assert.True(code == 2, $"{what}: code {code}\n{output}{errors}");
         new ToolResult(code, output, errors).AssertRefused(2, words);
@@ -63,7 +64,7 @@ public sealed class UsageTests
             $"SHARDSTORE_LISTEN={NodeTrial.At(trial.ClientPort)}", "SHARDSTORE_SHARDS=7",
             "dotnet", NodeProcess.Program, "node", "--shards", "5");
         await Waiting.UntilAsync(
-            () => node.Output.Contains("Serving clients", StringComparison.Ordinal), ClusterProcess.ReadyTimeout,
+            () => node.Output.Contains("Serving clients", StringComparison.Ordinal), LiveCluster.ReadyTimeout,
             () => node.Output + node.Errors);
         Assert.Contains("5, with 1 replica", await Ctl.RunAsync(trial.AdminPort, "status"), StringComparison.Ordinal);
         Assert.Contains("from-file", node.Output, StringComparison.Ordinal);

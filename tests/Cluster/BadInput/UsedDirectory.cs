@@ -1,4 +1,5 @@
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.BadInput;
 
@@ -15,7 +16,7 @@ public sealed class UsedDirectory : IAsyncLifetime
     public async Task InitializeAsync()
     {
         await using var node = await _trial.StartAsync();
-        using (var client = await ShardStore.Node.Tests.Commands.RespClient.ConnectAsync(_trial.ClientPort))
+        using (var client = await RespClient.ConnectAsync(_trial.ClientPort))
         {
             // Several times over, so that every shard writes more than its checkpoint interval.
             for (var round = 0; round < 4; round++)

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using ShardStore.Cluster.Tests.Forecasts;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Capacity;
 
@@ -17,12 +17,13 @@ public sealed class PlanTests : IDisposable
     [LongFact]
     public async Task A_cluster_with_a_history_tells_how_long_its_nodes_will_do_and_one_without_that_it_cannot()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        await using var cluster = await LiveCluster.StartAsync(Shape);
         string[] ask = ["ctl", "plan", "--json", "--days", "2", "--admin", $"http://127.0.0.1:{cluster.AdminPorts[1]}"];
         using var api = new AdminApi(cluster.AdminPorts);
         // Costs are the controller's; before its first round there are none.
         await Waiting.UntilAsync(
-            async () => (await NodeProcess.RunAsync(ask)).Errors.Contains("no history yet", StringComparison.Ordinal),
+            async () => (await InProcessCommand.RunAsync(ask)).Errors
+                .Contains("no history yet", StringComparison.Ordinal),
             Patience, () => "plan is not refused for want of history");
         var history = Path.Combine(_folder, "history.csv");
         await File.WriteAllTextAsync(history, DayCurves.Trace(Shape.Shards));
@@ -44,7 +45,7 @@ public sealed class PlanTests : IDisposable
         Assert.StartsWith("Demand over the next 2 days is assumed to repeat the last day", sentences[0]);
         Assert.Contains(sentences, line => line.StartsWith("With 2 more nodes of 1 core each: peak "));
         Assert.Equal(3, (await api.NodesAsync()).Length);
-        var refused = await NodeProcess.RunAsync([.. ask, "--drain", "n1"]);
+        var refused = await InProcessCommand.RunAsync([.. ask, "--drain", "n1"]);
         Assert.Contains("2 nodes would be left for 3 replicas of each shard", refused.Errors);
     }
 }

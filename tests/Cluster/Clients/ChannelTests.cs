@@ -1,7 +1,7 @@
 using System.Globalization;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
 using ShardStore.Resp;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.Clients;
 
@@ -33,15 +33,17 @@ public sealed class ChannelTests(ThreeNodes nodes)
 
     /// <summary>The node may be given up as unresponsive on a busy machine, but never silently.</summary>
     [Fact]
+    [Trait("Category", Categories.Processes)]
     public async Task A_burst_for_a_stalled_node_pauses_the_publisher_and_is_not_lost_silently()
     {
         const int count = 96;
         var message = new byte[256 << 10];
+        await nodes.RestartAsProcessAsync(1);
         using var sender = await nodes.Cluster.ConnectAsync(0);
         using var listener = await nodes.Cluster.ConnectAsync(1);
         listener.Call("subscribe burst");
         Task publishing;
-        nodes.Cluster[1].Pause();
+        nodes.Cluster.ProcessOf(1).Pause();
         try
         {
             publishing = Task.Run(() => Assert.All(Enumerable.Range(0, count), _ =>
@@ -50,7 +52,7 @@ public sealed class ChannelTests(ThreeNodes nodes)
         }
         finally
         {
-            nodes.Cluster[1].Resume();
+            nodes.Cluster.ProcessOf(1).Resume();
         }
         var received = Enumerable.Range(0, count).TakeWhile(_ => listener.Read() != "closed").Count();
         await publishing;

@@ -1,8 +1,9 @@
 using System.Text.RegularExpressions;
 using ShardStore.Client;
 using ShardStore.Cluster.Tests.Dashboard;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Resp;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Clients;
 

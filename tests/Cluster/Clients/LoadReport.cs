@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Clients;
 
@@ -34,7 +35,7 @@ internal sealed partial record LoadReport
 
     /// <summary>Nothing thrown, nothing wrong, and every acknowledged write there when read back by another client.
     /// </summary>
-    public async Task AssertFlawlessAsync(ClusterProcess cluster)
+    public async Task AssertFlawlessAsync(LiveCluster cluster)
     {
         CheckValues();
         Assert.Empty(Errors);

@@ -1,10 +1,11 @@
 using ShardStore.Cluster.Tests.Standalone;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
 
 namespace ShardStore.Cluster.Tests.Clients;
 
 /// <summary>The JSON and Bloom filter APIs of stock clients, on the cluster port and on the standalone port.</summary>
 [Collection(nameof(StandaloneNodes))]
+[Trait("Category", Categories.Processes)]
 public sealed class ModuleClientTests(StandaloneNodes nodes)
 {
     private static readonly string s_folder = Path.Combine(AppContext.BaseDirectory, "Clients");

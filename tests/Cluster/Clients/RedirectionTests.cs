@@ -1,6 +1,6 @@
 using System.Globalization;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.Clients;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
 
 namespace ShardStore.Cluster.Tests.Clients;
 

@@ -1,5 +1,7 @@
 using System.Globalization;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Clients;
@@ -47,14 +49,14 @@ public sealed class RedisToolsTests(ThreeNodes nodes, ITestOutputHelper output)
     [ToolFact(Cli)]
     public async Task A_cluster_that_says_it_is_ok_for_the_first_time_names_the_node_of_every_slot()
     {
-        await using var forming = await ClusterProcess.BeginAsync();
+        await using var forming = await LiveCluster.BeginAsync();
         for (var node = 0; node < forming.Count; node++)
         {
             using var client = await forming.ConnectAtOnceAsync(node);
             await Waiting.UntilAsync(
                 () => client.Call("CLUSTER INFO").Contains("cluster_state:ok", StringComparison.Ordinal),
-                ClusterProcess.ReadyTimeout, forming.Errors);
-            Assert.Equal(16_384, ClusterProcess.SlotsIn(client.Call("CLUSTER NODES").Trim('"')));
+                LiveCluster.ReadyTimeout, forming.Errors);
+            Assert.Equal(16_384, LiveCluster.SlotsIn(client.Call("CLUSTER NODES").Trim('"')));
             // The others may not agree yet, which it says with 1; 139 is a crash.
             var check = await ToolProcess.RunAsync(Cli, "--cluster", "check", $"127.0.0.1:{forming.Ports[node]}");
             Assert.InRange(check.ExitCode, 0, 1);
@@ -128,7 +130,7 @@ public sealed class RedisToolsTests(ThreeNodes nodes, ITestOutputHelper output)
         var answers = new List<string>();
         foreach (var port in nodes.Cluster.Ports)
         {
-            using var client = await Node.Tests.Commands.RespClient.ConnectAsync(port);
+            using var client = await RespClient.ConnectAsync(port);
             answers.Add(client.Call(command));
         }
         return answers;

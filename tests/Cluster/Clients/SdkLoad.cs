@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
 
 namespace ShardStore.Cluster.Tests.Clients;
 
@@ -26,7 +26,7 @@ internal sealed class SdkLoad(ShardStoreClient client, string prefix)
     {
         var working = Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => WorkAsync(worker, stop)));
         await working.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await working.WaitAsync(Support.Waiting.EndTimeout, CancellationToken.None);
+        await working.WaitAsync(Waiting.EndTimeout, CancellationToken.None);
     }
 
     private async Task WorkAsync(int worker, CancellationToken stop)

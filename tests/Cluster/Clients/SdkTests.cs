@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Clients;
@@ -122,13 +122,15 @@ public sealed class SdkTests(ThreeNodes nodes, ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", Categories.Processes)]
     public async Task A_deadline_ends_calls_to_a_node_that_is_frozen_and_others_go_on()
     {
+        await nodes.RestartAsProcessAsync(2);
         await using var client = await ConnectAsync();
         var keys = Numbered("sdk:frozen", 60).ToList();
         await client.SetManyAsync([.. keys.Select(key => KeyValuePair.Create(key, (KvBytes)"v"))]);
         var limit = TimeSpan.FromMilliseconds(300);
-        nodes.Cluster[2].Pause();
+        nodes.Cluster.ProcessOf(2).Pause();
         try
         {
             var waited = Stopwatch.StartNew();
@@ -145,7 +147,7 @@ public sealed class SdkTests(ThreeNodes nodes, ITestOutputHelper output)
         }
         finally
         {
-            nodes.Cluster[2].Resume();
+            nodes.Cluster.ProcessOf(2).Resume();
         }
         await nodes.Cluster.WaitReadyAsync();
         await nodes.GiveLeadersAsync(node: 2, 3, 6, 9, 12);

@@ -1,10 +1,12 @@
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Cluster.Tests.Tls;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Clients;
 
 /// <summary>Stock clients over TLS, logged in as a user, each beside the same client without TLS.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class SecureClientTests(ITestOutputHelper output)
 {
     private const string Python = "/usr/bin/python3";
@@ -77,7 +79,7 @@ public sealed class SecureClientTests(ITestOutputHelper output)
     }
 
     /// <summary>Returns when others lead what the last node led.</summary>
-    private static async Task KillLeaderAsync(ClusterProcess nodes)
+    private static async Task KillLeaderAsync(LiveCluster nodes)
     {
         var killed = $"n{nodes.Count}";
         using var api = new AdminApi(nodes.AdminPorts);

@@ -1,4 +1,4 @@
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
 using StackExchange.Redis;
 
 namespace ShardStore.Cluster.Tests.Clients;

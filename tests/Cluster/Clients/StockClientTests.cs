@@ -1,4 +1,4 @@
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Clients;
@@ -6,6 +6,7 @@ namespace ShardStore.Cluster.Tests.Clients;
 /// <summary>Clients as their authors ship them: connect, use, and a load that must not notice that leaderships move.
 /// </summary>
 [Collection(ThreeNodesCollection.Name)]
+[Trait("Category", Categories.Processes)]
 public sealed class StockClientTests(ThreeNodes nodes, ITestOutputHelper output)
 {
     internal const string Python = "/usr/bin/python3";

@@ -1,18 +1,18 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Clients;
 
-/// <summary>One cluster of three processes for all tests of clients, and what moves its leaderships.</summary>
+/// <summary>One cluster of three nodes for all tests of clients, and what moves its leaderships.</summary>
 public sealed class ThreeNodes : IAsyncLifetime
 {
-    internal ClusterProcess Cluster { get; private set; } = null!;
+    internal LiveCluster Cluster { get; private set; } = null!;
 
     /// <summary>To move leaderships of a cluster that somebody else has started.</summary>
-    internal static ThreeNodes Of(ClusterProcess cluster) => new() { Cluster = cluster };
+    internal static ThreeNodes Of(LiveCluster cluster) => new() { Cluster = cluster };
 
-    public async Task InitializeAsync() => Cluster = await ClusterProcess.StartAsync();
+    public async Task InitializeAsync() => Cluster = await LiveCluster.StartAsync();
 
     public Task DisposeAsync() => Cluster?.DisposeAsync().AsTask() ?? Task.CompletedTask;
 
@@ -37,6 +37,17 @@ public sealed class ThreeNodes : IAsyncLifetime
             if (await LeaderOfAsync(shard) is var from && from != node)
                 await MoveLeaderAsync(shard, from, node);
         }
+    }
+
+    /// <summary>Restarts a node as a process, which can be paused, and gives it its leaderships back.</summary>
+    internal async Task RestartAsProcessAsync(int node)
+    {
+        using var api = new AdminApi(Cluster.AdminPorts);
+        int[] led = [.. (await api.ShardsAsync()).Where(shard => shard.Leader == $"n{node + 1}").Select(s => s.Id)];
+        await Cluster.StopAsync(node);
+        Cluster.StartUnder(node, wrapper: []);
+        await Cluster.WaitReadyAsync();
+        await GiveLeadersAsync(node, led);
     }
 
     /// <summary>How often all nodes have answered MOVED.</summary>

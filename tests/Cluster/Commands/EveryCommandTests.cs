@@ -1,12 +1,12 @@
 using System.Collections.Concurrent;
 using System.Text;
 using System.Text.RegularExpressions;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Engine;
 using ShardStore.Node.Server.Commands;
-using ShardStore.Node.Tests.Commands;
-using ShardStore.Node.Tests.Ordering;
 using ShardStore.Resp;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.Commands;
 
@@ -51,7 +51,7 @@ public sealed class EveryCommandTests : IAsyncLifetime
         "function|delete", "function|restore",
     ];
 
-    private ClusterProcess _cluster = null!;
+    private LiveCluster _cluster = null!;
     private int _leader;
     private int _lastClient;
     private string _payload = "";
@@ -59,7 +59,7 @@ public sealed class EveryCommandTests : IAsyncLifetime
 
     /// <summary>One shard, so that commands that cover a whole node are allowed in a transaction. The long
     /// election timeout keeps its leader in place on a busy machine.</summary>
-    public async Task InitializeAsync() => _cluster = await ClusterProcess.StartAsync(
+    public async Task InitializeAsync() => _cluster = await LiveCluster.StartAsync(
         new ClusterShape { Shards = 1, MemoryMb = 16, More = ["--election-ms", "10000"] });
 
     public Task DisposeAsync() => _cluster?.DisposeAsync().AsTask() ?? Task.CompletedTask;
@@ -167,7 +167,7 @@ public sealed class EveryCommandTests : IAsyncLifetime
         Assert.Equal("+OK", client.Call("set other 1"));
         await Waiting.UntilAsync(
             () => client.Call("restore-asking other 0 x").StartsWith("-BUSYKEY", Ordinal),
-            ClusterProcess.ReadyTimeout, () => "the nodes have not all reported the current command level");
+            LiveCluster.ReadyTimeout, () => "the nodes have not all reported the current command level");
         _payload = client.Call("dump other")[1..^1];
         _nodeId = client.Call("cluster myid")[1..^1];
         var keys = calls.SelectMany(call => call.Words.Where(word => word != "N" && CommandSamples.IsKey(word))

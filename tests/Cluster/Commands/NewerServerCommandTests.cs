@@ -1,6 +1,6 @@
 using ShardStore.Cluster.Tests.Standalone;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 
 namespace ShardStore.Cluster.Tests.Commands;
@@ -38,9 +38,9 @@ public sealed class NewerServerCommandTests(StandaloneNodes nodes)
             dbsize -> :3002
             getrange key2999 2000 -1 -> "2999"
             expiretime list -> :9999999999
-            xpending s g -> [:1, "1-0"
+            xpending s g -> [:1, "1-0", "1-0", [["", "1"]]]
             """);
-        Expect(client, "sync -> -ERR ShardStore does not replicate");
+        Expect(client, "sync -> -ERR ShardStore does not replicate…");
     }
 
     [Fact]
@@ -48,7 +48,9 @@ public sealed class NewerServerCommandTests(StandaloneNodes nodes)
     {
         using var client = await nodes.ConnectToEmptyAsync();
         client.Pipeline("xadd s 1 f v", "xgroup create s g 0", "xreadgroup group g first streams s >");
-        Expect(client, """xreadgroup group g second block 0 claim 300 streams s > -> [["s", [["1-0", ["f", "v"], :""");
+        Expect(client, """
+            xreadgroup group g second block 0 claim 300 streams s > -> [["s", [["1-0", ["f", "v"], :…, :1]]]]
+            """);
     }
 
     [Fact]
@@ -60,7 +62,7 @@ public sealed class NewerServerCommandTests(StandaloneNodes nodes)
         Expect(client, """
             commandlog len large-reply -> :1
             waitaof 1 1 0 -> [:1, :1]
-            module list -> [["name", "ReJSON"
+            module list -> [["name", "ReJSON"…
             ts.add k * 1 -> -ERR unknown command 'ts.add': ShardStore does not support time series
             """);
     }

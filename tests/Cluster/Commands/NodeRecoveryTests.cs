@@ -1,11 +1,12 @@
 using ShardStore.Cluster.Tests.BadInput;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.Commands;
 
 /// <summary>A node process that runs out of file descriptors, or hangs while it stops.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class NodeRecoveryTests
 {
     private const string Prlimit = "/usr/bin/prlimit";
@@ -20,9 +21,9 @@ public sealed class NodeRecoveryTests
             "env", "DOTNET_ThreadPool_ForceMinWorkerThreads=2", "DOTNET_ThreadPool_ForceMaxWorkerThreads=2",
             "DOTNET_ThreadPool_ThreadsToKeepAlive=-1", "DOTNET_TieredCompilation=0",
         ];
-        await using var cluster = await ClusterProcess.StartAsync(
+        await using var cluster = await LiveCluster.StartAsync(
             new ClusterShape { Nodes = 1, Replicas = 1, Shards = 1, OfFirst = (fixedThreads, []) });
-        var node = cluster[0];
+        var node = cluster.ProcessOf(0);
         // The runtime cannot load assemblies without descriptors, so the peer path runs once beforehand.
         await AssertPeerPortAnswersAsync(RawConnection.To(cluster.PeerPorts[0]));
         var limit = File.ReadLines($"/proc/{node.Id}/limits")
@@ -61,10 +62,10 @@ public sealed class NodeRecoveryTests
         folder.Delete(recursive: true);
     }
 
-    private static async Task AssertClientsLeaveDescriptorsAsync(ClusterProcess cluster)
+    private static async Task AssertClientsLeaveDescriptorsAsync(LiveCluster cluster)
     {
-        var limit = Directory.GetFileSystemEntries($"/proc/{cluster[0].Id}/fd").Length + 100;
-        (await ToolProcess.RunAsync(Prlimit, $"--pid={cluster[0].Id}", $"--nofile={limit}:")).Checked();
+        var limit = Directory.GetFileSystemEntries($"/proc/{cluster.ProcessOf(0).Id}/fd").Length + 100;
+        (await ToolProcess.RunAsync(Prlimit, $"--pid={cluster.ProcessOf(0).Id}", $"--nofile={limit}:")).Checked();
         var clients = new List<RespClient>();
         string reply;
         do

@@ -1,5 +1,5 @@
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Commands;
 
@@ -13,7 +13,7 @@ public sealed class ScriptDurabilityTests
     [LongFact]
     public async Task Scripts_and_functions_run_exactly_once_through_a_failover_a_move_a_split_a_restart_and_a_restore()
     {
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Nodes = 4, Shards = 1 });
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape { Nodes = 4, Shards = 1 });
         using var api = new AdminApi(cluster.AdminPorts);
         var digest = (await CallAsync(cluster, $"script load \"{Body}\"")).Trim('"');
         await CallAsync(cluster,
@@ -34,22 +34,23 @@ public sealed class ScriptDurabilityTests
         await Ctl.RunAsync(cluster.AdminPorts[0], "split", "1", "--at", "8192", "--watch");
         await stop.CancelAsync();
         var counts = (await workers).SelectMany(replies => replies).Order().ToArray();
-        Assert.Equal(Enumerable.Range(1, counts.Length), counts);
+        Safety.Equal(Enumerable.Range(1, counts.Length), counts, "a script was lost or ran twice");
 
         await Task.WhenAll(Enumerable.Range(0, cluster.Count).Select(cluster.StopAsync));
         for (var node = 0; node < cluster.Count; node++)
             cluster.Start(node);
         await cluster.WaitReadyAsync();
-        Assert.Equal($":{counts.Length + 1}", await CallAsync(cluster, $"shardstore.once 9 0 1 {calls[0]}"));
+        var next = await CallAsync(cluster, $"shardstore.once 9 0 1 {calls[0]}");
+        Safety.Equal($":{counts.Length + 1}", next, "the counter after the restart");
 
         var backup = Path.Combine(cluster.Folder, "backup");
         await Ctl.RunAsync(cluster.AdminPorts[0], "backup", "--to", backup);
-        await using var copy = await ClusterProcess.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1 });
+        await using var copy = await LiveCluster.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1 });
         await Ctl.RunAsync(copy.AdminPorts[0], "restore", "--from", backup);
-        Assert.Equal($":{counts.Length + 2}", await CallAsync(copy, calls[1]));
+        Safety.Equal($":{counts.Length + 2}", await CallAsync(copy, calls[1]), "the restored counter");
     }
 
-    private static async Task<List<int>> CountAsync(ClusterProcess cluster, int id, string call, CancellationToken stop)
+    private static async Task<List<int>> CountAsync(LiveCluster cluster, int id, string call, CancellationToken stop)
     {
         List<int> counts = [];
         while (!stop.IsCancellationRequested)
@@ -62,7 +63,7 @@ public sealed class ScriptDurabilityTests
     }
 
     /// <summary>Tries the nodes in turn until one of them executes the command.</summary>
-    private static async Task<string> CallAsync(ClusterProcess cluster, string line)
+    private static async Task<string> CallAsync(LiveCluster cluster, string line)
     {
         var (reply, attempts) = ("", 0);
         await Waiting.WatchAsync(async () =>
@@ -77,7 +78,7 @@ public sealed class ScriptDurabilityTests
             {
                 return false;
             }
-        }, ClusterProcess.ReadyTimeout, () => $"{line}: {reply}");
+        }, LiveCluster.ReadyTimeout, () => $"{line}: {reply}");
         return reply;
     }
 }

@@ -1,6 +1,7 @@
 using System.Text;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.Commands;
 
@@ -197,9 +198,9 @@ public sealed class ScriptTests(ScriptTests.OneNode node) : IClassFixture<Script
 
     public sealed class OneNode : IAsyncLifetime
     {
-        private ClusterProcess _cluster = null!;
+        private LiveCluster _cluster = null!;
 
-        public async Task InitializeAsync() => _cluster = await ClusterProcess.StartAsync(
+        public async Task InitializeAsync() => _cluster = await LiveCluster.StartAsync(
             new ClusterShape { Nodes = 1, Replicas = 1, Shards = 2, Loops = 1 });
 
         public Task DisposeAsync() => _cluster?.DisposeAsync().AsTask() ?? Task.CompletedTask;

@@ -1,4 +1,5 @@
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Commands;
 
@@ -7,7 +8,7 @@ public sealed class ServerSettingsTests
     [Fact]
     public async Task Parameters_given_as_options_take_effect_from_the_start()
     {
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape
         {
             Nodes = 1,
             Replicas = 1,
@@ -22,7 +23,7 @@ public sealed class ServerSettingsTests
 
         Assert.Equal(":2000001", client.Call("setrange big 2000000 x"));
         await Waiting.UntilAsync(
-            () => client.Call("set k v").StartsWith("-OOM ", StringComparison.Ordinal), ClusterProcess.ReadyTimeout,
+            () => client.Call("set k v").StartsWith("-OOM ", StringComparison.Ordinal), LiveCluster.ReadyTimeout,
             () => "writes are still accepted above maxmemory");
 
         Assert.Equal("[\"loglevel\", \"warning\"]", client.Call("config get loglevel"));
@@ -32,7 +33,7 @@ public sealed class ServerSettingsTests
     [Fact]
     public async Task An_invalid_parameter_is_refused_with_its_value_and_what_is_allowed()
     {
-        var (exitCode, _, errors) = await NodeProcess.RunAsync("dev", "--maxmemory", "5x");
+        var (exitCode, _, errors) = await InProcessCommand.RunAsync("dev", "--maxmemory", "5x");
         Assert.Equal(2, exitCode);
         Assert.Contains("--maxmemory '5x' (from the command line): must be a number of bytes", errors);
     }

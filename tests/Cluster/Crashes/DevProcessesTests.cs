@@ -1,14 +1,16 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using ShardStore.Cluster.Tests.Load;
 using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Load;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Crashes;
 
 /// <summary>What a newcomer would try: `dev --processes`, `bench` on it, and kill -9.</summary>
 [Collection(MeasuringCollection.Name)]
+[Trait("Category", Categories.Processes)]
 public sealed class DevProcessesTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan BackWithin = TimeSpan.FromSeconds(3);
@@ -51,13 +53,12 @@ public sealed class DevProcessesTests(ITestOutputHelper output)
     private static Task<CheckedLoad> StartLoadAsync(DevCommand dev) =>
         CheckedLoad.StartAsync(dev.Endpoints, new LoadShape { Shards = DevCommand.Shards, WorkersAShard = 1 });
 
-    private static Task<(int ExitCode, string Output, string Errors)> BenchAsync(DevCommand dev, int seconds) =>
+    private static Task<ToolResult> BenchAsync(DevCommand dev, int seconds) =>
         NodeProcess.RunAsync(
             "bench", "--verify", "--json", "--seconds", $"{seconds}", "--endpoints", string.Join(',', dev.Endpoints),
             "--connections", "16", "--pipeline", "4", "--keys", "20000", "--rate", "1500", "--reads", "0.3");
 
-    private async Task FinishAsync(
-        DevCommand dev, CheckedLoad load, (int ExitCode, string Output, string Errors) bench, string what)
+    private async Task FinishAsync(DevCommand dev, CheckedLoad load, ToolResult bench, string what)
     {
         var counts = await load.StopAsync();
         var lost = await load.ReadBackAsync(dev.Endpoints);

@@ -1,10 +1,14 @@
-using ShardStore.Cluster.Tests.Load;
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Load;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Crashes;
 
 [Collection(MeasuringCollection.Name)]
+[Trait("Category", Categories.Processes)]
+[Trait("Category", Categories.Smoke)]
 public sealed class KillNineTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan BackWithin = TimeSpan.FromSeconds(3);
@@ -14,10 +18,11 @@ public sealed class KillNineTests(ITestOutputHelper output)
     [Fact]
     public async Task Each_node_killed_in_turn_and_then_all_lose_nothing_that_was_acknowledged()
     {
-        var shape = new ClusterShape { OnDisk = true };
-        await using var cluster = await ClusterProcess.StartAsync(shape);
+        var shape = new ClusterShape { OnDisk = true, UsesProcesses = true };
+        await using var cluster = await LiveCluster.StartAsync(shape);
+        var pause = TimeSpan.FromMilliseconds(LongTests.Sample(quick: 80, full: 10));
         await using var load = await CheckedLoad.StartAsync(
-            cluster.Endpoints, LoadShape.Light(shape.Shards));
+            cluster.Endpoints, new LoadShape { Shards = shape.Shards, Pause = pause });
         for (var node = 0; node < cluster.Count; node++)
             await KillOneAsync(cluster, load, node);
         await KillAllAsync(cluster, load);
@@ -28,7 +33,7 @@ public sealed class KillNineTests(ITestOutputHelper output)
         Assert.True(counts.Acknowledged > 500, counts.ToString());
     }
 
-    private async Task KillOneAsync(ClusterProcess cluster, CheckedLoad load, int node)
+    private async Task KillOneAsync(LiveCluster cluster, CheckedLoad load, int node)
     {
         await load.WaitServedAsync(Patience);
         await load.WaitOperationsAsync(200, Patience);
@@ -47,7 +52,7 @@ public sealed class KillNineTests(ITestOutputHelper output)
         await cluster.WaitReadyAsync();
     }
 
-    private async Task KillAllAsync(ClusterProcess cluster, CheckedLoad load)
+    private async Task KillAllAsync(LiveCluster cluster, CheckedLoad load)
     {
         await load.WaitServedAsync(Patience);
         await load.WaitOperationsAsync(200, Patience);

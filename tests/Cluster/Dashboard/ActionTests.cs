@@ -1,8 +1,10 @@
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Dashboard;
 
 /// <summary>What operators do by the dashboard happens to the cluster.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class ActionTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -13,7 +15,7 @@ public sealed class ActionTests
     [ToolFact(BrowserPage.Browser)]
     public async Task A_node_is_drained_let_back_in_and_given_a_shard_and_a_refusal_is_explained()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        await using var cluster = await LiveCluster.StartAsync(Shape);
         using var api = new AdminApi(cluster.AdminPorts);
         await using var page = await BrowserPage.OpenAsync(cluster.AdminPorts[0], "/nodes");
 

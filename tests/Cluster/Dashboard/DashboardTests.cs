@@ -1,10 +1,11 @@
 using ShardStore.Cluster.Tests.Clients;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
 
 namespace ShardStore.Cluster.Tests.Dashboard;
 
 /// <summary>The dashboard in a real browser, on a cluster that serves.</summary>
 [Collection(ThreeNodesCollection.Name)]
+[Trait("Category", Categories.Processes)]
 public sealed class DashboardTests(ThreeNodes nodes)
 {
     [ToolFact(BrowserPage.Browser)]

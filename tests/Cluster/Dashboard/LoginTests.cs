@@ -1,11 +1,13 @@
 using System.Net;
 using System.Net.Http.Json;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Dashboard;
 
 /// <summary>A cluster with a password shows its dashboard to those who log in.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class LoginTests
 {
     private static readonly ClusterShape Shape = new() { Nodes = 1, Shards = 2, Replicas = 1 };
@@ -13,7 +15,7 @@ public sealed class LoginTests
     [ToolFact(BrowserPage.Browser)]
     public async Task Whoever_logs_in_goes_on_where_the_page_was_and_takes_it_along()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        await using var cluster = await LiveCluster.StartAsync(Shape);
         await using var page = await BrowserPage.OpenAsync(cluster.AdminPorts[0], "/nodes");
         await page.ClickButtonAsync("Drain n1");
         await page.WaitTextAsync("Drain n1?");
@@ -39,7 +41,7 @@ public sealed class LoginTests
     public async Task A_viewer_sees_only_permitted_data_and_sees_it_as_text()
     {
         const string key = "public<img/src=x>";
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        await using var cluster = await LiveCluster.StartAsync(Shape);
         using var client = await cluster.ConnectAsync();
         string[] commands =
         [

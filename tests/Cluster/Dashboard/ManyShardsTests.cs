@@ -1,7 +1,9 @@
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Dashboard;
 
+[Trait("Category", Categories.Processes)]
 public sealed class ManyShardsTests
 {
     /// <summary>A slow machine refreshes some panels before the last one has loaded, so each URL counts once.</summary>
@@ -13,7 +15,7 @@ public sealed class ManyShardsTests
     [ToolFact(BrowserPage.Browser)]
     public async Task With_1000_shards_the_overview_loads_less_than_300_KB_and_every_shard_can_be_found()
     {
-        await using var cluster = await ClusterProcess.StartAsync(new() { Nodes = 1, Shards = 1000, Replicas = 1 });
+        await using var cluster = await LiveCluster.StartAsync(new() { Nodes = 1, Shards = 1000, Replicas = 1 });
         await using var page = await BrowserPage.OpenAsync(cluster.AdminPorts[0]);
 
         await page.WaitMatchAsync("1000 of 1000", "short of");

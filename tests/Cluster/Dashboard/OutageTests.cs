@@ -1,8 +1,10 @@
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Dashboard;
 
 /// <summary>Every page of the dashboard, while a cluster loses first one node and then its majority.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class OutageTests
 {
     private const string AllPanelsWork = @"(?s)\A(?!.*Not available)";
@@ -57,7 +59,7 @@ public sealed class OutageTests
     [ToolFact(BrowserPage.Browser)]
     public async Task Every_page_says_what_is_wrong_and_shows_no_stale_metrics()
     {
-        await using var cluster = await ClusterProcess.StartAsync(s_shape);
+        await using var cluster = await LiveCluster.StartAsync(s_shape);
         await using var page = await BrowserPage.OpenAsync(cluster.AdminPorts[0], "/backups");
         await page.WaitTextAsync("No node remembers a backup.");
         await Ctl.RunAsync(cluster.AdminPorts[0], "backup", "--to", Path.Combine(cluster.Folder, "backup"));
@@ -78,13 +80,13 @@ public sealed class OutageTests
         Assert.DoesNotContain("Requests/s", await page.TextAsync());
     }
 
-    private static async Task CountsCommandsOfOtherNodesAsync(ClusterProcess cluster, BrowserPage page)
+    private static async Task CountsCommandsOfOtherNodesAsync(LiveCluster cluster, BrowserPage page)
     {
         using var client = await cluster.ConnectAsync(1);
         await page.GoAsync("/workload");
         await Waiting.UntilAsync(
             async () => client.Call("ping") == "+PONG" && (await page.TextAsync()).Contains("\nPING\t"),
-            ClusterProcess.ReadyTimeout, () => "the page shows no rate for PING");
+            LiveCluster.ReadyTimeout, () => "the page shows no rate for PING");
         Assert.StartsWith("-ERR", client.Call("echo"));
         await page.ChooseAsync("Period", "S");
         await page.WaitMatchAsync(@"ECHO\t0\t0 %\t–\t–\t0\t1\n");
@@ -103,7 +105,7 @@ public sealed class OutageTests
             await page.ResizeAsync(390, 800);
             await Waiting.UntilAsync(
                 async () => await page.RunAsync("document.documentElement.scrollWidth <= 390") == "true",
-                ClusterProcess.ReadyTimeout, () => $"{row[0]} is wider than a phone");
+                LiveCluster.ReadyTimeout, () => $"{row[0]} is wider than a phone");
             await page.ResizeAsync(1366, 768);
         }
     }

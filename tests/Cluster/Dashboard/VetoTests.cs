@@ -1,9 +1,11 @@
 using ShardStore.Cluster.Tests.Recommendations;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Dashboard;
 
 /// <summary>An operator decides about proposals by the dashboard, and says why.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class VetoTests
 {
     private const string Hot = "n1";
@@ -28,13 +30,14 @@ public sealed class VetoTests
         CapacityCores = 8,
         CapacityCoresOfFirst = 0.1,
         Loops = 1,
+        UsesProcesses = true,
         More = ["--forecast-step-seconds", "3"],
     };
 
     [ToolFact(BrowserPage.Browser)]
     public async Task A_veto_tells_others_its_reason_which_is_never_markup()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        await using var cluster = await LiveCluster.StartAsync(Shape);
         using var api = new AdminApi(cluster.AdminPorts);
         var led = (await api.ShardsAsync()).Where(shard => shard.Leader == Hot).Select(shard => shard.Id);
         await using var load = await ReadLoad.StartAsync(cluster.Endpoints, led, Shape.Shards);

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using ShardStore.Cli.Tests.Docs;
+using ShardStore.Tests;
 
 namespace ShardStore.Cluster.Tests.Deploy;
 

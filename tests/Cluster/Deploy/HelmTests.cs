@@ -2,10 +2,12 @@ using System.Net.Http.Json;
 using System.Text;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Tests;
 
 namespace ShardStore.Cluster.Tests.Deploy;
 
 /// <summary>The chart against a real API server, with a <see cref="LocalKubelet"/>.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class HelmTests : IAsyncLifetime
 {
     private const string Set = "/apis/apps/v1/namespaces/default/statefulsets/shardstore";

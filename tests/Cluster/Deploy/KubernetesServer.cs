@@ -4,6 +4,8 @@ using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node;
 using ShardStore.Node.Scaling;
 using ShardStore.Node.Tls;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Deploy;
 
@@ -18,7 +20,7 @@ internal sealed class KubernetesServer : IAsyncDisposable
     private readonly Stack<ToolProcess> _processes = [];
     private string _tools = "";
 
-    public string Folder { get; } = ClusterProcess.NewFolder(onDisk: false);
+    public string Folder { get; } = LiveCluster.NewFolder(onDisk: false);
 
     public int Port => _ports[0];
 
@@ -94,6 +96,6 @@ internal sealed class KubernetesServer : IAsyncDisposable
         _processes.Push(ToolProcess.Start("env", [.. CommandOf(tool), .. arguments]));
 
     private Task AwaitAsync(string path) => Waiting.UntilAsync(
-        async () => await Record.ExceptionAsync(() => GetAsync(path)) is null, ClusterProcess.ReadyTimeout,
+        async () => await Record.ExceptionAsync(() => GetAsync(path)) is null, LiveCluster.ReadyTimeout,
         () => _processes.Peek().Errors);
 }

@@ -2,7 +2,8 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ShardStore.Cli.Settings;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Deploy;
 
@@ -41,11 +42,11 @@ public sealed class KubernetesTests
             container["env"]!.AsArray().Select(entry => (string)entry!["name"]!)
                 .Where(name => name.StartsWith("SHARDSTORE_", StringComparison.Ordinal)),
             name => Assert.Contains(name, settings));
-        var image = await File.ReadAllTextAsync(Path.Combine(Cli.Tests.Docs.DocPages.Root, "Dockerfile"));
+        var image = await File.ReadAllTextAsync(Path.Combine(DocPages.Root, "Dockerfile"));
         var ports = container["ports"]!.AsArray().Select(port => $"{port!["containerPort"]}");
         Assert.Contains($"EXPOSE {string.Join(' ', ports)}\n", image);
 
-        await using var cluster = await ClusterProcess.StartAsync(
+        await using var cluster = await LiveCluster.StartAsync(
             new ClusterShape { Nodes = 1, Shards = 1, Replicas = 1 });
         using var http = new HttpClient();
         foreach (var probe in new[] { "startupProbe", "livenessProbe", "readinessProbe" })
@@ -57,6 +58,7 @@ public sealed class KubernetesTests
     }
 
     [ToolFact(Kubectl)]
+    [Trait("Category", Categories.Processes)]
     public async Task One_template_bootstraps_joins_and_restarts_pods_and_lets_Prometheus_in()
     {
         var container = Set(await ReadAsync("label", "checked=yes"))["spec"]!["template"]!["spec"]!["containers"]![0]!;
@@ -84,7 +86,7 @@ public sealed class KubernetesTests
 
         Task WaitForAsync(int pod, string path, string line) => Waiting.UntilAsync(
             async () => (await LinesAsync(http, $"https://{LocalPods.HostOf(pod)}:8001{path}")).Contains(line),
-            ClusterProcess.ReadyTimeout, () => $"{path} of pod {pod} has no line '{line}'\n{pods.Logs()}");
+            LiveCluster.ReadyTimeout, () => $"{path} of pod {pod} has no line '{line}'\n{pods.Logs()}");
     }
 
     private static HttpClient PrometheusClient(string caFile)

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json.Nodes;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
 
 namespace ShardStore.Cluster.Tests.Deploy;
 

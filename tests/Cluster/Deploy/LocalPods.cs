@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Deploy;
 
@@ -7,7 +7,7 @@ namespace ShardStore.Cluster.Tests.Deploy;
 internal sealed class LocalPods(JsonNode container) : IAsyncDisposable
 {
     public const string MetricsPassword = "for-prometheus";
-    private readonly string _folder = ClusterProcess.NewFolder(onDisk: false);
+    private readonly string _folder = LiveCluster.NewFolder(onDisk: false);
     private readonly Dictionary<int, LocalContainer> _pods = [];
 
     public string CaFile => $"{_folder}/secrets/ca.crt";

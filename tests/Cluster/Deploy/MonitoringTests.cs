@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Deploy;
 
@@ -17,7 +18,7 @@ public sealed partial class MonitoringTests
         var named = sources.SelectMany(text => Metric().Matches(text)).Select(match => match.Value).Distinct()
             .ToArray();
         Assert.True(named.Length > 20);
-        await using var cluster = await ClusterProcess.StartAsync(
+        await using var cluster = await LiveCluster.StartAsync(
             new ClusterShape { Nodes = 1, Shards = 2, Replicas = 1 });
         using var http = new HttpClient();
         string[] missing = [];

@@ -2,11 +2,13 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.RegularExpressions;
 using ShardStore.Cli.Settings;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Deploy;
 
 /// <summary>The unit, and what a node tells systemd.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed partial class SystemdTests
 {
     private const string Strace = "/usr/bin/strace";
@@ -25,7 +27,7 @@ public sealed partial class SystemdTests
     [ToolFact(Analyze, Strace)]
     public async Task A_node_makes_no_system_call_that_the_unit_forbids()
     {
-        await using var cluster = await ClusterProcess.StartAsync(
+        await using var cluster = await LiveCluster.StartAsync(
             new ClusterShape { Nodes = 1, Shards = 1, Replicas = 1 });
         await cluster.StopAsync(0);
         var file = Path.Combine(cluster.Folder, "calls");
@@ -62,7 +64,7 @@ public sealed partial class SystemdTests
         systemd.Bind(new UnixDomainSocketEndPoint(path));
         try
         {
-            await using var cluster = await ClusterProcess.StartAsync(
+            await using var cluster = await LiveCluster.StartAsync(
                 new ClusterShape { Nodes = 1, Shards = 1, Replicas = 1 });
             await cluster.StopAsync(0);
             cluster.StartUnder(0, ["env", $"NOTIFY_SOCKET={path}"]);

@@ -1,12 +1,13 @@
-using ShardStore.Cluster.Tests.Load;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Load;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Disks;
 
 /// <summary>The kernel fails one sync of the real program, once: whoever tried it again would be told that all is well,
 /// and would have lost what the kernel dropped.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class FailedSyncTests(ITestOutputHelper output)
 {
     private const string Strace = "/usr/bin/strace";
@@ -31,7 +32,7 @@ public sealed class FailedSyncTests(ITestOutputHelper output)
             CheckpointMb = 1,
             OnDisk = true,
         };
-        await using var cluster = await ClusterProcess.StartAsync(shape);
+        await using var cluster = await LiveCluster.StartAsync(shape);
         await using var load = await CheckedLoad.StartAsync(
             cluster.Endpoints, new LoadShape { Shards = 4, ValueBytes = 20_000 });
         await load.WaitServedAsync(Patience);

@@ -1,11 +1,13 @@
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Load;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Load;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Disks;
 
 /// <summary>A real file system that is nearly full, and one that has not a byte left.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class FullDiskTests(ITestOutputHelper output)
 {
     private const int Shards = 4;
@@ -85,7 +87,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
 
     /// <summary>The write that ends the node may come at any time after the last byte was gone: then it is started
     /// again. False when it was.</summary>
-    private static async Task<bool> ServesAgainAsync(ClusterProcess cluster, CheckedLoad load)
+    private static async Task<bool> ServesAgainAsync(LiveCluster cluster, CheckedLoad load)
     {
         var survived = true;
         var serving = load.WaitServedAsync(Patience);
@@ -107,13 +109,13 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     private static async Task<DiskCluster> StartAsync(int sizeMb)
     {
         SmallDisk? disk = null;
-        var cluster = await ClusterProcess.StartAsync(
+        var cluster = await LiveCluster.StartAsync(
             Shape, async made => disk = made.Own(await SmallDisk.MountAsync(made.DirOf(0), sizeMb)));
         return new DiskCluster(cluster, disk!);
     }
 
     /// <summary>The fill is part of the node's utilization, and an alert.</summary>
-    private static async Task WaitShownAsync(ClusterProcess cluster)
+    private static async Task WaitShownAsync(LiveCluster cluster)
     {
         using var api = new AdminApi(cluster.AdminPorts);
         await Waiting.UntilAsync(
@@ -122,7 +124,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
             Patience, () => "utilization and alerts say nothing of the disk");
     }
 
-    private static Task<ShardStoreClient> ConnectAsync(ClusterProcess cluster) =>
+    private static Task<ShardStoreClient> ConnectAsync(LiveCluster cluster) =>
         ShardStoreClient.ConnectAsync(new ClientOptions { Endpoints = cluster.Endpoints });
 
     private static async Task<ClientException> WriteUntilRefusedAsync(ShardStoreClient client, KeyLedger[] keys)
@@ -149,7 +151,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         return wrong;
     }
 
-    private sealed record DiskCluster(ClusterProcess Process, SmallDisk Disk) : IAsyncDisposable
+    private sealed record DiskCluster(LiveCluster Process, SmallDisk Disk) : IAsyncDisposable
     {
         public ValueTask DisposeAsync() => Process.DisposeAsync();
     }

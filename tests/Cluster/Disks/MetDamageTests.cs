@@ -1,8 +1,9 @@
 using System.Text;
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Load;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Tests;
+using ShardStore.Tests.Load;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Disks;
@@ -23,7 +24,7 @@ public sealed class MetDamageTests(ITestOutputHelper output)
     [Fact]
     public async Task A_write_that_meets_damage_succeeds_and_the_damaged_copies_are_replaced()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape with { Nodes = 3, Replicas = 3 });
+        await using var cluster = await LiveCluster.StartAsync(Shape with { Nodes = 3, Replicas = 3 });
         using var api = new AdminApi(cluster.AdminPorts);
         await using var client = await ConnectAsync(cluster);
         var ofFollower = await FillAsync(client, FollowerShard);
@@ -47,7 +48,7 @@ public sealed class MetDamageTests(ITestOutputHelper output)
     [Fact]
     public async Task Of_an_only_copy_the_damaged_record_is_refused_and_the_others_are_served()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape with { Nodes = 1, Replicas = 1 });
+        await using var cluster = await LiveCluster.StartAsync(Shape with { Nodes = 1, Replicas = 1 });
         using var api = new AdminApi(cluster.AdminPorts);
         await using var client = await ConnectAsync(cluster);
         var key = await FillAsync(client, FollowerShard);
@@ -72,7 +73,7 @@ public sealed class MetDamageTests(ITestOutputHelper output)
         More = ["--scrub-mb-per-second", "0"],
     };
 
-    private static Task<ShardStoreClient> ConnectAsync(ClusterProcess cluster) => ShardStoreClient.ConnectAsync(
+    private static Task<ShardStoreClient> ConnectAsync(LiveCluster cluster) => ShardStoreClient.ConnectAsync(
         new ClientOptions { Endpoints = cluster.Endpoints, Deadline = Patience });
 
     /// <summary>Returns the key of the shard's first record.</summary>
@@ -87,7 +88,7 @@ public sealed class MetDamageTests(ITestOutputHelper output)
     }
 
     /// <summary>Flips a bit of a key's value where the store's log holds it.</summary>
-    private static void Flip(ClusterProcess cluster, string node, int shard, string key)
+    private static void Flip(LiveCluster cluster, string node, int shard, string key)
     {
         var shards = Path.Combine(cluster.DirOf(node[1] - '1'), "shards");
         var store = Directory.GetDirectories(shards, $"g{shard:d5}-*").Single();

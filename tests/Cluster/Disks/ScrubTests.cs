@@ -1,8 +1,9 @@
 using System.Globalization;
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Load;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Tests;
+using ShardStore.Tests.Load;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Disks;
@@ -22,7 +23,7 @@ public sealed class ScrubTests(ITestOutputHelper output)
     [Fact]
     public async Task Flipped_bytes_in_running_nodes_are_found_and_repaired_and_no_call_fails()
     {
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape
         {
             Shards = Shards,
             CheckpointMb = 1,
@@ -60,7 +61,7 @@ public sealed class ScrubTests(ITestOutputHelper output)
     }
 
     /// <summary>Enough for a checkpoint of each shard.</summary>
-    private static async Task FillAsync(ClusterProcess cluster)
+    private static async Task FillAsync(LiveCluster cluster)
     {
         await using var client = await ShardStoreClient.ConnectAsync(
             new ClientOptions { Endpoints = cluster.Endpoints, Deadline = Patience });
@@ -71,7 +72,7 @@ public sealed class ScrubTests(ITestOutputHelper output)
     }
 
     /// <summary>Flips a byte of a page that a checkpoint holds, and returns how events name the place.</summary>
-    private static async Task<string> FlipStoreAsync(ClusterProcess cluster, AdminApi api, int shardId, bool ofLeader)
+    private static async Task<string> FlipStoreAsync(LiveCluster cluster, AdminApi api, int shardId, bool ofLeader)
     {
         var shard = await api.ShardAsync(shardId);
         var name = ofLeader
@@ -90,7 +91,7 @@ public sealed class ScrubTests(ITestOutputHelper output)
         return $"{name}: shard {shardId}:";
     }
 
-    private static void FlipLog(ClusterProcess cluster, int node)
+    private static void FlipLog(LiveCluster cluster, int node)
     {
         var segments = Directory.GetFiles(Path.Combine(cluster.DirOf(node), "log"), "*.log");
         Flip(segments.Order(StringComparer.Ordinal).First(), offset: 200_000);

@@ -1,3 +1,6 @@
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+
 namespace ShardStore.Cluster.Tests.Docker;
 
 /// <summary>The cluster of compose.yaml on free ports, under a project name of its own; removed at the end.</summary>
@@ -8,28 +11,36 @@ internal sealed class ComposeCluster : IDisposable
 
     private readonly string _project;
     private readonly string[] _overlays;
-    private readonly Dictionary<string, string> _ports = [];
+    private readonly string _stage = Directory.CreateTempSubdirectory("shardstore-image-").FullName;
+    private readonly Dictionary<string, string> _variables = [];
 
     /// <param name="overlays">Files that are laid over it.</param>
     public ComposeCluster(params string[] overlays)
     {
         _overlays = overlays;
+        _variables["BUILD_STAGE"] = _stage;
         _project = $"shardstore-test-{Environment.ProcessId}-{overlays.Length}";
         foreach (var name in new[] { "N1", "N2", "N3", "N4" })
         {
-            var ports = Support.Ports.Free(2);
-            _ports[name + "_PORT"] = $"{ports[0]}";
-            _ports[name + "_ADMIN_PORT"] = $"{ports[1]}";
+            var ports = Ports.Free(2);
+            _variables[name + "_PORT"] = $"{ports[0]}";
+            _variables[name + "_ADMIN_PORT"] = $"{ports[1]}";
         }
     }
 
-    public int Port(int node) => int.Parse(_ports[$"N{node}_PORT"]);
+    public int Port(int node) => int.Parse(_variables[$"N{node}_PORT"]);
 
-    public int AdminPort(int node) => int.Parse(_ports[$"N{node}_ADMIN_PORT"]);
+    public int AdminPort(int node) => int.Parse(_variables[$"N{node}_ADMIN_PORT"]);
 
     public string Container(int node) => $"{_project}-n{node}-1";
 
-    public string Build() => Compose(BuildDeadline, "build");
+    /// <summary>Builds the image around the program under test.</summary>
+    public async Task BuildAsync()
+    {
+        var program = Path.GetDirectoryName(NodeProcess.Program)!;
+        (await ToolProcess.RunAsync("cp", "-r", program, Path.Combine(_stage, "app"))).Checked();
+        Compose(BuildDeadline, "build");
+    }
 
     /// <summary>Starts the named services, or all that need no profile.</summary>
     public string Up(params string[] services) => Compose(
@@ -43,16 +54,20 @@ internal sealed class ComposeCluster : IDisposable
 
     public string Docker(params string[] args) => Checked(CommandDeadline, args);
 
-    public void Dispose() => ProgramRun.TryRun(
-        "docker", CommandDeadline, _ports,
-        ["compose", .. Files(), "--profile", "grow", "down", "-v", "--remove-orphans", "-t", "5"]);
+    public void Dispose()
+    {
+        ProgramRun.TryRun(
+            "docker", CommandDeadline, _variables,
+            ["compose", .. Files(), "--profile", "grow", "down", "-v", "--remove-orphans", "-t", "5"]);
+        Directory.Delete(_stage, recursive: true);
+    }
 
     private string Compose(TimeSpan deadline, params string[] args) =>
         Checked(deadline, ["compose", .. Files(), .. args]);
 
     private string Checked(TimeSpan deadline, string[] args)
     {
-        var run = ProgramRun.TryRun("docker", deadline, _ports, args);
+        var run = ProgramRun.TryRun("docker", deadline, _variables, args);
         Assert.True(run is { ExitCode: 0 },
             $"docker {string.Join(' ', args)}: {run?.Output ?? $"no end within {deadline.TotalSeconds:0} s"}");
         return run!.Output.Trim();

@@ -1,9 +1,11 @@
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Docker;
 
 /// <summary>The image and the compose file, on a real engine. One story, since every step costs seconds.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class DockerTests
 {
     private const int Keys = 200;
@@ -13,7 +15,7 @@ public sealed class DockerTests
     public async Task A_compose_cluster_serves_the_host_survives_a_crash_stops_cleanly_grows_and_heals()
     {
         using var cluster = new ComposeCluster();
-        cluster.Build();
+        await cluster.BuildAsync();
         cluster.Up();
         Assert.NotEqual("0", cluster.Docker("exec", cluster.Container(1), "id", "-u"));
 
@@ -69,7 +71,7 @@ public sealed class DockerTests
     public async Task With_the_secure_file_it_has_certificates_and_a_password_from_its_first_start_on()
     {
         using var cluster = new ComposeCluster("compose.secure.yaml");
-        cluster.Build();
+        await cluster.BuildAsync();
         cluster.Up();
         var folder = Directory.CreateTempSubdirectory("shardstore-test-").FullName;
         var (authority, password) = (Path.Combine(folder, "ca.crt"), Path.Combine(folder, "password"));

@@ -1,9 +1,10 @@
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Docs;
 
 /// <summary>What `dev` tells people to type works as it is printed, with TLS and a password, too.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class DevWelcomeTests : IDisposable
 {
     private const int PeerOffset = 100;

@@ -1,11 +1,11 @@
-using ShardStore.Cli.Tests.Docs;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Docs;
 
 /// <summary>What the pages tell people to type at a cluster does what it should, in a shell and in the order of the
 /// pages.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class DocumentedCommandRunTests : IAsyncLifetime
 {
     /// <summary>What only a cluster with a past has, and a model that is on trial already: a word of the answer.
@@ -31,11 +31,11 @@ public sealed class DocumentedCommandRunTests : IAsyncLifetime
     ];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("shardstore-test-").FullName;
-    private ClusterProcess _cluster = null!;
+    private LiveCluster _cluster = null!;
 
     public async Task InitializeAsync()
     {
-        _cluster = await ClusterProcess.StartAsync();
+        _cluster = await LiveCluster.StartAsync();
         Directory.CreateDirectory(Path.Combine(_folder, "backup"));
         Directory.CreateDirectory(Path.Combine(_folder, "traces"));
         Directory.CreateDirectory(Path.Combine(_folder, "model"));
@@ -60,7 +60,7 @@ public sealed class DocumentedCommandRunTests : IAsyncLifetime
         var lines = DocPages.Paths.SelectMany(page => DocPages.Lines(File.ReadAllText(page))).Distinct().ToArray();
         Assert.True(lines.Length > 30, $"{lines.Length} are found");
         await Waiting.UntilAsync(
-            async () => (await RunAsync("shardstore ctl recommendations")).ExitCode == 0, ClusterProcess.ReadyTimeout,
+            async () => (await RunAsync("shardstore ctl recommendations")).ExitCode == 0, LiveCluster.ReadyTimeout,
             () => "the controller does not decide");
         await RunAsync("shardstore ctl series import load.csv");
         for (var version = 0; version < 3; version++)

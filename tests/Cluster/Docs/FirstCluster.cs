@@ -1,5 +1,5 @@
-using ShardStore.Cli.Tests.Docs;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Docs;
 
@@ -54,7 +54,7 @@ public sealed class FirstCluster : IAsyncLifetime
             async () => _nodes.Any(node => node.HasExited)
                 ? throw new InvalidOperationException(Errors())
                 : (await RunAsync(Questions[0])).ExitCode == 0,
-            ClusterProcess.ReadyTimeout, Errors);
+            LiveCluster.ReadyTimeout, Errors);
     }
 
     public async Task DisposeAsync()

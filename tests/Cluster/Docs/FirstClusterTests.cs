@@ -1,11 +1,12 @@
 using System.Text.Json;
-using ShardStore.Cli.Tests.Docs;
 using ShardStore.Cluster.Tests.Clients;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Docs;
 
 /// <summary>The tools at a cluster with TLS and a password.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class FirstClusterTests(FirstCluster cluster) : IClassFixture<FirstCluster>
 {
     private const string Ctl = "shardstore ctl --admin https://10.0.0.1:8001 --ca certs/ca.crt";
@@ -137,7 +138,7 @@ public sealed class FirstClusterTests(FirstCluster cluster) : IClassFixture<Firs
         await Waiting.UntilAsync(
             async () => (await cluster.RunAsync(
                 $"shardstore ctl --admin https://10.0.0.9:8001 --ca certs/ca.crt {Login} status")).ExitCode == 0,
-            ClusterProcess.ReadyTimeout, () => node.Errors);
+            LiveCluster.ReadyTimeout, () => node.Errors);
         return node;
     }
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Forecasts;
 
@@ -24,7 +24,7 @@ public sealed class ControllerFailoverTests : IDisposable
     [LongFact]
     public async Task The_next_controller_forecasts_the_same_with_the_same_model()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        await using var cluster = await LiveCluster.StartAsync(Shape);
         using var before = new AdminApi(cluster.AdminPorts);
         var history = Path.Combine(_folder, "history.csv");
         await File.WriteAllTextAsync(history, DayCurves.Trace(Shape.Shards));

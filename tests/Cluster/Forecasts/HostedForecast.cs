@@ -7,9 +7,7 @@ namespace ShardStore.Cluster.Tests.Forecasts;
 /// <see cref="TelemetryTests"/>.</summary>
 internal static class HostedForecast
 {
-    public const string Argument = "--hosted-forecast";
-
-    public static int Run()
+    public static int Main()
     {
         if (!LstmForecaster.TryLoadShipped(out var lstm, out var problem))
         {

@@ -1,7 +1,8 @@
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
 
 namespace ShardStore.Cluster.Tests.Forecasts;
 
+[Trait("Category", Categories.Processes)]
 public sealed class MissingLibraryTests : IDisposable
 {
     private const string Library = "libonnxruntime.so";

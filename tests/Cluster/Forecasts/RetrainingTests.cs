@@ -1,6 +1,6 @@
 using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Ordering;
-using ShardStore.Perf;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Forecasts;
 
@@ -8,6 +8,7 @@ namespace ShardStore.Cluster.Tests.Forecasts;
 /// docs/forecasting.md#training-a-model says. How good a model becomes in so few steps is not asked. The
 /// training lowers its own priority, so it would starve beside other tests.</summary>
 [Collection(MeasuringCollection.Name)]
+[Trait("Category", Categories.Processes)]
 public sealed class RetrainingTests : IDisposable
 {
     private const string Torch = "/usr/lib/python3/dist-packages/torch/__init__.py";
@@ -21,7 +22,7 @@ public sealed class RetrainingTests : IDisposable
     public async Task A_model_that_was_trained_on_the_clusters_own_history_is_put_on_trial()
     {
         var shape = new ClusterShape { Nodes = 1, Replicas = 1, Shards = 3 };
-        await using var cluster = await ClusterProcess.StartAsync(shape);
+        await using var cluster = await LiveCluster.StartAsync(shape);
         var port = cluster.AdminPorts[0];
         var (data, model) = (Directory.CreateDirectory(Path.Combine(_folder, "own")).FullName, _folder);
         var before = Path.Combine(_folder, "before.csv");
@@ -30,7 +31,7 @@ public sealed class RetrainingTests : IDisposable
         await Ctl.RunAsync(port, "series", "export", "--out", Path.Combine(data, "mine.csv"));
 
         var training = await ToolProcess.RunAsync(
-            Path.Combine(Provenance.Root, "training", "train.sh"), "--data", data, "--out", model, "--steps", "20");
+            Path.Combine(DocPages.Root, "training", "train.sh"), "--data", data, "--out", model, "--steps", "20");
         Assert.Contains("3 series", training.Checked());
         var trained = Path.Combine(model, "demand-lstm.onnx");
         await Ctl.RunAsync(port, "model", "load", trained, "--note", "own");

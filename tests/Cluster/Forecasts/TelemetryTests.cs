@@ -1,12 +1,14 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using ShardStore.Cluster.Tests.Docker;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Forecasts;
 
 /// <summary>However a process starts, a forecast in it asks nobody and leaves nothing. The installed tool has its test
 /// beside those of the packages.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed partial class TelemetryTests : IDisposable
 {
     private readonly SilentForecast _forecast = new();
@@ -45,7 +47,7 @@ public sealed partial class TelemetryTests : IDisposable
     [ToolFact(SilentForecast.Strace, SilentForecast.Unshare)]
     public async Task Another_program_that_forecasts_asks_nobody_and_leaves_nothing()
     {
-        var output = await _forecast.RunAsync("dotnet", typeof(Program).Assembly.Location, HostedForecast.Argument);
+        var output = await _forecast.RunAsync("dotnet", typeof(Program).Assembly.Location);
         Assert.StartsWith("forecast by lstm: ", output);
     }
 

@@ -1,8 +1,9 @@
 using ShardStore.Cli.Import;
 using ShardStore.Cluster.Tests.Standalone;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Engine;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 
 namespace ShardStore.Cluster.Tests.Import;
@@ -15,6 +16,7 @@ public sealed class ImportExpiryTests(StandaloneNodes nodes) : ImportTestBase(no
     private const string ValkeyDump = "16020161c001189c724e180900000162c0073098724e180900005000e276e54dc4f80983";
 
     [ToolFact(RedisProcess.Path)]
+    [Trait("Category", Categories.Processes)]
     public async Task Writes_that_arrive_after_their_key_has_expired_leave_the_values_and_ttls_of_the_source()
     {
         using var client = await Nodes.ConnectToEmptyAsync();
@@ -101,7 +103,7 @@ public sealed class ImportExpiryTests(StandaloneNodes nodes) : ImportTestBase(no
         client.Pipeline("function flush", "hset h a 1 b 7", "hexpireat h 9999999999 fields 1 a");
         var path = Path.Combine(Folder, "out.rdb");
 
-        var export = await NodeProcess.RunAsync("export", "--admin", Admin, "--to", path, "--format", "valkey");
+        var export = await InProcessCommand.RunAsync("export", "--admin", Admin, "--to", path, "--format", "valkey");
 
         Assert.True(export.ExitCode == 0, export.Errors);
         Assert.Equal("VALKEY080"u8.ToArray(), File.ReadAllBytes(path)[..9]);

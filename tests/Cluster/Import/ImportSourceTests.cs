@@ -1,8 +1,9 @@
 using System.Text;
 using ShardStore.Cluster.Tests.Standalone;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
 using ShardStore.Node.Tls;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 
 namespace ShardStore.Cluster.Tests.Import;
@@ -36,7 +37,7 @@ public sealed class ImportSourceTests(StandaloneNodes nodes) : ImportTestBase(no
     {
         using var redis = await StartRedisAsync("--rename-command", "auth", "");
 
-        var import = await NodeProcess.RunAsync(Arguments($"redis://:sesame@127.0.0.1:{redis.Port}"));
+        var import = await InProcessCommand.RunAsync(Arguments($"redis://:sesame@127.0.0.1:{redis.Port}"));
 
         Assert.Contains("refused AUTH", import.Errors);
         Assert.DoesNotContain("sesame", import.Errors);

@@ -1,6 +1,7 @@
 using ShardStore.Cluster.Tests.Standalone;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.Import;
 
@@ -39,7 +40,7 @@ public abstract class ImportTestBase(StandaloneNodes nodes) : IAsyncLifetime
         ["import", "--admin", Admin, "--state", Path.Combine(Folder, "state"), "--from", from, .. options];
 
     private protected Task<ToolResult> ImportAsync(string from, params string[] options) =>
-        ToolProcess.RunAsync("dotnet", [NodeProcess.Program, .. Arguments(from, options)]);
+        InProcessCommand.RunAsync(Arguments(from, options));
 }
 
 [CollectionDefinition(nameof(ImportCollection))]

@@ -1,6 +1,7 @@
 using ShardStore.Cluster.Tests.Standalone;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 
 namespace ShardStore.Cluster.Tests.Import;
@@ -42,7 +43,7 @@ public sealed class ImportTests(StandaloneNodes nodes) : ImportTestBase(nodes)
             hexpiretime expiring fields 2 a b -> [:9999999999, :-1]
             hexpiretime large-expiring fields 2 a b -> [:9999999999, :-1]
             xrange stream - + -> [["1-1", ["a", "b"]], ["3-3", ["e", "f"]]]
-            xpending stream group -> [:2, "1-1", "3-3",
+            xpending stream group -> [:2, "1-1", "3-3",…
             """);
     }
 
@@ -53,7 +54,7 @@ public sealed class ImportTests(StandaloneNodes nodes) : ImportTestBase(nodes)
         client.Pipeline("""json.set doc $ '{"b":[1.0,{}],"a":9007199254740993}'""", "bf.add small a",
             "bf.insert large capacity 7000000 items a");
         var path = Path.Combine(Folder, "out.rdb");
-        Assert.Equal(0, (await NodeProcess.RunAsync("export", "--admin", Admin, "--to", path)).ExitCode);
+        Assert.Equal(0, (await InProcessCommand.RunAsync("export", "--admin", Admin, "--to", path)).ExitCode);
         client.Call("flushall");
 
         Assert.Contains("verified 3 keys", (await ImportAsync(path, "--verify")).Checked());
@@ -99,6 +100,7 @@ public sealed class ImportTests(StandaloneNodes nodes) : ImportTestBase(nodes)
     }
 
     [ToolFact(RedisProcess.Path)]
+    [Trait("Category", Categories.Processes)]
     public async Task A_server_is_followed_across_a_crash_of_the_import_and_the_export_has_the_same_content()
     {
         using var client = await Nodes.ConnectToEmptyAsync();
@@ -118,7 +120,8 @@ public sealed class ImportTests(StandaloneNodes nodes) : ImportTestBase(nodes)
         source.Pipeline([.. Writes(50), "select 3", "flushdb", "select 0"]);
         Assert.Contains("values and TTLs are equal", (await ImportAsync(url, "--verify")).Checked());
 
-        var export = await NodeProcess.RunAsync("export", "--admin", Admin, "--to", Path.Combine(Folder, "out.rdb"));
+        var export = await InProcessCommand.RunAsync(
+            "export", "--admin", Admin, "--to", Path.Combine(Folder, "out.rdb"));
         Assert.True(export.ExitCode == 0, export.Errors);
         using var loaded = await StartRedisAsync("--dbfilename", "out.rdb");
         using var copy = await RespClient.ConnectAsync(loaded.Port);

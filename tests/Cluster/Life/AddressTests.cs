@@ -1,9 +1,11 @@
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Life;
 
 /// <summary>Nodes that come back with their data under other addresses.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class AddressTests
 {
     private static readonly ClusterShape Shape = new() { Shards = 3 };
@@ -11,7 +13,7 @@ public sealed class AddressTests
     [Fact]
     public async Task One_node_and_then_all_nodes_come_back_under_other_addresses()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        await using var cluster = await LiveCluster.StartAsync(Shape);
         await WriteAsync(cluster);
         await cluster.StopAsync(2);
         cluster.TakePorts(only: 2);
@@ -28,20 +30,20 @@ public sealed class AddressTests
         await ReadAsync(cluster);
     }
 
-    private static async Task WriteAsync(ClusterProcess cluster)
+    private static async Task WriteAsync(LiveCluster cluster)
     {
         await using var client = await ConnectAsync(cluster);
         for (var i = 0; i < 30; i++)
             (await client.SetAsync($"key{i}", $"value{i}")).EnsureDone();
     }
 
-    private static async Task ReadAsync(ClusterProcess cluster)
+    private static async Task ReadAsync(LiveCluster cluster)
     {
         await using var client = await ConnectAsync(cluster);
         for (var i = 0; i < 30; i++)
             Assert.Equal($"value{i}", (await client.GetAsync($"key{i}")).ToString());
     }
 
-    private static Task<ShardStoreClient> ConnectAsync(ClusterProcess cluster) =>
+    private static Task<ShardStoreClient> ConnectAsync(LiveCluster cluster) =>
         ShardStoreClient.ConnectAsync(new ClientOptions { Endpoints = cluster.Endpoints });
 }

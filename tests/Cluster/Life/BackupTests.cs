@@ -1,7 +1,8 @@
 using System.Text.Json;
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Load;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Load;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Life;
@@ -17,8 +18,8 @@ public sealed class BackupTests(ITestOutputHelper output)
     [Fact]
     public async Task A_backup_under_load_holds_every_acknowledged_write_and_goes_into_clusters_of_other_sizes()
     {
-        var starting = ClusterProcess.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1, Shards = 4 });
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = 6 });
+        var starting = LiveCluster.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1, Shards = 4 });
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape { Shards = 6 });
         await using var single = await starting;
         var directory = Path.Combine(cluster.Folder, "backup");
         await using var client = await ConnectAsync(cluster);
@@ -29,7 +30,7 @@ public sealed class BackupTests(ITestOutputHelper output)
         await RefusesDamageAsync(single, directory);
         var all = await BackupKeys.ReadAsync(client);
         await BackUpWhileANodeDiesAsync(cluster, single, all.Count);
-        await using var five = await ClusterProcess.StartAsync(new ClusterShape { Nodes = 5, Shards = 10 });
+        await using var five = await LiveCluster.StartAsync(new ClusterShape { Nodes = 5, Shards = 10 });
         var restored = await DoneAsync(five, "restore", "--from", directory, "--verify", "--json");
         Assert.True(restored.GetProperty("valuesCompared").GetBoolean());
         await using var copy = await ConnectAsync(five);
@@ -38,7 +39,7 @@ public sealed class BackupTests(ITestOutputHelper output)
         _figures.Write($"backup: {all.Count} keys of 6 shards are the same in a cluster of 5 nodes and 10 shards");
     }
 
-    private async Task BackUpUnderLoadAsync(ClusterProcess cluster, ClusterProcess single, string directory)
+    private async Task BackUpUnderLoadAsync(LiveCluster cluster, LiveCluster single, string directory)
     {
         await using var load = await CheckedLoad.StartAsync(cluster.Endpoints, LoadShape.Light(shards: 6));
         await load.WaitOperationsAsync(300, Patience);
@@ -84,7 +85,7 @@ public sealed class BackupTests(ITestOutputHelper output)
     }
 
     /// <summary>Into the same directory: with the load's last writes, unchanged, and with one key changed.</summary>
-    private async Task BackUpAgainAsync(ClusterProcess cluster, ShardStoreClient client, string directory)
+    private async Task BackUpAgainAsync(LiveCluster cluster, ShardStoreClient client, string directory)
     {
         await DoneAsync(cluster, "backup", "--to", directory, "--json");
         var unchanged = await DoneAsync(cluster, "backup", "--to", directory, "--json");
@@ -99,7 +100,7 @@ public sealed class BackupTests(ITestOutputHelper output)
             + $"{one.GetProperty("fileBytes").GetInt64()} bytes transferred");
     }
 
-    private static async Task RefusesDamageAsync(ClusterProcess single, string directory)
+    private static async Task RefusesDamageAsync(LiveCluster single, string directory)
     {
         using var client = await single.ConnectAsync();
         var before = client.Call("DBSIZE");
@@ -122,10 +123,10 @@ public sealed class BackupTests(ITestOutputHelper output)
 
     /// <summary>The node that ctl was told to ask is killed when its first shards are on disk; its other shards come
     /// from whoever leads them next.</summary>
-    private async Task BackUpWhileANodeDiesAsync(ClusterProcess cluster, ClusterProcess single, int keys)
+    private async Task BackUpWhileANodeDiesAsync(LiveCluster cluster, LiveCluster single, int keys)
     {
         var directory = Path.Combine(cluster.Folder, "backup-2");
-        await using var backup = NodeProcess.Start(
+        await using var backup = InProcessCommand.Start(
             "ctl", "--admin", $"http://127.0.0.1:{cluster.AdminPorts[^1]}", "backup", "--to", directory, "--rate", "2");
         await Waiting.UntilAsync(
             () => Directory.Exists(directory) && Directory.GetFiles(directory, "*.ssb").Length > 0, Patience,
@@ -145,17 +146,17 @@ public sealed class BackupTests(ITestOutputHelper output)
         _figures.Write($"backup while a node was killed: {backup.Output.Split('\n')[^2]}");
     }
 
-    private static async Task<JsonElement> DoneAsync(ClusterProcess cluster, params string[] words)
+    private static async Task<JsonElement> DoneAsync(LiveCluster cluster, params string[] words)
     {
         var run = await RunAsync(cluster, words);
         Assert.True(run.ExitCode == 0, $"{string.Join(' ', words)}: {run.Errors}{run.Output}\n{cluster.Errors()}");
         return JsonSerializer.Deserialize<JsonElement>(run.Output);
     }
 
-    private static Task<(int ExitCode, string Output, string Errors)> RunAsync(
-        ClusterProcess cluster, params string[] words) =>
-        NodeProcess.RunAsync(["ctl", "--admin", $"http://127.0.0.1:{cluster.AdminPorts[^1]}", .. words]);
+    private static Task<ToolResult> RunAsync(
+        LiveCluster cluster, params string[] words) =>
+        InProcessCommand.RunAsync(["ctl", "--admin", $"http://127.0.0.1:{cluster.AdminPorts[^1]}", .. words]);
 
-    private static Task<ShardStoreClient> ConnectAsync(ClusterProcess cluster) =>
+    private static Task<ShardStoreClient> ConnectAsync(LiveCluster cluster) =>
         ShardStoreClient.ConnectAsync(new ClientOptions { Endpoints = cluster.Endpoints });
 }

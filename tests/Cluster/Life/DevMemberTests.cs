@@ -1,10 +1,12 @@
 using System.Globalization;
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Life;
 
 /// <summary>The nodes of `dev` share a process, and nothing else.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class DevMemberTests
 {
     private const int Nodes = 4;

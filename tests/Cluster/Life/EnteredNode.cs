@@ -1,21 +1,22 @@
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Life;
 
 /// <summary>A node that enters a running cluster: its process, and what it is started with.</summary>
 /// <param name="ports">For clients, peers and the admin API; null takes free ones.</param>
-internal sealed class EnteredNode(ClusterProcess cluster, string name, int memberAdminPort, int[]? ports = null)
+internal sealed class EnteredNode(LiveCluster cluster, string name, int memberAdminPort, int[]? ports = null)
     : IAsyncDisposable
 {
     private readonly int[] _ports = ports ?? Ports.Free(3);
-    private NodeProcess? _process;
+    private InProcessCommand? _process;
 
     public string Balancer { get; init; } = "off";
     public int Cores { get; init; } = 1;
     public string Name => name;
     public string Endpoint => $"127.0.0.1:{_ports[0]}";
     public int AdminPort => _ports[2];
-    public NodeProcess Process => _process ?? throw new InvalidOperationException($"{name} is down");
+    public InProcessCommand Process => _process ?? throw new InvalidOperationException($"{name} is down");
 
     private string Folder => Path.Combine(cluster.Folder, name);
 
@@ -26,7 +27,7 @@ internal sealed class EnteredNode(ClusterProcess cluster, string name, int membe
         "--memory-mb", "256", "--capacity-cores", $"{Cores}",
     ];
 
-    public void Start() => _process = NodeProcess.Start(Arguments);
+    public void Start() => _process = InProcessCommand.Start(Arguments);
 
     public async Task KillAsync()
     {

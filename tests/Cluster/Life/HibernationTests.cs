@@ -1,5 +1,6 @@
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Life;
 
@@ -12,7 +13,7 @@ public sealed class HibernationTests
     [Fact]
     public async Task Idle_shards_hibernate_and_keep_their_keys_when_a_node_is_killed_meanwhile()
     {
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = Shards });
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape { Shards = Shards });
         await using var client = await ShardStoreClient.ConnectAsync(
             new ClientOptions { Endpoints = cluster.Endpoints });
         for (var key = 0; key < Keys; key++)
@@ -23,7 +24,7 @@ public sealed class HibernationTests
             await Waiting.UntilAsync(
                 async () => (await http.GetStringAsync($"http://127.0.0.1:{port}/metrics"))
                     .Contains($"\nshardstore_raft_groups_hibernating {Shards}\n", StringComparison.Ordinal),
-                ClusterProcess.ReadyTimeout, cluster.Errors);
+                LiveCluster.ReadyTimeout, cluster.Errors);
         }
 
         await cluster.KillAsync(2);
@@ -32,7 +33,7 @@ public sealed class HibernationTests
         using var api = new AdminApi([cluster.AdminPorts[0]]);
         await Waiting.UntilAsync(
             async () => (await api.ShardsAsync()).All(shard => shard.Leader is "n1" or "n2"),
-            ClusterProcess.ReadyTimeout, cluster.Errors);
+            LiveCluster.ReadyTimeout, cluster.Errors);
         for (var key = 0; key < Keys; key++)
             Safety.Equal($"value-{key}", await client.GetStringAsync($"key:{key}"), "a value after the failover");
     }

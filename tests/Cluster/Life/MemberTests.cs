@@ -1,6 +1,6 @@
-using ShardStore.Cluster.Tests.Load;
-using ShardStore.Cluster.Tests.Moves;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Load;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Life;
@@ -19,7 +19,7 @@ public sealed class MemberTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_enters_takes_a_shard_comes_back_from_a_crash_and_leaves_again()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        await using var cluster = await LiveCluster.StartAsync(Shape);
         await using var load = await CheckedLoad.StartAsync(cluster.Endpoints, LoadShape.Light(Shape.Shards));
         using var api = new AdminApi(cluster.AdminPorts);
         await using var added = new EnteredNode(cluster, "n4", cluster.AdminPorts[1]);
@@ -49,9 +49,10 @@ public sealed class MemberTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", Categories.Slow)]
     public async Task A_dead_node_is_replaced_and_every_shard_has_all_its_copies_again()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        await using var cluster = await LiveCluster.StartAsync(Shape);
         await using var load = await CheckedLoad.StartAsync(cluster.Endpoints, LoadShape.Light(Shape.Shards));
         await load.WaitOperationsAsync(300, Patience);
         await cluster.KillAsync(2);
@@ -77,7 +78,7 @@ public sealed class MemberTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_that_lost_its_disk_is_not_let_in_under_its_old_name()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        await using var cluster = await LiveCluster.StartAsync(Shape);
         using var api = new AdminApi(cluster.AdminPorts);
         await using var added = new EnteredNode(cluster, "n4", cluster.AdminPorts[0]);
         added.Start();
@@ -85,7 +86,7 @@ public sealed class MemberTests(ITestOutputHelper output)
         await added.KillAsync();
         added.LoseData();
 
-        var (code, _, errors) = await NodeProcess.RunAsync(added.Arguments);
+        var (code, _, errors) = await InProcessCommand.RunAsync(added.Arguments);
 
         Assert.Equal(1, code);
         Assert.Contains("n4 is already a member", errors);
@@ -98,7 +99,7 @@ public sealed class MemberTests(ITestOutputHelper output)
     [Fact]
     public async Task A_founding_node_that_lost_its_disk_is_turned_away_before_it_can_vote_and_loses_nothing()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        await using var cluster = await LiveCluster.StartAsync(Shape);
         await using var load = await CheckedLoad.StartAsync(cluster.Endpoints, LoadShape.Light(Shape.Shards));
         await load.WaitOperationsAsync(300, Patience);
         await cluster.KillAsync(2);
@@ -146,9 +147,9 @@ public sealed class MemberTests(ITestOutputHelper output)
             Patience, () => added.Process.Errors);
     }
 
-    private static Task<(int ExitCode, string Output, string Errors)> CtlAsync(
-        ClusterProcess cluster, params string[] words) =>
-        NodeProcess.RunAsync(["ctl", "--admin", $"http://127.0.0.1:{cluster.AdminPorts[1]}", .. words]);
+    private static Task<ToolResult> CtlAsync(
+        LiveCluster cluster, params string[] words) =>
+        InProcessCommand.RunAsync(["ctl", "--admin", $"http://127.0.0.1:{cluster.AdminPorts[1]}", .. words]);
 
     private async Task EndAsync(string what, CheckedLoad load, IReadOnlyList<string> endpoints)
     {

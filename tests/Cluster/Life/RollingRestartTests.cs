@@ -1,6 +1,7 @@
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Load;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Load;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Life;
@@ -16,7 +17,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
     [Fact]
     public async Task Every_node_is_stopped_and_started_in_turn_and_no_call_fails()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        await using var cluster = await LiveCluster.StartAsync(Shape);
         await using var client = await ShardStoreClient.ConnectAsync(
             new ClientOptions { Endpoints = cluster.Endpoints });
         foreach (var written in await client.SetManyAsync(
@@ -57,9 +58,10 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", Categories.Slow)]
     public async Task All_nodes_are_stopped_at_once_under_load_and_come_back_with_everything()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        await using var cluster = await LiveCluster.StartAsync(Shape);
         await using var load = await CheckedLoad.StartAsync(cluster.Endpoints, LoadShape.Light(Shape.Shards));
         await load.WaitOperationsAsync(300, Patience);
         load.ResetGaps();

@@ -1,8 +1,8 @@
 using System.Text;
-using ShardStore.Cluster.Tests.Commands;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Engine;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 using static ShardStore.Cluster.Tests.Memory.SmallHeapNodes;
 
 namespace ShardStore.Cluster.Tests.Memory;
@@ -10,6 +10,7 @@ namespace ShardStore.Cluster.Tests.Memory;
 /// <summary>Sends each write command of the command table, in the form that <see cref="CommandSamples"/> gives it, with
 /// the largest arguments. Those that use what their keys hold are then sent to the largest keys.</summary>
 [Collection(MeasuringCollection.Name)]
+[Trait("Category", Categories.Processes)]
 public sealed class LargestWritesTests
 {
     /// <summary>A pop of this many elements of 1 MiB is just within the limit.</summary>

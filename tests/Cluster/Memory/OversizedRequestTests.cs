@@ -1,11 +1,14 @@
 using ShardStore.Cluster.Tests.Standalone;
 using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 using static ShardStore.Cluster.Tests.Memory.SmallHeapNodes;
 
 namespace ShardStore.Cluster.Tests.Memory;
 
 [Collection(MeasuringCollection.Name)]
+[Trait("Category", Categories.Processes)]
 public sealed class OversizedRequestTests
 {
     private const int Jobs = 160;
@@ -25,7 +28,7 @@ public sealed class OversizedRequestTests
         {
             using var client = await cluster.ConnectAsync(node);
             await Waiting.UntilAsync(
-                () => StandaloneNodes.Statistic(client, "reply_bytes") < 64 << 10, ClusterProcess.ReadyTimeout,
+                () => StandaloneNodes.Statistic(client, "reply_bytes") < 64 << 10, LiveCluster.ReadyTimeout,
                 () => client.Call("info clients"));
         }
         await CrashAndRestartAsync(cluster);
@@ -49,7 +52,7 @@ public sealed class OversizedRequestTests
             Enumerable.Range(0, Jobs).Select(job => $"\"{job}"), jobs.Select(job => Shorten(job).TrimEnd('v')));
     }
 
-    private static async Task ReadFromManyClientsAsync(ClusterProcess cluster, RespClient writer)
+    private static async Task ReadFromManyClientsAsync(LiveCluster cluster, RespClient writer)
     {
         const int clients = 18;
         for (var i = 0; i < clients; i++)
@@ -65,7 +68,7 @@ public sealed class OversizedRequestTests
         }
     }
 
-    private static async Task WriteToAllShardsAtOnceAsync(ClusterProcess cluster)
+    private static async Task WriteToAllShardsAtOnceAsync(LiveCluster cluster)
     {
         var writers = await Task.WhenAll(Enumerable.Range(0, 12).Select(i => ConnectAsync(cluster, i % 3)));
         for (var i = 0; i < writers.Length; i++)
@@ -86,7 +89,7 @@ public sealed class OversizedRequestTests
         }));
     }
 
-    private static async Task PublishAsync(ClusterProcess cluster, RespClient publisher)
+    private static async Task PublishAsync(LiveCluster cluster, RespClient publisher)
     {
         var message = new string('m', 29 * MiB);
         using var local = await cluster.ConnectAsync(0);

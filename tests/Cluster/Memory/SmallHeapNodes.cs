@@ -1,6 +1,7 @@
 using System.Text;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.Memory;
 
@@ -13,7 +14,7 @@ internal static class SmallHeapNodes
 
     /// <summary>Elections are slow, because the three nodes share the processors while they copy large values.
     /// </summary>
-    public static Task<ClusterProcess> StartAsync() => ClusterProcess.StartAsync(new()
+    public static Task<LiveCluster> StartAsync() => LiveCluster.StartAsync(new()
     {
         Shards = 6,
         MemoryMb = 128,
@@ -24,7 +25,7 @@ internal static class SmallHeapNodes
     });
 
     /// <summary>Connects to a standalone port, which repeats a write until its outcome is known.</summary>
-    public static async Task<RespClient> ConnectAsync(ClusterProcess cluster, int node = 0)
+    public static async Task<RespClient> ConnectAsync(LiveCluster cluster, int node = 0)
     {
         var client = await cluster.ConnectStandaloneAsync(node);
         client.Socket.ReceiveTimeout = client.Socket.SendTimeout = 120_000;
@@ -45,7 +46,7 @@ internal static class SmallHeapNodes
 
     /// <summary>Every node replays its log. A node that has exited by itself fails the test when it is killed.
     /// </summary>
-    public static async Task CrashAndRestartAsync(ClusterProcess cluster)
+    public static async Task CrashAndRestartAsync(LiveCluster cluster)
     {
         Assert.DoesNotContain("OutOfMemory", cluster.Errors(), StringComparison.Ordinal);
         for (var node = 0; node < cluster.Count; node++)
@@ -56,7 +57,7 @@ internal static class SmallHeapNodes
     }
 
     /// <summary>Waits until every replica has applied all writes to the key's shard, with the same result.</summary>
-    public static async Task ExpectEqualReplicasAsync(ClusterProcess cluster, string key)
+    public static async Task ExpectEqualReplicasAsync(LiveCluster cluster, string key)
     {
         string[] hashes = [];
         await Waiting.UntilAsync(
@@ -69,6 +70,6 @@ internal static class SmallHeapNodes
                 }));
                 return hashes.All(hash => hash[0] == '[' && hash == hashes[0]);
             },
-            ClusterProcess.ReadyTimeout, () => $"{string.Join(' ', hashes)}\n{cluster.Errors()}");
+            LiveCluster.ReadyTimeout, () => $"{string.Join(' ', hashes)}\n{cluster.Errors()}");
     }
 }

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.Moves;
 
@@ -30,7 +30,7 @@ public sealed class BlockedConsumerTests
     [LongFact]
     public async Task Each_element_is_delivered_once_through_a_move_a_split_and_a_killed_leader()
     {
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Nodes = 4, Shards = 1 });
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape { Nodes = 4, Shards = 1 });
         using var api = new AdminApi(cluster.AdminPorts);
         using var main = new Caller(cluster);
         Assert.Equal("+OK", main.Call("xgroup create {q}stream g $ mkstream"));
@@ -57,7 +57,7 @@ public sealed class BlockedConsumerTests
         await UntilPoppedAsync(_pushed.Count, all);
         _isPopping = false;
         await Task.WhenAll(all).WaitAsync(Patience);
-        Assert.Equal(_pushed.Order(), _popped.Order());
+        Safety.Equal(_pushed.Order(), _popped.Order(), "an element was lost or delivered twice");
     }
 
     /// <summary>Only the last few pops of each consumer from a killed node may be delivered again.</summary>
@@ -65,7 +65,7 @@ public sealed class BlockedConsumerTests
     public async Task Plain_pops_lose_nothing_and_are_repeated_only_after_a_crash()
     {
         const int Consumers = 16, Kills = 3;
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = 1 });
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape { Shards = 1 });
         using var main = new Caller(cluster);
         var consumers = Enumerable.Range(0, Consumers)
             .Select(_ => Run(cluster, each => Consume(each, "brpop {q}list 0.05", isOnce: false))).ToArray();
@@ -99,27 +99,25 @@ public sealed class BlockedConsumerTests
             await cluster.WaitReadyAsync();
         }
 
-        async Task<int> CountDuplicatesAsync()
-        {
-            // This key expires after the record of every unconfirmed pop.
-            main.Call($"set {{q}}timer 1 px {Engine.Deliveries.TimeoutMs + 2_000}");
-            await Waiting.UntilAsync(
-                () => main.Call("getex {q}timer") == "nil" && !_pushed.Except(_popped).Any(),
-                Patience, () => $"lost {string.Join(' ', _pushed.Except(_popped).Take(20))}");
-            return _popped.Count - _pushed.Count;
-        }
-
         await WhilePoppingAsync(() => Ctl.RunAsync(cluster.AdminPorts[0], "split", "1", "--at", "8192", "--watch"));
         await RestartLeaderAsync(cluster.StopAsync);
-        Assert.Equal(0, await CountDuplicatesAsync());
+        await UntilPoppedAsync(_pushed.Count, consumers);
+        var beforeKills = _pushed.ToHashSet();
         for (var i = 0; i < Kills; i++)
             await RestartLeaderAsync(cluster.KillAsync);
-        Assert.InRange(await CountDuplicatesAsync(), 0, 3 * Kills * Consumers);
+        // This key expires after the record of every unconfirmed pop.
+        main.Call($"set {{q}}timer 1 px {Engine.Deliveries.TimeoutMs + 2_000}");
+        await Waiting.UntilAsync(
+            () => main.Call("getex {q}timer") == "nil" && !_pushed.Except(_popped).Any(),
+            Patience, () => $"lost {string.Join(' ', _pushed.Except(_popped).Take(20))}");
+        Safety.Equal(beforeKills.Count, _popped.Count(beforeKills.Contains), "the deliveries before the first kill");
+        var repeated = _popped.Count - _pushed.Count;
+        Safety.Check(repeated <= 3 * Kills * Consumers, $"{repeated} elements were delivered again");
         _isPopping = false;
         await Task.WhenAll(consumers).WaitAsync(Patience);
     }
 
-    private static Task Run(ClusterProcess cluster, Action<Caller> work) => Task.Factory.StartNew(
+    private static Task Run(LiveCluster cluster, Action<Caller> work) => Task.Factory.StartNew(
         () =>
         {
             using var caller = new Caller(cluster);
@@ -151,7 +149,7 @@ public sealed class BlockedConsumerTests
     }
 
     /// <summary>Sends each command to one node after another, until one executes it.</summary>
-    private sealed class Caller(ClusterProcess cluster) : IDisposable
+    private sealed class Caller(LiveCluster cluster) : IDisposable
     {
         private static int s_count;
         private readonly int _id = Interlocked.Increment(ref s_count);

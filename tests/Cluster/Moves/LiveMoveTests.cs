@@ -1,6 +1,6 @@
-using ShardStore.Cluster.Tests.Load;
 using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Moves;
@@ -8,6 +8,7 @@ namespace ShardStore.Cluster.Tests.Moves;
 /// <summary>A shard of more than 200 MB moves to a node that has no replica of it while clients read and write it.
 /// </summary>
 [Collection(MeasuringCollection.Name)]
+[Trait("Category", Categories.Processes)]
 public sealed class LiveMoveTests(LoadedCluster loaded, ITestOutputHelper output) : IClassFixture<LoadedCluster>
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

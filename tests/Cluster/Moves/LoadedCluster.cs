@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Load;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Load;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Moves;
 
@@ -20,7 +21,7 @@ public sealed class LoadedCluster : IAsyncLifetime
     private readonly KeyLedger[] _values = CheckedLoad.KeysOf(ShardId - 1, ShardCount, "bulk-", Values)
         .Select(key => new KeyLedger(key, ValueBytes)).ToArray();
 
-    internal ClusterProcess Cluster { get; private set; } = null!;
+    internal LiveCluster Cluster { get; private set; } = null!;
     internal AdminApi Api { get; private set; } = null!;
     internal static long BulkBytes => (long)Values * ValueBytes;
     internal TimeSpan FillTime { get; private set; }
@@ -28,11 +29,12 @@ public sealed class LoadedCluster : IAsyncLifetime
 
     /// <summary>Of all nodes since their start.</summary>
     internal TimeSpan CpuTime =>
-        Enumerable.Range(0, Cluster.Count).Aggregate(TimeSpan.Zero, (sum, node) => sum + Cluster[node].CpuTime);
+        Enumerable.Range(0, Cluster.Count)
+            .Aggregate(TimeSpan.Zero, (sum, node) => sum + Cluster.ProcessOf(node).CpuTime);
 
     public async Task InitializeAsync()
     {
-        Cluster = await ClusterProcess.StartAsync(new ClusterShape { Nodes = 5, Shards = ShardCount });
+        Cluster = await LiveCluster.StartAsync(new() { Nodes = 5, Shards = ShardCount, UsesProcesses = true });
         Api = new AdminApi(Cluster.AdminPorts);
         var cpuBefore = CpuTime;
         var began = Stopwatch.GetTimestamp();

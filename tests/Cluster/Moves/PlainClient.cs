@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
-using ShardStore.Cluster.Tests.Load;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Load;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.Moves;
 

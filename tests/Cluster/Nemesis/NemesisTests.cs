@@ -1,13 +1,14 @@
-using ShardStore.Cluster.Tests.Load;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Cluster.Tests.Utilization;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Load;
+using ShardStore.Tests.Nemesis;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Nemesis;
 
 /// <summary>One fault of each family, or every fault among the long tests. For longer runs, see
 /// docs/testing.md#real-processes.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class NemesisTests(ITestOutputHelper output)
 {
     private const int Seed = 20261125;

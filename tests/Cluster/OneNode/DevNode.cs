@@ -1,6 +1,7 @@
 using ShardStore.Cluster.Tests.BadInput;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.OneNode;
 

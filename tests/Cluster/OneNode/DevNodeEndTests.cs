@@ -1,8 +1,10 @@
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.OneNode;
 
 /// <summary>Ctrl-C at the terminal.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class DevNodeEndTests
 {
     [Fact]

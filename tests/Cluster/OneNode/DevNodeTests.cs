@@ -1,9 +1,11 @@
 using System.Globalization;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.OneNode;
 
 /// <summary>A cluster of one owns everything, and answers what test suites for Redis ask before they begin.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class DevNodeTests(DevNode node) : IClassFixture<DevNode>
 {
     [Fact]

@@ -1,11 +1,11 @@
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
-using Xunit.Abstractions;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.OneNode;
 
 /// <summary>The same random commands to a real redis-server and to a real node, through sockets.</summary>
-public sealed class RedisComparisonTests(ITestOutputHelper output)
+[Trait("Category", Categories.Processes)]
+public sealed class RedisComparisonTests
 {
     private const int Commands = 10_000;
     private const int HistoryMax = 30;
@@ -13,9 +13,7 @@ public sealed class RedisComparisonTests(ITestOutputHelper output)
     [ToolFact(RedisProcess.Path)]
     public async Task Random_commands_get_the_replies_of_a_real_redis()
     {
-        var seed = int.TryParse(Environment.GetEnvironmentVariable("SHARDSTORE_TEST_SEED"), out var given)
-            ? given : Random.Shared.Next();
-        output.WriteLine($"Replay with SHARDSTORE_TEST_SEED={seed}");
+        var seed = TestSeed.Value;
         using var redis = await RedisProcess.StartAsync();
         // One shard: commands of several keys then run here as they do on a Redis that is no cluster.
         var node = new DevNode(shards: 1);

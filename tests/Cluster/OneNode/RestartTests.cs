@@ -1,5 +1,5 @@
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.OneNode;
 
@@ -10,7 +10,7 @@ public sealed class RestartTests
     public async Task Who_connects_to_a_starting_node_waits_and_gets_no_error_and_all_keys()
     {
         const int Keys = 100;
-        await using var cluster = await ClusterProcess.StartAsync(
+        await using var cluster = await LiveCluster.StartAsync(
             new ClusterShape { Nodes = 1, Replicas = 1, Shards = 8 });
         using (var before = await cluster.ConnectAsync())
         {

@@ -1,8 +1,10 @@
 using System.Net.Sockets;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.OneNode;
 
+[Trait("Category", Categories.Processes)]
 public sealed class YoungObjectsTests
 {
     private const string Variable = "DOTNET_GCgen0size";
@@ -11,14 +13,14 @@ public sealed class YoungObjectsTests
     [Fact]
     public async Task A_node_takes_room_for_new_objects_unless_somebody_said_how_much()
     {
-        await using var cluster = await ClusterProcess.StartAsync(
+        await using var cluster = await LiveCluster.StartAsync(
             new ClusterShape { Nodes = 1, Replicas = 1, Shards = 1 });
         await cluster.StopAsync(0);
         Assert.Contains($"{Variable}=0x4000000", await VariablesOfNodeAsync(cluster, $"--unset={Variable}"));
         Assert.Contains($"{Variable}=0x2000000", await VariablesOfNodeAsync(cluster, $"{Variable}=0x2000000"));
     }
 
-    private static async Task<string[]> VariablesOfNodeAsync(ClusterProcess cluster, string said)
+    private static async Task<string[]> VariablesOfNodeAsync(LiveCluster cluster, string said)
     {
         var node = cluster.StartUnder(0, ["env", said]);
         await cluster.WaitReadyAsync();

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Net.Http.Json;
 using ShardStore.Cluster.Tests.Life;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Ordering;
@@ -19,9 +19,10 @@ public sealed class ControlPlaneTests(ITestOutputHelper output)
     private readonly Figures _figures = new(output);
 
     [ToolFact(Strace)]
+    [Trait("Category", Categories.Processes)]
     public async Task A_change_counts_when_a_follower_has_it_on_disk_and_a_failed_write_ends_a_node()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        await using var cluster = await LiveCluster.StartAsync(Shape with { UsesProcesses = true });
         using var api = new AdminApi(cluster.AdminPorts);
         var leader = await LeaderAsync(cluster);
         int[] followers = [.. Enumerable.Range(0, cluster.Count).Where(node => node != leader)];
@@ -53,7 +54,7 @@ public sealed class ControlPlaneTests(ITestOutputHelper output)
     [InlineData("dotnext")]
     public async Task The_policy_survives_a_kill_of_all_nodes_and_a_node_joins_and_leaves(string controlPlane)
     {
-        await using var cluster = await ClusterProcess.StartAsync(
+        await using var cluster = await LiveCluster.StartAsync(
             Shape with { More = ["--control-plane", controlPlane] });
         using var api = new AdminApi(cluster.AdminPorts);
         Assert.Equal(controlPlane, (await api.ClusterAsync()).ControlPlane);
@@ -84,7 +85,7 @@ public sealed class ControlPlaneTests(ITestOutputHelper output)
             async () => (await api.NodesAsync()).Any(node => node is { Name: "n4", State: "active" }), Patience,
             () => added.Process.Errors);
         await api.DrainAsync("n4");
-        var (code, _, errors) = await NodeProcess.RunAsync(
+        var (code, _, errors) = await InProcessCommand.RunAsync(
             "ctl", "--admin", $"http://127.0.0.1:{cluster.AdminPorts[0]}", "remove", "n4");
         Assert.True(code == 0, errors);
         using var asked = new AdminApi([cluster.AdminPorts[0]]);
@@ -100,11 +101,11 @@ public sealed class ControlPlaneTests(ITestOutputHelper output)
     public async Task A_node_keeps_the_control_plane_that_its_cluster_was_bootstrapped_with(string first, string other)
     {
         string[] chosen = ["--control-plane", first];
-        await using var cluster = await ClusterProcess.StartAsync(
+        await using var cluster = await LiveCluster.StartAsync(
             Shape with { Nodes = 1, Replicas = 1, MoreOf = _ => chosen });
         await cluster.StopAsync(0);
         chosen = ["--control-plane", other];
-        var (code, _, errors) = await NodeProcess.RunAsync(cluster.ArgumentsOf(0));
+        var (code, _, errors) = await InProcessCommand.RunAsync(cluster.ArgumentsOf(0));
         Assert.Equal(2, code);
         Assert.Contains($"--control-plane {other}: the cluster was bootstrapped with {first}", errors);
         chosen = [];
@@ -117,7 +118,7 @@ public sealed class ControlPlaneTests(ITestOutputHelper output)
     [Fact]
     public async Task A_change_that_arrives_while_the_controller_is_replaced_waits_for_the_next_one()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape with { OnDisk = false });
+        await using var cluster = await LiveCluster.StartAsync(Shape with { OnDisk = false });
         var stopped = await LeaderAsync(cluster);
         await cluster.KillAsync(stopped);
         using var api = new AdminApi([cluster.AdminPorts[(stopped + 1) % cluster.Count]]);
@@ -138,7 +139,7 @@ public sealed class ControlPlaneTests(ITestOutputHelper output)
     }
 
     /// <summary>As all nodes say; they agree, or it is asked again.</summary>
-    private static async Task<int> LeaderAsync(ClusterProcess cluster)
+    private static async Task<int> LeaderAsync(LiveCluster cluster)
     {
         using var http = new HttpClient();
         string?[] leaders = [];
@@ -154,15 +155,15 @@ public sealed class ControlPlaneTests(ITestOutputHelper output)
         return leaders[0]![1] - '1';
     }
 
-    private static Task<ToolProcess> SlowAsync(ClusterProcess cluster, int node) =>
+    private static Task<ToolProcess> SlowAsync(LiveCluster cluster, int node) =>
         AttachAsync(cluster, node, $"delay_enter={DelayMs * 1000}");
 
     /// <summary>Does something to each write of a node's decisions from now on.</summary>
-    private static async Task<ToolProcess> AttachAsync(ClusterProcess cluster, int node, string fault)
+    private static async Task<ToolProcess> AttachAsync(LiveCluster cluster, int node, string fault)
     {
         var log = Path.Combine(cluster.DirOf(node), "order", "log", "data", "0");
         var strace = ToolProcess.Start(
-            Strace, "-f", "-p", $"{cluster[node].Id}", "-P", log, "-e", "trace=pwrite64", "-e",
+            Strace, "-f", "-p", $"{cluster.ProcessOf(node).Id}", "-P", log, "-e", "trace=pwrite64", "-e",
             $"inject=pwrite64:{fault}", "-o", "/dev/null");
         await Waiting.UntilAsync(
             () => strace.Errors.Contains("attached", StringComparison.Ordinal), Patience, () => strace.Errors);

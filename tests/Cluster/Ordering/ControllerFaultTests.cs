@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using ShardStore.Cluster.Tests.Nemesis;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Cluster.Tests.Utilization;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nemesis;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Ordering;
@@ -10,6 +10,7 @@ namespace ShardStore.Cluster.Tests.Ordering;
 /// <summary>Each fault meets the node that is the controller, and lasts until all others take changes of the cluster's
 /// own state again and all shards are served.</summary>
 [Collection(MeasuringCollection.Name)]
+[Trait("Category", Categories.Processes)]
 public sealed class ControllerFaultTests(ITestOutputHelper output)
 {
     private const int Seed = 1;

@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text.Json;
-using ShardStore.Cluster.Tests.Nemesis;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Tests;
+using ShardStore.Tests.Nemesis;
 
 namespace ShardStore.Cluster.Tests.Ordering;
 

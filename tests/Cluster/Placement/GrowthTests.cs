@@ -1,5 +1,5 @@
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Placement;
@@ -56,7 +56,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
     [LongFact]
     public async Task A_node_without_a_vote_or_a_replica_is_not_considered_down()
     {
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Nodes = 6, Shards = 1 });
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape { Nodes = 6, Shards = 1 });
         using var api = new AdminApi(cluster.AdminPorts);
 
         // Longer than a node may be silent.
@@ -69,7 +69,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
     public async Task A_new_cluster_has_every_shard_in_three_zones_before_anything_moves()
     {
         var shape = new ClusterShape { Nodes = 6, Shards = 12, MoreOf = node => ["--zone", $"rack{node / 2}"] };
-        await using var cluster = await ClusterProcess.StartAsync(shape);
+        await using var cluster = await LiveCluster.StartAsync(shape);
         using var api = new AdminApi(cluster.AdminPorts);
         var nodes = await api.NodesAsync();
         var zones = nodes.ToDictionary(node => node.Name, node => node.Zone);

@@ -1,8 +1,9 @@
 using System.Diagnostics;
 using ShardStore.Cluster.Tests.Life;
-using ShardStore.Cluster.Tests.Load;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Tests;
+using ShardStore.Tests.Load;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Placement;
 
@@ -19,15 +20,15 @@ internal sealed class PlacementScene : IAsyncDisposable
     private readonly int _shards;
     private CheckedLoad? _load;
 
-    private PlacementScene(ClusterProcess cluster, int shards) =>
+    private PlacementScene(LiveCluster cluster, int shards) =>
         (Cluster, _shards, Api) = (cluster, shards, new AdminApi(cluster.AdminPorts));
 
-    public ClusterProcess Cluster { get; }
+    public LiveCluster Cluster { get; }
     public AdminApi Api { get; }
 
     public static async Task<PlacementScene> StartAsync(ClusterShape shape)
     {
-        var cluster = await ClusterProcess.StartAsync(shape with { Balancer = "predictive", CapacityCores = Cores });
+        var cluster = await LiveCluster.StartAsync(shape with { Balancer = "predictive", CapacityCores = Cores });
         return new PlacementScene(cluster, shape.Shards);
     }
 

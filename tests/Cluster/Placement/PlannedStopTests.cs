@@ -1,12 +1,13 @@
 using System.Net;
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Placement;
 
 /// <summary>Restarts, upgrades, maintenance and drains, done as the manual describes them.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class PlannedStopTests(ITestOutputHelper output)
 {
     private readonly Figures _figures = new(output);
@@ -55,32 +56,32 @@ public sealed class PlannedStopTests(ITestOutputHelper output)
     public async Task A_node_that_restarts_far_behind_is_not_ready_and_no_other_can_stop_until_it_has_caught_up()
     {
         const int values = 30;
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = 2, CheckpointMb = 1 });
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape { Shards = 2, CheckpointMb = 1 });
         using var api = new AdminApi(cluster.AdminPorts);
         // The node catches up from snapshots, and this limit makes that take seconds.
         await api.SetPolicyAsync("""{ "format": 1, "mode": "off", "limits": { "bytesPerSecondMax": 4000000 } }""");
         await cluster.StopAsync(2);
         await WriteAsync(cluster, values);
         string[] canStop = ["ctl", "can-stop", "n1", "--admin", $"http://127.0.0.1:{cluster.AdminPorts[0]}"];
-        var (code, text, _) = await NodeProcess.RunAsync(canStop);
+        var (code, text, _) = await InProcessCommand.RunAsync(canStop);
         Assert.Equal(1, code);
         Assert.Contains("shard 1 would have 1 of 3 voters and needs 2: n3 is unreachable", text);
         cluster.Start(2);
         var refusals = await UntilReadyAsync(cluster, 2);
         Assert.Contains(refusals, reason => reason.Contains("have not caught up with their leaders"));
-        Assert.Equal(0, (await NodeProcess.RunAsync(canStop)).ExitCode);
+        Assert.Equal(0, (await InProcessCommand.RunAsync(canStop)).ExitCode);
     }
 
     [Fact]
     public async Task A_node_that_waits_for_the_others_at_bootstrap_logs_which_ones()
     {
-        await using var cluster = await ClusterProcess.BeginAsync(new ClusterShape());
+        await using var cluster = await LiveCluster.BeginAsync(new ClusterShape());
         await Task.WhenAll(cluster.KillAsync(1), cluster.KillAsync(2));
         var awaited = $"no connection to 127.0.0.1:{cluster.PeerPorts[1]}, 127.0.0.1:{cluster.PeerPorts[2]}";
         await Waiting.UntilAsync(() => cluster.Errors().Contains(awaited), PlacementScene.Patience, cluster.Errors);
     }
 
-    private static async Task WriteAsync(ClusterProcess cluster, int megabytes)
+    private static async Task WriteAsync(LiveCluster cluster, int megabytes)
     {
         await using var client = await ShardStoreClient.ConnectAsync(
             new ClientOptions { Endpoints = cluster.Endpoints });
@@ -93,7 +94,7 @@ public sealed class PlannedStopTests(ITestOutputHelper output)
     }
 
     /// <summary>Returns the reasons that /readyz gave before.</summary>
-    private static async Task<List<string>> UntilReadyAsync(ClusterProcess cluster, int node)
+    private static async Task<List<string>> UntilReadyAsync(LiveCluster cluster, int node)
     {
         using var http = new HttpClient();
         List<string> refusals = [];

@@ -1,10 +1,11 @@
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Placement;
 
 /// <summary>Nodes that are lost for good.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class RepairTests(ITestOutputHelper output)
 {
     private readonly Figures _figures = new(output);
@@ -37,7 +38,7 @@ public sealed class RepairTests(ITestOutputHelper output)
         var cluster = scene.Cluster;
         await scene.StartLoadAsync();
         await cluster.KillAsync(2);
-        var (code, text, _) = await NodeProcess.RunAsync(
+        var (code, text, _) = await InProcessCommand.RunAsync(
             "ctl", "drain", "n3", "--watch", "--admin", $"http://127.0.0.1:{cluster.AdminPorts[0]}");
         Assert.Equal(1, code);
         Assert.Contains("The drain cannot finish: 6 shards", text);

@@ -1,6 +1,6 @@
 using ShardStore.Cluster.Tests.Standalone;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Tests;
 
 namespace ShardStore.Cluster.Tests.Placement;
 

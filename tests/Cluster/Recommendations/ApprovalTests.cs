@@ -1,7 +1,8 @@
 using System.Text.Json;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Recommendations;
@@ -10,6 +11,7 @@ namespace ShardStore.Cluster.Tests.Recommendations;
 /// controller. One node is kept busy by reads of the shards it leads; the balancer acts on measured load, so that
 /// nothing has to be learnt first.</summary>
 [Collection(MeasuringCollection.Name)]
+[Trait("Category", Categories.Processes)]
 public sealed class ApprovalTests(ITestOutputHelper output) : IDisposable
 {
     private const int StepSeconds = 3;
@@ -25,6 +27,7 @@ public sealed class ApprovalTests(ITestOutputHelper output) : IDisposable
         Shards = 24,
         CapacityCores = 0.2,
         Loops = 1,
+        UsesProcesses = true,
         // An election that nobody asked for would take the load off the busy node.
         More = ["--forecast-step-seconds", $"{StepSeconds}", "--election-ms", "5000", "--heartbeat-ms", "200"],
     };
@@ -37,7 +40,7 @@ public sealed class ApprovalTests(ITestOutputHelper output) : IDisposable
     [LongFact]
     public async Task A_proposal_is_carried_out_once_approved_and_a_veto_outlives_the_controller()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        await using var cluster = await LiveCluster.StartAsync(Shape);
         using var api = new AdminApi(cluster.AdminPorts);
         var nodes = await api.NodesAsync();
         var hot = nodes.First(node => !node.IsMetaLeader);
@@ -68,7 +71,7 @@ public sealed class ApprovalTests(ITestOutputHelper output) : IDisposable
         await CheckVetoHoldsAsync(after, port, second);
     }
 
-    private async Task CheckOutcomeAsync(ClusterProcess cluster, AdminApi api, EndedRecommendationView ended)
+    private async Task CheckOutcomeAsync(LiveCluster cluster, AdminApi api, EndedRecommendationView ended)
     {
         await Waiting.UntilAsync(
             async () => (ended = await EndedAsync(api, ended.Id)).Help!.Verdict != "cannotTellYet", 2 * Patience,

@@ -1,5 +1,6 @@
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Load;
+using ShardStore.Tests;
+using ShardStore.Tests.Load;
 
 namespace ShardStore.Cluster.Tests.Recommendations;
 
@@ -34,7 +35,7 @@ internal sealed class ReadLoad : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await _running.WaitAsync(Support.Waiting.EndTimeout);
+        await _running.WaitAsync(Waiting.EndTimeout);
         await _client.DisposeAsync();
         _stop.Dispose();
     }

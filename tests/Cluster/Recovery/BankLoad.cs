@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.Recovery;
 
@@ -33,7 +34,7 @@ internal sealed class BankLoad : IAsyncDisposable
         var sinceMs = NowMs;
         return Waiting.UntilAsync(
             () => _transfers.Count(each => each.SentMs > sinceMs && each.AcknowledgedMs is not null) >= 30,
-            ClusterProcess.ReadyTimeout, () => "the transfers are stuck");
+            LiveCluster.ReadyTimeout, () => "the transfers are stuck");
     }
 
     /// <summary>Every balance must be exactly the sum of the transfers that have a receipt.</summary>

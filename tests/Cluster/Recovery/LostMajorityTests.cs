@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Tests.Ordering;
 using ShardStore.Resp;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Recovery;
@@ -20,7 +20,7 @@ public sealed class LostMajorityTests(ITestOutputHelper output)
     [InlineData("builtin")]
     public async Task A_survivor_that_was_restarted_alone_serves_again_and_loses_only_what_the_plan_says(string plane)
     {
-        await using var cluster = await ClusterProcess.StartAsync(s_shape with { More = ["--control-plane", plane] });
+        await using var cluster = await LiveCluster.StartAsync(s_shape with { More = ["--control-plane", plane] });
         await using var bank = new BankLoad([.. cluster.StandalonePorts, .. cluster.StandalonePorts]);
         await bank.ProgressAsync();
         await bank.ProgressAsync();
@@ -49,14 +49,14 @@ public sealed class LostMajorityTests(ITestOutputHelper output)
         await ReplaceAsync(cluster, node: 1);
         await CheckAsync(cluster, bank, plan);
 
-        Task<(int, string)> ExitOfAsync(int node) => cluster.WaitEndAsync(node, ClusterProcess.ReadyTimeout);
+        Task<(int, string)> ExitOfAsync(int node) => cluster.WaitEndAsync(node, LiveCluster.ReadyTimeout);
     }
 
     /// <summary>A repository that is missing keeps the split from deleting its parent.</summary>
     [LongFact]
     public async Task A_split_is_completed_and_the_continuous_backup_continues()
     {
-        await using var cluster = await ClusterProcess.StartAsync(s_shape);
+        await using var cluster = await LiveCluster.StartAsync(s_shape);
         using var api = new AdminApi([cluster.AdminPorts[0]]);
         await using var bank = new BankLoad(cluster.StandalonePorts);
         var repository = Path.Combine(cluster.Folder, "repository");
@@ -88,7 +88,7 @@ public sealed class LostMajorityTests(ITestOutputHelper output)
     [InlineData("builtin", 2)]
     public async Task Several_survivors_recover_only_the_groups_without_a_majority(string plane, int lostCount)
     {
-        await using var cluster = await ClusterProcess.StartAsync(
+        await using var cluster = await LiveCluster.StartAsync(
             s_shape with { Nodes = 5, More = ["--control-plane", plane] });
         await using var bank = new BankLoad(cluster.StandalonePorts);
         await bank.ProgressAsync();
@@ -111,14 +111,14 @@ public sealed class LostMajorityTests(ITestOutputHelper output)
         await CheckAsync(cluster, bank, plan);
     }
 
-    private static async Task<long> WriteFenceAsync(ClusterProcess cluster, int node)
+    private static async Task<long> WriteFenceAsync(LiveCluster cluster, int node)
     {
         using var client = await cluster.ConnectStandaloneAsync(node);
         Assert.Equal("+OK", client.Call("SET fence x"));
         return RepositoryTests.VersionOf(client, "fence");
     }
 
-    private static async Task CheckAsync(ClusterProcess cluster, BankLoad bank, RecoveryView plan)
+    private static async Task CheckAsync(LiveCluster cluster, BankLoad bank, RecoveryView plan)
     {
         using var client = await cluster.ConnectStandaloneAsync();
         var promised = bank.Transfers.Where(transfer => transfer.AcknowledgedMs <= SafeUntilMs(transfer)).ToArray();
@@ -137,7 +137,7 @@ public sealed class LostMajorityTests(ITestOutputHelper output)
     }
 
     /// <summary>The node joins with an empty disk, and takes over all shards and the metadata.</summary>
-    private static async Task ReplaceAsync(ClusterProcess cluster, int node)
+    private static async Task ReplaceAsync(LiveCluster cluster, int node)
     {
         Directory.Delete(cluster.DirOf(node), recursive: true);
         var words = cluster.ArgumentsOf(node);
@@ -145,7 +145,7 @@ public sealed class LostMajorityTests(ITestOutputHelper output)
         (words[join], words[join + 1]) = ("--join-existing", $"127.0.0.1:{cluster.AdminPorts[0]}");
         using (var client = await cluster.ConnectAtOnceAsync())
             await UntilAsync(cluster, () => Task.FromResult(client.Call("DBSIZE").StartsWith(':')));
-        cluster.Own(NodeProcess.Start(words));
+        cluster.Own(InProcessCommand.Start(words));
         using var api = new AdminApi([cluster.AdminPorts[0]]);
         await UntilAsync(cluster, async () => (await api.ShardsAsync())
             .All(shard => shard.Replicas.Count(replica => replica.IsVoter) == 2));
@@ -154,10 +154,10 @@ public sealed class LostMajorityTests(ITestOutputHelper output)
         await UntilAsync(cluster, async () => (await api.ClusterAsync()).MetaLeader == "n2");
     }
 
-    private static Task UntilAsync(ClusterProcess cluster, Func<Task<bool>> holds) =>
-        Waiting.UntilAsync(holds, ClusterProcess.ReadyTimeout, cluster.Errors);
+    private static Task UntilAsync(LiveCluster cluster, Func<Task<bool>> holds) =>
+        Waiting.UntilAsync(holds, LiveCluster.ReadyTimeout, cluster.Errors);
 
-    private async Task<RecoveryView> RecoverAsync(ClusterProcess cluster, string lost, params string[] options)
+    private async Task<RecoveryView> RecoverAsync(LiveCluster cluster, string lost, params string[] options)
     {
         var plan = await Ctl.RunAsync(cluster.AdminPorts[0], "recover", "plan", "--lost", lost, "--json");
         var watch = Stopwatch.StartNew();

@@ -1,9 +1,12 @@
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Archive;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Recovery;
 
+[Trait("Category", Categories.Processes)]
 public sealed class PointInTimeTests(ITestOutputHelper output)
 {
     private const string Location = $"s3://{S3Server.Bucket}/bank/2";
@@ -18,7 +21,7 @@ public sealed class PointInTimeTests(ITestOutputHelper output)
         await using var s3 = new S3Server();
         await s3.StartAsync();
         var shape = new ClusterShape { Nodes = 4, Shards = 4, Loops = 1, CheckpointMb = 1, HasStandalonePorts = true };
-        await using var cluster = await ClusterProcess.StartAsync(shape with { Wrapper = s3.Wrapper() });
+        await using var cluster = await LiveCluster.StartAsync(shape with { Wrapper = s3.Wrapper() });
         using var api = new AdminApi(cluster.AdminPorts);
         await using var bank = new BankLoad(cluster.StandalonePorts);
         await Ctl.RunAsync(cluster.AdminPorts[0], "backup", "start", "--to", Location);
@@ -32,7 +35,7 @@ public sealed class PointInTimeTests(ITestOutputHelper output)
         await Task.WhenAll(Enumerable.Range(0, cluster.Count).Select(cluster.KillAsync));
         await bank.DisposeAsync();
 
-        await using var target = await ClusterProcess.StartAsync(shape with { Nodes = 1, Replicas = 1, Shards = 3 });
+        await using var target = await LiveCluster.StartAsync(shape with { Nodes = 1, Replicas = 1, Shards = 3 });
         using var client = await target.ConnectStandaloneAsync();
         (await CtlAsync(s3.Wrapper("wrong"), "restore")).AssertRefused(1, "access was denied");
         Assert.Single((await CtlAsync(s3.Wrapper(), "backup", "verify")).Checked().Split("restorable from")[1..]);
@@ -67,7 +70,7 @@ public sealed class PointInTimeTests(ITestOutputHelper output)
                 each.SentMs + ((each.AcknowledgedMs!.Value - each.SentMs) * (4 + (place % 5)) / 10)));
     }
 
-    private async Task DisturbAsync(ClusterProcess cluster, AdminApi api, BankLoad bank)
+    private async Task DisturbAsync(LiveCluster cluster, AdminApi api, BankLoad bank)
     {
         await ReshardAsync(api, new("split", [1]));
         await ReshardAsync(api, new("merge", [6, 2]));
@@ -79,10 +82,9 @@ public sealed class PointInTimeTests(ITestOutputHelper output)
 
     /// <summary>The logs are truncated meanwhile unless they are held, and the moved leader lacks their
     /// beginning.</summary>
-    private async Task InterruptAsync(S3Server s3, ClusterProcess cluster, AdminApi api, BankLoad bank)
+    private async Task InterruptAsync(S3Server s3, LiveCluster cluster, AdminApi api, BankLoad bank)
     {
         await s3.KillAsync();
-        var outage = Waiting.LastAsync(TimeSpan.FromMinutes(1));
         using (var client = await cluster.ConnectStandaloneAsync())
         {
             for (var write = 0; write < 48; write++)
@@ -95,10 +97,9 @@ public sealed class PointInTimeTests(ITestOutputHelper output)
         await cluster.WaitReadyAsync();
         await bank.ProgressAsync();
         await Waiting.UntilAsync(
-            async () => (await api.AlertsAsync()).Any(alert => alert.Kind == "backupBehind"),
-            ClusterProcess.ReadyTimeout, () => "no alert shows the outage");
+            async () => (await api.AlertsAsync()).Any(alert => alert.Kind is "backupFailing" or "backupBehind"),
+            LiveCluster.ReadyTimeout, () => "no alert shows the outage");
         var split = ReshardAsync(api, new("split", [4]));
-        await outage;
         await s3.StartAsync();
         await split;
         await api.AwaitBackupAsync();

@@ -1,9 +1,10 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using ShardStore.Cli.Backup;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Archive;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.Recovery;
 
@@ -11,16 +12,16 @@ namespace ShardStore.Cluster.Tests.Recovery;
 /// cluster.</summary>
 public sealed class FlushedCluster : IAsyncLifetime
 {
-    internal ClusterProcess Source { get; private set; } = null!;
+    internal LiveCluster Source { get; private set; } = null!;
 
-    internal ClusterProcess Target { get; private set; } = null!;
+    internal LiveCluster Target { get; private set; } = null!;
 
     internal BackupLocation Before { get; private set; } = null!;
 
     public async Task InitializeAsync()
     {
         var shape = new ClusterShape { Nodes = 1, Replicas = 1, Shards = 2, HasStandalonePorts = true };
-        Source = await ClusterProcess.StartAsync(shape);
+        Source = await LiveCluster.StartAsync(shape);
         var (path, key) = (Path.Combine(Source.Folder, "repository"), Path.Combine(Source.Folder, "key"));
         await File.WriteAllTextAsync(key, new string('k', 44) + "\n");
         using var client = await Source.ConnectStandaloneAsync();
@@ -30,7 +31,7 @@ public sealed class FlushedCluster : IAsyncLifetime
             "SET cart:new secret-text EX 3600", "HSET cart:hash a 1", "SETRANGE cart:long 17000000 x", "SET other 1",
             "SELECT 3", "SET cart:third 3", "SELECT 0");
         client.Call([.. "RPUSH"u8], [.. "cart:list"u8], [1], new byte[1_200_000], [3]);
-        Target = await ClusterProcess.StartAsync(shape with { Shards = 3 });
+        Target = await LiveCluster.StartAsync(shape with { Shards = 3 });
         Before = new BackupLocation(path, key, BankLoad.NowMs);
         Assert.Contains("is running", await Ctl.RunAsync(Source.AdminPorts[0], "backup", "status"));
         client.Pipeline("FLUSHALL", "SET cart:old changed");
@@ -158,10 +159,10 @@ public sealed class RepositoryTests(FlushedCluster clusters) : IClassFixture<Flu
     private Task<VerificationReport> VerifyAsync(BackupLocation from) => BackupVerification.RunAsync(
         from, clusters.Source.Folder, new WorkProgress(TextWriter.Null, false, true), CancellationToken.None);
 
-    private Task<ToolResult> RestoreAsync(ClusterProcess into, params string[] words) => CtlAsync(into,
+    private Task<ToolResult> RestoreAsync(LiveCluster into, params string[] words) => CtlAsync(into,
         ["restore", "--from", Before.Path, "--at", RestoreWindow.Format(Before.AtMs!.Value), "--temp", into.Folder,
             .. words]);
 
-    private Task<ToolResult> CtlAsync(ClusterProcess cluster, params string[] words) =>
+    private Task<ToolResult> CtlAsync(LiveCluster cluster, params string[] words) =>
         Ctl.TryRunAsync(cluster.AdminPorts[0], [.. words, "--key-file", Before.KeyFile!]);
 }

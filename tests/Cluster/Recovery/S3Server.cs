@@ -1,4 +1,6 @@
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Recovery;
 
@@ -11,7 +13,7 @@ internal sealed class S3Server : IAsyncDisposable
     private const string User = "test-user";
     private const string Secret = "test-secret";
 
-    private readonly string _folder = ClusterProcess.NewFolder(onDisk: false);
+    private readonly string _folder = LiveCluster.NewFolder(onDisk: false);
     private readonly int _port = Ports.Free(1)[0];
     private ToolProcess? _process;
 
@@ -44,7 +46,7 @@ internal sealed class S3Server : IAsyncDisposable
                 await ((Task)probe).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 return probe.IsCompletedSuccessfully;
             },
-            ClusterProcess.ReadyTimeout, () => _process.Errors + _process.Output);
+            LiveCluster.ReadyTimeout, () => _process.Errors + _process.Output);
     }
 
     public async Task KillAsync()

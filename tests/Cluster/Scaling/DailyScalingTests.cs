@@ -2,16 +2,16 @@ using System.Runtime.CompilerServices;
 using ShardStore.Balancer;
 using ShardStore.Cli.Demo;
 using ShardStore.Cli.Demo.Scaling;
-using ShardStore.Cluster.Tests.Compare;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Scaling;
 
 /// <summary>Real processes follow a compressed day.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class DailyScalingTests(ITestOutputHelper output)
 {
     private readonly Figures _figures = new(output);
@@ -110,18 +110,19 @@ public sealed class DailyScalingTests(ITestOutputHelper output)
 
     private async Task<double> CalibrateAsync(ClusterShape shape)
     {
-        await using var cluster = await ClusterProcess.StartAsync(shape);
+        await using var cluster = await LiveCluster.StartAsync(shape);
         using var admin = AdminOf(cluster);
         return await ScalingDemo.CalibrateAsync(admin, _keys, cluster.Endpoints, CancellationToken.None);
     }
 
-    private static AdminClient AdminOf(ClusterProcess cluster) => new(new($"http://127.0.0.1:{cluster.AdminPorts[0]}"));
+    private static AdminClient AdminOf(LiveCluster cluster) => new(new($"http://127.0.0.1:{cluster.AdminPorts[0]}"));
 
     private static ClusterShape ShapeOf(int stepSeconds, double cores, params string[] more) => new()
     {
         Shards = CompressedDay.Shards,
         CapacityCores = cores,
         Loops = 1,
+        UsesProcesses = true,
         More =
         [
             "--forecast-step-seconds", $"{stepSeconds}", "--forecast-season-steps", $"{CompressedDay.Steps}",

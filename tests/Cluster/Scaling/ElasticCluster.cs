@@ -2,10 +2,10 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using ShardStore.Cli.Demo.Scaling;
 using ShardStore.Cli.Dev;
-using ShardStore.Cluster.Tests.Compare;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Scaling;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Scaling;
 
@@ -20,12 +20,12 @@ internal sealed class ElasticCluster(ClusterShape shape) : IAsyncDisposable
     private readonly Dictionary<int, CpuLimit> _limits = [];
     private readonly List<CounterClient> _clients = [];
     private ProviderServer? _provider;
-    private ClusterProcess? _initial;
+    private LiveCluster? _initial;
     private AdminApi? _api;
     private volatile Task _restart = Task.CompletedTask;
     private int _lastNumber = CompressedDay.NodesMin;
 
-    public ClusterProcess Initial => _initial!;
+    public LiveCluster Initial => _initial!;
 
     public AdminApi Api => _api!;
 
@@ -47,7 +47,7 @@ internal sealed class ElasticCluster(ClusterShape shape) : IAsyncDisposable
     public async Task StartAsync()
     {
         _provider = await ProviderServer.StartAsync(ScaleAsync);
-        _initial = await ClusterProcess.StartAsync(shape with { More = Common, HasStandalonePorts = true });
+        _initial = await LiveCluster.StartAsync(shape with { More = Common, HasStandalonePorts = true });
         _api = new AdminApi(Initial.AdminPorts);
         await File.WriteAllLinesAsync($"{Initial.Folder}/members", Initial.AdminPorts.Select(At));
         _clients.AddRange(Initial.StandalonePorts.Select(port => new CounterClient(port)));
@@ -181,7 +181,7 @@ internal sealed class ElasticCluster(ClusterShape shape) : IAsyncDisposable
     public int CountThrottled() => _limits.Values.Count(limit => limit.Held.Seconds > 0);
 
     private NodeProcess ProcessOf(NodeView node) =>
-        node.Number <= Initial.Count ? Initial[node.Number - 1] : _added[node.Name].Process;
+        node.Number <= Initial.Count ? Initial.ProcessOf(node.Number - 1) : _added[node.Name].Process;
 
     private static bool IsServing(NodeProcess process) => process.Output.Contains("Serving clients");
 

@@ -1,11 +1,12 @@
 using System.Text.Json;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Scaling;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Scaling;
 
+[Trait("Category", Categories.Processes)]
 public sealed class ProviderTests
 {
     [LongFact]
@@ -13,7 +14,7 @@ public sealed class ProviderTests
     {
         var folder = Directory.CreateTempSubdirectory("shardstore-test-");
         var command = $"cd {folder}; cat >>calls; case $(wc -l <calls) in 1) exit 7;; 3) sleep 600;; esac";
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape
         {
             Nodes = 1,
             Replicas = 1,
@@ -30,7 +31,7 @@ public sealed class ProviderTests
             await Waiting.UntilAsync(
                 async () => (await api.AlertsAsync())
                     .Any(each => each.Kind == "scalingFailed" && each.Text.Contains(text)),
-                ClusterProcess.ReadyTimeout, () => text);
+                LiveCluster.ReadyTimeout, () => text);
         }
 
         Assert.Contains("the next attempt is in", await Ctl.RunAsync(cluster.AdminPorts[0], "scale"));
@@ -47,7 +48,7 @@ public sealed class ProviderTests
     [LongFact]
     public async Task Dev_starts_a_process_keeps_it_across_a_restart_and_stops_it_again()
     {
-        var (folder, ports) = (ClusterProcess.NewFolder(onDisk: false), new DevPorts(2));
+        var (folder, ports) = (LiveCluster.NewFolder(onDisk: false), new DevPorts(2));
         using var api = new AdminApi([ports.Admin]);
         foreach (var nodes in new[] { 2, 1 })
         {
@@ -77,7 +78,7 @@ public sealed class ProviderTests
     {
         ScalingView? view = null;
         await Waiting.UntilAsync(
-            async () => (view = await api.ScalingAsync()) is not null && holds(view), ClusterProcess.ReadyTimeout,
+            async () => (view = await api.ScalingAsync()) is not null && holds(view), LiveCluster.ReadyTimeout,
             () => $"{view}");
     }
 }

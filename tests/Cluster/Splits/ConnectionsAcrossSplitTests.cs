@@ -1,7 +1,7 @@
 using System.Text;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Resp;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Splits;
 
@@ -139,14 +139,14 @@ public sealed class ConnectionsAcrossSplitTests(ConnectionsAcrossSplitTests.OneN
     {
         private int _taken;
 
-        internal ClusterProcess Cluster { get; private set; } = null!;
+        internal LiveCluster Cluster { get; private set; } = null!;
         internal AdminApi Api { get; private set; } = null!;
 
         public int TakeShard() => _taken++;
 
         public async Task InitializeAsync()
         {
-            Cluster = await ClusterProcess.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1, Shards = Shards });
+            Cluster = await LiveCluster.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1, Shards = Shards });
             Api = new AdminApi(Cluster.AdminPorts);
         }
 

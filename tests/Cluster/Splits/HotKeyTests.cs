@@ -1,13 +1,13 @@
 using System.Diagnostics;
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Compare;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Splits;
 
 /// <summary>One key gets more reads than a node can serve.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class HotKeyTests(ITestOutputHelper output) : IDisposable
 {
     private const double Cores = 0.15;
@@ -23,7 +23,7 @@ public sealed class HotKeyTests(ITestOutputHelper output) : IDisposable
     public async Task The_reads_of_a_hot_key_are_spread_over_its_replicas_and_see_every_write()
     {
         var shape = new ClusterShape { Shards = 3, Loops = 1, CapacityCores = Cores, Balancer = "predictive" };
-        await using var cluster = await ClusterProcess.StartAsync(shape);
+        await using var cluster = await LiveCluster.StartAsync(shape with { UsesProcesses = true });
         using var api = new AdminApi(cluster.AdminPorts);
         var options = new ClientOptions { Endpoints = cluster.Endpoints };
         await using var spread = await ShardStoreClient.ConnectAsync(options);
@@ -36,7 +36,7 @@ public sealed class HotKeyTests(ITestOutputHelper output) : IDisposable
                 await ReadsPerSecondAsync(spread);
                 return (await api.ShardsAsync()).Any(shard => shard.Replicas.All(replica => replica.ReadWeight > 0));
             },
-            ClusterProcess.ReadyTimeout, () => "the reads are not spread");
+            LiveCluster.ReadyTimeout, () => "the reads are not spread");
         // The client fetches the weights in the first period, and the followers compile their code in the second.
         await ReadsPerSecondAsync(spread);
         await ReadsPerSecondAsync(spread);
@@ -50,13 +50,13 @@ public sealed class HotKeyTests(ITestOutputHelper output) : IDisposable
             await CompareAsync(cluster, leaderOnly, spread);
     }
 
-    private async Task CompareAsync(ClusterProcess cluster, ShardStoreClient leaderOnly, ShardStoreClient spread)
+    private async Task CompareAsync(LiveCluster cluster, ShardStoreClient leaderOnly, ShardStoreClient spread)
     {
         for (var node = 0; node < cluster.Count; node++)
         {
-            _limits.Add(CpuLimit.Make($"shardstore-hot-key-{cluster[node].Id}"));
+            _limits.Add(CpuLimit.Make($"shardstore-hot-key-{cluster.ProcessOf(node).Id}"));
             _limits[node].Set(Cores);
-            _limits[node].Add(cluster[node].Id);
+            _limits[node].Add(cluster.ProcessOf(node).Id);
         }
         for (var round = 0; round < 3; round++)
         {

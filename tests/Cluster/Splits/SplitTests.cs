@@ -1,9 +1,9 @@
 using ShardStore.Client;
 using ShardStore.Cluster.Tests.Clients;
 using ShardStore.Cluster.Tests.Forecasts;
-using ShardStore.Cluster.Tests.Load;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Load;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Splits;
@@ -17,7 +17,7 @@ public sealed class SplitTests(ITestOutputHelper output)
     [Fact]
     public async Task No_call_fails_and_no_write_is_lost_through_a_split_a_merge_and_a_restart()
     {
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = 2 });
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape { Shards = 2 });
         using var api = new AdminApi(cluster.AdminPorts);
         await FillAsync(cluster, keys: 4_000, valueBytes: 200);
         await using var load = await StartLoadAsync(cluster, LoadShape.Light(shards: 8));
@@ -40,7 +40,7 @@ public sealed class SplitTests(ITestOutputHelper output)
     [LongFact]
     public async Task A_split_finishes_although_the_controller_is_killed_and_a_backup_runs()
     {
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = 2 });
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape { Shards = 2 });
         using var api = new AdminApi(cluster.AdminPorts);
         await FillAsync(cluster, keys: 20_000, valueBytes: 5_000);
         await using var load = await StartLoadAsync(cluster, LoadShape.Light(shards: 8));
@@ -55,7 +55,7 @@ public sealed class SplitTests(ITestOutputHelper output)
 
         await EndAsync(load, cluster);
         await AssertFilledAsync(cluster, keys: 20_000, valueBytes: 5_000);
-        await using var copy = await ClusterProcess.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1 });
+        await using var copy = await LiveCluster.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1 });
         await CtlAsync(copy, "restore", "--from", directory);
         await AssertFilledAsync(copy, keys: 20_000, valueBytes: 5_000);
     }
@@ -64,7 +64,7 @@ public sealed class SplitTests(ITestOutputHelper output)
     public async Task Stock_clients_get_no_error_from_a_split_and_a_merge()
     {
         await NodePackages.InstallAsync();
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = 6 });
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape { Shards = 6 });
         var (place, port) = (new ClientPlace(cluster.Ports[0], Certificates: null), $"{cluster.Ports[0]}");
         var script = Path.Combine(AppContext.BaseDirectory, "Clients", "python_cluster.py");
         await using var python = await ScriptLoad.StartAsync(StockClientTests.Python, script, port, "py");
@@ -87,7 +87,7 @@ public sealed class SplitTests(ITestOutputHelper output)
             { "format": 1, "mode": "predictive", "pinnedShards": [1],
               "profiles": [{ "shards": [1], "growthPercentPerDay": 5 }, { "shards": [2], "growthPercentPerDay": 9 }] }
             """;
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = 3 });
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape { Shards = 3 });
         using var api = new AdminApi(cluster.AdminPorts);
         var history = Path.Combine(cluster.Folder, "history.csv");
         await File.WriteAllTextAsync(history, DayCurves.Trace(shards: 3));
@@ -107,14 +107,14 @@ public sealed class SplitTests(ITestOutputHelper output)
         var why = "";
         await Waiting.UntilAsync(
             async () => (why = await api.WhyAsync(4)).Contains("the policy pins the shard", StringComparison.Ordinal),
-            ClusterProcess.ReadyTimeout, () => why);
+            LiveCluster.ReadyTimeout, () => why);
     }
 
     [SoakFact]
     public async Task A_shard_of_a_gigabyte_is_split_and_merged_under_load()
     {
         var shape = new ClusterShape { Shards = 2, MemoryMb = 3_500, OnDisk = true };
-        await using var cluster = await ClusterProcess.StartAsync(shape);
+        await using var cluster = await LiveCluster.StartAsync(shape);
         using var api = new AdminApi(cluster.AdminPorts);
         await FillAsync(cluster, keys: 1_000_000, valueBytes: 1_000, slotEnd: 8192);
         await using var load = await StartLoadAsync(cluster, new LoadShape { Shards = 4, WorkersAShard = 1 });
@@ -162,7 +162,7 @@ public sealed class SplitTests(ITestOutputHelper output)
             CapacityCores = 0.5,
             More = ["--forecast-step-seconds", "10"],
         };
-        await using var cluster = await ClusterProcess.StartAsync(shape);
+        await using var cluster = await LiveCluster.StartAsync(shape);
         using var api = new AdminApi(cluster.AdminPorts);
         await api.SetPolicyAsync("""{ "format": 1, "splits": "automatic" }""");
         await using var load = await StartLoadAsync(cluster, new LoadShape { Shards = 32, WorkersAShard = 1 });
@@ -182,21 +182,21 @@ public sealed class SplitTests(ITestOutputHelper output)
         _figures.Write($"after {waited.Elapsed.TotalSeconds:0} s the nodes lead {seen}");
     }
 
-    private static Task UntilDoneAsync(AdminApi api, ClusterProcess cluster) => Waiting.UntilAsync(
+    private static Task UntilDoneAsync(AdminApi api, LiveCluster cluster) => Waiting.UntilAsync(
         async () => (await api.ReshardsAsync()).Reshards is [_, ..] all && all.All(each => each.Stage == "Done"),
         Patience, cluster.Errors);
 
-    private static Task<string> CtlAsync(ClusterProcess cluster, params string[] words) =>
+    private static Task<string> CtlAsync(LiveCluster cluster, params string[] words) =>
         Ctl.RunAsync(cluster.AdminPorts[0], words);
 
-    private static async Task<CheckedLoad> StartLoadAsync(ClusterProcess cluster, LoadShape shape)
+    private static async Task<CheckedLoad> StartLoadAsync(LiveCluster cluster, LoadShape shape)
     {
         var load = await CheckedLoad.StartAsync(cluster.Endpoints, shape);
         await load.WaitServedAsync(Patience);
         return load;
     }
 
-    private static async Task EndAsync(CheckedLoad load, ClusterProcess cluster)
+    private static async Task EndAsync(CheckedLoad load, LiveCluster cluster)
     {
         await load.WaitServedAsync(Patience);
         var counts = await load.StopAsync();
@@ -206,16 +206,16 @@ public sealed class SplitTests(ITestOutputHelper output)
         Assert.Empty(await load.ReadBackAsync(cluster.Endpoints));
     }
 
-    private static Task FillAsync(ClusterProcess cluster, int keys, int valueBytes, int slotEnd = 16384) =>
+    private static Task FillAsync(LiveCluster cluster, int keys, int valueBytes, int slotEnd = 16384) =>
         ForEachKeyAsync(cluster, keys, slotEnd, async (client, key) =>
             (await client.SetAsync(key, key.PadRight(valueBytes, 'v'))).EnsureDone());
 
-    private static Task AssertFilledAsync(ClusterProcess cluster, int keys, int valueBytes, int slotEnd = 16384) =>
+    private static Task AssertFilledAsync(LiveCluster cluster, int keys, int valueBytes, int slotEnd = 16384) =>
         ForEachKeyAsync(cluster, keys, slotEnd, async (client, key) =>
             Assert.Equal(key.PadRight(valueBytes, 'v'), await client.GetStringAsync(key)));
 
     private static async Task ForEachKeyAsync(
-        ClusterProcess cluster, int keys, int slotEnd, Func<ShardStoreClient, string, Task> use)
+        LiveCluster cluster, int keys, int slotEnd, Func<ShardStoreClient, string, Task> use)
     {
         var options = new ClientOptions { Endpoints = cluster.Endpoints };
         await using var client = await ShardStoreClient.ConnectAsync(options);

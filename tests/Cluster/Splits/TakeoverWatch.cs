@@ -1,5 +1,5 @@
-using ShardStore.Cluster.Tests.Load;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Tests.Load;
 
 namespace ShardStore.Cluster.Tests.Splits;
 

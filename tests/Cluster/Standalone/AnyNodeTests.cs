@@ -1,6 +1,6 @@
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Engine;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 
 namespace ShardStore.Cluster.Tests.Standalone;
@@ -14,7 +14,8 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
     [InlineData("blpop b a 0", "rpush a 1 2 -> :2;lpop a -> \"2\"", "[a, 1]")]
     [InlineData("bzpopmin a 0", "zadd a 1 m -> :1;dbsize -> :0", "[a, m, 1]")]
     [InlineData("blmove a b left left 0", "rpush c 1 -> :1;rename c a -> +OK;llen b -> :1", "1")]
-    [InlineData("blpop a 0", "multi -> +;rpush a 1 -> +;llen a -> +;exec -> [:1, :1];llen a -> :0", "[a, 1]")]
+    [InlineData(
+        "blpop a 0", "multi -> +OK;rpush a 1 -> +QUEUED;llen a -> +QUEUED;exec -> [:1, :1];llen a -> :0", "[a, 1]")]
     [InlineData("blpop a 0", "eval \"return redis.call('rpush', KEYS[1], 1)\" 1 a -> :1;del a -> :0", "[a, 1]")]
     public async Task A_waiting_client_is_served_before_the_next_command(string wait, string pipeline, string reply)
     {
@@ -73,8 +74,12 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
         {
             caller.SendRaw("eval \"while true do end\" 0\r\n");
             await UntilAsync(() => other.Call("ping") != "+PONG");
-            Expect(queued, "exec -> -EXECABORT Transaction discarded because of: BUSY");
-            Expect(other, "get a -> -BUSY\nget b -> -BUSY\nscript kill -> +OK");
+            Expect(queued, "exec -> -EXECABORT Transaction discarded because of: BUSY Shard … is running a script.…");
+            Expect(other, """
+                get a -> -BUSY Shard … is running a script.…
+                get b -> -BUSY Shard … is running a script.…
+                script kill -> +OK
+                """);
             Assert.Contains("killed", caller.Read());
         }
         finally
@@ -94,11 +99,11 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
             Expect(other, "config set maxmemory-policy noeviction maxmemory 1 -> +OK");
             await UntilAsync(() => other.Call("set a 1") != "+OK");
             Expect(client, """
-                exec -> -EXECABORT Transaction discarded because of: OOM
+                exec -> -EXECABORT Transaction discarded because of: OOM…
                 multi -> +OK
                 del a -> +QUEUED
-                incr a -> -OOM
-                exec -> -EXECABORT
+                incr a -> -OOM command not allowed when used memory > 'maxmemory'.
+                exec -> -EXECABORT Transaction discarded because of previous errors.
                 get a -> "1"
                 """);
         }
@@ -156,7 +161,7 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
             (1, $"evalsha {digest} 0 -> :417"),
             (2, $"multi -> +OK\nevalsha {digest} 1 a -> +QUEUED\nexec -> [:417]"),
             (3, $"script exists {new string('0', 40)} {digest} -> [:0, :1]\nscript flush -> +OK"),
-            (1, $"evalsha {digest} 0 -> -NOSCRIPT"),
+            (1, $"evalsha {digest} 0 -> -NOSCRIPT No matching script. Please use EVAL."),
         })
         {
             using var client = await nodes.Cluster.ConnectStandaloneAsync(node);
@@ -169,7 +174,7 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
     {
         using var caller = await nodes.Cluster.ConnectStandaloneAsync(await nodes.LeaderOfAsync("a"));
         using var other = await nodes.ConnectAwayFromAsync("a");
-        Expect(other, "script kill -> -NOTBUSY");
+        Expect(other, "script kill -> -NOTBUSY No scripts in execution right now.");
         caller.SendRaw("eval \"while true do end\" 1 a\r\n");
         await UntilAsync(() => other.Call("function kill").StartsWith("-BUSY", StringComparison.Ordinal));
         Expect(other, "script kill -> +OK");
@@ -204,7 +209,7 @@ public sealed class AnyNodeTests(StandaloneNodes nodes)
         var client = await nodes.Cluster.ConnectStandaloneAsync(node);
         client.SendRaw(command + "\r\n");
         await UntilAsync(() => Statistic(observer, "blocked_clients") == earlier + 1);
-        Expect(observer, "dbsize -> :");
+        Expect(observer, "dbsize -> :…");
         return client;
     }
 }

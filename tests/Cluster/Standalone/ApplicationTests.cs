@@ -1,6 +1,7 @@
 using ShardStore.Cluster.Tests.Clients;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Cluster.Tests.Surroundings;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Standalone;
 
@@ -11,16 +12,18 @@ public sealed class ApplicationTests
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(3);
 
     [LongToolFact(HaproxyProcess.Program, Packages + "django_redis/cache.py", "/usr/bin/redis-cli")]
+    [Trait("Category", Categories.Processes)]
     public Task Plain_clients_and_Django_use_many_shards() => RunAsync("redis-cli", "redis-py", "django");
 
     [LongToolFact(HaproxyProcess.Program, Packages + "celery/app/base.py", Packages + "rq/job.py", "/usr/bin/sidekiq")]
+    [Trait("Category", Categories.Processes)]
     public Task Job_queues_lose_no_acknowledged_job() => RunAsync("celery", "rq", "sidekiq");
 
     [LongToolFact(NodePackages.Node, NodePackages.Npm)]
     public async Task BullMQ_and_Keyv_need_no_hash_tag()
     {
         await NodePackages.InstallAsync();
-        await using var cluster = await ClusterProcess.StartAsync(new() { Shards = 48, HasStandalonePorts = true });
+        await using var cluster = await LiveCluster.StartAsync(new() { Shards = 48, HasStandalonePorts = true });
         using var api = new AdminApi(cluster.AdminPorts);
         var shard = await api.ShardOfAsync("bull:jobs:wait");
         var (killed, folder) = (shard.Leader![1] - '1', Path.GetDirectoryName(NodePackages.Script)!);
@@ -41,7 +44,7 @@ public sealed class ApplicationTests
     private static async Task RunAsync(params string[] applications)
     {
         var agents = Ports.Free(3);
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape
         {
             Shards = 48,
             HasStandalonePorts = true,
@@ -52,13 +55,10 @@ public sealed class ApplicationTests
         using var api = new AdminApi(cluster.AdminPorts);
         var shard = await api.ShardOfAsync("celery");
         var killed = shard.Leader![1] - '1';
-        // RQ and Celery drop a job that they have already received if their connection fails, as they do with Redis.
-        // BlockedConsumerTests covers the consumers of a node that is killed.
-        var workerUrl = $"WORKER_URL=redis://127.0.0.1:{cluster.StandalonePorts[(killed + 1) % cluster.Count]}/0";
         var script = Path.Combine(AppContext.BaseDirectory, "Standalone", "applications.py");
         var running = Array.ConvertAll(applications, name => cluster.Own(ToolProcess.Start(
             "/usr/bin/env", $"REDIS_URL=redis://127.0.0.1:{proxy.Port}/{(name == "django" ? 1 : 0)}",
-            workerUrl, "/usr/bin/python3", script, name)));
+            $"RECEIVED_JOBS={Path.Combine(cluster.Folder, name)}", "/usr/bin/python3", script, name)));
         await Task.WhenAll(running.Select(application => application.WaitForLineAsync("ready", s_patience)));
 
         await api.ReshardAsync(new("split", [shard.Id]));
@@ -66,6 +66,9 @@ public sealed class ApplicationTests
         Array.ForEach(running, application => application.CloseInput());
 
         foreach (var result in await Task.WhenAll(running.Select(application => application.WaitAsync(s_patience))))
+        {
+            Safety.Check(!result.Errors.Contains("acknowledged but lost", StringComparison.Ordinal), result.Errors);
             Assert.Contains("none lost", result.Checked());
+        }
     }
 }

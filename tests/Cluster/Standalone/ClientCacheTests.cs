@@ -1,6 +1,7 @@
 using ShardStore.Cluster.Tests.Clients;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 
 namespace ShardStore.Cluster.Tests.Standalone;
@@ -98,7 +99,7 @@ public sealed class ClientCacheTests(StandaloneNodes nodes)
     [Fact]
     public async Task A_flush_is_repeated_and_does_not_replace_the_invalidation_of_a_key()
     {
-        await using var node = await ClusterProcess.StartAsync(new() { Nodes = 1, Replicas = 1, Shards = 1 });
+        await using var node = await LiveCluster.StartAsync(new() { Nodes = 1, Replicas = 1, Shards = 1 });
         using var client = await node.ConnectAsync(0);
         client.SendRaw("hello 3\r\nclient tracking on\r\nget t\r\nset t 1\r\nflushall\r\nget u\r\n");
 
@@ -108,7 +109,7 @@ public sealed class ClientCacheTests(StandaloneNodes nodes)
         Assert.Equal([Flush, Flush], pushes.Take(2).ToArray());
     }
 
-    [ToolFact(NodePackages.Node, NodePackages.Npm)]
+    [LongToolFact(NodePackages.Node, NodePackages.Npm)]
     public async Task Node_redis_keeps_no_stale_value_after_a_failover()
     {
         await NodePackages.InstallAsync();

@@ -1,4 +1,4 @@
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
 using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 
 namespace ShardStore.Cluster.Tests.Standalone;
@@ -42,7 +42,7 @@ public sealed class CrossShardTests(StandaloneNodes nodes)
         Expect(client, """
             mset a b b c c d d end -> +OK
             eval "local k = 'a' while k ~= 'end' do k = redis.call('getset', k, 1) end return k" 0 -> "end"
-            eval "redis.call('incr', 'a') redis.call('incr', 'b') error('stop')" 0 -> -ERR
+            eval "redis.call('incr', 'a') redis.call('incr', 'b') error('stop')" 0 -> -ERR…
             mget a b c -> ["2", "2", "1"]
             eval "return redis.call('del', unpack(redis.call('scan', 0, 'match', '[ab]')[2]))" 0 -> :2
             rpush a 1 2 3 -> :3
@@ -76,7 +76,10 @@ public sealed class CrossShardTests(StandaloneNodes nodes)
         other.SendRaw("blpop a b c 0\r\n");
         await Waiting.UntilAsync(
             () => Statistic(observer, "blocked_clients") == 1, Waiting.EndTimeout, () => "nobody is blocked");
-        Expect(observer, "config set notify-keyspace-events Kl -> +OK\nsubscribe __keyspace@0__:c -> [");
+        Expect(observer, """
+            config set notify-keyspace-events Kl -> +OK
+            subscribe __keyspace@0__:c -> ["subscribe", "__keyspace@0__:c", :1]
+            """);
         // This request follows the node's announcement to the leader.
         using var announcer = await nodes.ConnectAwayFromAsync("c");
         Expect(announcer, "llen c -> :0");
@@ -97,8 +100,8 @@ public sealed class CrossShardTests(StandaloneNodes nodes)
             multi -> +OK
             incr a -> +QUEUED
             setrange b 32000000 x -> +QUEUED
-            exec -> -ERR a request across shards may change at most 30 MiB in each shard
-            shardstore.cas c 0 1 -> :
+            exec -> -ERR a request across shards may change at most 30 MiB in each shard…
+            shardstore.cas c 0 1 -> :…
             mget a b c -> ["1", "1", "1"]
             """);
     }

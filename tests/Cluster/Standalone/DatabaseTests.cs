@@ -1,7 +1,8 @@
 using ShardStore.Client;
 using ShardStore.Cluster.Tests.Import;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 
 namespace ShardStore.Cluster.Tests.Standalone;
@@ -36,9 +37,9 @@ public sealed class DatabaseTests(StandaloneNodes nodes) : ImportTestBase(nodes)
             move a 16 -> +QUEUED
             select -1 -> +QUEUED
             mset b 1 c 1 -> +QUEUED
-            exec -> [-ERR DB index is out of range: 16 is not between 0 and 15, -ERR DB index is out of range: -1
+            exec -> [-ERR DB index is out of range: 16 is not between 0 and 15, -ERR DB index is out of range: -1…
             eval "return redis.pcall('copy', 'b', 'b', 'db', 16)" 1 b -> -ERR DB index is out of range
-            swapdb 0 16 -> -ERR DB index is out of range
+            swapdb 0 16 -> -ERR DB index is out of range: 16 is not between 0 and 15
             swapdb 0 x -> -ERR invalid second DB index
             """);
 
@@ -65,7 +66,10 @@ public sealed class DatabaseTests(StandaloneNodes nodes) : ImportTestBase(nodes)
             await Waiting.UntilAsync(
                 () => Statistic(neighbor, "blocked_clients") == 1, Waiting.EndTimeout, () => "nobody is blocked");
         }
-        Expect(observer, "config set notify-keyspace-events Kl -> +OK\nsubscribe __keyspace@1__:c -> [");
+        Expect(observer, """
+            config set notify-keyspace-events Kl -> +OK
+            subscribe __keyspace@1__:c -> ["subscribe", "__keyspace@1__:c", :1]
+            """);
 
         client.Pipeline("set c text", "del c", "rpush c job job", handOver);
 
@@ -88,7 +92,7 @@ public sealed class DatabaseTests(StandaloneNodes nodes) : ImportTestBase(nodes)
             shard => shard.FirstSlot >= parent.FirstSlot && shard.LastSlot <= parent.LastSlot);
         await Nodes.Api.ReshardAsync(new("merge", [.. children.OrderBy(each => each.FirstSlot).Select(s => s.Id)]));
         await Ctl.RunAsync(Nodes.Cluster.AdminPorts[0], "backup", "--to", backup);
-        var refused = await NodeProcess.RunAsync("ctl", "--admin", Admin, "restore", "--from", backup);
+        var refused = await InProcessCommand.RunAsync("ctl", "--admin", Admin, "restore", "--from", backup);
         Assert.Contains("this cluster contains keys", refused.Errors);
         Expect(client, "flushall -> +OK");
         await Ctl.RunAsync(Nodes.Cluster.AdminPorts[0], "restore", "--from", backup, "--verify");
@@ -105,6 +109,7 @@ public sealed class DatabaseTests(StandaloneNodes nodes) : ImportTestBase(nodes)
     }
 
     [ToolFact(RedisProcess.Path, "/usr/bin/redis-cli")]
+    [Trait("Category", Categories.Processes)]
     public async Task All_databases_are_imported_followed_and_exported()
     {
         using var client = await Nodes.ConnectToEmptyAsync();
@@ -123,7 +128,7 @@ public sealed class DatabaseTests(StandaloneNodes nodes) : ImportTestBase(nodes)
         }
         Assert.Contains("verified 4 keys", (await ImportAsync(url, "--verify", "--skip-unsupported")).Checked());
 
-        await NodeProcess.RunAsync("export", "--admin", Admin, "--to", Path.Combine(Folder, "export.rdb"));
+        await InProcessCommand.RunAsync("export", "--admin", Admin, "--to", Path.Combine(Folder, "export.rdb"));
         var port = $"{Nodes.Cluster.StandalonePorts[0]}";
         (await ToolProcess.RunAsync("redis-cli", "-p", port, "--rdb", Path.Combine(Folder, "sync.rdb"))).Checked();
         foreach (var file in (string[])["export.rdb", "sync.rdb"])

@@ -1,5 +1,5 @@
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 
 namespace ShardStore.Cluster.Tests.Standalone;
@@ -27,6 +27,7 @@ public sealed class EvictionTests(StandaloneNodes nodes) : IAsyncLifetime
     [InlineData("allkeys-lrm", "", "setrange {0} 0 v")]
     [InlineData("volatile-random", "", "ping")]
     [InlineData("volatile-ttl", "ex 900000", "ping")]
+    [Trait("Category", Categories.Slow)]
     public async Task The_policy_keeps_the_limit_and_the_keys_that_it_protects(string policy, string ttl, string use)
     {
         Expect(_client, $"config set maxmemory {LimitBytes} maxmemory-policy {policy} -> +OK");
@@ -86,7 +87,7 @@ public sealed class EvictionTests(StandaloneNodes nodes) : IAsyncLifetime
         using var restarted = await nodes.Cluster.ConnectStandaloneAsync(3);
         Expect(restarted, """
             config get maxmemory maxmemory-policy -> ["maxmemory", "10240", "maxmemory-policy", "volatile-lru"]
-            set k0 1 -> -OOM
+            set k0 1 -> -OOM command not allowed when used memory > 'maxmemory'.
             del k0 -> :1
             dbsize -> :99
             """);

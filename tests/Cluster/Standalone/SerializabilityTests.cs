@@ -1,5 +1,5 @@
 using System.Net;
-using ShardStore.Cluster.Tests.Load;
+using ShardStore.Tests.Load;
 
 namespace ShardStore.Cluster.Tests.Standalone;
 

@@ -1,18 +1,19 @@
-using ShardStore.Cluster.Tests.Support;
+using System.Text.RegularExpressions;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.Standalone;
 
 /// <summary>Four nodes with standalone ports, so that each shard has a node without a replica.</summary>
 public sealed class StandaloneNodes : IAsyncLifetime
 {
-    internal ClusterProcess Cluster { get; private set; } = null!;
+    internal LiveCluster Cluster { get; private set; } = null!;
     internal AdminApi Api { get; private set; } = null!;
 
     public async Task InitializeAsync()
     {
-        Cluster = await ClusterProcess.StartAsync(new() { Nodes = 4, Shards = 8, HasStandalonePorts = true });
+        Cluster = await LiveCluster.StartAsync(new() { Nodes = 4, Shards = 8, HasStandalonePorts = true });
         Api = new AdminApi(Cluster.AdminPorts);
     }
 
@@ -22,12 +23,16 @@ public sealed class StandaloneNodes : IAsyncLifetime
         await Cluster.DisposeAsync();
     }
 
-    /// <summary>Each line is a command, an arrow, and the beginning of the expected reply.</summary>
+    /// <summary>Each line is a command, an arrow, and the whole expected reply. In the reply, "…" stands for any
+    /// text.</summary>
     internal static void Expect(RespClient client, string script)
     {
         var lines = script.Split('\n').Select(line => line.Split(" -> ")).ToArray();
         foreach (var (line, reply) in lines.Zip(client.Pipeline(lines.Select(line => line[0]))))
-            Assert.True(reply.StartsWith(line[1], StringComparison.Ordinal), $"{line[0]} returned {reply}");
+        {
+            var pattern = $@"\A{string.Join(".*", line[1].Split('…').Select(Regex.Escape))}\z";
+            Assert.True(Regex.IsMatch(reply, pattern, RegexOptions.Singleline), $"{line[0]} returned {reply}");
+        }
     }
 
     internal static long Statistic(RespClient client, string name) =>

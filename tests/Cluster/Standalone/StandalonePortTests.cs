@@ -1,5 +1,5 @@
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 
 namespace ShardStore.Cluster.Tests.Standalone;
@@ -20,7 +20,7 @@ public sealed class StandalonePortTests(StandaloneNodes nodes)
             touch a b -> :2
             dbsize -> :3
             keys b* -> ["b"]
-            mset a 1 b -> -
+            mset a 1 b -> -ERR wrong number of arguments for 'mset' command
             renamenx a b -> :0
             msetnx a 1 b 2 -> :0
             eval "return redis.call('get','b')" 1 a -> "2"
@@ -31,7 +31,7 @@ public sealed class StandalonePortTests(StandaloneNodes nodes)
             exec -> [+OK]
             unlink {a}2 b missing -> :2
             randomkey -> "c"
-            select 16 -> -ERR DB index is out of range
+            select 16 -> -ERR DB index is out of range: 16 is not between 0 and 15
             cluster slots -> -ERR This instance has cluster support disabled
             """);
         Assert.Contains("redis_mode:standalone", client.Call("info"));
@@ -84,11 +84,11 @@ public sealed class StandalonePortTests(StandaloneNodes nodes)
             acl setuser scripter on >secret +@all ~own -> +OK
             auth scripter secret -> +OK
             eval "return redis.call('set',KEYS[1],1)" 1 own -> +OK
-            eval "return redis.call('set','{own}x',1)" 1 own -> -ERR The user executing the script can't access
-            eval "return redis.call('scan',0)" 0 -> -ERR The user executing the script can't access
-            sort own by nosort get other* -> -NOPERM
-            mget own other -> -NOPERM
-            monitor -> -NOPERM
+            eval "return redis.call('set','{own}x',1)" 1 own -> -ERR The user executing the script can't access…
+            eval "return redis.call('scan',0)" 0 -> -ERR The user executing the script can't access…
+            sort own by nosort get other* -> -NOPERM…
+            mget own other -> -NOPERM…
+            monitor -> -NOPERM…
             """);
     }
 
@@ -99,7 +99,10 @@ public sealed class StandalonePortTests(StandaloneNodes nodes)
         using var subscriber = await nodes.ConnectAwayFromAsync("seen");
         using var monitor = await nodes.ConnectAwayFromAsync("seen");
         using var client = await nodes.ConnectAwayFromAsync("seen");
-        Expect(subscriber, "config set notify-keyspace-events E$ -> +OK\nsubscribe __keyevent@0__:set -> [");
+        Expect(subscriber, """
+            config set notify-keyspace-events E$ -> +OK
+            subscribe __keyevent@0__:set -> ["subscribe", "__keyevent@0__:set", :1]
+            """);
         Expect(monitor, "monitor -> +OK");
         // This request follows the node's announcements to the leader.
         client.Call("get seen");
@@ -118,8 +121,11 @@ public sealed class StandalonePortTests(StandaloneNodes nodes)
         using var client = await nodes.Cluster.ConnectStandaloneAsync(0);
         using var first = await nodes.Cluster.ConnectStandaloneAsync(1);
         using var second = await nodes.Cluster.ConnectAsync(2);
-        Expect(first, "subscribe counted -> [");
-        Expect(second, "subscribe counted -> [\npsubscribe count* -> [");
+        Expect(first, "subscribe counted -> [\"subscribe\", \"counted\", :1]");
+        Expect(second, """
+            subscribe counted -> ["subscribe", "counted", :1]
+            psubscribe count* -> ["psubscribe", "count*", :2]
+            """);
         await WaitForAsync(":3");
         Expect(client, """
             pubsub numsub counted -> ["counted", :2]

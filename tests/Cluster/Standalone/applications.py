@@ -6,14 +6,16 @@ only because its own connection was lost.
 import atexit
 import importlib
 import os
+import re
 import select
 import subprocess
 import sys
 import time
+from pathlib import Path
 from typing import Any, Callable
 
 URL = os.environ['REDIS_URL']
-WORKER_URL = os.environ['WORKER_URL']
+RECEIVED_JOBS = Path(os.environ['RECEIVED_JOBS'])
 HERE = os.path.dirname(os.path.abspath(__file__))
 redis: Any = importlib.import_module('redis')
 client = redis.from_url(URL, retry=importlib.import_module('redis.retry').Retry(
@@ -37,14 +39,27 @@ class Worker:
         atexit.register(lambda: self.process.kill())
 
     def start(self) -> 'subprocess.Popen[bytes]':
-        return subprocess.Popen(self.command, cwd=HERE, env={**os.environ, 'REDIS_URL': WORKER_URL},
-                                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+        return subprocess.Popen(self.command, cwd=HERE, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
 
     @staticmethod
     def supervise() -> None:
         for worker in Worker.running:
             if worker.process.poll() is not None:
                 worker.process = worker.start()
+
+
+def record_received_jobs() -> None:
+    """RQ and Celery drop the job that they have just popped if one of their connections fails, as they do with Redis.
+    The record tells such a job from one that the cluster never delivered."""
+    read_response = redis.Connection.read_response
+
+    def read_and_record(*arguments: Any, **options: Any) -> Any:
+        reply = read_response(*arguments, **options)
+        if isinstance(reply, list) and len(reply) == 2 and reply[0] in (b'celery', b'rq:queue:default'):
+            with RECEIVED_JOBS.open('ab') as record:
+                record.write(b' '.join(re.findall(rb'job-(\d+)', reply[1])) + b'\n')
+        return reply
+    redis.Connection.read_response = read_and_record
 
 
 def use_redis_cli() -> Write:
@@ -87,18 +102,27 @@ def celery_task() -> Any:
     return app.task(finish, name='finish')
 
 
+def work_for_celery() -> None:
+    record_received_jobs()
+    celery_task().app.worker_main(['worker', '-P', 'solo'])
+
+
+def work_for_rq() -> None:
+    record_received_jobs()
+    importlib.import_module('rq.cli').main(['worker', '--quiet', '--url', URL, '--worker-class', 'rq.SimpleWorker'])
+
+
 def use_celery() -> Write:
-    Worker(sys.executable, '-c', 'import applications as a; a.celery_task().app.worker_main(["worker", "-P", "solo"])')
+    Worker(sys.executable, '-c', 'import applications; applications.work_for_celery()')
     task = celery_task()
     task.delay('celery', -1).get(timeout=120)
-    return lambda number: task.apply_async(('celery', number), ignore_result=True)
+    return lambda number: task.apply_async(('celery', number), ignore_result=True, task_id=f'job-{number}')
 
 
 def use_rq() -> Write:
-    Worker(sys.executable, '-m', 'rq.cli', 'worker', '--quiet', '--url', WORKER_URL,
-           '--worker-class', 'rq.SimpleWorker')
+    Worker(sys.executable, '-c', 'import applications; applications.work_for_rq()')
     queue = importlib.import_module('rq').Queue(connection=redis.from_url(URL))
-    return lambda number: queue.enqueue('applications.finish', 'rq', number)
+    return lambda number: queue.enqueue('applications.finish', 'rq', number, job_id=f'job-{number}')
 
 
 def use_sidekiq() -> Write:
@@ -116,10 +140,13 @@ def use_sidekiq() -> Write:
     return write
 
 
-def wait_for(name: str, numbers: list[int]) -> None:
+def wait_for(name: str, numbers: list[int], dropped_max: int = 0) -> None:
     deadline = time.monotonic() + 120
     while numbers := [number for number in numbers if not client.exists(f'{name}:{number}')]:
-        assert time.monotonic() < deadline, f'{name} lost {numbers}'
+        received = RECEIVED_JOBS.read_text().split() if RECEIVED_JOBS.exists() else []
+        if len(numbers) <= dropped_max and all(str(number) in received for number in numbers):
+            return
+        assert time.monotonic() < deadline, f'{name}: {numbers} acknowledged but lost'
         Worker.supervise()
         time.sleep(0.5)
 
@@ -140,7 +167,7 @@ def main(name: str) -> None:
         if number == 30:
             print('ready', flush=True)
         left -= len(select.select([sys.stdin], [], [], 0.05 if number < 30 else 0.25)[0])
-    wait_for(name, acknowledged)
+    wait_for(name, acknowledged, dropped_max=1)
     print(f'{len(acknowledged)} of {number} acknowledged, none lost')
 
 

@@ -1,5 +1,5 @@
 using ShardStore.Cluster.Tests.Docker;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
 
 namespace ShardStore.Cluster.Tests.Support;
 

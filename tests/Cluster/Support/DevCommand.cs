@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 using Xunit.Sdk;
 
 namespace ShardStore.Cluster.Tests.Support;

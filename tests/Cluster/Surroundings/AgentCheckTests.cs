@@ -1,11 +1,13 @@
 using System.Text;
 using ShardStore.Cluster.Tests.Deploy;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.Surroundings;
 
 /// <summary>A real HAProxy that asks real nodes how much they should get.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class AgentCheckTests
 {
     private const int Connections = 300;
@@ -24,7 +26,7 @@ public sealed class AgentCheckTests
     [LongToolFact(HaproxyProcess.Program)]
     public async Task HAProxy_sends_less_to_a_node_whose_overload_is_forecast_and_nothing_to_one_that_drains()
     {
-        await using var cluster = await ClusterProcess.StartAsync(Shape);
+        await using var cluster = await LiveCluster.StartAsync(Shape);
         var agents = Ports.Free(cluster.Count);
         for (var node = 0; node < cluster.Count; node++)
         {
@@ -53,7 +55,7 @@ public sealed class AgentCheckTests
 
     /// <summary>Every hour the shard that n1 leads has had more to do than n1 can for twenty minutes, and the next time
     /// begins in ten.</summary>
-    private static async Task ForeseeOverloadAsync(ClusterProcess cluster)
+    private static async Task ForeseeOverloadAsync(LiveCluster cluster)
     {
         using var api = new AdminApi(cluster.AdminPorts);
         var shards = await api.ShardsAsync();
@@ -72,7 +74,7 @@ public sealed class AgentCheckTests
     }
 
     /// <summary>Connections by the node that answers them.</summary>
-    private static async Task<IReadOnlyList<int>> CountAsync(ClusterProcess cluster, HaproxyProcess proxy)
+    private static async Task<IReadOnlyList<int>> CountAsync(LiveCluster cluster, HaproxyProcess proxy)
     {
         var names = new List<string>();
         foreach (var port in cluster.Ports)

@@ -1,5 +1,5 @@
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Surroundings;
 
@@ -16,7 +16,7 @@ public sealed class AlertWebhookTests : IDisposable
     {
         await File.WriteAllTextAsync(_tokenFile, "s3cret\n");
         await using var receiver = new WebhookReceiver("s3cret", refusals: 2);
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape
         {
             Shards = 3,
             More = ["--alert-url", receiver.Url, "--alert-token-file", _tokenFile],
@@ -40,7 +40,7 @@ public sealed class AlertWebhookTests : IDisposable
     }
 
     /// <summary>The node that decides, once it has.</summary>
-    private static async Task<int> ControllerAsync(ClusterProcess cluster)
+    private static async Task<int> ControllerAsync(LiveCluster cluster)
     {
         using var api = new AdminApi(cluster.AdminPorts);
         using var http = new HttpClient();

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Fakes;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.Surroundings;
 
@@ -11,9 +13,9 @@ public sealed class FoundByNameTests : IAsyncLifetime
     private const string Peers = "_peer._tcp.example.com";
     private const string Admins = "_admin._tcp.example.com";
     private readonly NameServer _names = new();
-    private readonly string _folder = ClusterProcess.NewFolder(onDisk: false);
+    private readonly string _folder = LiveCluster.NewFolder(onDisk: false);
     private readonly int[] _ports = Ports.Free(12);
-    private readonly List<NodeProcess> _nodes = [];
+    private readonly List<InProcessCommand> _nodes = [];
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(5) };
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -40,7 +42,7 @@ public sealed class FoundByNameTests : IAsyncLifetime
             Start(node, "--join", $"srv://{_names.Authority}/{Peers}", "--founding-nodes", "3");
         await Waiting.UntilAsync(
             () => _nodes.All(node => (node.Output + node.Errors).Contains("the cluster needs 3 initial nodes")),
-            ClusterProcess.ReadyTimeout, Errors);
+            LiveCluster.ReadyTimeout, Errors);
         _names.SetServices(Peers, [.. Named(2, PeerPort), .. Named(0, PeerPort), .. Named(1, PeerPort)]);
         await WaitAsync(nodes: 3);
 
@@ -63,7 +65,7 @@ public sealed class FoundByNameTests : IAsyncLifetime
         await WaitAsync(nodes: 1);
     }
 
-    private void Start(int node, params string[] how) => _nodes.Add(NodeProcess.Start(
+    private void Start(int node, params string[] how) => _nodes.Add(InProcessCommand.Start(
         [
             "node", "--id", $"n{node + 1}", "--dir", Path.Combine(_folder, $"n{node + 1}"),
             "--listen", At(ClientPort(node)), "--peer-listen", At(PeerPort(node)),
@@ -83,7 +85,7 @@ public sealed class FoundByNameTests : IAsyncLifetime
             using var client = await RespClient.ConnectAsync(ClientPort(nodes - 1));
             return client.Call("DBSIZE").StartsWith(':');
         },
-        ClusterProcess.ReadyTimeout, Errors);
+        LiveCluster.ReadyTimeout, Errors);
 
     /// <summary>0 while the node does not answer.</summary>
     private async Task<int> CountSeenByAsync(int node)

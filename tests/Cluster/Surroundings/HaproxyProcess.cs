@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
 
 namespace ShardStore.Cluster.Tests.Surroundings;
 

@@ -8,9 +8,11 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry.Exporter;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Metrics;
 using ShardStore.Node.Surroundings;
+using ShardStore.Tests;
+using ShardStore.Tests.Fakes;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Surroundings;
 
@@ -23,10 +25,11 @@ public sealed partial class OtlpTests
     private static partial Regex MetricName();
 
     [Fact]
+    [Trait("Category", Categories.Processes)]
     public async Task A_receiver_gets_every_metric_of_a_live_scrape_and_who_it_is_of()
     {
         await using var receiver = new OtlpReceiver("/s3cret") { Refusals = 2 };
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape
         {
             Nodes = 1,
             Shards = 3,

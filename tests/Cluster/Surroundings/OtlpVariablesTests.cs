@@ -6,7 +6,6 @@ namespace ShardStore.Cluster.Tests.Surroundings;
 
 /// <summary>The environment variables of the OpenTelemetry specification. A leading underscore stands for their common
 /// prefix.</summary>
-[Trait("Category", "Deterministic")]
 public sealed class OtlpVariablesTests
 {
     [Theory]

@@ -4,7 +4,6 @@ using ShardStore.Node;
 namespace ShardStore.Cluster.Tests.Surroundings;
 
 /// <summary>What of the settings is taken, and how the rest is refused.</summary>
-[Trait("Category", "Deterministic")]
 public sealed class SurroundingsSettingsTests
 {
     [Fact]

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
 
 namespace ShardStore.Cluster.Tests.Surroundings;
 

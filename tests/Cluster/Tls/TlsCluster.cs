@@ -1,9 +1,10 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Sockets;
 using ShardStore.Node.Tls;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Tls;
 
@@ -15,7 +16,7 @@ internal sealed class TlsCluster : IAsyncDisposable
 
     private readonly bool _securesAdmin;
 
-    private TlsCluster(ClusterProcess nodes, bool securesAdmin = true)
+    private TlsCluster(LiveCluster nodes, bool securesAdmin = true)
     {
         _securesAdmin = securesAdmin;
         Nodes = nodes;
@@ -24,7 +25,7 @@ internal sealed class TlsCluster : IAsyncDisposable
         Renew();
     }
 
-    public ClusterProcess Nodes { get; }
+    public LiveCluster Nodes { get; }
 
     public string Authority => _folder.At("ca.crt");
 
@@ -34,12 +35,12 @@ internal sealed class TlsCluster : IAsyncDisposable
     /// <summary>For clients that come with TLS, by node index.</summary>
     public IReadOnlyList<int> TlsPorts => _ports;
 
-    public static async Task<TlsCluster> StartAsync() => new(await ClusterProcess.StartAsync());
+    public static async Task<TlsCluster> StartAsync() => new(await LiveCluster.StartAsync());
 
     /// <summary>TLS between nodes from the first moment on, and for clients beside the plain ports.</summary>
     public static async Task<TlsCluster> StartSecureAsync(bool securesAdmin = false)
     {
-        var cluster = new TlsCluster(await ClusterProcess.BeginAsync(), securesAdmin);
+        var cluster = new TlsCluster(await LiveCluster.BeginAsync(), securesAdmin);
         try
         {
             for (var node = 0; node < cluster.Nodes.Count; node++)

@@ -1,11 +1,13 @@
 using ShardStore.Client;
 using ShardStore.Cluster.Tests.Clients;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Tls;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Tls;
 
 /// <summary>TLS on all ports of a cluster of processes.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class TlsClusterTests
 {
     private const string RedisCli = "/usr/bin/redis-cli";

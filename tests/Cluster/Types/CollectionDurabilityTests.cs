@@ -1,6 +1,7 @@
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Resp;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Types;
 
@@ -12,7 +13,7 @@ public sealed class CollectionDurabilityTests
     [Fact]
     public async Task Collections_survive_a_split_a_kill_and_a_restore_and_a_queue_delivers_each_job_once()
     {
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = 1, MemoryMb = 16 });
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape { Shards = 1, MemoryMb = 16 });
         await using var client = Connect(cluster);
         await Task.WhenAll(s_sizes.Select(size => FillAsync(client, size.Name, size.Elements)));
         var before = await ContentAsync(client);
@@ -33,16 +34,16 @@ public sealed class CollectionDurabilityTests
 
         var directory = Path.Combine(cluster.Folder, "backup");
         await Ctl.RunAsync(cluster.AdminPorts[0], "backup", "--to", directory);
-        await using var copy = await ClusterProcess.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1 });
+        await using var copy = await LiveCluster.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1 });
         await Ctl.RunAsync(copy.AdminPorts[0], "restore", "--from", directory, "--verify");
         await using var restored = Connect(copy);
-        Assert.Equal(before, await ContentAsync(restored));
+        Safety.Check(before == await ContentAsync(restored), "a restored collection differs");
     }
 
-    private static ShardStoreClient Connect(ClusterProcess cluster) => ShardStoreClient.Create(
+    private static ShardStoreClient Connect(LiveCluster cluster) => ShardStoreClient.Create(
         new ClientOptions { Endpoints = cluster.Endpoints, Deadline = s_patience, AttemptsMax = 100 });
 
-    private static async Task SplitAndKillAsync(ClusterProcess cluster)
+    private static async Task SplitAndKillAsync(LiveCluster cluster)
     {
         await Ctl.RunAsync(cluster.AdminPorts[0], "split", "1", "--at", "8192", "--watch");
         for (var node = 0; node < cluster.Count; node++)

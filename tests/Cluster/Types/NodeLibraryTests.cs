@@ -1,5 +1,6 @@
 using ShardStore.Cluster.Tests.Clients;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Types;
 
@@ -11,7 +12,7 @@ public sealed class NodeLibraryTests
     public async Task BullMQ_and_a_rate_limiter_lose_nothing_when_their_leader_is_killed()
     {
         await NodePackages.InstallAsync();
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = 1 });
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape { Shards = 1 });
         var script = Path.Combine(Path.GetDirectoryName(NodePackages.Script)!, "libraries.mjs");
         await using var app = ToolProcess.Start(NodePackages.Node, [script, .. cluster.Ports.Select(at => $"{at}")]);
         await app.WaitForLineAsync("ready", s_patience);

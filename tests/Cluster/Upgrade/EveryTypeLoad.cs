@@ -1,6 +1,7 @@
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Resp;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Upgrade;
 
@@ -28,7 +29,7 @@ internal sealed class EveryTypeLoad : IAsyncDisposable
 
     public int Rounds => _rounds.Sum();
 
-    public static async Task<EveryTypeLoad> StartAsync(ClusterProcess cluster)
+    public static async Task<EveryTypeLoad> StartAsync(LiveCluster cluster)
     {
         using (var connection = await cluster.ConnectAsync())
         {

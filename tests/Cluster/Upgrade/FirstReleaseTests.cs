@@ -1,7 +1,8 @@
 using ShardStore.Client;
 using ShardStore.Cluster.Tests.Docker;
 using ShardStore.Cluster.Tests.Life;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Upgrade;
 
@@ -15,7 +16,7 @@ public sealed class FirstReleaseTests
     [Fact]
     public async Task Nodes_open_their_directories_with_all_keys_the_policy_and_the_move()
     {
-        await using var cluster = await ClusterProcess.StartAsync(
+        await using var cluster = await LiveCluster.StartAsync(
             new ClusterShape { Shards = 6, Replicas = 2 }, cluster => UnpackAsync(cluster.Folder));
         Safety.Equal(ReleasedKeys.OnNodes(), await ReadAsync(cluster), "the keys after the upgrade");
         using var admin = new AdminApi(cluster.AdminPorts);
@@ -31,7 +32,7 @@ public sealed class FirstReleaseTests
     [Fact]
     public async Task A_cluster_takes_the_backup_and_the_history()
     {
-        await using var cluster = await ClusterProcess.StartAsync(
+        await using var cluster = await LiveCluster.StartAsync(
             new ClusterShape { Nodes = 1, Replicas = 1, Shards = 6, More = ["--forecast-step-seconds", "10"] });
         var folder = Directory.CreateDirectory(Path.Combine(cluster.Folder, "released")).FullName;
         await UnpackAsync(folder);
@@ -56,7 +57,7 @@ public sealed class FirstReleaseTests
     private static async Task UnpackAsync(string folder) =>
         (await ToolProcess.RunAsync("tar", "-C", folder, "-xzf", s_archive)).Checked();
 
-    private static async Task<SortedDictionary<string, string>> ReadAsync(ClusterProcess cluster)
+    private static async Task<SortedDictionary<string, string>> ReadAsync(LiveCluster cluster)
     {
         await using var client = await ShardStoreClient.ConnectAsync(
             new ClientOptions { Endpoints = cluster.Endpoints });

@@ -1,6 +1,7 @@
 using ShardStore.Client;
 using ShardStore.Cluster.Tests.Docker;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Upgrade;
 
@@ -16,7 +17,7 @@ public sealed class ReleasedDirectoryTests
     [InlineData("dotnext")]
     public async Task A_cluster_of_release_1_1_keeps_its_control_plane_keys_policy_and_users(string controlPlane)
     {
-        await using var cluster = await ClusterProcess.StartAsync(
+        await using var cluster = await LiveCluster.StartAsync(
             new ClusterShape { Shards = 3 },
             async cluster => (await ToolProcess.RunAsync(
                 "tar", "-C", cluster.Folder, "-xzf", s_archive, "--strip-components=1", controlPlane)).Checked());

@@ -1,14 +1,15 @@
 using System.Security.Cryptography;
 using ShardStore.Cluster.Tests.Docker;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Events;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Upgrade;
 
 /// <summary>Runs the real program of release 1.2.0 in one cluster with this one.</summary>
+[Trait("Category", Categories.Processes)]
 public sealed class RollbackTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(120);
@@ -20,7 +21,7 @@ public sealed class RollbackTests(ITestOutputHelper output)
     public async Task A_cluster_is_upgraded_rolled_back_upgraded_and_finalized_under_load(string controlPlane)
     {
         var previous = await s_previous.Value;
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape
         {
             Nodes = 4,
             Shards = 2,
@@ -72,13 +73,13 @@ public sealed class RollbackTests(ITestOutputHelper output)
     public async Task A_new_cluster_is_finalized_unless_one_of_its_initial_nodes_runs_the_previous_release()
     {
         var previous = await s_previous.Value;
-        await using (var fresh = await ClusterProcess.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1 }))
+        await using (var fresh = await LiveCluster.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1 }))
         {
             Assert.Contains("The upgrade to 1.3.0 is finalized", await CtlAsync(fresh, "upgrade", "status"));
             await fresh.StopAsync(0);
             await AssertRefusesDirectoryAsync(fresh, previous, 0);
         }
-        await using var mixed = await ClusterProcess.BeginAsync(
+        await using var mixed = await LiveCluster.BeginAsync(
             new ClusterShape { Nodes = 2, Replicas = 2, Shards = 2 });
         await mixed.KillAsync(1);
         mixed.StartProgram(1, previous);
@@ -93,31 +94,31 @@ public sealed class RollbackTests(ITestOutputHelper output)
         return (await build.WaitAsync(TimeSpan.FromMinutes(7))).Checked().Trim();
     }
 
-    private static Task<string> CtlAsync(ClusterProcess cluster, params string[] words) =>
+    private static Task<string> CtlAsync(LiveCluster cluster, params string[] words) =>
         Ctl.RunAsync(cluster.AdminPorts[0], words);
 
-    private static async Task<ToolResult> FinalizeAsync(ClusterProcess cluster)
+    private static async Task<ToolResult> FinalizeAsync(LiveCluster cluster)
     {
-        var (code, text, errors) = await NodeProcess.RunAsync(
+        var (code, text, errors) = await InProcessCommand.RunAsync(
             "ctl", "upgrade", "finalize", "--admin", $"127.0.0.1:{cluster.AdminPorts[0]}");
         return new ToolResult(code, text, errors);
     }
 
     /// <summary>Release 1.2.0 could not receive such a message.</summary>
-    private static async Task<string> PublishLargeAsync(ClusterProcess cluster)
+    private static async Task<string> PublishLargeAsync(LiveCluster cluster)
     {
         using var client = await cluster.ConnectAsync(1);
         return client.Call([.. "publish"u8], [.. "results"u8], new byte[2 << 20]);
     }
 
-    private static async Task StopAsync(ClusterProcess cluster, int node)
+    private static async Task StopAsync(LiveCluster cluster, int node)
     {
         await CtlAsync(cluster, "can-stop", $"n{node + 1}", "--watch");
         await cluster.StopAsync(node);
     }
 
     private static async Task SwitchAsync(
-        ClusterProcess cluster, EveryTypeLoad load, string program, params int[] nodes)
+        LiveCluster cluster, EveryTypeLoad load, string program, params int[] nodes)
     {
         foreach (var node in nodes)
         {
@@ -128,14 +129,14 @@ public sealed class RollbackTests(ITestOutputHelper output)
         }
     }
 
-    private static async Task MoveAsync(ClusterProcess cluster, AdminApi api, int shard)
+    private static async Task MoveAsync(LiveCluster cluster, AdminApi api, int shard)
     {
         var holders = (await api.ShardAsync(shard)).Replicas.Select(replica => replica.Node).ToArray();
         var spare = (await api.NodesAsync()).Single(node => !holders.Contains(node.Name));
         await CtlAsync(cluster, "migrate", $"{shard}", "--from", holders[0], "--to", spare.Name, "--watch");
     }
 
-    private static async Task AssertRefusesDirectoryAsync(ClusterProcess cluster, string previous, int node)
+    private static async Task AssertRefusesDirectoryAsync(LiveCluster cluster, string previous, int node)
     {
         var before = ContentsOf(cluster.DirOf(node));
         cluster.StartProgram(node, previous);

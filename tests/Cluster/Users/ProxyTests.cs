@@ -1,9 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Users;
 
+[Trait("Category", Categories.Processes)]
 public sealed class ProxyTests
 {
     [Fact]
@@ -11,7 +13,7 @@ public sealed class ProxyTests
     {
         using var proxy = new TcpListener(IPAddress.Loopback, 0);
         proxy.Start();
-        await using var cluster = await ClusterProcess.StartAsync(
+        await using var cluster = await LiveCluster.StartAsync(
             new ClusterShape { Nodes = 1, Shards = 2, Replicas = 1 });
         using (var client = await cluster.ConnectAsync())
             Assert.Equal("+OK", client.Call("config set requirepass secret"));

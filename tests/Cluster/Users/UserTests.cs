@@ -1,6 +1,7 @@
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.Users;
 
@@ -15,7 +16,7 @@ public sealed class UserTests
     [Fact]
     public async Task All_nodes_know_a_user_and_so_does_one_that_was_down()
     {
-        await using var cluster = await ClusterProcess.StartAsync();
+        await using var cluster = await LiveCluster.StartAsync();
         using var admin = await cluster.ConnectAsync();
         Assert.Equal("+OK", admin.Call($"acl setuser app {Rules}"));
         await using var client = await ShardStoreClient.ConnectAsync(new ClientOptions
@@ -43,7 +44,7 @@ public sealed class UserTests
     [ToolFact(Python, RedisPy)]
     public async Task Redis_py_and_redis_cli_log_in_and_hear_what_they_may_not()
     {
-        await using var cluster = await ClusterProcess.StartAsync();
+        await using var cluster = await LiveCluster.StartAsync();
         using var admin = await cluster.ConnectAsync(1);
         Assert.Equal("+OK", admin.Call($"acl setuser app {Rules}"));
         var script = $"""
@@ -64,12 +65,13 @@ public sealed class UserTests
     }
 
     [Fact]
+    [Trait("Category", Categories.Processes)]
     public async Task A_cluster_is_closed_from_its_first_moment_on_also_after_all_nodes_were_killed()
     {
         var password = Path.GetTempFileName();
         await File.WriteAllTextAsync(password, "secret\n");
-        await using var cluster = await ClusterProcess.BeginAsync(
-            new ClusterShape { More = ["--password-file", password] });
+        await using var cluster = await LiveCluster.BeginAsync(
+            new ClusterShape { More = ["--password-file", password], UsesProcesses = true });
         await AssertClosedAsync(cluster, "secret");
         // Only read while there is nothing on record.
         File.Delete(password);
@@ -90,7 +92,7 @@ public sealed class UserTests
     [Fact]
     public async Task A_node_that_missed_the_first_password_serves_nobody_without_it()
     {
-        await using var cluster = await ClusterProcess.StartAsync();
+        await using var cluster = await LiveCluster.StartAsync();
         await using (var client = await ShardStoreClient.ConnectAsync(
             new ClientOptions { Endpoints = cluster.Endpoints }))
             Assert.True((await client.SetAsync("a", "1")).EnsureDone());
@@ -107,12 +109,12 @@ public sealed class UserTests
         cluster.Start(0);
         cluster.Start(1);
         await Waiting.UntilAsync(
-            () => Task.FromResult(IsClosed(early)), ClusterProcess.ReadyTimeout, cluster.Errors);
+            () => Task.FromResult(IsClosed(early)), LiveCluster.ReadyTimeout, cluster.Errors);
         await AssertClosedAsync(cluster, "secret");
     }
 
     /// <summary>No other node honors a permission after the OK that revoked it.</summary>
-    private static async Task AssertRevocationIsImmediateAsync(ClusterProcess cluster, RespClient admin)
+    private static async Task AssertRevocationIsImmediateAsync(LiveCluster cluster, RespClient admin)
     {
         for (var round = 0; round < 10; round++)
         {
@@ -143,19 +145,19 @@ public sealed class UserTests
     }
 
     /// <summary>Each node refuses its first client, and lets it in with the password.</summary>
-    private static async Task AssertClosedAsync(ClusterProcess cluster, string password)
+    private static async Task AssertClosedAsync(LiveCluster cluster, string password)
     {
         for (var node = 0; node < cluster.Count; node++)
         {
             using var client = await LogInAsync(cluster, node, password);
             await Waiting.UntilAsync(
-                () => Task.FromResult(client.Call("dbsize").StartsWith(':')), ClusterProcess.ReadyTimeout,
+                () => Task.FromResult(client.Call("dbsize").StartsWith(':')), LiveCluster.ReadyTimeout,
                 cluster.Errors);
         }
     }
 
     /// <summary>A node that hears of users it had missed ends the connections from before.</summary>
-    private static async Task<RespClient> LogInAsync(ClusterProcess cluster, int node, string password)
+    private static async Task<RespClient> LogInAsync(LiveCluster cluster, int node, string password)
     {
         RespClient? client = null;
         await Waiting.UntilAsync(
@@ -165,7 +167,7 @@ public sealed class UserTests
                 client = await cluster.ConnectAtOnceAsync(node);
                 return Answers("get a", "-NOAUTH Authentication required.") && Answers($"auth {password}", "+OK");
             },
-            ClusterProcess.ReadyTimeout, cluster.Errors);
+            LiveCluster.ReadyTimeout, cluster.Errors);
         return client!;
 
         bool Answers(string command, string answer)

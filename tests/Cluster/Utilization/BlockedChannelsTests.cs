@@ -1,5 +1,6 @@
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Tests;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Utilization;
@@ -7,6 +8,7 @@ namespace ShardStore.Cluster.Tests.Utilization;
 /// <summary>Utilization comes inside consensus frames and in no other way: it still comes when packet filters let
 /// nothing but the peer port through, and between two nodes that cannot reach each other at all.</summary>
 [Collection(MeasuringCollection.Name)]
+[Trait("Category", Categories.Processes)]
 public sealed class BlockedChannelsTests(ITestOutputHelper output)
 {
     private const int Nodes = 5;

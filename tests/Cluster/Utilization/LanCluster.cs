@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Utilization;
 

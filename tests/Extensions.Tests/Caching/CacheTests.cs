@@ -2,8 +2,8 @@ using System.Buffers;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Extensions.Tests.Support;
+using ShardStore.Tests;
 
 namespace ShardStore.Extensions.Tests.Caching;
 

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Extensions.Tests.Support;
+using ShardStore.Tests;
 
 namespace ShardStore.Extensions.Tests.Hosting;
 

@@ -6,8 +6,8 @@ using OpenTelemetry.Exporter;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Trace;
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Surroundings;
 using ShardStore.Extensions.Tests.Support;
+using ShardStore.Tests.Fakes;
 
 namespace ShardStore.Extensions.Tests.Hosting;
 

@@ -3,8 +3,8 @@ using Hangfire;
 using Hangfire.Redis.StackExchange;
 using Medallion.Threading.Redis;
 using Microsoft.AspNetCore.Builder;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 using StackExchange.Redis;
 
 namespace ShardStore.Extensions.Tests.Libraries;
@@ -17,7 +17,7 @@ public sealed class RedisLibraryTests
     [LongFact]
     public async Task Sessions_cached_pages_locks_and_jobs_survive_the_loss_of_their_leader()
     {
-        await using var cluster = await ClusterProcess.StartAsync(new ClusterShape { Shards = 1 });
+        await using var cluster = await LiveCluster.StartAsync(new ClusterShape { Shards = 1 });
         var configuration = string.Join(',', cluster.Endpoints) + ",abortConnect=false,configCheckSeconds=2";
         await using var redis = await ConnectionMultiplexer.ConnectAsync(configuration);
         var database = redis.GetDatabase();
@@ -49,7 +49,7 @@ public sealed class RedisLibraryTests
             [await mutex.TryAcquireAsync(), await semaphore.TryAcquireAsync(), await shared.TryAcquireWriteLockAsync()];
     }
 
-    private static async Task RunJobsThroughAKillAsync(ClusterProcess cluster, ConnectionMultiplexer redis)
+    private static async Task RunJobsThroughAKillAsync(LiveCluster cluster, ConnectionMultiplexer redis)
     {
         var options = new RedisStorageOptions
         {

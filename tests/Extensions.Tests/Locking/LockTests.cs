@@ -1,7 +1,7 @@
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Extensions.Locking;
 using ShardStore.Extensions.Tests.Support;
+using ShardStore.Tests;
 
 namespace ShardStore.Extensions.Tests.Locking;
 

@@ -1,4 +1,5 @@
 using ShardStore.Extensions.Tests.Support;
+using ShardStore.Tests;
 
 namespace ShardStore.Extensions.Tests.Packages;
 
@@ -6,6 +7,7 @@ namespace ShardStore.Extensions.Tests.Packages;
 /// checkout.
 /// </summary>
 [Collection(SharedClusterCollection.Name)]
+[Trait("Category", Categories.Processes)]
 public sealed class InstalledPackageTests(SharedCluster cluster) : IDisposable
 {
     private const string Project = """

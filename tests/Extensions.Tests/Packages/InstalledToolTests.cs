@@ -1,12 +1,12 @@
 using System.Globalization;
 using System.Reflection.PortableExecutable;
-using ShardStore.Cluster.Tests.Forecasts;
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Extensions.Tests.Packages;
 
+[Trait("Category", Categories.Processes)]
 public sealed class InstalledToolTests(InstalledTool tool) : IClassFixture<InstalledTool>
 {
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(60);

@@ -1,5 +1,5 @@
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Extensions.Tests.Support;
 
@@ -8,7 +8,7 @@ public sealed class SharedCluster : IAsyncLifetime
 {
     internal static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
 
-    internal ClusterProcess Nodes { get; private set; } = null!;
+    internal LiveCluster Nodes { get; private set; } = null!;
 
     internal ShardStoreClient Client { get; private set; } = null!;
 
@@ -17,7 +17,7 @@ public sealed class SharedCluster : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        Nodes = await ClusterProcess.StartAsync();
+        Nodes = await LiveCluster.StartAsync();
         Client = ShardStoreClient.Create(new ClientOptions { Endpoints = Nodes.Endpoints });
     }
 

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text;
 using ShardStore.Engine;
-using ShardStore.Engine.Tests;
 using ShardStore.Resp;
+using ShardStore.Tests.Fakes;
 
 namespace ShardStore.Fuzz.Targets;
 

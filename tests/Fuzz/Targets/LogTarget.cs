@@ -1,7 +1,7 @@
 using ShardStore.Storage;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Log;
-using ShardStore.Storage.Tests.Log;
+using ShardStore.Tests.Fakes;
 
 namespace ShardStore.Fuzz.Targets;
 

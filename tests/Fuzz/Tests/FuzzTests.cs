@@ -1,5 +1,4 @@
-using ShardStore.Cli.Tests.Docs;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -9,11 +8,10 @@ public sealed class FuzzTests(ITestOutputHelper output)
 {
     /// <summary>Each reader gets the same inputs each time, however fast the machine; for long runs see
     /// docs/testing.md#fuzzers.</summary>
-    [Theory]
-    [InlineData(6_000)]
-    [SoakRow(50_000)]
-    public void No_reader_breaks_hangs_or_swallows_memory_on_damaged_bytes(int inputs)
+    [Fact]
+    public void No_reader_breaks_hangs_or_swallows_memory_on_damaged_bytes()
     {
+        var inputs = LongTests.Sample(quick: 2_000, full: 20_000, soak: 50_000);
         var results = FuzzTargets.All()
             .AsParallel().WithDegreeOfParallelism(Math.Clamp(Environment.ProcessorCount, 1, 4))
             .Select(target => FuzzRun.Run(target, 1, inputs, TimeSpan.MaxValue)).ToArray();

@@ -2,7 +2,6 @@ using ShardStore.Node.Admin.Contracts;
 
 namespace ShardStore.Node.Tests.Admin;
 
-[Trait("Category", "Timing")]
 public sealed class AlertGroupTests : IAsyncLifetime
 {
     private UsersBench _bench = null!;

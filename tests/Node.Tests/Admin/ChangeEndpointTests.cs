@@ -7,7 +7,6 @@ using ShardStore.Node.Metadata;
 namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>Moves and the policy: what changes the cluster.</summary>
-[Trait("Category", "Timing")]
 public sealed class ChangeEndpointTests : IAsyncLifetime
 {
     private const string Migrations = "/api/v1/migrations";

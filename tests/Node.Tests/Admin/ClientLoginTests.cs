@@ -4,7 +4,6 @@ namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>What programs say of themselves to admin ports, and what they tell people when that is not enough.
 /// </summary>
-[Trait("Category", "Timing")]
 [Collection(ProcessLogin)]
 public sealed class ClientLoginTests : IAsyncLifetime
 {

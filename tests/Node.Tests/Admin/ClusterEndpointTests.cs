@@ -3,7 +3,6 @@ using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Tests.Admin;
 
-[Trait("Category", "Timing")]
 public sealed class ClusterEndpointTests : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new();

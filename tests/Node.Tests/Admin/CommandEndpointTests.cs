@@ -3,7 +3,6 @@ using ShardStore.Node.Server.Commands;
 
 namespace ShardStore.Node.Tests.Admin;
 
-[Trait("Category", "Timing")]
 public sealed class CommandEndpointTests
 {
     [Fact]

@@ -2,7 +2,6 @@ using System.Text.RegularExpressions;
 
 namespace ShardStore.Node.Tests.Admin;
 
-[Trait("Category", "Timing")]
 public sealed partial class DashboardFilesTests : IAsyncLifetime
 {
     private AdminBench _bench = null!;

@@ -1,7 +1,6 @@
 namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>What holds for every path: problems, foreign pages, health.</summary>
-[Trait("Category", "Timing")]
 public sealed class HttpRulesTests : IAsyncLifetime
 {
     private const string Drain = "/api/v1/nodes/n2/drain";

@@ -7,7 +7,6 @@ using ShardStore.Node.Telemetry;
 namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>Requests go to n2, which also asks n1. The nodes n3 and n4 are down.</summary>
-[Trait("Category", "Timing")]
 public sealed class KeyEndpointTests : IAsyncLifetime
 {
     private static readonly string s_long = "app:" + new string('x', 300);

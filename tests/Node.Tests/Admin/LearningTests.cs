@@ -6,10 +6,11 @@ using ShardStore.Node.Balancing;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
 using ShardStore.Storage;
+using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Admin;
 
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public sealed class LearningTests : IAsyncLifetime
 {
     private const int IntervalSeconds = 60;

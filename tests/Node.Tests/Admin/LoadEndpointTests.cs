@@ -1,14 +1,13 @@
 using ShardStore.Balancer;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Admin.Views;
 using ShardStore.Node.Metadata;
+using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>History, forecasts and recommendations, and who is asked for them.</summary>
-[Trait("Category", "Timing")]
 public sealed class LoadEndpointTests : IAsyncLifetime
 {
     private TestCluster _cluster = null!;

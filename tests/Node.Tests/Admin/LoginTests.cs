@@ -5,7 +5,6 @@ using ShardStore.Node.Users;
 namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>Who may ask the admin API for what, and what the others are told.</summary>
-[Trait("Category", "Timing")]
 public sealed class LoginTests : IAsyncLifetime
 {
     private const string Drain = "POST /api/v1/nodes/n2/drain";

@@ -5,7 +5,6 @@ using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Tests.Admin;
 
-[Trait("Category", "Timing")]
 public sealed class MetricsTests : IAsyncLifetime
 {
     private static readonly Regex s_sample = new(

@@ -8,7 +8,6 @@ using ShardStore.Node.Metadata;
 namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>The model of the demand forecaster over the API, with the shipped model as the one that is given.</summary>
-[Trait("Category", "Timing")]
 public sealed class ModelEndpointTests : IAsyncLifetime
 {
     private const string Model = "/api/v1/model";

@@ -1,7 +1,6 @@
 namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>The readiness probe of the Kubernetes manifest, which decides who is behind the client Service.</summary>
-[Trait("Category", "Timing")]
 public sealed class NodeReadinessTests
 {
     private const string Probe = "/readyz?scope=node";

@@ -6,7 +6,6 @@ using ShardStore.Node.Tests.Recommendations;
 namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>The sentence about what lies ahead.</summary>
-[Trait("Category", "Timing")]
 public sealed class OutlookTests : IAsyncLifetime
 {
     private const long MinuteMs = 60_000;

@@ -8,7 +8,6 @@ using ShardStore.Node.Transport;
 
 namespace ShardStore.Node.Tests.Admin;
 
-[Trait("Category", "Timing")]
 public sealed class PlacementEndpointTests : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new();

@@ -5,7 +5,6 @@ using ShardStore.Node.Metadata;
 namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>What a policy would change, what each one did, and the schema.</summary>
-[Trait("Category", "Timing")]
 public sealed class PolicyEndpointTests : IAsyncLifetime
 {
     private const string Policy = "/api/v1/policy";

@@ -5,7 +5,6 @@ using ShardStore.Node.Metadata;
 namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>Each of the four nodes is a zone of its own, and holds six replicas of the eight shards.</summary>
-[Trait("Category", "Timing")]
 public sealed class ReplicationEndpointTests : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new();

@@ -6,7 +6,6 @@ using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Tests.Admin;
 
-[Trait("Category", "Timing")]
 public sealed class ReshardEndpointTests : IAsyncLifetime
 {
     private const string Reshards = "/api/v1/reshards";

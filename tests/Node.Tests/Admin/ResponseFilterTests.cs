@@ -3,7 +3,6 @@ using ShardStore.Node.Admin.Contracts;
 namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>The query parameters that keep the responses of a large cluster small.</summary>
-[Trait("Category", "Timing")]
 public sealed class ResponseFilterTests : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new();

@@ -7,7 +7,6 @@ using ShardStore.Node.Telemetry;
 namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>History from before, given to a cluster by its API.</summary>
-[Trait("Category", "Timing")]
 public sealed class SeriesImportTests : IAsyncLifetime
 {
     private const string Series = "/api/v1/series";

@@ -8,7 +8,6 @@ using ShardStore.Node.Tls;
 namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>Pages that log in: a cookie, and a token with each change.</summary>
-[Trait("Category", "Timing")]
 public sealed class SessionTests : IAsyncLifetime
 {
     private const string Drain = "/api/v1/nodes/n2/drain";

@@ -5,7 +5,6 @@ using ShardStore.Node.Server;
 namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>Requests go to n2, which also asks n1. The nodes n3 and n4 are down.</summary>
-[Trait("Category", "Timing")]
 public sealed class SlowLogEndpointTests : IAsyncLifetime
 {
     private UsersBench _bench = null!;

@@ -5,7 +5,6 @@ using ShardStore.Node.Admin.Access;
 namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>Connections to the admin API that show no login.</summary>
-[Trait("Category", "Timing")]
 public sealed class StrangerBoundTests : IAsyncLifetime
 {
     private readonly List<TcpClient> _clients = [];

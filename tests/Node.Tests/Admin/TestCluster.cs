@@ -2,13 +2,13 @@ using System.Net;
 using System.Text.Json;
 using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
-using ShardStore.Engine.Tests;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
 using ShardStore.Storage;
+using ShardStore.Tests.Fakes;
 
 namespace ShardStore.Node.Tests.Admin;
 

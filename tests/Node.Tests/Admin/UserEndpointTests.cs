@@ -3,7 +3,6 @@ using ShardStore.Node.Admin.Contracts;
 namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>The routes by which backups read and restore users.</summary>
-[Trait("Category", "Timing")]
 public sealed class UserEndpointTests : IAsyncLifetime
 {
     private const string Route = "/api/v1/users";

@@ -1,10 +1,9 @@
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Routing;
+using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Commands;
 
 /// <summary>While some nodes run an older release.</summary>
-[Trait("Category", "Timing")]
 public sealed class CommandLevelTests
 {
     [Fact]

@@ -1,11 +1,10 @@
 using System.Text;
-using ShardStore.Cluster.Tests.Support;
-using Xunit.Abstractions;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Commands;
 
-[Trait("Category", "Timing")]
-public sealed class DumpTests(ITestOutputHelper output)
+public sealed class DumpTests
 {
     private static readonly string[] Values =
     [
@@ -14,14 +13,9 @@ public sealed class DumpTests(ITestOutputHelper output)
         new('y', 20_000), "\0\u00ff\r\n" + new string('z', 300),
     ];
 
-    [Fact]
+    [ToolFact(RedisProcess.Path)]
     public async Task Redis_restores_what_we_dump_and_we_what_it_dumps()
     {
-        if (!RedisProcess.IsInstalled)
-        {
-            output.WriteLine($"Skipped: {RedisProcess.Path} is not installed.");
-            return;
-        }
         using var redis = await RedisProcess.StartAsync();
         await using var cluster = LocalCluster.Start();
         using var theirs = await RespClient.ConnectAsync(redis.Port);

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Commands;
 
-[Trait("Category", "Timing")]
 public sealed class FamilyTests
 {
     [Fact]

@@ -3,7 +3,6 @@ using ShardStore.Node.Tests.Server;
 namespace ShardStore.Node.Tests.Commands;
 
 /// <summary>An exception on the connection fails that request and nothing else.</summary>
-[Trait("Category", "Timing")]
 public sealed class HandlerFailureTests
 {
     [Fact]

@@ -1,21 +1,14 @@
-using Xunit.Abstractions;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Commands;
 
-[Trait("Category", "Timing")]
-public sealed class KeyEventTests(ITestOutputHelper output)
+public sealed class KeyEventTests
 {
-    [Fact]
+    [ToolFact(RedisProcess.Path)]
     public async Task Random_commands_tell_the_events_of_a_real_redis()
     {
-        if (!RedisProcess.IsInstalled)
-        {
-            output.WriteLine($"Skipped: {RedisProcess.Path} is not installed.");
-            return;
-        }
-        var seed = int.TryParse(Environment.GetEnvironmentVariable("SHARDSTORE_TEST_SEED"), out var given)
-            ? given : Random.Shared.Next();
-        output.WriteLine($"Replay with SHARDSTORE_TEST_SEED={seed}");
+        var seed = TestSeed.Value;
         using var redis = await RedisProcess.StartAsync();
         await using var cluster = LocalCluster.Start();
         using var theirs = await Listener.ConnectAsync(redis.Port);

@@ -4,6 +4,7 @@ using ShardStore.Node.Channels;
 using ShardStore.Node.Requests;
 using ShardStore.Node.Routing;
 using ShardStore.Node.Server;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Commands;
 

@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using ShardStore.Engine;
-using ShardStore.Engine.Tests;
 using ShardStore.Node.Channels;
 using ShardStore.Node.Requests;
+using ShardStore.Tests.Fakes;
 
 namespace ShardStore.Node.Tests.Commands;
 

@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Commands;
 
@@ -95,8 +97,7 @@ public sealed class NewerCommandTests
     private async Task<string[]> AskAsync(string program, string family, [CallerFilePath] string source = "")
     {
         var records = Environment.GetEnvironmentVariable("SHARDSTORE_WRITE_DOCS") is not null;
-        _random = new Random(
-            int.TryParse(Environment.GetEnvironmentVariable("SHARDSTORE_TEST_SEED"), out var seed) ? seed : 1);
+        _random = new Random(TestSeed.Value);
         var grammar = new CommandGrammar(_random, s_families[family].Templates, ValueOf);
         using var server = await RedisProcess.StartProgramAsync(program);
         var lines = Enumerable.Range(0, records ? 8 : 200).SelectMany(round =>

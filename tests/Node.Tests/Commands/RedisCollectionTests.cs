@@ -1,23 +1,22 @@
 using System.Text;
-using ShardStore.Cluster.Tests.Support;
-using Xunit.Abstractions;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Commands;
 
-[Trait("Category", "Timing")]
-public sealed class RedisCollectionTests(ITestOutputHelper output)
+public sealed class RedisCollectionTests
 {
     private static readonly string[] s_unordered = ["smembers", "sunion", "sinter", "sdiff", "hkeys", "hvals"];
 
     /// <summary>Collections drawn from 6 members are one record, those from 80 cross that limit often, and those from
     /// 1,200 have several levels of pages.</summary>
-    [Theory]
+    [ToolTheory(RedisProcess.Path)]
     [InlineData(6, 2)]
     [InlineData(80, 3)]
     [InlineData(1200, 2)]
     public Task Random_commands_get_the_replies_of_a_real_redis(int members, int protocol) => BesideAsync((redis, us) =>
     {
-        var seed = int.Parse(Environment.GetEnvironmentVariable("SHARDSTORE_TEST_SEED") ?? "1");
+        var seed = TestSeed.Value;
         var script = new CollectionScriptGenerator(new Random(seed), members);
         redis.Call($"hello {protocol}");
         us.Call($"hello {protocol}");
@@ -25,7 +24,7 @@ public sealed class RedisCollectionTests(ITestOutputHelper output)
             Compare(redis, us, script.Next());
     });
 
-    [Theory]
+    [ToolTheory(RedisProcess.Path)]
     [InlineData("rpush k {0}", "lrange k 0 -1")]
     [InlineData("sadd k {0}", "smembers k")]
     [InlineData("hset k {0} {0}", "hgetall k")]
@@ -74,11 +73,6 @@ public sealed class RedisCollectionTests(ITestOutputHelper output)
 
     private async Task BesideAsync(Action<RespClient, RespClient> compare)
     {
-        if (!RedisProcess.IsInstalled)
-        {
-            output.WriteLine($"Skipped: {RedisProcess.Path} is not installed.");
-            return;
-        }
         using var redis = await RedisProcess.StartAsync();
         await using var cluster = LocalCluster.Start();
         using var theirs = await RespClient.ConnectAsync(redis.Port);

@@ -1,22 +1,14 @@
-using ShardStore.Cluster.Tests.Support;
-using Xunit.Abstractions;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Commands;
 
-[Trait("Category", "Timing")]
-public sealed class RedisComparisonTests(ITestOutputHelper output)
+public sealed class RedisComparisonTests
 {
-    [Fact]
+    [ToolFact(RedisProcess.Path)]
     public async Task Random_commands_get_the_replies_of_a_real_redis()
     {
-        if (!RedisProcess.IsInstalled)
-        {
-            output.WriteLine($"Skipped: {RedisProcess.Path} is not installed.");
-            return;
-        }
-        var seed = int.TryParse(Environment.GetEnvironmentVariable("SHARDSTORE_TEST_SEED"), out var given)
-            ? given : Random.Shared.Next();
-        output.WriteLine($"Replay with SHARDSTORE_TEST_SEED={seed}");
+        var seed = TestSeed.Value;
         using var redis = await RedisProcess.StartAsync();
         await using var cluster = LocalCluster.Start();
         using var theirs = await RespClient.ConnectAsync(redis.Port);

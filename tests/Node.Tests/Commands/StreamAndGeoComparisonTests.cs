@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Commands;
 
@@ -63,8 +64,7 @@ public sealed class StreamAndGeoComparisonTests : IAsyncLifetime
         zrange {d 0 -1 withscores|e 0 -1}
         """;
 
-    private static readonly int s_seed =
-        int.TryParse(Environment.GetEnvironmentVariable("SHARDSTORE_TEST_SEED"), out var given) ? given : 1;
+    private static readonly int s_seed = TestSeed.Value;
 
     /// <summary>Times, the sizes of Redis' own data structure, and the counts that Redis 8 has corrected.</summary>
     private static readonly Regex s_varying = new(

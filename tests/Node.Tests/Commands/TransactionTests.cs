@@ -1,6 +1,5 @@
 namespace ShardStore.Node.Tests.Commands;
 
-[Trait("Category", "Timing")]
 public sealed class TransactionTests
 {
     [Fact]

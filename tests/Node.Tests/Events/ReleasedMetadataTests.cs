@@ -1,9 +1,9 @@
 using System.Text;
-using ShardStore.Engine.Tests;
 using ShardStore.Node.Admin.Overloads;
 using ShardStore.Node.Events;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
+using ShardStore.Tests.Fakes;
 
 namespace ShardStore.Node.Tests.Events;
 

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Text;
-using Microsoft.Extensions.Logging.Abstractions;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Tests.Admin;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Eviction;
 
@@ -12,6 +12,7 @@ namespace ShardStore.Node.Tests.Eviction;
 internal sealed class CacheNodes : IAsyncDisposable
 {
     public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
+    private readonly NodeFailures _failures = new();
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("shardstore-cache-");
     private readonly NodeOptions[] _options;
 
@@ -64,7 +65,7 @@ internal sealed class CacheNodes : IAsyncDisposable
     public async Task RestartAsync()
     {
         await StopAsync();
-        var environment = new NodeEnvironment { Loggers = NullLoggerFactory.Instance };
+        var environment = _failures.Environment;
         All = await Task.WhenAll(_options.Select(options => NodeRuntime.StartAsync(options, environment)));
         await Waiting.UntilAsync(
             () => All.All(node => node.IsReady() && node.Core.Routing.Map.Level == Engine.CommandLevel.Current),
@@ -75,6 +76,7 @@ internal sealed class CacheNodes : IAsyncDisposable
     {
         await StopAsync();
         _directory.Delete(recursive: true);
+        _failures.Dispose();
     }
 
     private Task StopAsync() => Task.WhenAll(All.Select(node => node.DisposeAsync().AsTask()));

@@ -1,13 +1,12 @@
 using System.Text;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Tests.Commands;
 using ShardStore.Resp;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 using static ShardStore.Node.Tests.Eviction.CacheNodes;
 
 namespace ShardStore.Node.Tests.Eviction;
 
-[Trait("Category", "Timing")]
 public sealed class KeyUsesTests
 {
     /// <summary>A command that creates the key, and commands that use it.</summary>

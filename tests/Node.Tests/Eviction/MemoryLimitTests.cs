@@ -1,10 +1,9 @@
-using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 using static ShardStore.Node.Tests.Eviction.CacheNodes;
 
 namespace ShardStore.Node.Tests.Eviction;
 
-[Trait("Category", "Timing")]
 public sealed class MemoryLimitTests
 {
     private const int LimitBytes = 4_400_000;

@@ -1,24 +1,28 @@
 using System.Net;
-using Microsoft.Extensions.Logging.Abstractions;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Tests.Admin;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Node.Tests.Hosting;
 
-[Trait("Category", "Timing")]
 public sealed class ForeignDirectoryTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private readonly NodeFailures _failures = new();
     private readonly string _directory = Directory.CreateTempSubdirectory("shardstore-foreign-").FullName;
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose()
+    {
+        Directory.Delete(_directory, recursive: true);
+        _failures.Dispose();
+    }
 
     [Fact]
     public async Task A_node_with_the_directory_of_another_cluster_ends_and_says_so()
     {
         var ended = new TaskCompletionSource<string>();
-        var environment = new NodeEnvironment { Loggers = NullLoggerFactory.Instance };
+        var environment = _failures.Environment;
         var own = OptionsOf("own");
         await (await NodeRuntime.StartAsync(own, environment)).DisposeAsync();
         var other = OptionsOf("other");
@@ -35,7 +39,7 @@ public sealed class ForeignDirectoryTests : IDisposable
     public async Task An_initial_node_with_another_control_plane_than_the_others_exits_and_names_theirs()
     {
         var ended = new TaskCompletionSource<string>();
-        var environment = new NodeEnvironment { Loggers = NullLoggerFactory.Instance };
+        var environment = _failures.Environment;
         var (first, late) = (OptionsOf("first"), OptionsOf("late"));
         HostPort[] join = [first.PeerAnnounce, late.PeerAnnounce];
         await using var member = await NodeRuntime.StartAsync(

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Tests.Admin;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Hosting;
 

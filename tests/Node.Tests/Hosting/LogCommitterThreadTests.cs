@@ -9,7 +9,6 @@ using Xunit;
 
 namespace ShardStore.Node.Tests.Hosting;
 
-[Trait("Category", "Timing")]
 public sealed class LogCommitterThreadTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

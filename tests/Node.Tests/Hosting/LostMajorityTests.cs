@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 
 namespace ShardStore.Node.Tests.Hosting;
 
-[Trait("Category", "Timing")]
 public sealed class LostMajorityTests
 {
     [Theory]

@@ -3,12 +3,13 @@ using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Tests.Transport;
 using ShardStore.Node.Transport;
+using ShardStore.Tests;
 using static ShardStore.Node.Tests.Hosting.InitialNodes;
 
 namespace ShardStore.Node.Tests.Hosting;
 
 /// <summary>Two of three initial nodes start with empty disks.</summary>
-[Trait("Category", "Timing")]
+[Trait("Category", Categories.Slow)]
 public sealed class SecondClusterTests
 {
     private const string Suspended = "CLUSTERDOWN This cluster has stopped serving";
@@ -85,7 +86,11 @@ public sealed class SecondClusterTests
         await AssertSuspendedAsync(nodes, 2, 3, 4);
         await UntilAsync(() => nodes[1].Guard.Conflict is not null, "the survivor has noticed nothing");
         await AssertAlertAsync(nodes, 1, "a second cluster was bootstrapped");
-        Assert.NotEqual(HttpStatusCode.NoContent, (await KeepAsync(nodes, 1)).Status);
+        var (status, refusal) = await KeepAsync(nodes, 1);
+        // A survivor that has not loaded the users cannot check logins, and so refuses every request.
+        var knowsUsers = nodes[1].Resp.State.Users.IsCurrent;
+        Assert.Equal(knowsUsers ? HttpStatusCode.Conflict : HttpStatusCode.ServiceUnavailable, status);
+        Assert.Contains("a second cluster was bootstrapped", refusal);
 
         await nodes.StopAsync(1, 2, 3, 4);
         await nodes.StartAsync("new", 2, 3, 4);
@@ -209,8 +214,10 @@ public sealed class SecondClusterTests
     private static async Task AssertAlertAsync(InitialNodes nodes, int node, string text)
     {
         var (_, alerts) = await nodes.AdminAsync(node, HttpMethod.Get, "/api/v1/alerts");
-        Assert.Contains("clusterConflict", alerts);
-        Assert.Contains("critical", alerts);
+        var alert = nodes[node].Resp.State.Users.IsCurrent
+            ? "\"kind\": ?\"clusterConflict\",\\s*\"severity\": ?\"critical\""
+            : "critical alert clusterConflict: ";
+        Assert.Matches(alert, alerts);
         Assert.Contains(text, alerts);
         Assert.Contains("ctl keep-cluster", alerts);
     }

@@ -1,13 +1,12 @@
-using ShardStore.Engine.Tests;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Tests.Admin;
+using ShardStore.Tests.Fakes;
 
 namespace ShardStore.Node.Tests.Hosting;
 
 /// <summary>What is asked for by name against the cluster that is there: 4 nodes, 8 shards with 3 copies, elections
 /// after 1000 ms.</summary>
-[Trait("Category", "Timing")]
 public sealed class SettingsInForceTests : IAsyncLifetime
 {
     private TestCluster _cluster = new();

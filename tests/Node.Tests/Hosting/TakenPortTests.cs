@@ -1,17 +1,21 @@
 using System.Net;
 using System.Net.Sockets;
-using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Tests.Admin;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Node.Tests.Hosting;
 
-[Trait("Category", "Timing")]
 public sealed class TakenPortTests : IDisposable
 {
+    private readonly NodeFailures _failures = new();
     private readonly string _directory = Directory.CreateTempSubdirectory("shardstore-taken-").FullName;
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose()
+    {
+        Directory.Delete(_directory, recursive: true);
+        _failures.Dispose();
+    }
 
     /// <summary>A node's first start binds its directory to the cluster of its addresses.</summary>
     [Fact]
@@ -21,7 +25,7 @@ public sealed class TakenPortTests : IDisposable
         other.Start();
         var taken = (IPEndPoint)other.LocalEndpoint;
         var options = TestCluster.OptionsOf("n1", _directory);
-        var environment = new NodeEnvironment { Loggers = NullLoggerFactory.Instance };
+        var environment = _failures.Environment;
 
         var error = await Assert.ThrowsAsync<IOException>(() => NodeRuntime.StartAsync(
             options with { PeerListen = taken, PeerAnnounce = new HostPort("127.0.0.1", taken.Port) }, environment));

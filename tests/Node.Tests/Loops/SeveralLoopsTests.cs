@@ -1,22 +1,22 @@
 using System.Globalization;
 using System.Text;
-using Microsoft.Extensions.Logging.Abstractions;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Tests.Admin;
-using ShardStore.Node.Tests.Commands;
 using ShardStore.Resp;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Loops;
 
 /// <summary>A whole node whose shards are on several threads.</summary>
-[Trait("Category", "Timing")]
 public sealed class SeveralLoopsTests : IAsyncLifetime
 {
     private const int Shards = 12;
     private const int Keys = 500;
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
+    private readonly NodeFailures _failures = new();
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("shardstore-loops-");
     private NodeRuntime? _node;
 
@@ -26,6 +26,7 @@ public sealed class SeveralLoopsTests : IAsyncLifetime
     {
         await StopAsync();
         _directory.Delete(recursive: true);
+        _failures.Dispose();
     }
 
     [Fact]
@@ -213,7 +214,7 @@ public sealed class SeveralLoopsTests : IAsyncLifetime
             Shards = Shards,
         };
         Directory.CreateDirectory(options.Dir);
-        _node = await NodeRuntime.StartAsync(options, new NodeEnvironment { Loggers = NullLoggerFactory.Instance });
+        _node = await NodeRuntime.StartAsync(options, _failures.Environment);
         using var deadline = new CancellationTokenSource(Deadline);
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
         while (!_node.IsReady())

@@ -1,11 +1,11 @@
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Ordering;
 using ShardStore.Node.Transport;
+using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Ordering;
 
 /// <summary>A node without a vote, and a voter that says what the test wants.</summary>
-[Trait("Category", "Timing")]
 public sealed class DecisionFollowerTests
 {
     private const int Removed = 7;

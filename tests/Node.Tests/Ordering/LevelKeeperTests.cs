@@ -1,8 +1,7 @@
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Ordering;
 
-[Trait("Category", "Timing")]
 public sealed class LevelKeeperTests
 {
     [Fact]

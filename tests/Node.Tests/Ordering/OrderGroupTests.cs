@@ -1,11 +1,10 @@
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Ordering;
+using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Ordering;
 
 /// <summary>What the cluster relies on in DotNext's Raft, as this node sets it up.</summary>
-[Trait("Category", "Timing")]
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public sealed class OrderGroupTests
 {
     [Fact]

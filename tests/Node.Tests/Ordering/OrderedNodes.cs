@@ -2,10 +2,10 @@ using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Balancer;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Metadata;
+using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Ordering;
 
@@ -159,8 +159,7 @@ internal sealed class OrderedNodes : IAsyncDisposable
         ForecastStepSeconds = 300,
         ForecastSeasonSteps = 288,
         Balancer = BalancerMode.Off,
-        // Many nodes in one process pause together, for example while it compiles their code.
-        ElectionMs = _founders > 5 ? 3_000 : 1_000,
+        ElectionMs = 1_000,
         HeartbeatMs = 100,
         CheckpointMb = 64,
         AllowRemote = false,

@@ -1,12 +1,12 @@
 using System.Buffers;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
+using ShardStore.Tests;
 using Xunit.Abstractions;
 
 namespace ShardStore.Node.Tests.Ordering;
 
 /// <summary>A cluster with the history of many shards, while those who decide leave one after the other.</summary>
-[Trait("Category", "Timing")]
 [Collection(Telemetry.MeasuredAlone.Name)]
 public sealed class SevenNodesTests(ITestOutputHelper output)
 {
@@ -14,8 +14,8 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
     private const int ShardsOnRecord = 1_000;
     private const int StepSeconds = 300;
 
-    /// <summary>A soak run has all 15 days that a cluster keeps.</summary>
-    private static readonly int Steps = (LongTests.SoakUnasked is null ? 15 : 1) * 86_400 / StepSeconds;
+    /// <summary>All 15 days that a cluster keeps.</summary>
+    private const int Steps = 15 * 86_400 / StepSeconds;
 
     /// <summary>A turn that computes for longer holds up shards.</summary>
     private const long StallMicros = 500_000;
@@ -25,7 +25,7 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
     [LongTheory]
     [InlineData(ControlPlaneKind.Builtin)]
     [InlineData(ControlPlaneKind.DotNext)]
-    public async Task Voters_are_replaced_one_by_one_with_a_long_history_and_no_loop_stalls(ControlPlaneKind kind)
+    public async Task Voters_are_replaced_one_by_one_with_15_days_of_history_and_no_loop_stalls(ControlPlaneKind kind)
     {
         await using var nodes = await OrderedNodes.StartAsync(Nodes, others: 1, kind);
         var began = Environment.TickCount64;

@@ -1,13 +1,12 @@
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Metadata;
 using ShardStore.Storage;
+using ShardStore.Tests;
 using Xunit.Abstractions;
 
 namespace ShardStore.Node.Tests.Ordering;
 
 /// <summary>Nodes that missed more than the others still keep.</summary>
-[Trait("Category", "Timing")]
 public sealed class StateCopyTests(ITestOutputHelper output)
 {
     /// <summary>More than are kept for nodes that were away, and than lie between two snapshots.</summary>

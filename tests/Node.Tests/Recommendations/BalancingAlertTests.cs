@@ -8,7 +8,6 @@ using static ShardStore.Node.Tests.Recommendations.Rows;
 namespace ShardStore.Node.Tests.Recommendations;
 
 /// <summary>Alerts about the balancing itself, each with what to do.</summary>
-[Trait("Category", "Timing")]
 public sealed class BalancingAlertTests : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new();

@@ -7,7 +7,6 @@ using static ShardStore.Node.Tests.Recommendations.Rows;
 namespace ShardStore.Node.Tests.Recommendations;
 
 /// <summary>Recommendations over HTTP, asked of a node that is not the controller.</summary>
-[Trait("Category", "Timing")]
 public sealed class RecommendationEndpointTests : IAsyncLifetime
 {
     private const string List = "/api/v1/recommendations";

@@ -7,7 +7,6 @@ using static ShardStore.Node.Tests.Recommendations.Rows;
 namespace ShardStore.Node.Tests.Recommendations;
 
 /// <summary>Why a shard moves, moved or stays, in sentences.</summary>
-[Trait("Category", "Timing")]
 public sealed class WhyTests : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new();

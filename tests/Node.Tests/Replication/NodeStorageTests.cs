@@ -1,16 +1,16 @@
-using Microsoft.Extensions.Logging.Abstractions;
-using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Tests.Admin;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Replication;
 
 /// <summary>A whole node with one shard and the least memory allowed.</summary>
-[Trait("Category", "Timing")]
 public sealed class NodeStorageTests : IAsyncLifetime
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
+    private readonly NodeFailures _failures = new();
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("shardstore-stored-");
     private NodeRuntime? _node;
 
@@ -21,6 +21,7 @@ public sealed class NodeStorageTests : IAsyncLifetime
         if (_node is not null)
             await _node.DisposeAsync();
         _directory.Delete(recursive: true);
+        _failures.Dispose();
     }
 
     [Fact]
@@ -30,7 +31,7 @@ public sealed class NodeStorageTests : IAsyncLifetime
             Fill(client, keys: 20);
         await _node!.DisposeAsync();
 
-        _node = await NodeRuntime.PrepareAsync(Options, Environment);
+        _node = await NodeRuntime.PrepareAsync(Options, _failures.Environment);
 
         Assert.Equal(20, _node.Core.Hosts.Of(1).Group(1)!.Machine.Store.KeyCount);
     }
@@ -52,8 +53,6 @@ public sealed class NodeStorageTests : IAsyncLifetime
             Safety.Reply(reply, client.Read(), command);
     }
 
-    private static NodeEnvironment Environment => new() { Loggers = NullLoggerFactory.Instance };
-
     private NodeOptions Options => TestCluster.OptionsOf("n1", _directory.FullName) with { Shards = 1, MemoryMb = 16 };
 
     private static void Fill(RespClient client, int keys)
@@ -65,7 +64,7 @@ public sealed class NodeStorageTests : IAsyncLifetime
 
     private async Task<RespClient> StartAsync()
     {
-        _node = await NodeRuntime.StartAsync(Options, Environment);
+        _node = await NodeRuntime.StartAsync(Options, _failures.Environment);
         using var deadline = new CancellationTokenSource(Deadline);
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
         while (!_node.IsReady())

@@ -3,11 +3,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Sockets;
 using ShardStore.Node.Tests.Admin;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Server;
 
-[Trait("Category", "Timing")]
 public sealed class BackgroundLoopTests
 {
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(60);

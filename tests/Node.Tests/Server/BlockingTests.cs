@@ -5,6 +5,7 @@ using ShardStore.Node.Server.Blocking;
 using ShardStore.Node.Tests.Commands;
 using ShardStore.Node.Tests.Ordering;
 using ShardStore.Resp;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Server;
 

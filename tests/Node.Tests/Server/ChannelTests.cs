@@ -4,7 +4,6 @@ using ShardStore.Node.Tests.Commands;
 
 namespace ShardStore.Node.Tests.Server;
 
-[Trait("Category", "Timing")]
 public sealed class ChannelTests
 {
     [Fact]

@@ -2,7 +2,6 @@ using ShardStore.Node.Tests.Commands;
 
 namespace ShardStore.Node.Tests.Server;
 
-[Trait("Category", "Timing")]
 public sealed class ClientFilterTests
 {
     [Fact]

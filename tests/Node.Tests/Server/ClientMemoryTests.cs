@@ -1,9 +1,9 @@
 using ShardStore.Node.Server;
 using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Server;
 
-[Trait("Category", "Timing")]
 public sealed class ClientMemoryTests
 {
     private const int ValueBytes = 1 << 20;

@@ -4,18 +4,17 @@ using ShardStore.Node.Requests;
 using ShardStore.Node.Server;
 using ShardStore.Node.Tests.Commands;
 using ShardStore.Storage;
-using Xunit.Abstractions;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Server;
 
-[Trait("Category", "Timing")]
-public sealed class ConnectionTests(ITestOutputHelper output)
+public sealed class ConnectionTests
 {
     [Fact]
     public async Task Replies_keep_the_order_of_requests_however_they_complete()
     {
-        var seed = Random.Shared.Next();
-        output.WriteLine($"seed {seed}");
+        var seed = TestSeed.Value;
         var random = new Random(seed);
         var router = new HoldingRouter();
         await using var cluster = LocalCluster.Start(router: router);

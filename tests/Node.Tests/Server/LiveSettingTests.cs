@@ -3,7 +3,6 @@ using ShardStore.Node.Tests.Commands;
 
 namespace ShardStore.Node.Tests.Server;
 
-[Trait("Category", "Timing")]
 public sealed class LiveSettingTests
 {
     private const string Letters = "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.";

@@ -1,9 +1,9 @@
 using ShardStore.Node.Requests;
 using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Server;
 
-[Trait("Category", "Timing")]
 public sealed class MovedShardTests
 {
     [Fact]

@@ -5,7 +5,6 @@ using Xunit.Abstractions;
 
 namespace ShardStore.Node.Tests.Server;
 
-[Trait("Category", "Timing")]
 public sealed class RedisToolTests(ITestOutputHelper output)
 {
     [Fact]

@@ -5,7 +5,6 @@ using ShardStore.Node.Tests.Commands;
 namespace ShardStore.Node.Tests.Server;
 
 /// <summary>What monitoring and clients are told of a cluster that is not whole.</summary>
-[Trait("Category", "Timing")]
 public sealed class StandingTests
 {
     [Fact]

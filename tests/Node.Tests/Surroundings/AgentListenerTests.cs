@@ -9,7 +9,6 @@ using ShardStore.Node.Tests.Admin;
 namespace ShardStore.Node.Tests.Surroundings;
 
 /// <summary>The port that agent checks ask, of a node that is not the controller.</summary>
-[Trait("Category", "Timing")]
 public sealed class AgentListenerTests : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
@@ -57,6 +56,8 @@ public sealed class AgentListenerTests : IAsyncLifetime
         // More than the policy allows, for so long that it counts as lasting.
         _cluster.Pass(60, cpuShare: 1.5f, 1, 2, 3, 4);
         _cluster.Decide();
+        // The agent may have asked just before that decision, and asks again only after its clock has advanced.
+        _cluster.Pass(5, cpuShare: 1.5f, 1, 2, 3, 4);
         await WaitAsync("ready up 53%\n");
     }
 

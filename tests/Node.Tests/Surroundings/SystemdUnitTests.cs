@@ -5,7 +5,6 @@ using ShardStore.Node.Surroundings;
 namespace ShardStore.Node.Tests.Surroundings;
 
 /// <summary>The datagrams of sd_notify(3).</summary>
-[Trait("Category", "Timing")]
 public sealed class SystemdUnitTests
 {
     [Theory]

@@ -4,7 +4,6 @@ using ShardStore.Node.Telemetry;
 
 namespace ShardStore.Node.Tests.Telemetry;
 
-[Trait("Category", "Timing")]
 public sealed class CompilerCpuTests : IDisposable
 {
     private readonly string _proc = Directory.CreateTempSubdirectory("shardstore-proc-").FullName;

@@ -1,9 +1,9 @@
 using System.Text.Json;
-using ShardStore.Engine.Tests;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
+using ShardStore.Tests.Fakes;
 
 namespace ShardStore.Node.Tests.Telemetry;
 

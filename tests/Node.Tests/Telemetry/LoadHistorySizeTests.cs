@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using ShardStore.Engine.Tests;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
+using ShardStore.Tests.Fakes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Node.Tests.Telemetry;
@@ -17,7 +17,7 @@ public class MeasuredAlone
 /// <summary>The history of a thousand shards over 15 days: memory, bytes in the meta group, and time to read it back.
 /// </summary>
 [Collection(MeasuredAlone.Name)]
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public class LoadHistorySizeTests(ITestOutputHelper output)
 {
     private const int Shards = 1_000;

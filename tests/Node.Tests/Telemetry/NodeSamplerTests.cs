@@ -5,7 +5,6 @@ using ShardStore.Node.Telemetry;
 
 namespace ShardStore.Node.Tests.Telemetry;
 
-[Trait("Category", "Timing")]
 public class NodeSamplerTests
 {
     private readonly FakeReadings _readings = new();

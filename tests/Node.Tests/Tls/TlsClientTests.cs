@@ -4,12 +4,11 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using ShardStore.Node.Sockets;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Tls;
 
 /// <summary>Clients of the TLS port, over real sockets.</summary>
-[Trait("Category", "Timing")]
 public sealed class TlsClientTests : IDisposable
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);

@@ -5,11 +5,11 @@ using System.Text;
 using ShardStore.Node.Tests.Transport;
 using ShardStore.Node.Tls;
 using ShardStore.Node.Transport;
+using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Tls;
 
 /// <summary>Two transports on loopback, each with a certificate or without.</summary>
-[Trait("Category", "Timing")]
 public sealed class TlsPeerTests : IDisposable
 {
     private readonly TestCertificates _certificates = new();
@@ -35,7 +35,7 @@ public sealed class TlsPeerTests : IDisposable
         Assert.True(SpinWait.SpinUntil(() => one.Transport.Link(2) is { Connected: true }, TimeSpan.FromSeconds(20)));
         const int chunks = 64;
         var chunk = new byte[TransportLimits.BulkChunkBytesMax];
-        Random.Shared.NextBytes(chunk);
+        TestSeed.NewRandom().NextBytes(chunk);
         var sender = one.Transport.ForLoop();
         var hash = 0UL;
         for (var sent = 0; sent < chunks; sent++)

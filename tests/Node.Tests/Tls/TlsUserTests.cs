@@ -1,10 +1,9 @@
 using System.Text;
-using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Tls;
 
 /// <summary>A certificate opens the port, not the data.</summary>
-[Trait("Category", "Timing")]
 public sealed class TlsUserTests : IDisposable
 {
     private const string NoUser = "-WRONGPASS invalid username-password pair or user is disabled.";

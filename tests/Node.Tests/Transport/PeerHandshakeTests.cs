@@ -7,7 +7,6 @@ using Xunit;
 namespace ShardStore.Node.Tests.Transport;
 
 /// <summary>Whoever is not the right peer is told apart by one line, and the node goes on.</summary>
-[Trait("Category", "Timing")]
 public sealed class PeerHandshakeTests : IAsyncLifetime
 {
     private readonly TestPeer _node = new(1);

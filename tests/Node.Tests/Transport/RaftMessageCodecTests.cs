@@ -1,16 +1,15 @@
 using ShardStore.Node.Transport;
 using ShardStore.Tests;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace ShardStore.Node.Tests.Transport;
 
-public sealed class RaftMessageCodecTests(ITestOutputHelper output)
+public sealed class RaftMessageCodecTests
 {
     [Fact]
     public void Every_message_comes_back_as_it_was_sent()
     {
-        var random = Seeded();
+        var random = TestSeed.NewRandom();
         for (var i = 0; i < 3000; i++)
         {
             var message = TestMessages.Draw(random);
@@ -37,7 +36,7 @@ public sealed class RaftMessageCodecTests(ITestOutputHelper output)
     [Fact]
     public void Random_and_mutated_bytes_are_read_or_refused_within_bounded_memory()
     {
-        var random = Seeded();
+        var random = TestSeed.NewRandom();
         var refused = 0;
         for (var i = 0; i < 30_000; i++)
         {
@@ -92,13 +91,5 @@ public sealed class RaftMessageCodecTests(ITestOutputHelper output)
         for (var i = random.Next(1, 4); i > 0; i--)
             bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
         return bytes;
-    }
-
-    private Random Seeded()
-    {
-        var given = Environment.GetEnvironmentVariable("SHARDSTORE_TEST_SEED");
-        var seed = given is null ? Environment.TickCount : int.Parse(given);
-        output.WriteLine($"SHARDSTORE_TEST_SEED={seed}");
-        return new Random(seed);
     }
 }

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using System.Runtime.ExceptionServices;
 using ShardStore.Node.Sockets;
 using ShardStore.Node.Transport;
 using Xunit;
@@ -8,7 +7,6 @@ using Xunit.Abstractions;
 namespace ShardStore.Node.Tests.Transport;
 
 /// <summary>Real sockets on loopback.</summary>
-[Trait("Category", "Timing")]
 public sealed class TcpPeerTransportTests(ITestOutputHelper output)
 {
     [Fact]
@@ -55,7 +53,7 @@ public sealed class TcpPeerTransportTests(ITestOutputHelper output)
     {
         await using var first = new TestPeer(1);
         using var peer = new Peer(first.Address, first.Receiver, new TransportCounters());
-        using var loop = new EventLoop("test", ExceptionDispatchInfo.Throw);
+        using var loop = new EventLoop("test");
         using var socket = new LoopSocket(new Socket(SocketType.Stream, ProtocolType.Tcp), loop);
         peer.Retire();
         await Assert.ThrowsAsync<OperationCanceledException>(

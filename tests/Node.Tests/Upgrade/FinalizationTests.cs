@@ -1,6 +1,5 @@
 using System.Text.Json;
 using ShardStore.Engine;
-using ShardStore.Engine.Tests;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
@@ -9,10 +8,10 @@ using ShardStore.Node.Routing;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Node.Transport;
 using ShardStore.Resp;
+using ShardStore.Tests.Fakes;
 
 namespace ShardStore.Node.Tests.Upgrade;
 
-[Trait("Category", "Timing")]
 public sealed class FinalizationTests : IAsyncLifetime
 {
     private const string Finalize = "/api/v1/upgrade/finalize";

@@ -6,7 +6,6 @@ using ShardStore.Node.Users;
 namespace ShardStore.Node.Tests.Users;
 
 /// <summary>Rules that name commands which Redis has and ShardStore lacks.</summary>
-[Trait("Category", "Timing")]
 public sealed class AbsentCommandTests
 {
     [Theory]

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Users;
 
-[Trait("Category", "Timing")]
 public sealed class LoginTests
 {
     [Fact]

@@ -1,13 +1,13 @@
 using ShardStore.Engine;
 using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Tests.Commands;
-using Xunit.Abstractions;
+using ShardStore.Tests;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Users;
 
 /// <summary>Rules about users mean what they mean to a real redis-server, and are refused with its words.</summary>
-[Trait("Category", "Timing")]
-public sealed class RedisRulesTests(ITestOutputHelper output)
+public sealed class RedisRulesTests
 {
     /// <summary>Each is sent to both servers; the answers must be equal.</summary>
     private static readonly string[] s_script =
@@ -40,11 +40,9 @@ public sealed class RedisRulesTests(ITestOutputHelper output)
         "strlen k", "substr k 0 1", "touch k", "ttl k", "type k", "unlink k", "watch k", "keys *", "scan 0", "dbsize",
     ];
 
-    [Fact]
+    [ToolFact(RedisProcess.Path)]
     public async Task Rules_are_taken_and_refused_as_by_redis()
     {
-        if (IsMissing())
-            return;
         using var redis = await RedisProcess.StartAsync();
         using var theirs = await RespClient.ConnectAsync(redis.Port);
         await using var cluster = LocalCluster.Start();
@@ -52,15 +50,13 @@ public sealed class RedisRulesTests(ITestOutputHelper output)
         Assert.All(s_script, line => Assert.Equal($"{line} => {theirs.Call(line)}", $"{line} => {ours.Call(line)}"));
     }
 
-    [Theory]
+    [ToolTheory(RedisProcess.Path)]
     [InlineData("%R~k*")]
     [InlineData("%W~k*")]
     [InlineData("~k*")]
     [InlineData("~other")]
     public async Task Commands_need_the_same_of_their_keys(string pattern)
     {
-        if (IsMissing())
-            return;
         using var redis = await RedisProcess.StartAsync();
         using var theirs = await RespClient.ConnectAsync(redis.Port);
         await using var cluster = LocalCluster.Start();
@@ -71,11 +67,9 @@ public sealed class RedisRulesTests(ITestOutputHelper output)
             Assert.Equal($"{line} => {theirs.Call(line)}", $"{line} => {ours.Call(line)}"));
     }
 
-    [Fact]
+    [ToolFact(RedisProcess.Path)]
     public async Task Categories_hold_the_same_commands()
     {
-        if (IsMissing())
-            return;
         using var redis = await RedisProcess.StartAsync();
         using var theirs = await RespClient.ConnectAsync(redis.Port);
         await using var cluster = LocalCluster.Start();
@@ -92,24 +86,15 @@ public sealed class RedisRulesTests(ITestOutputHelper output)
         });
     }
 
-    [Fact]
+    [ToolFact(RedisProcess.Path)]
     public async Task Every_command_of_redis_can_be_named_in_a_rule()
     {
-        if (IsMissing())
-            return;
         using var redis = await RedisProcess.StartAsync();
         using var theirs = await RespClient.ConnectAsync(redis.Port);
         await using var cluster = LocalCluster.Start();
         using var ours = await cluster.ConnectAsync();
         Assert.All(Items(theirs.Call("command list")).Select(name => name.Trim('"')), name =>
             Assert.Equal($"{name}: +OK", $"{name}: {ours.Call($"acl setuser a reset +{name} -{name}")}"));
-    }
-
-    private bool IsMissing()
-    {
-        if (!RedisProcess.IsInstalled)
-            output.WriteLine($"Skipped: {RedisProcess.Path} is not installed.");
-        return !RedisProcess.IsInstalled;
     }
 
     private static string[] Items(string reply) =>

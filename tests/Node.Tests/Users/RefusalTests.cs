@@ -1,11 +1,17 @@
+using System.Security.Cryptography;
 using ShardStore.Node.Tests.Commands;
+using ShardStore.Node.Users;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Users;
 
 /// <summary>What a user is refused, and in which words.</summary>
-[Trait("Category", "Timing")]
 public sealed class RefusalTests
 {
+    /// <summary>The password "pw", with a hash that is quick to compute.</summary>
+    private static readonly StoredPassword s_password =
+        StoredPassword.Of(SHA256.HashData("pw"u8), beside: StoredPassword.ForValidation);
+
     private const string NoCommand = "-NOPERM this user has no permissions to run the '";
     private const string NoKey = "-NOPERM this user has no permissions to access one of the keys used as arguments";
     private const string NoChannel =
@@ -122,8 +128,8 @@ public sealed class RefusalTests
     private static async Task<RespClient> LoggedInAsync(LocalCluster cluster)
     {
         using var admin = await cluster.ConnectAsync();
-        Assert.Equal("+OK", admin.Call("acl setuser app on >pw ~a* %R~r* %W~w* &news* -@all +@read +@write +@keyspace "
-            + "+@transaction +@pubsub -append -client"));
+        Assert.Equal("+OK", admin.Call($"acl setuser app on {s_password} ~a* %R~r* %W~w* &news* -@all +@read +@write "
+            + "+@keyspace +@transaction +@pubsub -append -client"));
         var client = await cluster.ConnectAsync();
         Assert.StartsWith("{", client.Call("hello 3 auth app pw"));
         return client;

@@ -4,7 +4,6 @@ using ShardStore.Node.Tests.Commands;
 namespace ShardStore.Node.Tests.Users;
 
 /// <summary>What a node takes from clients that have not logged in.</summary>
-[Trait("Category", "Timing")]
 public sealed class StrangerTests
 {
     private const int KiB = 1024;

@@ -5,18 +5,19 @@ using ShardStore.Node.Hosting;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Tests.Admin;
-using ShardStore.Node.Tests.Commands;
 using ShardStore.Node.Tests.Transport;
 using ShardStore.Node.Users;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Users;
 
 /// <summary>A real node is restarted with other access options than it ran with before.</summary>
-[Trait("Category", "Timing")]
 [Collection(ClientLoginTests.ProcessLogin)]
 public sealed class UserFileSyncTests : IAsyncLifetime
 {
     private const string NoLogin = "-NOAUTH Authentication required.";
+    private readonly NodeFailures _failures = new();
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("shardstore-test-");
     private TestPeer.LineLogger _log = new();
     private NodeRuntime? _node;
@@ -28,6 +29,7 @@ public sealed class UserFileSyncTests : IAsyncLifetime
         await StopAsync();
         Node.Admin.AdminLogin.PasswordFile = null;
         _folder.Delete(recursive: true);
+        _failures.Dispose();
     }
 
     [Fact]
@@ -114,7 +116,7 @@ public sealed class UserFileSyncTests : IAsyncLifetime
         await StopAsync();
         _log = new TestPeer.LineLogger();
         var options = TestCluster.OptionsOf("n1", _folder.CreateSubdirectory("n1").FullName) with { Access = access };
-        _node = await NodeRuntime.StartAsync(options, new NodeEnvironment { Loggers = new OneLogger(_log) });
+        _node = await NodeRuntime.StartAsync(options, _failures.Environment with { Loggers = new OneLogger(_log) });
         var began = Stopwatch.GetTimestamp();
         while (!_node.IsReady() || !_node.Resp.State.Users.IsCurrent)
         {

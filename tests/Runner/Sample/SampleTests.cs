@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
-using ShardStore.Cluster.Tests.Support;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Sample;
 
@@ -15,24 +16,19 @@ public sealed class SampleTests
 
     [Theory]
     [InlineData("a (row)")]
-    [Trait("Category", "Timing")]
-    public void Timing_fails_once(string row) => Assert.True(CountRun() > 1, row);
+    [Trait("Category", Categories.Processes)]
+    public void Process_fails_once(string row) => Assert.True(CountRun() > 1, row);
 
     [Fact]
-    [Trait("Category", "Timing")]
-    public void Timing_fails_twice() => Assert.True(CountRun() > 2);
+    [Trait("Category", Categories.Processes)]
+    public void Process_fails_twice() => Assert.True(CountRun() > 2);
 
     [Fact]
-    [Trait("Category", "Timing")]
-    [Trait("Category", "Deterministic")]
-    public void Deterministic_fails_once() => Assert.NotEqual(1, CountRun());
-
-    [Fact]
-    [Trait("Category", "Timing")]
+    [Trait("Category", Categories.Processes)]
     public void Loses_a_write() => Safety.Equal("written", CountRun() == 1 ? null : "written", "the key");
 
     [Fact]
-    [Trait("Category", "Timing")]
+    [Trait("Category", Categories.Processes)]
     public void Times_out_after_a_lost_write()
     {
         if (CountRun() > 1)
@@ -42,7 +38,7 @@ public sealed class SampleTests
     }
 
     [Fact]
-    [Trait("Category", "Timing")]
+    [Trait("Category", Categories.Processes)]
     public async Task Node_exits()
     {
         if (CountRun() > 1)
@@ -53,7 +49,7 @@ public sealed class SampleTests
     }
 
     [Fact]
-    [Trait("Category", "Timing")]
+    [Trait("Category", Categories.Processes)]
     public void Crashes_the_test_process()
     {
         if (CountRun() == 1)
@@ -61,14 +57,11 @@ public sealed class SampleTests
     }
 
     [Fact]
-    [Trait("Category", "Timing")]
-    public Task Timing_hangs_once() => CountRun() == 1 ? Task.Delay(Timeout.Infinite) : Task.CompletedTask;
+    [Trait("Category", Categories.Processes)]
+    public Task Process_hangs_once() => CountRun() == 1 ? Task.Delay(Timeout.Infinite) : Task.CompletedTask;
 
     [Fact]
-    public Task Unmarked_hangs_once() => CountRun() == 1 ? Task.Delay(Timeout.Infinite) : Task.CompletedTask;
-
-    [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", Categories.Slow)]
     public void Steady_but_slow() => CountRun();
 
     /// <summary>Returns 1 on the first run of the calling test.</summary>
@@ -76,6 +69,7 @@ public sealed class SampleTests
     {
         var path = Environment.GetEnvironmentVariable("SAMPLE_RUNS")!;
         File.AppendAllLines(path, [test]);
+        File.AppendAllLines($"{path}.seeds", [$"{TestSeed.Value}"]);
         return File.ReadLines(path).Count(line => line == test);
     }
 }

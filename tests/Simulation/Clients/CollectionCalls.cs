@@ -1,5 +1,5 @@
 using ShardStore.Resp;
-using ShardStore.Simulation.Checks;
+using ShardStore.Tests.Histories;
 
 namespace ShardStore.Simulation.Clients;
 

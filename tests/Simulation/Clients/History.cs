@@ -1,3 +1,5 @@
+using ShardStore.Tests.Histories;
+
 namespace ShardStore.Simulation.Clients;
 
 /// <summary>All operations that may have happened, by key.</summary>

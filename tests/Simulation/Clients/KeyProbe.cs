@@ -1,6 +1,7 @@
 using System.Text;
 using ShardStore.Resp;
 using ShardStore.Simulation.Nodes;
+using ShardStore.Tests.Histories;
 
 namespace ShardStore.Simulation.Clients;
 

@@ -1,4 +1,5 @@
 using ShardStore.Simulation.World;
+using ShardStore.Tests.Histories;
 
 namespace ShardStore.Simulation.Clients;
 

@@ -6,6 +6,7 @@ using ShardStore.Resp;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
 using ShardStore.Storage;
+using ShardStore.Tests.Histories;
 
 namespace ShardStore.Simulation.Clients;
 

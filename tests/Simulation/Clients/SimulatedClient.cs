@@ -2,6 +2,7 @@ using ShardStore.Raft;
 using ShardStore.Resp;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
+using ShardStore.Tests.Histories;
 
 namespace ShardStore.Simulation.Clients;
 

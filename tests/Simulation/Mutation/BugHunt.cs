@@ -1,121 +1,96 @@
 using System.Diagnostics;
-using System.Globalization;
-using System.Text.RegularExpressions;
+using ShardStore.Tests;
 
 namespace ShardStore.Simulation.Mutation;
 
-/// <summary>Plants known bugs, one at a time, in a copy of the sources and runs seeds until the first violation: shows
-/// that the simulation would find them. What seeds do not find in the core may still break one of its
-/// scripts; what they do not find elsewhere, a crash point.</summary>
-public static partial class BugHunt
+/// <summary>Activates the planted bugs one at a time, to show that the tests detect each of them.</summary>
+public sealed class BugHunt(SimulationArguments options)
 {
-    private const double SecondsPerSeedMost = 20;
-    private const int StoryColumns = 100;
-    private static readonly TimeSpan CrashPointsMost = TimeSpan.FromMinutes(30);
+    /// <summary>Most changes to a node alter the course of every seed, and searching again for all bugs takes too long
+    /// for CI. `--bug ci` therefore searches for only so many of them, which the run's seed selects.</summary>
+    private const int SearchesInCi = 3;
 
-    /// <summary>0 when all named bugs were found, 1 when one was not, 2 when there is none of that name.</summary>
-    public static int Run(SimulationArguments options)
+    private const int FailureColumns = 100;
+
+    /// <summary>Returns 0 if no bug was missed, 1 if one was, and 2 for an unknown name.</summary>
+    public static int Run(SimulationArguments options, string[] arguments)
     {
-        if (options.Bug == "list")
-            return List();
-        var names = options.Bug == "all" ? [.. PlantedBug.All.Select(bug => bug.Name)] : options.Bug.Split(',');
-        if (names.FirstOrDefault(name => PlantedBug.All.All(bug => bug.Name != name)) is { } unknown)
+        var names = options.Bug.Split(',');
+        var isAll = options.Bug is "all" or "ci" or "build" or "list";
+        if (!isAll && names.FirstOrDefault(name => PlantedBug.All.All(bug => bug.Name != name)) is { } unknown)
         {
             Console.Error.WriteLine($"--bug {unknown}: no such bug; --bug list names them, --bug all runs them");
             return 2;
         }
-        var bugs = PlantedBug.All.Where(bug => names.Contains(bug.Name)).ToArray();
-        using var source = PatchedSource.Built();
-        var found = 0;
-        Console.WriteLine($"{"bug",-34} {"cases",-10} {"seeds",6} {"seconds",8}  seen as");
-        foreach (var bug in bugs)
+        PlantedBug[] bugs = [.. PlantedBug.All.Where(bug => isAll || names.Contains(bug.Name))];
+        if (options.Bug == "list")
         {
-            var clock = Stopwatch.StartNew();
-            var finding = Hunt(source, bug, options);
-            found += finding.Found ? 1 : 0;
-            var cases = string.Join(',', bug.Cases);
-            Console.WriteLine(
-                $"{bug.Name,-34} {cases,-10} {finding.Seeds,6} {clock.Elapsed.TotalSeconds,8:F0}  {finding.SeenAs}");
+            foreach (var bug in bugs)
+                Console.WriteLine($"{bug.Name,-30} {string.Join(',', bug.Cases),-10} {bug.Story}");
+            return 0;
         }
-        Console.WriteLine($"{found} of {bugs.Length} planted bugs found within {options.Seeds} seeds each");
-        return found == bugs.Length ? 0 : 1;
+        if (BugSwitch.IsPresent)
+            return new BugHunt(options).FindAll(bugs) ? 0 : 1;
+        PlantedBuild.Update();
+        if (options.Bug == "build")
+            return 0;
+        using var planted = Process.Start("dotnet", [PlantedBuild.CopyOf("Simulation"), .. arguments]);
+        planted.WaitForExit();
+        return planted.ExitCode;
     }
 
-    private static int List()
+    private bool FindAll(PlantedBug[] bugs)
     {
-        foreach (var bug in PlantedBug.All)
-            Console.WriteLine($"{bug.Name,-34} {string.Join(',', bug.Cases),-10} {bug.Story}");
-        return 0;
+        var left = bugs.Where(bug => !Report(bug, bug.Test is { } test ? RunTest(bug, test) : RunKnownSeed(bug)))
+            .ToArray();
+        var outdated = left.Where(bug => bug.Seed is not null).ToArray();
+        TestSeed.NewRandom().Shuffle(outdated);
+        var postponed = options.Bug == "ci" ? outdated.Skip(SearchesInCi).ToArray() : [];
+        var missed = left.Except(postponed).Where(bug => bug.Seed is null || !Report(bug, Search(bug))).ToArray();
+        foreach (var bug in missed)
+            Console.WriteLine($"{bug.Name,-30} NOT FOUND");
+        Console.WriteLine(
+            $"{bugs.Length - missed.Length - postponed.Length} of {bugs.Length} planted bugs were found"
+            + (postponed.Length == 0 ? "" : $"; {postponed.Length} have outdated seeds, which --bug all renews"));
+        return missed.Length == 0;
     }
 
-    private static Finding Hunt(PatchedSource source, PlantedBug bug, SimulationArguments options)
+    private static bool Report(PlantedBug bug, string? finding)
     {
-        if (source.Plant(bug) is { } problem)
-            return new Finding(false, "-", problem);
-        try
-        {
-            if (source.Build(bug) is { } error)
-                return new Finding(false, "-", "does not build: " + error);
-            var finding = Seek(source, options);
-            if (finding.Found)
-                return finding;
-            return bug.Touched.Any(IsOfCore)
-                ? AskScripts(source, finding)
-                : TryCrashPoints(source, options, finding);
-        }
-        finally
-        {
-            source.Remove(bug);
-        }
+        if (finding?.Split('\n')[0] is { } line)
+            Console.WriteLine($"{bug.Name,-30} {line[..Math.Min(line.Length, FailureColumns)]}");
+        return finding is not null;
     }
 
-    private static Finding Seek(PatchedSource source, SimulationArguments options)
+    private static string? RunTest(PlantedBug bug, (string Project, string Name) test)
     {
-        var most = TimeSpan.FromSeconds(60 + (options.Seeds * SecondsPerSeedMost));
-        var (exit, output) = source.Run(
-            most, "--until-violation", "--first", $"{options.First}", "--seeds", $"{options.Seeds}",
-            "--threads", $"{options.Threads}");
-        if (exit == 0)
-            return new Finding(false, ">" + options.Seeds, "NOT FOUND");
-        var seen = Violation().Match(output);
-        if (!seen.Success)
-            return new Finding(false, "-", $"the run ended with {exit}: {output.Trim().Split('\n')[^1]}");
-        var seed = int.Parse(seen.Groups[1].Value, CultureInfo.InvariantCulture);
-        var text = seen.Groups[2].Value;
-        var seenAs = text.Length > StoryColumns ? text[..StoryColumns] + " …" : text;
-        return new Finding(true, $"{seed - options.First + 1}", $"seed {seed}: {seenAs}");
+        var (_, output) = Command.Run(
+            DocPages.Root, TimeSpan.FromMinutes(30), "env", $"{BugSwitch.Variable}={bug.Name}", "dotnet", "test",
+            PlantedBuild.CopyOf(test.Project), "--filter", $"FullyQualifiedName~{test.Name}");
+        return output.Split('\n').Select(line => line.Trim())
+            .FirstOrDefault(line => line.StartsWith("Failed ShardStore.", StringComparison.Ordinal));
     }
 
-    private static bool IsOfCore(string file) => file.StartsWith("src/Raft/", StringComparison.Ordinal);
-
-    /// <summary>The conversations of tests/Raft.Tests with the bug in the core.</summary>
-    private static Finding AskScripts(PatchedSource source, Finding otherwise)
+    private static string? RunKnownSeed(PlantedBug bug)
     {
-        var (exit, output) = source.Test("tests/Raft.Tests");
-        var failed = FailedTest().Matches(output).Select(match => match.Groups[1].Value).Distinct().ToArray();
-        return exit != 0 && failed.Length > 0
-            ? new Finding(true, "script", $"{failed.Length} of the core's tests fail, the first {failed[0]}")
-            : otherwise;
+        BugSwitch.Select(bug);
+        return Simulator.Run(bug.Seed!.Value).Failure is { } failure ? $"seed {bug.Seed}: {failure}" : null;
     }
 
-    /// <summary>A process that dies in each of a run's disk operations.</summary>
-    private static Finding TryCrashPoints(PatchedSource source, SimulationArguments options, Finding otherwise)
+    /// <summary>Outside CI, this records the seed that it finds in the patch.</summary>
+    private string? Search(PlantedBug bug)
     {
-        var (exit, output) = source.Run(CrashPointsMost, "--crash-points", "--threads", $"{options.Threads}");
-        var told = FailedPoints().Match(output);
-        return exit != 0 && told.Success
-            ? new Finding(true, "points", $"{told.Groups[2].Value} of {told.Groups[1].Value} crash points fail")
-            : otherwise;
+        BugSwitch.Select(bug);
+        var found = Enumerable.Range(options.First, options.Seeds).Chunk(options.Threads)
+            .SelectMany(seeds => seeds.AsParallel().AsOrdered().Select(seed => Simulator.Run(seed)))
+            .FirstOrDefault(run => run.Failure is not null);
+        if (found is null)
+            return null;
+        BugSwitch.Select(null);
+        if (Simulator.Run(found.Seed) is { Failure: not null } clean)
+            throw new InvalidOperationException($"a seed fails without any planted bug: {clean.Report}");
+        if (options.Bug != "ci")
+            bug.RecordSeed(found.Seed);
+        return $"new seed {found.Seed}: {found.Failure}";
     }
-
-    [GeneratedRegex(@"crash points: (\d+) tried of \d+, (\d+) failed")]
-    private static partial Regex FailedPoints();
-
-    [GeneratedRegex(@"^\s*Failed ShardStore\.Raft\.Tests\.(\S+)", RegexOptions.Multiline)]
-    private static partial Regex FailedTest();
-
-    [GeneratedRegex(@"^seed (\d+): (.*)$", RegexOptions.Multiline)]
-    private static partial Regex Violation();
-
-    private readonly record struct Finding(bool Found, string Seeds, string SeenAs);
 }

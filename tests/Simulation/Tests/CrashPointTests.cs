@@ -1,4 +1,4 @@
-using ShardStore.Node.Tests.Ordering;
+using ShardStore.Tests;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -6,14 +6,13 @@ namespace ShardStore.Simulation.Tests;
 
 public sealed class CrashPointTests(ITestOutputHelper output)
 {
-    /// <summary>Tries one point in <paramref name="share"/>; "--crash-points" tries all.</summary>
+    /// <summary>Tries one point in as many as the row says; "--crash-points" tries all.</summary>
     [Theory]
-    [InlineData(false, 59)]
-    [InlineData(true, 227)]
-    [SoakRow(false, 29)]
-    [SoakRow(true, 113)]
-    public void A_process_may_die_in_any_disk_operation(bool withReshards, int share)
+    [InlineData(false, 353, 59, 29)]
+    [InlineData(true, 1_361, 227, 113)]
+    public void A_process_may_die_in_any_disk_operation(bool withReshards, int quick, int full, int soak)
     {
+        var share = LongTests.Sample(quick, full, soak);
         var points = CrashPoints.From(1, withReshards);
         points.Try(share, Math.Clamp(Environment.ProcessorCount, 1, 4));
         foreach (var line in points.Table)

@@ -1,4 +1,5 @@
 using ShardStore.Simulation.World;
+using ShardStore.Tests;
 
 namespace ShardStore.Simulation.Tests;
 
@@ -6,7 +7,8 @@ namespace ShardStore.Simulation.Tests;
 public sealed class FixedSeedRuns
 {
     public const int First = 1;
-    public const int Count = 300;
+    
+    public static readonly int Count = LongTests.Sample(quick: 100, full: 300);
 
     public FixedSeedRuns()
     {

@@ -1,4 +1,4 @@
-using ShardStore.Simulation.Checks;
+using ShardStore.Tests.Histories;
 using Xunit;
 
 namespace ShardStore.Simulation.Tests;

@@ -1,5 +1,6 @@
 using ShardStore.Simulation.Checks;
 using ShardStore.Simulation.Clients;
+using ShardStore.Tests.Histories;
 using Xunit;
 
 namespace ShardStore.Simulation.Tests;

@@ -1,52 +1,47 @@
-using System.Xml.Linq;
 using ShardStore.Simulation.Mutation;
+using ShardStore.Tests;
 using Xunit;
+using Xunit.Abstractions;
 
 namespace ShardStore.Simulation.Tests;
 
-/// <summary>Patches rot: each must still apply to the sources, so that "--bug all" can show that it is found.</summary>
-public sealed class PlantedBugTests
+public sealed class PlantedBugTests(ITestOutputHelper output)
 {
     private static readonly int[] MustBePlanted =
         [3, 7, 8, 19, 20, 22, 23, 24, 32, 33, 37, 38, 43, 49, 52, 56, 57, 59, 63, 71, 72];
 
-    public static TheoryData<string> Names => [.. PlantedBug.All.Select(bug => bug.Name)];
+    [LongFact]
+    public void The_tests_detect_every_planted_bug()
+    {
+        var (exit, printed) = Command.Run(
+            DocPages.Root, TimeSpan.FromHours(1), "dotnet", typeof(BugHunt).Assembly.Location, "--bug", "ci");
+        Assert.True(exit == 0, printed);
+        new Figures(output).Write(printed.Trim().Split('\n')[^1]);
+    }
+
+    [ToolFact("/usr/bin/git")]
+    public void Every_planted_bug_still_applies()
+    {
+        var touched = PlantedBug.All.SelectMany(bug => bug.Touched);
+        Assert.All(touched, file => Assert.Matches("^(src|tests/MemoryStore)/", file));
+        var woven = string.Concat(BugWeaver.Weave(PlantedBug.All).Values);
+        Assert.All(PlantedBug.All, bug => Assert.Contains(BugSwitch.Condition(bug.Name), woven));
+    }
 
     [Theory]
-    [MemberData(nameof(Names))]
-    public void Each_planted_bug_still_applies(string name)
-    {
-        var bug = PlantedBug.All.Single(bug => bug.Name == name);
-        Assert.NotEmpty(bug.Story);
-        Assert.NotEmpty(bug.Touched);
-        Assert.All(bug.Touched, file => Assert.Matches("^(src|tests/MemoryStore)/", file));
-        using var touched = PatchedSource.TouchedBy(bug);
-        Assert.Null(touched.Check(bug));
-    }
+    [InlineData("int F() => 1;", "int F() { if (ON) { return 2; } else { return 1; } }")]
+    [InlineData("void F() => G(1);", "void F() { if (ON) { G(2); } else { G(1); } }")]
+    [InlineData("void F() { G(1); }", "void F() { if (ON) { G(2); } else { G(1); } }")]
+    [InlineData("int P => 1;", "int P { get { if (ON) { return 2; } else { return 1; } } }")]
+    public void A_changed_body_becomes_a_branch(string member, string woven) => Assert.Equal(
+        $"class C {{ {woven.Replace("ON", BugSwitch.Condition("two"))} }}",
+        BugWeaver.Weave($"class C {{ {member} }}", [("two", $"class C {{ {member.Replace('1', '2')} }}")]));
 
     [Fact]
-    public void A_patch_that_does_not_fit_is_named()
-    {
-        var bug = PlantedBug.All[0];
-        using var touched = PatchedSource.TouchedBy(bug);
-        Assert.Null(touched.Plant(bug));
-        Assert.Contains(bug.Name, touched.Check(bug));
-        Assert.Null(touched.Remove(bug));
-        Assert.Null(touched.Check(bug));
-    }
-
-    /// <summary>Bugs are planted in a copy of the sources, which must build.</summary>
-    [Fact]
-    public void Whatever_the_simulations_project_names_elsewhere_is_copied_with_it()
-    {
-        const string folder = "tests/Simulation";
-        var project = XDocument.Load(Path.Combine(SourceRoot.Path, folder, "ShardStore.Simulation.csproj"));
-        var named = project.Descendants().Attributes("Include").Select(attribute => attribute.Value)
-            .Where(value => value.StartsWith("..", StringComparison.Ordinal))
-            .Select(value => Path.GetFullPath(Path.Combine("/", folder, value))[1..]).ToArray();
-        Assert.NotEmpty(named);
-        Assert.All(named, file => Assert.True(SourceRoot.Copies(file), file));
-    }
+    public void A_patch_that_changes_a_declaration_is_named() => Assert.StartsWith(
+        "two may change only",
+        Assert.Throws<InvalidDataException>(
+            () => BugWeaver.Weave("class C { int f = 1; }", [("two", "class C { int f = 2; }")])).Message);
 
     [Fact]
     public void Every_case_that_must_be_planted_is()

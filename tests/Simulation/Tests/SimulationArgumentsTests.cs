@@ -1,4 +1,4 @@
-using ShardStore.Cli.Tests.Docs;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Simulation.Tests;

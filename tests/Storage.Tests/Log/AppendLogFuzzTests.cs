@@ -1,5 +1,7 @@
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Log;
+using ShardStore.Tests;
+using ShardStore.Tests.Fakes;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -15,28 +17,24 @@ public sealed class AppendLogFuzzTests(ITestOutputHelper output)
     [Fact]
     public void What_was_committed_survives_every_crash_and_nothing_else_appears()
     {
-        var given = Environment.GetEnvironmentVariable("SHARDSTORE_TEST_SEED");
-        var first = given is null ? Environment.TickCount : int.Parse(given);
-        var runs = given is null ? 150 : 1;
+        var (first, runs) = (TestSeed.Value, 150);
         var totals = new FuzzTotals();
         for (var seed = first; seed < first + runs; seed++)
             Run(seed, totals);
         output.WriteLine($"seeds {first}..{first + runs - 1}: {totals}");
-        Assert.True(given is not null || totals is { Crashes: > 500, Kept: > 0, Lost: > 0, SegmentsDeleted: > 0 },
+        Assert.True(totals is { Crashes: > 500, Kept: > 0, Lost: > 0, SegmentsDeleted: > 0 },
             $"the faults did not all fire: {totals}");
     }
 
     [Fact]
     public void A_flipped_byte_is_refused_or_costs_the_last_batch_but_is_never_silent()
     {
-        var given = Environment.GetEnvironmentVariable("SHARDSTORE_TEST_SEED");
-        var first = given is null ? Environment.TickCount : int.Parse(given);
-        var runs = given is null ? 200 : 1;
+        var (first, runs) = (TestSeed.Value, 200);
         var refused = 0;
         for (var seed = first; seed < first + runs; seed++)
             refused += FlipOne(seed) ? 1 : 0;
         output.WriteLine($"seeds {first}..{first + runs - 1}: {refused} refused");
-        Assert.True(given is not null || refused > runs / 2, $"only {refused} of {runs} were refused");
+        Assert.True(refused > runs / 2, $"only {refused} of {runs} were refused");
     }
 
     // True when the damage was refused.
@@ -64,7 +62,7 @@ public sealed class AppendLogFuzzTests(ITestOutputHelper output)
             using var log = AppendLog.Open(files, "/log", Options);
             var found = LogModel.Describe(log);
             Assert.True(found == before.Describe() || found == model.Describe(),
-                $"damage went unnoticed; replay with SHARDSTORE_TEST_SEED={seed}");
+                $"damage went unnoticed with seed {seed}");
             return false;
         }
         catch (Exception error) when (error is StorageCorruptException or StorageVersionException)
@@ -148,6 +146,6 @@ public sealed class AppendLogFuzzTests(ITestOutputHelper output)
     private sealed record FuzzRun(int Seed, int Restart, FuzzTotals Totals)
     {
         public void Check(bool holds) => Assert.True(holds,
-            $"restart {Restart}: the log differs from the model; replay with SHARDSTORE_TEST_SEED={Seed}");
+            $"restart {Restart}: the log differs from the model with seed {Seed}");
     }
 }

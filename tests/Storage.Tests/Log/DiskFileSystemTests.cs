@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Log;
+using ShardStore.Tests;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -9,6 +10,7 @@ namespace ShardStore.Storage.Tests.Log;
 /// <summary>The real disk, with real errors injected by the kernel's tracing interface.</summary>
 public sealed class DiskFileSystemTests : IDisposable
 {
+    private const string Strace = "/usr/bin/strace";
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
     private readonly ITestOutputHelper _output;
@@ -135,7 +137,7 @@ public sealed class DiskFileSystemTests : IDisposable
         Assert.Contains("cannot reserve", error.Message);
     }
 
-    [Fact]
+    [TracingFact]
     public async Task A_sync_that_the_kernel_fails_is_fatal_and_the_committed_part_survives()
     {
         var options = new AppendLogOptions { SegmentBytes = 64 * 1024 };
@@ -143,11 +145,7 @@ public sealed class DiskFileSystemTests : IDisposable
         CommitOne(log, 1);
         var segment = Directory.GetFiles(_directory).Single();
         using var strace = StartStrace(segment);
-        if (strace is null || !await IsAttached(strace))
-        {
-            _output.WriteLine("SKIPPED: strace is missing or may not trace this process");
-            return;
-        }
+        Assert.True(await IsAttached(strace), "strace could not attach to this process");
         var error = Assert.Throws<FatalStorageException>(() => CommitOne(log, 2));
         strace.Kill();
         await strace.WaitForExitAsync().WaitAsync(Deadline);
@@ -167,23 +165,16 @@ public sealed class DiskFileSystemTests : IDisposable
     }
 
     // Only calls on the given file are touched: other tests of this process go on undisturbed.
-    private static Process? StartStrace(string path)
+    private static Process StartStrace(string path)
     {
-        var start = new ProcessStartInfo("strace") { RedirectStandardError = true };
+        var start = new ProcessStartInfo(Strace) { RedirectStandardError = true };
         foreach (var argument in new[]
         {
             "-f", "-p", Environment.ProcessId.ToString(), "-P", path,
             "-e", "trace=fdatasync", "-e", "inject=fdatasync:error=EIO",
         })
             start.ArgumentList.Add(argument);
-        try
-        {
-            return Process.Start(start);
-        }
-        catch (System.ComponentModel.Win32Exception)
-        {
-            return null;
-        }
+        return Process.Start(start)!;
     }
 
     private static async Task<bool> IsAttached(Process strace)
@@ -195,5 +186,13 @@ public sealed class DiskFileSystemTests : IDisposable
                 return true;
         }
         return false;
+    }
+
+    /// <summary>Most kernels allow only root to attach strace to its parent process.</summary>
+    [AttributeUsage(AttributeTargets.Method)]
+    private sealed class TracingFactAttribute : FactAttribute
+    {
+        public TracingFactAttribute() => Skip = Environment.IsPrivilegedProcess
+            ? ToolFactAttribute.Missing([Strace]) : "attaching strace needs root";
     }
 }

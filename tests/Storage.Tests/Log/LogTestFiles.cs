@@ -1,5 +1,6 @@
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Log;
+using ShardStore.Tests.Fakes;
 
 namespace ShardStore.Storage.Tests.Log;
 

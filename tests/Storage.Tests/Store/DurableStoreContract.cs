@@ -1,4 +1,5 @@
 using System.Buffers;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Storage.Tests.Store;
@@ -48,7 +49,7 @@ public abstract class DurableStoreContract : KeyValueStoreContract
     [Fact]
     public void A_store_opens_with_its_newest_checkpoint_and_goes_on()
     {
-        Random random = Seeds.New(nameof(A_store_opens_with_its_newest_checkpoint_and_goes_on));
+        Random random = TestSeed.NewRandom();
         StoreModel model = new();
         ulong sequence = 0;
         IKeyValueStore store = Engine.Create(Root + "/a");
@@ -74,7 +75,7 @@ public abstract class DurableStoreContract : KeyValueStoreContract
     [Fact]
     public void A_checkpoint_holds_what_was_written_before_it_began_and_nothing_after()
     {
-        Random random = Seeds.New(nameof(A_checkpoint_holds_what_was_written_before_it_began_and_nothing_after));
+        Random random = TestSeed.NewRandom();
         StoreModel model = new();
         IKeyValueStore store = Engine.Create(Root + "/a");
         ulong sequence = 0;
@@ -156,7 +157,7 @@ public abstract class DurableStoreContract : KeyValueStoreContract
     [Fact]
     public void A_snapshot_makes_an_equal_store_elsewhere_while_the_source_goes_on()
     {
-        Random random = Seeds.New(nameof(A_snapshot_makes_an_equal_store_elsewhere_while_the_source_goes_on));
+        Random random = TestSeed.NewRandom();
         StoreModel model = new();
         using IKeyValueStore store = Engine.Create(Root + "/a");
         ulong sequence = 0;

@@ -1,3 +1,4 @@
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Storage.Tests.Store;
@@ -28,7 +29,7 @@ public sealed class ExpiryIndexTests : StoreTestBase
     [Fact]
     public void Expiry_follows_random_writes_through_compaction_and_restarts()
     {
-        Random random = Seeds.New(nameof(Expiry_follows_random_writes_through_compaction_and_restarts));
+        Random random = TestSeed.NewRandom();
         Dictionary<int, long> times = [];
         IKeyValueStore store = _engine.Create(PathOf("a"));
         for (long nowMs = 1000; nowMs <= 6000; nowMs += 1000)

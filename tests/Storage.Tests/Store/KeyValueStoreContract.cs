@@ -1,4 +1,5 @@
 using System.Text;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Storage.Tests.Store;
@@ -108,7 +109,7 @@ public abstract class KeyValueStoreContract : IDisposable
     [Fact]
     public void Counters_and_hash_follow_a_model_through_random_writes()
     {
-        Random random = Seeds.New(nameof(Counters_and_hash_follow_a_model_through_random_writes));
+        Random random = TestSeed.NewRandom();
         using IKeyValueStore store = Engine.Create(Root + "/a");
         StoreModel model = new();
         for (ulong sequence = 1; sequence <= 5000; sequence++)
@@ -155,7 +156,7 @@ public abstract class KeyValueStoreContract : IDisposable
     [Fact]
     public void A_scan_in_steps_visits_every_record_that_stays()
     {
-        Random random = Seeds.New(nameof(A_scan_in_steps_visits_every_record_that_stays));
+        Random random = TestSeed.NewRandom();
         using IKeyValueStore store = Engine.Create(Root + "/a");
         for (int key = 0; key < 2000; key++)
             store.Put(KeySpace.User, BitConverter.GetBytes(key), Bytes(random.Next(200)), 0, 1);
@@ -178,7 +179,7 @@ public abstract class KeyValueStoreContract : IDisposable
     [Fact]
     public void Any_number_is_taken_as_a_cursor()
     {
-        Random random = Seeds.New(nameof(Any_number_is_taken_as_a_cursor));
+        Random random = TestSeed.NewRandom();
         using IKeyValueStore store = Engine.Create(Root + "/a");
         for (int key = 0; key < 500; key++)
             store.Put(KeySpace.User, BitConverter.GetBytes(key), Bytes(50), 0, 1);

@@ -1,10 +1,11 @@
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Storage.Tests.Store;
 
 /// <summary>A log bigger than its memory, and one whose records die: what is on disk is read, and what is dead goes.
 /// </summary>
-[Trait("Category", "Slow")]
+[Trait("Category", Categories.Slow)]
 public sealed class LogSpaceTests : IDisposable
 {
     private const long Slack = 1 << 20;
@@ -42,7 +43,7 @@ public sealed class LogSpaceTests : IDisposable
     [Fact]
     public void The_disk_does_not_grow_while_keys_are_overwritten()
     {
-        Random random = Seeds.New(nameof(The_disk_does_not_grow_while_keys_are_overwritten));
+        Random random = TestSeed.NewRandom();
         string directory = Path.Combine(_root.Path, "a");
         IKeyValueStore store = _engine.Create(directory);
         byte[] value = new byte[2000];
@@ -71,7 +72,7 @@ public sealed class LogSpaceTests : IDisposable
     [Fact]
     public void Deleted_records_do_not_come_back_through_compaction_and_reopening()
     {
-        Random random = Seeds.New(nameof(Deleted_records_do_not_come_back_through_compaction_and_reopening));
+        Random random = TestSeed.NewRandom();
         string directory = Path.Combine(_root.Path, "a");
         IKeyValueStore store = _engine.Create(directory);
         StoreModel model = new();

@@ -1,3 +1,4 @@
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Storage.Tests.Store;
@@ -35,7 +36,7 @@ public sealed class ReadCacheTests : StoreTestBase
     [Fact]
     public void Stores_that_share_the_cache_see_only_their_own_current_records()
     {
-        Random random = Seeds.New(nameof(Stores_that_share_the_cache_see_only_their_own_current_records));
+        Random random = TestSeed.NewRandom();
         using IKeyValueStore first = _engine.Create(PathOf("a"));
         using IKeyValueStore second = _engine.Create(PathOf("b"));
         (IKeyValueStore Store, StoreModel Model)[] all = [(first, new()), (second, new())];

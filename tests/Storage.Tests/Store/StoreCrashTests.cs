@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Storage.Tests.Store;
@@ -14,7 +15,7 @@ public sealed class StoreCrashTests : IDisposable
     [Fact]
     public void A_killed_process_leaves_a_checkpoint_that_holds_exactly_its_prefix()
     {
-        Random random = Seeds.New(nameof(A_killed_process_leaves_a_checkpoint_that_holds_exactly_its_prefix));
+        Random random = TestSeed.NewRandom();
         int rounds = int.Parse(Environment.GetEnvironmentVariable("STORE_CRASH_ROUNDS") ?? "3");
         int seed = random.Next(1000);
         string directory = Path.Combine(_root.Path, "a");

@@ -1,4 +1,5 @@
 using System.Text;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Storage.Tests.Store;
@@ -87,7 +88,7 @@ public abstract class StoreReaderContract : IDisposable
     [Fact]
     public void Readers_beside_a_writer_see_nothing_that_was_never_written()
     {
-        Random random = Seeds.New(nameof(Readers_beside_a_writer_see_nothing_that_was_never_written));
+        Random random = TestSeed.NewRandom();
         using IKeyValueStore store = Engine.Create(Root + "/a");
         ReaderStress stress = new(store, random, readers: 3);
         stress.Run(TimeSpan.FromSeconds(3));

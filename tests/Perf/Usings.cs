@@ -1,0 +1,2 @@
+// These tests measure time and CPU.
+[assembly: Xunit.CollectionBehavior(DisableTestParallelization = true)]

@@ -1,0 +1,46 @@
+using System.Diagnostics;
+using System.Globalization;
+
+namespace ShardStore.Tests.Redis;
+
+/// <summary>A real redis-server on a free port, to compare with.</summary>
+internal sealed class RedisProcess : IDisposable
+{
+    public const string Path = "/usr/bin/redis-server";
+
+    private readonly Process _process;
+
+    private RedisProcess(Process process, int port)
+    {
+        _process = process;
+        Port = port;
+    }
+
+    public int Port { get; }
+
+    public static Task<RedisProcess> StartAsync(params string[] options) => StartProgramAsync(Path, options);
+
+    public static async Task<RedisProcess> StartProgramAsync(string program, params string[] options)
+    {
+        var port = Ports.Free(1)[0];
+        var start = new ProcessStartInfo(program) { RedirectStandardOutput = true };
+        foreach (var argument in new[] { "--port", port.ToString(CultureInfo.InvariantCulture), "--bind", "127.0.0.1",
+            "--save", "", "--dir", System.IO.Path.GetTempPath() }.Concat(options))
+            start.ArgumentList.Add(argument);
+        var process = Process.Start(start)!;
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        while (await process.StandardOutput.ReadLineAsync(deadline.Token) is { } line)
+        {
+            if (line.Contains("Ready to accept connections", StringComparison.Ordinal))
+                return new RedisProcess(process, port);
+        }
+        throw new InvalidOperationException("redis-server ended before it was ready");
+    }
+
+    public void Dispose()
+    {
+        _process.Kill();
+        _process.WaitForExit();
+        _process.Dispose();
+    }
+}
