@@ -7,7 +7,7 @@ namespace ShardStore.Simulation.Tests;
 public sealed class FixedSeedRuns
 {
     public const int First = 1;
-    
+
     public static readonly int Count = LongTests.Sample(quick: 100, full: 300);
 
     public FixedSeedRuns()
