@@ -34,8 +34,7 @@ internal sealed class NodeTrial : IDisposable
     /// <summary>Starts the node, which must end by itself.</summary>
     public async Task<ToolResult> RunAsync(params string[] more)
     {
-        var (code, output, errors) = await InProcessCommand.RunAsync(Arguments(more));
-        return new ToolResult(code, output, errors);
+        return await InProcessCommand.RunAsync(Arguments(more));
     }
 
     /// <summary>Starts the node and waits until it serves keys.</summary>

@@ -41,7 +41,6 @@ public sealed class TraceTests : IDisposable
 
     private static async Task<ToolResult> ReplayAsync(string file)
     {
-        var (code, output, errors) = await InProcessCommand.RunAsync("bench", "--replay", file, "--seconds", "1");
-        return new ToolResult(code, output, errors);
+        return await InProcessCommand.RunAsync("bench", "--replay", file, "--seconds", "1");
     }
 }

@@ -47,7 +47,7 @@ public sealed partial class TelemetryTests : IDisposable
     [ToolFact(SilentForecast.Strace, SilentForecast.Unshare)]
     public async Task Another_program_that_forecasts_asks_nobody_and_leaves_nothing()
     {
-        var output = await _forecast.RunAsync("dotnet", typeof(Program).Assembly.Location);
+        var output = await _forecast.RunAsync("dotnet", typeof(HostedForecast).Assembly.Location);
         Assert.StartsWith("forecast by lstm: ", output);
     }
 
@@ -62,12 +62,14 @@ public sealed partial class TelemetryTests : IDisposable
     {
         var launcher = Path.Combine(_forecast.Folder, "shardstore");
         File.Copy(Path.Combine(ProgramRun.RepositoryRoot(), "shardstore"), launcher);
+        Directory.CreateSymbolicLink(Path.Combine(_forecast.Folder, ".ci"), Path.Combine(DocPages.Root, ".ci"));
         Directory.CreateDirectory(Path.Combine(_forecast.Folder, "src"));
         var tools = Directory.CreateDirectory(Path.Combine(_forecast.Folder, "tools")).FullName;
         var dotnet = (await ToolProcess.RunAsync("sh", "-c", "command -v dotnet")).Checked().Trim();
         var builder = Path.Combine(tools, "dotnet");
         await File.WriteAllTextAsync(builder, $"""
             #!/bin/sh
+            case $1 in restore | build) exit ;; esac
             [ "$1" = publish ] || exec '{dotnet}' "$@"
             while [ "$1" != -o ]; do shift; done
             ln -s '{Path.GetDirectoryName(NodeProcess.Program)}' "$2"

@@ -1,3 +1,4 @@
+using ShardStore.Cluster.Tests.Support;
 using ShardStore.Cluster.Tests.Utilization;
 using ShardStore.Tests;
 using ShardStore.Tests.Load;
@@ -8,6 +9,7 @@ namespace ShardStore.Cluster.Tests.Nemesis;
 
 /// <summary>One fault of each family, or every fault among the long tests. For longer runs, see
 /// docs/testing.md#real-processes.</summary>
+[Collection(MeasuringCollection.Name)]
 [Trait("Category", Categories.Processes)]
 public sealed class NemesisTests(ITestOutputHelper output)
 {

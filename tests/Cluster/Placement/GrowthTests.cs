@@ -38,7 +38,12 @@ public sealed class GrowthTests(ITestOutputHelper output)
     {
         await using var scene = await PlacementScene.StartAsync(new ClusterShape { Nodes = 1, Shards = 6 });
         await scene.StartLoadAsync();
-        Assert.StartsWith("The replica count is 3, limited to 1 by", await scene.CtlAsync("replicas"));
+        // The first node records the count shortly after it has begun to serve.
+        var count = "";
+        await Waiting.UntilAsync(
+            async () => (count = await scene.CtlAsync("replicas"))
+                .StartsWith("The replica count is 3, limited to 1 by", StringComparison.Ordinal),
+            PlacementScene.Patience, () => count);
         var joined = new[] { scene.Join("n2"), scene.Join("n3") };
         await scene.UntilEvenAsync(3);
         await scene.CtlAsync("replicas", "1");

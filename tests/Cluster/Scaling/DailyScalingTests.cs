@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using ShardStore.Balancer;
 using ShardStore.Cli.Demo;
 using ShardStore.Cli.Demo.Scaling;
+using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Tests;
@@ -11,6 +12,7 @@ using Xunit.Abstractions;
 namespace ShardStore.Cluster.Tests.Scaling;
 
 /// <summary>Real processes follow a compressed day.</summary>
+[Collection(MeasuringCollection.Name)]
 [Trait("Category", Categories.Processes)]
 public sealed class DailyScalingTests(ITestOutputHelper output)
 {

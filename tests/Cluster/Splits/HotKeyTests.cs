@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ShardStore.Client;
+using ShardStore.Cluster.Tests.Support;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
@@ -7,6 +8,7 @@ using Xunit.Abstractions;
 namespace ShardStore.Cluster.Tests.Splits;
 
 /// <summary>One key gets more reads than a node can serve.</summary>
+[Collection(MeasuringCollection.Name)]
 [Trait("Category", Categories.Processes)]
 public sealed class HotKeyTests(ITestOutputHelper output) : IDisposable
 {
@@ -44,7 +46,7 @@ public sealed class HotKeyTests(ITestOutputHelper output) : IDisposable
         for (var value = 0; value < 300; value++)
         {
             (await leaderOnly.SetAsync(Key, $"{value}")).EnsureDone();
-            Assert.Equal($"{value}", await spread.GetStringAsync(Key));
+            Safety.Equal($"{value}", await spread.GetStringAsync(Key), "a read after an acknowledged write");
         }
         if (LongTests.SoakUnasked is null && CpuLimit.Missing() is null)
             await CompareAsync(cluster, leaderOnly, spread);

@@ -3,15 +3,15 @@ using Xunit.Abstractions;
 namespace ShardStore.Cluster.Tests.Support;
 
 /// <summary>
-/// Runs the classes in a fixed order. The slow ones start late, when the other projects and the build of the Docker
-/// image no longer compete with them, but not last, where one of them would run alone.
+/// Runs the classes in a fixed order. The slow ones start late, when the other projects no longer compete with
+/// them, but not last, where one of them would run alone.
 /// </summary>
 public sealed class CollectionOrder : ITestCollectionOrderer
 {
     private static readonly string[] s_slow =
     [
         "RollbackTests", "LostMajorityTests", "PointInTimeTests", "DockerTests", "SplitTests", "FirstClusterTests",
-        "PlannedStopTests", "NemesisTests", "HelmTests", "DailyScalingTests",
+        "PlannedStopTests", "HelmTests",
     ];
 
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections)

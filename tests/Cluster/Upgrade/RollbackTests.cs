@@ -33,12 +33,12 @@ public sealed class RollbackTests(ITestOutputHelper output)
         await using var load = await EveryTypeLoad.StartAsync(cluster);
         await load.AdvanceAsync();
 
-        await SwitchAsync(cluster, load, NodeProcess.Program, 0, 1);
+        await SwitchAsync(cluster, load, program: null, 0, 1);
         (await FinalizeAsync(cluster)).AssertRefused(1, "n3 runs release 1.2.0", "n4 runs release 1.2.0");
         // A split and a move compare the content hashes of replicas, which here run different releases.
         await api.ReshardAsync(new ReshardRequest("split", [1], [4096]), s_patience);
         await MoveAsync(cluster, api, shard: 2);
-        await SwitchAsync(cluster, load, NodeProcess.Program, 2, 3);
+        await SwitchAsync(cluster, load, program: null, 2, 3);
         Assert.Contains("A rollback to 1.2.0 is possible", await CtlAsync(cluster, "upgrade", "status"));
         Assert.Contains("run ctl upgrade finalize", await CtlAsync(cluster, "status"));
         Assert.EndsWith("run 'ctl upgrade finalize'", await PublishLargeAsync(cluster));
@@ -47,7 +47,7 @@ public sealed class RollbackTests(ITestOutputHelper output)
 
         await SwitchAsync(cluster, load, previous, 0, 1, 2, 3);
         await MoveAsync(cluster, api, shard: 4);
-        await SwitchAsync(cluster, load, NodeProcess.Program, 0, 1, 2);
+        await SwitchAsync(cluster, load, program: null, 0, 1, 2);
         await StopAsync(cluster, 3);
         (await FinalizeAsync(cluster)).AssertRefused(1, "n4 is down");
         cluster.Start(3);
@@ -91,18 +91,14 @@ public sealed class RollbackTests(ITestOutputHelper output)
     {
         await using var build = ToolProcess.Start(
             Path.Combine(ProgramRun.RepositoryRoot(), ".ci", "build-release"), "previous");
-        return (await build.WaitAsync(TimeSpan.FromMinutes(7))).Checked().Trim();
+        return (await build.WaitAsync(TimeSpan.FromMinutes(10))).Checked().Trim();
     }
 
     private static Task<string> CtlAsync(LiveCluster cluster, params string[] words) =>
         Ctl.RunAsync(cluster.AdminPorts[0], words);
 
-    private static async Task<ToolResult> FinalizeAsync(LiveCluster cluster)
-    {
-        var (code, text, errors) = await InProcessCommand.RunAsync(
-            "ctl", "upgrade", "finalize", "--admin", $"127.0.0.1:{cluster.AdminPorts[0]}");
-        return new ToolResult(code, text, errors);
-    }
+    private static Task<ToolResult> FinalizeAsync(LiveCluster cluster) =>
+        Ctl.TryRunAsync(cluster.AdminPorts[0], "upgrade", "finalize");
 
     /// <summary>Release 1.2.0 could not receive such a message.</summary>
     private static async Task<string> PublishLargeAsync(LiveCluster cluster)
@@ -117,13 +113,17 @@ public sealed class RollbackTests(ITestOutputHelper output)
         await cluster.StopAsync(node);
     }
 
+    /// <summary>Without a program, the nodes restart with the release under test.</summary>
     private static async Task SwitchAsync(
-        LiveCluster cluster, EveryTypeLoad load, string program, params int[] nodes)
+        LiveCluster cluster, EveryTypeLoad load, string? program, params int[] nodes)
     {
         foreach (var node in nodes)
         {
             await StopAsync(cluster, node);
-            cluster.StartProgram(node, program);
+            if (program is null)
+                cluster.Start(node);
+            else
+                cluster.StartProgram(node, program);
             await cluster.WaitReadyAsync();
             await load.AdvanceAsync();
         }

@@ -14,23 +14,25 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
     private const int ShardsOnRecord = 1_000;
     private const int StepSeconds = 300;
 
-    /// <summary>All 15 days that a cluster keeps.</summary>
-    private const int Steps = 15 * 86_400 / StepSeconds;
-
     /// <summary>A turn that computes for longer holds up shards.</summary>
     private const long StallMicros = 500_000;
 
     private readonly long _nowSeconds = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 
+    /// <summary>A cluster keeps 15 days, which cost minutes of CPU. CI spends them on the default control plane.
+    /// </summary>
     [LongTheory]
-    [InlineData(ControlPlaneKind.Builtin)]
-    [InlineData(ControlPlaneKind.DotNext)]
-    public async Task Voters_are_replaced_one_by_one_with_15_days_of_history_and_no_loop_stalls(ControlPlaneKind kind)
+    [InlineData(ControlPlaneKind.DotNext, 15)]
+    [InlineData(ControlPlaneKind.Builtin, 1)]
+    [SoakRow(ControlPlaneKind.Builtin, 15)]
+    public async Task Voters_are_replaced_one_by_one_with_a_long_history_and_no_loop_stalls(
+        ControlPlaneKind kind, int days)
     {
+        var steps = days * 86_400 / StepSeconds;
         await using var nodes = await OrderedNodes.StartAsync(Nodes, others: 1, kind);
         var began = Environment.TickCount64;
-        await nodes.ChangeAsync(Steps, step => new AppendHistory(BatchOf(step)));
-        output.WriteLine($"{kind}: {Steps} steps of {ShardsOnRecord} shards, {BatchOf(0).Length} bytes each, in "
+        await nodes.ChangeAsync(steps, step => new AppendHistory(BatchOf(steps - step)));
+        output.WriteLine($"{kind}: {steps} steps of {ShardsOnRecord} shards, {BatchOf(1).Length} bytes each, in "
             + $"{Environment.TickCount64 - began} ms");
         began = Environment.TickCount64;
         await nodes.StartAsync(Nodes + 1);
@@ -46,10 +48,12 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
         var last = new SeriesKey(SeriesKind.Shard, ShardsOnRecord, LoadMetric.CpuMicrosPerSecond);
         foreach (var node in nodes.Running)
         {
-            Assert.Equal(Steps, await OrderedNodes.ReadAsync(node, meta => meta.Machine.ReadHistory().Count(IsOurs)));
-            await OrderedNodes.UntilAsync(() => !node.Loads.IsCatchingUp, () => $"{node.Options.Id} lacks history");
+            Assert.Equal(steps, await OrderedNodes.ReadAsync(node, meta => meta.Machine.ReadHistory().Count(IsOurs)));
+            // A node merges its history for 5 ms per tick, so a busy machine slows it down considerably.
+            await Waiting.UntilAsync(
+                () => !node.Loads.IsCatchingUp, TimeSpan.FromMinutes(6), () => $"{node.Options.Id} lacks history");
             // The oldest steps have become too old meanwhile.
-            Assert.InRange(node.Loads.Series(last, StepSeconds).Values.Count(float.IsFinite), Steps - 3, Steps);
+            Assert.InRange(node.Loads.Series(last, StepSeconds).Values.Count(float.IsFinite), steps - 3, steps);
         }
         Assert.True(longest < StallMicros, $"a turn took {longest / 1000} ms {where}");
     }
@@ -81,7 +85,7 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
     private static bool IsOurs(byte[] batch) => batch.Length > ShardsOnRecord * LoadMeasure.OfShards.Count;
 
     /// <summary>As a controller writes it: each measure of each shard in one step.</summary>
-    private byte[] BatchOf(int step)
+    private byte[] BatchOf(int stepsAgo)
     {
         var bytes = new ArrayBufferWriter<byte>();
         var writer = new LoadBatchWriter(bytes);
@@ -94,10 +98,10 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
                 Kind = SeriesKind.Shard,
                 Metric = measure.Whole,
                 WidthSeconds = StepSeconds,
-                FirstBucket = (_nowSeconds / StepSeconds) - Steps + step,
+                FirstBucket = (_nowSeconds / StepSeconds) - stepsAgo,
                 Buckets = 1,
                 Ids = ids,
-                Codes = [.. ids.Select(id => LoadCode.Of((id * 37 % 1_000) + step))],
+                Codes = [.. ids.Select(id => LoadCode.Of((id * 37 % 1_000) + stepsAgo))],
             });
         }
         return bytes.WrittenSpan.ToArray();
