@@ -49,6 +49,9 @@ public sealed class RedisCollectionTests
 
     private static void Compare(RespClient redis, RespClient us, string line)
     {
+        // Any key can become a set, whose unsorted order is not specified.
+        if (line.Split(' ') is ["sort", var key, "by", "none", ..] && redis.Call($"type {key}") == "+set")
+            line = line.Replace("by none", "alpha", StringComparison.Ordinal);
         var (expected, got) = (Call(redis, line), Call(us, line));
         if (expected != got)
             Assert.Fail($"{Shorten(line)}\n  redis {Shorten(expected)}\n  ours  {Shorten(got)}");
