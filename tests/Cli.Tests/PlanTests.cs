@@ -1,13 +1,15 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using ShardStore.Node.Tests.Admin;
 using ShardStore.Cli.Tests.Evaluate;
+using ShardStore.Node.Tests.Admin;
+using ShardStore.Tests;
 
 namespace ShardStore.Cli.Tests;
 
 /// <summary>`ctl plan` against a served cluster of four nodes of two cores, with two days of minutes as its history.
 /// </summary>
+[Trait("Category", Categories.Slow)]
 public sealed class PlanTests : IAsyncLifetime
 {
     private const int Points = 2 * 1440;

@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Text;
 using ShardStore.Resp;
+using ShardStore.Tests;
 
 namespace ShardStore.Engine.Tests;
 
+[Trait("Category", Categories.Slow)]
 public sealed class LargeWriteTests
 {
     private const int Limit = 1 << 20;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ShardStore.Balancer.Forecasting;
+using ShardStore.Tests;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -13,6 +14,7 @@ public class MeasuredAlone
 }
 
 [Collection(MeasuredAlone.Name)]
+[Trait("Category", Categories.Slow)]
 public class ForecastCostTests(ITestOutputHelper output)
 {
     [Fact]

@@ -1,9 +1,11 @@
 using ShardStore.Balancer.Forecasting;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Balancer.Tests.Forecasting;
 
 /// <summary>What is taken for a climb, over many seeds.</summary>
+[Trait("Category", Categories.Slow)]
 public class LoadClimbTests
 {
     private const int Seeds = 500;

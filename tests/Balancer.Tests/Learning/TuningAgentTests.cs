@@ -1,8 +1,10 @@
 using ShardStore.Balancer.Learning;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Balancer.Tests.Learning;
 
+[Trait("Category", Categories.Slow)]
 public class TuningAgentTests
 {
     private const int Day = 96;

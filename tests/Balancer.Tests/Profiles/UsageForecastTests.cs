@@ -1,11 +1,13 @@
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Balancer.Tests.Forecasting;
+using ShardStore.Tests;
 using Xunit;
 using Xunit.Abstractions;
 
 namespace ShardStore.Balancer.Tests.Profiles;
 
 /// <summary>Forecasts of loads of which profiles tell something.</summary>
+[Trait("Category", Categories.Slow)]
 public class UsageForecastTests(ITestOutputHelper output)
 {
     private const int Steps = ForecastLevels.StepsMax;

@@ -1,4 +1,5 @@
 using ShardStore.Balancer.Tests.Forecasting;
+using ShardStore.Tests;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -7,6 +8,7 @@ namespace ShardStore.Balancer.Tests;
 /// <summary>What a round of a large cluster may cost. Bounds are wide and relative to the machine: guards against work
 /// that grows with nodes times shards, not benchmarks.</summary>
 [Collection(MeasuredAlone.Name)]
+[Trait("Category", Categories.Slow)]
 public class PlannerSizeTests(ITestOutputHelper output)
 {
     private const int Nodes = 1000;

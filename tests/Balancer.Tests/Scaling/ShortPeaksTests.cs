@@ -1,9 +1,11 @@
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Balancer.Scaling;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Balancer.Tests.Scaling;
 
+[Trait("Category", Categories.Slow)]
 public sealed class ShortPeaksTests
 {
     private static readonly QuantileForecast s_forecast =

@@ -11,6 +11,7 @@ using ShardStore.Tests.Redis;
 namespace ShardStore.Cli.Tests.Backup;
 
 /// <summary>`ctl restore` into a node of this process, from a backup made by hand.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class RestoreTests : IAsyncLifetime
 {
     private const long FarEndMs = 2_208_988_800_000;

@@ -1,8 +1,10 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using ShardStore.Tests;
 
 namespace ShardStore.Cli.Tests.Evaluate;
 
+[Trait("Category", Categories.Slow)]
 public partial class EvaluateTests
 {
     private const string Points = "timestamp,value\n0,1\n300,2\n";

@@ -1,7 +1,10 @@
+using ShardStore.Tests;
+
 namespace ShardStore.Cluster.Tests.BadInput;
 
 /// <summary>Damage on disk, foreign and newer files: a torn tail is what a crash leaves and is cut; everything else
 /// is refused by name, with every byte left for whoever repairs it.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class DamageTests(UsedDirectory used) : IClassFixture<UsedDirectory>
 {
     [Fact]

@@ -8,6 +8,7 @@ using ShardStore.Tests.Nodes;
 namespace ShardStore.Cluster.Tests.Clients;
 
 /// <summary>Slot statistics, hot keys and big keys on three processes.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class KeyStatisticsTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

@@ -8,6 +8,7 @@ namespace ShardStore.Cluster.Tests.Clients;
 
 /// <summary>The tools that come with Redis, against three nodes.</summary>
 [Collection(ThreeNodesCollection.Name)]
+[Trait("Category", Categories.Slow)]
 public sealed class RedisToolsTests(ThreeNodes nodes, ITestOutputHelper output)
 {
     private const string Cli = "/usr/bin/redis-cli";

@@ -23,7 +23,7 @@ public sealed class KillNineTests(ITestOutputHelper output)
         var pause = TimeSpan.FromMilliseconds(LongTests.Sample(quick: 80, full: 10));
         await using var load = await CheckedLoad.StartAsync(
             cluster.Endpoints, new LoadShape { Shards = shape.Shards, Pause = pause });
-        for (var node = 0; node < cluster.Count; node++)
+        for (var node = 0; node < LongTests.Sample(quick: 1, full: cluster.Count); node++)
             await KillOneAsync(cluster, load, node);
         await KillAllAsync(cluster, load);
         var counts = await load.StopAsync();

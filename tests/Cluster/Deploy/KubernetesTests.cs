@@ -8,6 +8,7 @@ using ShardStore.Tests.Nodes;
 namespace ShardStore.Cluster.Tests.Deploy;
 
 /// <summary>The manifests, as kubectl reads them without a cluster.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class KubernetesTests
 {
     private const string Kubectl = "/usr/bin/kubectl";

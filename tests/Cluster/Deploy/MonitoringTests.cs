@@ -6,6 +6,7 @@ using ShardStore.Tests.Nodes;
 namespace ShardStore.Cluster.Tests.Deploy;
 
 /// <summary>The dashboard and the rules against a real node and Prometheus's own judge.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed partial class MonitoringTests
 {
     private const string Promtool = "/usr/bin/promtool";

@@ -9,6 +9,7 @@ using Xunit.Abstractions;
 namespace ShardStore.Cluster.Tests.Disks;
 
 /// <summary>Clients come upon a damaged record before any scrub does: here there is none.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class MetDamageTests(ITestOutputHelper output)
 {
     private const int Shards = 2;

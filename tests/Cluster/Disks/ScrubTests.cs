@@ -10,6 +10,7 @@ namespace ShardStore.Cluster.Tests.Disks;
 
 /// <summary>Bytes flip on the disks of running nodes: in a follower's store, in a leader's, and in a node's log. Nobody
 /// restarts anything, and the clients must not notice.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class ScrubTests(ITestOutputHelper output)
 {
     private const int Shards = 4;

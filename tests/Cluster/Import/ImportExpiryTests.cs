@@ -10,6 +10,7 @@ namespace ShardStore.Cluster.Tests.Import;
 
 /// <summary>The TTLs of keys and of hash fields.</summary>
 [Collection(nameof(ImportCollection))]
+[Trait("Category", Categories.Slow)]
 public sealed class ImportExpiryTests(StandaloneNodes nodes) : ImportTestBase(nodes)
 {
     /// <summary>Valkey's DUMP of the hash a=1, b=7, whose fields expire at 9999999999 and 9999999998.</summary>

@@ -10,6 +10,7 @@ namespace ShardStore.Cluster.Tests.Import;
 
 /// <summary>Logging in to a source, and finding out what would stop its import.</summary>
 [Collection(nameof(ImportCollection))]
+[Trait("Category", Categories.Slow)]
 public sealed class ImportSourceTests(StandaloneNodes nodes) : ImportTestBase(nodes)
 {
     [ToolFact(RedisProcess.Path)]

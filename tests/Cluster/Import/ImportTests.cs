@@ -8,6 +8,7 @@ namespace ShardStore.Cluster.Tests.Import;
 
 /// <summary>Each RDB file beside this class was saved by the server that it is named after.</summary>
 [Collection(nameof(ImportCollection))]
+[Trait("Category", Categories.Slow)]
 public sealed class ImportTests(StandaloneNodes nodes) : ImportTestBase(nodes)
 {
     /// <summary>The last ones span shards, or extend a TTL that has almost expired.</summary>

@@ -4,6 +4,7 @@ using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Life;
 
+[Trait("Category", Categories.Slow)]
 public sealed class HibernationTests
 {
     /// <summary>More than a node opens before their first write.</summary>

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace ShardStore.Cluster.Tests.Life;
 
 /// <summary>Members that come, go, die and are replaced, under load.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class MemberTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -49,7 +50,6 @@ public sealed class MemberTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("Category", Categories.Slow)]
     public async Task A_dead_node_is_replaced_and_every_shard_has_all_its_copies_again()
     {
         await using var cluster = await LiveCluster.StartAsync(Shape);

@@ -7,6 +7,7 @@ using Xunit.Abstractions;
 namespace ShardStore.Cluster.Tests.Life;
 
 /// <summary>Planned stops: what an upgrade or a machine's maintenance is to clients.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class RollingRestartTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -58,7 +59,6 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("Category", Categories.Slow)]
     public async Task All_nodes_are_stopped_at_once_under_load_and_come_back_with_everything()
     {
         await using var cluster = await LiveCluster.StartAsync(Shape);

@@ -9,6 +9,7 @@ using Xunit.Abstractions;
 namespace ShardStore.Cluster.Tests.Ordering;
 
 /// <summary>The other tests run on the default control plane. The theories here run on both.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class ControlPlaneTests(ITestOutputHelper output)
 {
     private const string Strace = "/usr/bin/strace";

@@ -3,6 +3,7 @@ using ShardStore.Tests;
 
 namespace ShardStore.Cluster.Tests.Placement;
 
+[Trait("Category", Categories.Slow)]
 public sealed class EntryPlacementTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace ShardStore.Cluster.Tests.Placement;
 
 /// <summary>Replicas follow the nodes and the replica count without an operator moving any.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class GrowthTests(ITestOutputHelper output)
 {
     private readonly Figures _figures = new(output);

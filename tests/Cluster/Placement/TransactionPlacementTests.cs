@@ -4,6 +4,7 @@ using ShardStore.Tests;
 
 namespace ShardStore.Cluster.Tests.Placement;
 
+[Trait("Category", Categories.Slow)]
 public sealed class TransactionPlacementTests
 {
     /// <summary>The keys f and b are in the slots 3168 and 3300 of one shard, and k is in slot 7629 of another.

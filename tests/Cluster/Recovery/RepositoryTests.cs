@@ -45,6 +45,7 @@ public sealed class FlushedCluster : IAsyncLifetime
     }
 }
 
+[Trait("Category", Categories.Slow)]
 public sealed class RepositoryTests(FlushedCluster clusters) : IClassFixture<FlushedCluster>
 {
     private BackupLocation Before => clusters.Before;

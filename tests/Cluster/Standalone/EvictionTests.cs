@@ -5,6 +5,7 @@ using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 namespace ShardStore.Cluster.Tests.Standalone;
 
 [Collection(nameof(StandaloneNodes))]
+[Trait("Category", Categories.Slow)]
 public sealed class EvictionTests(StandaloneNodes nodes) : IAsyncLifetime
 {
     private const int LimitBytes = 1 << 20;
@@ -27,7 +28,6 @@ public sealed class EvictionTests(StandaloneNodes nodes) : IAsyncLifetime
     [InlineData("allkeys-lrm", "", "setrange {0} 0 v")]
     [InlineData("volatile-random", "", "ping")]
     [InlineData("volatile-ttl", "ex 900000", "ping")]
-    [Trait("Category", Categories.Slow)]
     public async Task The_policy_keeps_the_limit_and_the_keys_that_it_protects(string policy, string ttl, string use)
     {
         Expect(_client, $"config set maxmemory {LimitBytes} maxmemory-policy {policy} -> +OK");

@@ -8,6 +8,7 @@ using ShardStore.Tests.Redis;
 namespace ShardStore.Cluster.Tests.Surroundings;
 
 /// <summary>Real nodes that are told a name instead of each other's addresses.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class FoundByNameTests : IAsyncLifetime
 {
     private const string Peers = "_peer._tcp.example.com";

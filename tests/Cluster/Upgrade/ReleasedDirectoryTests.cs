@@ -7,6 +7,7 @@ namespace ShardStore.Cluster.Tests.Upgrade;
 
 /// <summary>The archive holds a three-node cluster of release 1.1.0 for each control plane. Its nodes were killed after
 /// 30 keys, a policy and a user had been stored.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class ReleasedDirectoryTests
 {
     private static readonly string s_archive = Path.Combine(

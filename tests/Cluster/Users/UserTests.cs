@@ -6,6 +6,7 @@ using ShardStore.Tests.Redis;
 namespace ShardStore.Cluster.Tests.Users;
 
 /// <summary>Users of a real cluster, through the clients that people use.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class UserTests
 {
     private const string Python = "/usr/bin/python3";

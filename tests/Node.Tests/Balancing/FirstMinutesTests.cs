@@ -4,11 +4,13 @@ using ShardStore.Node.Balancing;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Tests.Admin;
+using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Balancing;
 
 /// <summary>A new cluster without any history, whose first node is asked for ever more: real telemetry, forecasts and
 /// planner, second by second.</summary>
+[Trait("Category", Categories.Slow)]
 public class FirstMinutesTests
 {
     private const double CoresPerOp = 0.005;

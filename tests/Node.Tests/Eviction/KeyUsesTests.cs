@@ -7,6 +7,7 @@ using static ShardStore.Node.Tests.Eviction.CacheNodes;
 
 namespace ShardStore.Node.Tests.Eviction;
 
+[Trait("Category", Categories.Slow)]
 public sealed class KeyUsesTests
 {
     /// <summary>A command that creates the key, and commands that use it.</summary>

@@ -1,7 +1,9 @@
 using System.Text.Json.Nodes;
+using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Hosting;
 
+[Trait("Category", Categories.Slow)]
 public sealed class LostMajorityTests
 {
     [Theory]

@@ -2,6 +2,7 @@ using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Ordering;
 
+[Trait("Category", Categories.Slow)]
 public sealed class LevelKeeperTests
 {
     [Fact]

@@ -3,10 +3,12 @@ using ShardStore.Balancer.Scaling;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Telemetry;
 using ShardStore.Node.Tests.Admin;
+using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Scaling;
 
 /// <summary>The controller's path from telemetry to the size of the cluster, in virtual time.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class ScalePlanningTests
 {
     private const int StepSeconds = 300;

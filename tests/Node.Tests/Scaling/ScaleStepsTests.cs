@@ -1,10 +1,12 @@
 using ShardStore.Balancer;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Scaling;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Node.Tests.Scaling;
 
+[Trait("Category", Categories.Slow)]
 public sealed class ScaleStepsTests
 {
     private readonly ScalingWorld _world = new();

@@ -1,8 +1,10 @@
 using ShardStore.Node.Tests.Transport;
 using ShardStore.Node.Tls;
+using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Tls;
 
+[Trait("Category", Categories.Slow)]
 public sealed class TlsStoreTests : IDisposable
 {
     private readonly TestCertificates _certificates = new();

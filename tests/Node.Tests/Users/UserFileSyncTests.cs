@@ -7,6 +7,7 @@ using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Node.Tests.Transport;
 using ShardStore.Node.Users;
+using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 using ShardStore.Tests.Redis;
 
@@ -14,6 +15,7 @@ namespace ShardStore.Node.Tests.Users;
 
 /// <summary>A real node is restarted with other access options than it ran with before.</summary>
 [Collection(ClientLoginTests.ProcessLogin)]
+[Trait("Category", Categories.Slow)]
 public sealed class UserFileSyncTests : IAsyncLifetime
 {
     private const string NoLogin = "-NOAUTH Authentication required.";
