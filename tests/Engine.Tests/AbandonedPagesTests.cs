@@ -1,6 +1,9 @@
+using ShardStore.Tests;
+
 namespace ShardStore.Engine.Tests;
 
 /// <summary>The pages of a deleted collection stop counting as data at once, although they are removed later.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class AbandonedPagesTests
 {
     private static readonly string s_value = new('v', 200);

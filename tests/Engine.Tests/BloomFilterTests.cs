@@ -1,8 +1,10 @@
+using ShardStore.Tests;
 using ShardStore.Tests.Fakes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Engine.Tests;
 
+[Trait("Category", Categories.Slow)]
 public sealed class BloomFilterTests(ITestOutputHelper output)
 {
     private readonly Replicas _shard = new();

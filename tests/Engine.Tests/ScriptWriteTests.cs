@@ -1,5 +1,8 @@
+using ShardStore.Tests;
+
 namespace ShardStore.Engine.Tests;
 
+[Trait("Category", Categories.Slow)]
 public class ScriptWriteTests
 {
     private const string SetBits = "for i = 1, 3000 do redis.call('setbit', '{b}', 2^23 - i, 1) end "

@@ -4,6 +4,7 @@ using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Commands;
 
+[Trait("Category", Categories.Slow)]
 public sealed class RedisCollectionTests
 {
     private static readonly string[] s_unordered = ["smembers", "sunion", "sinter", "sdiff", "hkeys", "hvals"];

@@ -7,6 +7,7 @@ namespace ShardStore.Node.Tests.Commands;
 
 /// <summary>Sends the same seeded commands to a real redis-server and to this server, and compares the replies.
 /// </summary>
+[Trait("Category", Categories.Slow)]
 public sealed class StreamAndGeoComparisonTests : IAsyncLifetime
 {
     private const string Streams = """

@@ -4,6 +4,7 @@ using static ShardStore.Node.Tests.Eviction.CacheNodes;
 
 namespace ShardStore.Node.Tests.Eviction;
 
+[Trait("Category", Categories.Slow)]
 public sealed class MemoryLimitTests
 {
     private const int LimitBytes = 4_400_000;

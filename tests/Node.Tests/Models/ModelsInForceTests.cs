@@ -3,11 +3,13 @@ using ShardStore.Balancer.Forecasting;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Tests.Admin;
+using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Models;
 
 /// <summary>The life of a model, from its trial on, on a load of two shards with a season of an hour. One forecaster
 /// has all methods, the other the baselines only: which is better is known.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class ModelsInForceTests
 {
     private const int Season = 60;

@@ -8,7 +8,7 @@ public sealed class FixedSeedRuns
 {
     public const int First = 1;
 
-    public static readonly int Count = LongTests.Sample(quick: 100, full: 300);
+    public static readonly int Count = LongTests.Sample(quick: 40, full: 300);
 
     public FixedSeedRuns()
     {

@@ -1,9 +1,11 @@
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Simulation.Tests;
 
 /// <summary>Seeds that failed once, each with what it found. A seed's run changes with the code, so what it found is
 /// also held by a test of its own.</summary>
+[Trait("Category", Categories.Slow)]
 public sealed class RegressionSeedTests
 {
     [Theory]
