@@ -59,6 +59,11 @@ internal sealed class NodeWiring(NodeRuntime node, ILogger logger, Func<bool> is
         var intake = new HistoryLoader(Core.Meta.Machine, node.Loads, node.Clock);
         Core.Meta.Machine.Changed += intake.OnChanged;
         intake.MetDamage += damage => first.Damage.Report(first.Group(BootstrapLayout.MetaGroup)!, damage);
-        first.Ticked += _ => intake.Tick();
+        first.Ticked += _ =>
+        {
+            // A work item makes the loop tick at its full rate. An idle one would need minutes for a long history.
+            if (node.Loads.IsCatchingUp)
+                first.Mailbox.Post(intake.Tick);
+        };
     }
 }
