@@ -73,14 +73,15 @@ internal static class DiskFaults
         return true;
     }
 
-    /// <summary>A node that runs under strace has one of its next log syncs failed, and must end by itself.</summary>
+    /// <summary>Fails one of the next log syncs of a running node, which must then exit.</summary>
     private static async Task FailSyncAsync(Scene scene)
     {
         scene.Targets = [scene.AnyHost()];
-        var error = scene.Random.Next(2) == 0 ? "EIO" : "ENOSPC";
-        await scene.Cluster.RestartAsync(
-            scene.Target, "strace", "-D", "-f", "--seccomp-bpf", "-qq", "-o", "/dev/null", "-e", "trace=fdatasync",
-            "-e", $"inject=fdatasync:error={error}:when={scene.Random.Next(3, 60)}");
+        var (node, error) = (scene.Cluster[scene.Target], scene.Random.Next(2) == 0 ? "EIO" : "ENOSPC");
+        node.ExpectExit();
+        await using var strace = ToolProcess.Start(
+            "strace", "-p", node.ThreadNamed($"n{scene.Target + 1}-log"), "-qq", "-o", "/dev/null",
+            "-e", "trace=fdatasync", "-e", $"inject=fdatasync:error={error}:when={scene.Random.Next(3, 60)}");
         var (exitCode, errors) = await scene.Cluster.WaitEndAsync(scene.Target, EndTimeout);
         scene.HasBitten = exitCode == 1 && errors.Contains("fdatasync of ", StringComparison.Ordinal);
     }
