@@ -26,7 +26,7 @@ internal sealed class UsersBench : IAsyncDisposable
     public static async Task<UsersBench> StartAsync()
     {
         var cluster = new TestCluster();
-        var users = UserDirectory.Alone(AllCommands.Table, "secret");
+        var users = UserDirectory.Alone(AllCommands.Table);
         TestSource[] sources = [new(cluster, 1) { Users = users }, new(cluster, 2) { Users = users }];
         var controller = await AdminBench.StartAsync(sources[0]);
         var other = await AdminBench.StartAsync(sources[1]);
@@ -38,6 +38,7 @@ internal sealed class UsersBench : IAsyncDisposable
             ControllerSource = sources[0],
             OtherSource = sources[1],
         };
+        await bench.SetAsync("default", ">secret");
         await bench.SetAsync("viewer", "on", ">" + Password, "+admin|view");
         await bench.SetAsync("operator", "on", ">" + Password, "+admin|operate");
         await bench.SetAsync("saver", "on", ">" + Password, "+admin|backup");
@@ -46,11 +47,11 @@ internal sealed class UsersBench : IAsyncDisposable
         return bench;
     }
 
-    /// <summary>As ACL SETUSER does.</summary>
+    /// <summary>Like ACL SETUSER, but with password hashes that are quick to compute.</summary>
     public async Task SetAsync(string name, params string[] rules) => Assert.Null(await Users.ChangeAsync(
         table => (table.With(
-            UserRules.Apply(table.Users.GetValueOrDefault(name) ?? new User(name), rules,
-                AllCommands.Table, out _)!), null)));
+            UserRules.Apply(table.Users.GetValueOrDefault(name) ?? new User(name), rules, AllCommands.Table, out _,
+                StoredPassword.ForValidation with { Salt = $"{Guid.NewGuid():N}" })!), null)));
 
     public async Task DeleteAsync(string name) =>
         Assert.Null(await Users.ChangeAsync(table => (table.Without(name), null)));
