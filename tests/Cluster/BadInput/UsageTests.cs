@@ -66,7 +66,12 @@ public sealed class UsageTests
         await Waiting.UntilAsync(
             () => node.Output.Contains("Serving clients", StringComparison.Ordinal), LiveCluster.ReadyTimeout,
             () => node.Output + node.Errors);
-        Assert.Contains("5, with 1 replica", await Ctl.RunAsync(trial.AdminPort, "status"), StringComparison.Ordinal);
+        // On a busy machine, a process that is not precompiled may miss the timeout of its first request.
+        ToolResult? status = null;
+        await Waiting.UntilAsync(
+            async () => (status = await Ctl.TryRunAsync(trial.AdminPort, "status")).ExitCode == 0,
+            LiveCluster.ReadyTimeout, () => status!.Errors);
+        Assert.Contains("5, with 1 replica", status!.Output, StringComparison.Ordinal);
         Assert.Contains("from-file", node.Output, StringComparison.Ordinal);
         Assert.Equal("\"hi\"", trial.Call("ECHO hi"));
     }

@@ -9,7 +9,9 @@ namespace ShardStore.Tests.Redis;
 /// <summary>A client of few words: sends, and shows each reply as one line of text.</summary>
 internal sealed class RespClient : IDisposable
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
+    /// <summary>Detects a reply that never comes. It is no limit on latency, because the tests share the machine.
+    /// </summary>
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
     private readonly TcpClient _tcp;
     private readonly BufferedStream _stream;
