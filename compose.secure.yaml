@@ -2,7 +2,7 @@
 #   docker compose -f compose.yaml -f compose.secure.yaml up -d --wait
 #   docker compose cp n1:/run/secrets/ca.crt .
 #   export REDISCLI_AUTH=$(docker compose exec n1 cat /run/secrets/password)
-#   redis-cli -c -p 7001 --tls --cacert ca.crt
+#   redis-cli --tls --cacert ca.crt              # the standalone port; add -c -p 7001 for the cluster port
 # Each later "up" renews the certificates, which the nodes reload without a restart. To use your own files, give each
 # service Compose secrets with the same names: password, ca.crt, n1.crt and n1.key.
 x-node: &node
@@ -11,7 +11,9 @@ x-node: &node
       condition: service_completed_successfully
 x-environment: &environment
   SHARDSTORE_ALLOW_REMOTE: "no"
+  # These equal the plaintext addresses, so there are no plaintext ports.
   SHARDSTORE_TLS_LISTEN: 0.0.0.0:7001
+  SHARDSTORE_STANDALONE_TLS_LISTEN: 0.0.0.0:6380
   SHARDSTORE_TLS_AUTH_CLIENTS: "no"
   SHARDSTORE_TLS_PEERS: "yes"
   SHARDSTORE_TLS_ADMIN: "yes"
@@ -32,7 +34,7 @@ services:
         umask 077
         dotnet /app/shardstore.dll certs --to . \
           --nodes n1=localhost/127.0.0.1,n2=localhost/127.0.0.1,n3=localhost/127.0.0.1,n4=localhost/127.0.0.1
-        [ -s password ] || head -c 24 /dev/urandom | base64 > password
+        [ -s password ] || head -c 24 /dev/urandom | base64 | tr -d +/ > password
         cp ca.crt n?.crt n?.key password /run/secrets
     volumes: ["authority:/data", "secrets:/run/secrets"]
   n1:

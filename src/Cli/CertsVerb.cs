@@ -79,14 +79,16 @@ internal static class CertsVerb
         output.WriteLine($"""
             Create a password, then start each node with its own id, address and certificate, and the same --join:
 
-              (umask 077; head -c 24 /dev/urandom | base64 > {password})
+              (umask 077; head -c 24 /dev/urandom | base64 | tr -d +/ > {password})
               {ThisProgram.Name} node --id {node.Id} --dir data/{node.Id} --password-file {password} \
                 --listen {At(7001)} --peer-listen {At(7101)} --admin-listen {At(8001)} \
                 --tls-listen {At(7001)} --tls-peers yes --tls-admin --tls-auth-clients no \
+                --standalone-tls-listen {At(6379)} \
                 --tls-ca-file {ca} --tls-cert-file {folder.At(node.Id + ".crt")} \
                 --tls-key-file {folder.At(node.Id + ".key")} --join PEER_ADDRESSES
               REDISCLI_AUTH=$(cat {password}) redis-cli -c -h {host} -p 7001 --tls --cacert {ca}
 
+            Clients without cluster support use port 6379.
             The client certificate is needed only with --tls-auth-clients yes.
             """);
 

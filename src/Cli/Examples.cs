@@ -34,7 +34,7 @@ internal static class Examples
         [
             "shardstore node --id n1 --dir /var/lib/shardstore --join 10.0.0.1:7101,10.0.0.2:7101,10.0.0.3:7101 \\",
             "                --listen 10.0.0.1:7001 --peer-listen 10.0.0.1:7101 --admin-listen 10.0.0.1:8001 \\",
-            "                --allow-remote",
+            "                --standalone-listen 10.0.0.1:6379 --allow-remote",
             "shardstore node --id n4 --dir /var/lib/shardstore --join-existing 10.0.0.1:8001 --listen 10.0.0.4:7001 …",
             "                                          add a node to a running cluster",
             "SHARDSTORE_ID=n1 shardstore node --config node.json",

@@ -48,6 +48,7 @@ public sealed class CertsTests : IDisposable
         Assert.Equal(
             "10.0.0.1:7001 10.0.0.1:7001 10.0.0.1:7101 10.0.0.1:8001",
             $"{node.Listen} {node.Tls.Listen} {node.PeerListen} {node.AdminListen}");
+        Assert.Equal("10.0.0.1:6379", node.Tls.StandaloneListen?.ToString());
         Assert.Contains("redis-cli -c -h 10.0.0.1 -p 7001 --tls", hint);
     }
 

@@ -54,6 +54,7 @@ public sealed partial class SystemdTests
         var options = NodeOptionsReader.Read(
             new Dictionary<string, string>(), unit.GetValueOrDefault, DeployFiles.UnitConfig);
         Assert.Equal(("n1", "/var/lib/shardstore"), (options.Id, options.Dir));
+        Assert.Equal("127.0.0.1:6379", options.StandaloneListen?.ToString());
     }
 
     [Fact]

@@ -22,13 +22,16 @@ internal sealed class ComposeCluster : IDisposable
         _project = $"shardstore-test-{Environment.ProcessId}-{overlays.Length}";
         foreach (var name in new[] { "N1", "N2", "N3", "N4" })
         {
-            var ports = Ports.Free(2);
+            var ports = Ports.Free(3);
             _variables[name + "_PORT"] = $"{ports[0]}";
             _variables[name + "_ADMIN_PORT"] = $"{ports[1]}";
+            _variables[name + "_STANDALONE_PORT"] = $"{ports[2]}";
         }
     }
 
     public int Port(int node) => int.Parse(_variables[$"N{node}_PORT"]);
+
+    public int StandalonePort(int node) => int.Parse(_variables[$"N{node}_STANDALONE_PORT"]);
 
     public int AdminPort(int node) => int.Parse(_variables[$"N{node}_ADMIN_PORT"]);
 
@@ -53,6 +56,10 @@ internal sealed class ComposeCluster : IDisposable
     public string Start(int node) => Compose(CommandDeadline, "start", $"n{node}");
 
     public string Docker(params string[] args) => Checked(CommandDeadline, args);
+
+    /// <summary>For a command that may fail. Returns null if it does not exit in time.</summary>
+    public ProgramRun? TryDocker(params string[] args) =>
+        ProgramRun.TryRun("docker", CommandDeadline, _variables, args);
 
     public void Dispose()
     {

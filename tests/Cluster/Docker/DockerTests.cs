@@ -1,4 +1,5 @@
 using ShardStore.Client;
+using ShardStore.Cluster.Tests.Docs;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 
@@ -27,6 +28,7 @@ public sealed class DockerTests
         Safety.Equal("Bern", await client.GetStringAsync("city"), "the key city");
         for (var i = 0; i < Keys; i++)
             (await client.SetAsync($"key{i}", $"value{i}")).EnsureDone();
+        await UseStandalonePortsAsync(cluster);
 
         var id = ProcessOf(cluster, 2);
         cluster.Docker("exec", "-u", "0", cluster.Container(2), "sh", "-c", "kill -9 -1");
@@ -45,6 +47,16 @@ public sealed class DockerTests
         await GrowAndHealAsync(cluster, client);
     }
 
+    private static async Task UseStandalonePortsAsync(ComposeCluster cluster)
+    {
+        for (var node = 1; node <= 3; node++)
+            await JobQueue.AssertWorksAsync("-p", $"{cluster.StandalonePort(node)}");
+        await using var client = await ShardStoreClient.ConnectAsync(
+            new ClientOptions { Endpoints = [$"127.0.0.1:{cluster.StandalonePort(1)}"], Deadline = Deadline });
+        Safety.Equal(1, (await client.IncrementAsync("visits", 1)).EnsureDone(), "the key visits");
+        await AssertAllAsync(client);
+    }
+
     private static async Task GrowAndHealAsync(ComposeCluster cluster, ShardStoreClient client)
     {
         cluster.Docker("exec", cluster.Container(1), "sh", "-c",
@@ -54,6 +66,7 @@ public sealed class DockerTests
 
         cluster.Up("n4");
         await WaitForShardsAsync(shards => shards.Count(voters => voters.Contains("n4")) >= 6, "n4 has its share");
+        await JobQueue.AssertWorksAsync("-p", $"{cluster.StandalonePort(4)}");
         cluster.Remove(2);
         await WaitForShardsAsync(
             shards => shards.All(voters => voters.Order().SequenceEqual(["n1", "n3", "n4"])), "n2 is replaced");
@@ -89,6 +102,8 @@ public sealed class DockerTests
                 "--admin", $"https://127.0.0.1:{cluster.AdminPort(node)}", "--ca", authority,
                 "--password-file", password);
         }
+        await JobQueue.AssertWorksOnlySecurelyAsync(
+            "127.0.0.1", cluster.StandalonePort(1), authority, Secret(cluster, "password"));
 
         var before = (Secret(cluster, "n1.crt"), Secret(cluster, "password"));
         cluster.Up();
@@ -96,7 +111,11 @@ public sealed class DockerTests
         Assert.Equal(before.Item2, Secret(cluster, "password"));
         Assert.Equal("Bern", Redis(cluster, [.. login, "get", "city"]));
         cluster.Up("n4");
-        Assert.Contains("n4", cluster.Docker("exec", cluster.Container(4), "dotnet", "shardstore.dll", "ctl", "nodes"));
+        ProgramRun? nodes = null;
+        await Waiting.UntilAsync(
+            () => (nodes = cluster.TryDocker("exec", cluster.Container(4), "dotnet", "shardstore.dll", "ctl", "nodes"))
+                is { ExitCode: 0 } && nodes.Output.Contains("n4", StringComparison.Ordinal),
+            Deadline, () => $"n4 lists itself: {nodes?.Output}");
         Directory.Delete(folder, recursive: true);
     }
 

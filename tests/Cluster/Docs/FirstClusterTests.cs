@@ -25,6 +25,18 @@ public sealed class FirstClusterTests(FirstCluster cluster) : IClassFixture<Firs
             Assert.Contains("3 of 3 up", (await cluster.RunAsync(line)).Checked());
     }
 
+    [ToolFact("/usr/bin/redis-cli")]
+    public async Task A_job_queue_works_on_each_standalone_port_but_only_with_TLS_and_the_password()
+    {
+        var certs = Path.Combine(cluster.Folder, "certs");
+        var password = (await File.ReadAllTextAsync(Path.Combine(certs, "password"))).Trim();
+        for (var node = 1; node <= 3; node++)
+        {
+            await JobQueue.AssertWorksOnlySecurelyAsync(
+                FirstCluster.Localize($"10.0.0.{node}"), 6379, Path.Combine(certs, "ca.crt"), password);
+        }
+    }
+
     [Fact]
     public async Task Only_the_owner_can_read_the_keys_and_the_password()
     {
