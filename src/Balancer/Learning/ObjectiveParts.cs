@@ -6,7 +6,7 @@ namespace ShardStore.Balancer.Learning;
 /// <summary>
 /// What a span of time cost, in points of about one second of harm on one node, by the weight of the policy that each
 /// part falls under. The less the better. All of it follows from the figures of `simulate --json`
-/// (docs/balancing.md#simulating-a-policy).
+/// (perf/README.md#the-balancing-simulator).
 /// </summary>
 /// <param name="Overload">Node-seconds above the policy's threshold.</param>
 /// <param name="Latency">Seconds times the share of requests that took longer than <see cref="SlowMs"/>: at one in 100

@@ -57,6 +57,9 @@ public sealed partial class ReferencePageTests
         const string choice = "one of ";
         if (setting.Allowed.StartsWith(choice, StringComparison.Ordinal))
             return setting.Allowed[choice.Length..];
+        // These units do not say what a value looks like.
+        if (setting.Unit is "letters" or "limits")
+            return setting.Allowed;
         var range = NumberRange().Match(setting.Allowed);
         var isCounted = setting.Name.StartsWith(setting.Unit, StringComparison.Ordinal) || setting.Unit == "port";
         return range.Success

@@ -74,9 +74,9 @@ internal static class NodeMetrics
         var transactions = figures.Clients.Transactions ?? new();
         set.Counter("transactions_total", "Requests that this node has run as transactions across shards.")
             .Sample(transactions.Completed);
-        set.Counter("transaction_retries_total", "Repetitions of those requests after a conflict.")
+        set.Counter("transaction_retries_total", "Retries of transactions across shards after a conflict.")
             .Sample(transactions.Retries);
-        set.Counter("transaction_lock_waits_total", "Requests that waited for the lock of such a transaction.")
+        set.Counter("transaction_lock_waits_total", "Requests that waited for a transaction across shards.")
             .Sample(transactions.LockWaits);
         set.Gauge("transaction_intent_age_seconds", "Age of the oldest unresolved intent in the shards led here.")
             .Sample(transactions.OldestIntentMs / 1000.0);
