@@ -7,7 +7,7 @@ namespace ShardStore.Engine;
 public static class CommandLevel
 {
     /// <summary>The highest level that this release supports.</summary>
-    public const int Current = Release13;
+    public const int Current = Release14;
 
     /// <summary>The highest level that a node may report. Release 1.2.0 takes the lowest reported level as the
     /// cluster's, and cannot wait for a finalization.</summary>
@@ -23,6 +23,8 @@ public static class CommandLevel
 
     public const int Release13 = 4;
 
+    public const int Release14 = 5;
+
     /// <summary>The first release that supports a level.</summary>
     public static string ReleaseOf(int level) => level switch
     {
@@ -30,6 +32,7 @@ public static class CommandLevel
         Release11 => "1.1.0",
         Release12 => "1.2.0",
         Release13 => "1.3.0",
+        Release14 => "1.4.0",
         _ => throw new ArgumentOutOfRangeException(nameof(level), level, "This release does not know the level."),
     };
 

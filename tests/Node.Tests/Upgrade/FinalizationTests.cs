@@ -43,7 +43,7 @@ public sealed class FinalizationTests : IAsyncLifetime
         (await _bench.SendAsync(HttpMethod.Post, Finalize)).EnsureSuccessStatusCode().Dispose();
 
         var after = await StatusAsync();
-        Assert.Equal((true, "1.3.0", null), (after.IsFinalized, after.FormatRelease, after.RollbackRelease));
+        Assert.Equal((true, "1.4.0", null), (after.IsFinalized, after.FormatRelease, after.RollbackRelease));
         Assert.Empty(after.PendingFeatures);
         Assert.Null(await ReminderAsync());
         Assert.All(_directoryLevels[1..], level => Assert.Equal(CommandLevel.Current, level));
@@ -113,7 +113,7 @@ public sealed class FinalizationTests : IAsyncLifetime
     {
         var spec = new CommandSpec("future", 1, default, "") { Level = CommandLevel.Current };
         Assert.Equal(
-            "ERR 'future' requires release 1.3.0; upgrade all nodes, and then run 'ctl upgrade finalize'",
+            "ERR 'future' requires release 1.4.0; upgrade all nodes, and then run 'ctl upgrade finalize'",
             ShardTarget.Find(_cluster.ViewOf(1).Map, spec, default(ArgumentList), out _)?.ErrorText());
     }
 
