@@ -14,6 +14,7 @@ public sealed class IntentTests
 
     private readonly FetchedRecords _records = new(_ => new ShardRange(1, 0, HashSlot.Count - 1));
     private ShardStateMachine _shard = new(new DictionaryStore());
+    private TransactionRun _run = null!;
     private Claim _claim;
     private ulong _index;
     private long _nowMs = 1_000;
@@ -106,6 +107,63 @@ public sealed class IntentTests
         Assert.InRange(fetches.Sum(), 1, _shard.Store.LiveBytes / 10);
     }
 
+    [Theory]
+    [InlineData("commit", ":5001")]
+    [InlineData("abort", ":0")]
+    public void An_intent_in_parts_survives_restarts_and_leaves_no_records(string end, string length)
+    {
+        Execute("setrange k 5000 x");
+        while (Participant.HasUnsentChanges)
+        {
+            Assert.Equal(Yes, Validate(StepKind.Prepare, partBytes: 1000));
+            _shard = new ShardStateMachine(_shard.Store);
+            Assert.True(_shard.Intents.Blocks(Request("get k")));
+        }
+        Call($"shardstore.{end} {Id} {_nowMs}");
+        Assert.Equal(length, Call("strlen k"));
+        Call($"shardstore.forget {Id} {_nowMs}");
+        Call("del k");
+        Assert.InRange(_shard.Store.LiveBytes, 0, 100);
+    }
+
+    [Theory]
+    [InlineData("commit")]
+    [InlineData("abort")]
+    public void An_intent_that_lacks_parts_is_never_applied(string end)
+    {
+        Execute("setrange k 5000 x");
+        Assert.Equal(Yes, Validate(StepKind.Prepare, partBytes: 4000));
+        Assert.Equal(No, Call($"shardstore.{end} {Id} {_nowMs}"));
+        Assert.Equal((No, ":0"), (Validate(StepKind.Prepare), Call("exists k")));
+        Assert.Empty(_shard.Intents.All);
+    }
+
+    [Theory]
+    [InlineData("persist k", Yes)]
+    [InlineData("mget k other", No)]
+    public void Only_a_key_that_was_locked_before_its_fetch_may_expire_meanwhile(string line, string expected)
+    {
+        Call("set k 1 px 50");
+        Call("set other 1 px 50");
+        var step = new Invocation();
+        TransactionStep.Begin(step, StepKind.Prepare);
+        _records.Want(Request("get k"));
+        Participant.WriteLock(step.Arguments, _claim, new Intent(Id, Home: 1, HomeEpoch: 1, Participants: []));
+        Assert.Equal(Yes, Call(step));
+        Assert.True(_shard.Intents.Blocks(Request("get k")));
+
+        Execute(line);
+        _nowMs += 50;
+        Assert.Equal(expected, Validate(StepKind.Prepare));
+    }
+
+    [Fact]
+    public void The_changes_of_a_request_are_limited()
+    {
+        Execute("setrange k 68000000 x");
+        Assert.StartsWith("ERR a request across shards may change at most 64 MiB", _run.Refusal);
+    }
+
     private static Invocation Request(string line)
     {
         var request = new Invocation { Level = CommandLevel.Current };
@@ -144,7 +202,7 @@ public sealed class IntentTests
             EntryBytesMax = int.MaxValue,
         };
         _claim = new Claim { TimeMs = _nowMs };
-        while (new TransactionRun(_records, Id, KeyEventKinds.None).Run([request], attempt) == RunStatus.NeedsRecords)
+        while ((_run = new(_records, Id, KeyEventKinds.None)).Run([request], attempt) == RunStatus.NeedsRecords)
         {
             var fetch = new Invocation();
             TransactionStep.Begin(fetch, StepKind.Fetch);
@@ -155,12 +213,12 @@ public sealed class IntentTests
         return fetches;
     }
 
-    private string Validate(StepKind kind)
+    private string Validate(StepKind kind, int partBytes = int.MaxValue)
     {
         var step = new Invocation();
         TransactionStep.Begin(step, kind);
         var intent = kind == StepKind.Prepare ? new Intent(Id, Home: 1, Participant.Epoch, Participants: [2]) : null;
-        Participant.WriteValidation(step.Arguments, _claim, intent);
+        Participant.WriteValidation(step.Arguments, _claim, intent, partBytes);
         return Call(step);
     }
 }

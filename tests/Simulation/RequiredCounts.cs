@@ -48,6 +48,8 @@ public static class RequiredCounts
         "pipelines: Standalone connections answered by a node that does not lead",
         "transactions: checked for cycles", "transactions: completed", "transactions: retried",
         "transactions: lock waits", "transactions: intents recovered", "transactions: batches grown",
+        "transactions: locked before they ran", "transactions: expired leases checked",
+        "transactions: watches that held", "transactions: watches that failed",
         "transactions: locked keys read after a decision", "backups: cuts checked", "backups: cuts that failed",
         .. OnBothPorts("GET", "MGET", "SET", "GETSET", "MSET", "PSETEX", "EXEC", "EVAL", "RPUSH", "BLPOP"),
     ];

@@ -13,6 +13,8 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
 {
     private const int ClientsPerBurst = 4;
     private const int RequestsPerClient = 7;
+    private const int LeaseClientsPerBurst = 2;
+    private const int IncrementsPerClient = 2;
     private const int WatchesPerBurst = 100;
     private const int FinalReadsMax = 20;
 
@@ -25,7 +27,11 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
         ElementBytes = cluster.World.Chance(0.3) ? 400 : 0,
     };
 
+    private readonly LeaseWorkload _leases = new(cluster.World);
+
     public bool Stopping { get; set; }
+
+    private WatchWorkload Watches => field ??= new WatchWorkload(_world, _leases);
 
     /// <summary>All requests are answered, and have left no reservation, intent or decision behind.</summary>
     public string? Missing => !_connections.TrueForAll(connection => connection.IsIdle) ? "transactions are in progress"
@@ -47,11 +53,14 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
         }
         if (!isRead)
             SimulatedWorld.Fail("the keys of the transactions cannot be read after all faults are over");
+        _leases.Check();
         var (counters, loops) = (_world.Counters, cluster.Alive.SelectMany(node => node.Core!.Loops));
         counters.Count("transactions: checked for cycles", _workload.CheckedCount);
         counters.Count("transactions: completed", cluster.Alive.Sum(node => node.Core!.Transactions.CompletedCount));
         counters.Count("transactions: retried", cluster.Alive.Sum(node => node.Core!.Transactions.RetryCount));
         counters.Count("transactions: batches grown", cluster.Alive.Sum(node => node.Core!.Transactions.GrowthCount));
+        counters.Count(
+            "transactions: locked before they ran", cluster.Alive.Sum(node => node.Core!.Transactions.LockCount));
         counters.Count("transactions: lock waits", loops.Sum(loop => loop.Requests.LockWaitCount));
         counters.Count("transactions: intents recovered", loops.Sum(loop => loop.Intents.RecoveredCount));
     }
@@ -88,7 +97,37 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
             if (Connect() is { } connection)
                 Continue(connection, RequestsPerClient);
         }
+        for (var i = 0; i < LeaseClientsPerBurst; i++)
+        {
+            if (Connect() is { } holder)
+                UseLeases(holder, RequestsPerClient);
+            if (Connect() is { } watcher)
+                Increment(watcher, IncrementsPerClient);
+        }
         Watch(WatchesPerBurst);
+    }
+
+    private void UseLeases(ClientConnection connection, int left)
+    {
+        if (connection.IsOpen && !Stopping && left > 0)
+            Send(connection, _leases.Draw(), _ => UseLeases(connection, left - 1));
+        else
+            connection.Close();
+    }
+
+    /// <summary>After a failure, the connection may still have watches, and is not used again.</summary>
+    private void Increment(ClientConnection connection, int left)
+    {
+        if (Stopping || left == 0)
+        {
+            connection.Close();
+            return;
+        }
+        Watches.Increment((request, then) =>
+        {
+            if (connection.IsOpen)
+                Send(connection, request, then);
+        }, isAnswered => Increment(connection, isAnswered ? left - 1 : 0));
     }
 
     /// <summary>Between the decision and the last commit, this reads a list of the home shard and then a locked one,

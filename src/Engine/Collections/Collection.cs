@@ -48,10 +48,20 @@ internal sealed class Collection
     public CountedTree Elements => Tree(0);
 
     public long Count => Elements.Count;
+    public CollectionId Id => _pages.Id;
     public long PageBytes => _pages.Bytes;
     public bool IsPaged => _pages.Bytes > 0;
 
     private Keyspace Writable => (Keyspace)Keys;
+
+    /// <summary>Only for a head that has pages.</summary>
+    public static (CollectionId Id, long LastNumber) PagesOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> head)
+    {
+        var at = 0;
+        Varint.Read(head, ref at);
+        var id = new CollectionId(HashSlot.Of(key), (ulong)Varint.Read(head, ref at), (int)Varint.Read(head, ref at));
+        return (id, Varint.Read(head, ref at));
+    }
 
     public static long PageBytesOf(ReadOnlySpan<byte> head)
     {

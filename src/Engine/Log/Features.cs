@@ -26,6 +26,10 @@ public static class Features
     public static Feature Transactions { get; } = new(
         CommandLevel.Release13, "Transactions, scripts and multi-key commands on the standalone port may span shards.");
 
+    public static Feature IntentParts { get; } = new(
+        CommandLevel.Release14,
+        "A request across shards may change more than 30 MiB in a shard, and locks keys that keep expiring.");
+
     public static Feature Databases { get; } = new(CommandLevel.Release13, "Clients may use other databases than 0.");
 
     public static Feature SubscriberCounts { get; } = new(

@@ -88,7 +88,7 @@ internal sealed class ScriptRun
                 WorkBudget.Exceed();
             var limits = new LuaLimits(Attempt.Budget.StepsMax, LuaProgram.MemoryBytesMax, _shouldStop);
             instance.Start(limits, _context.Random.Next());
-            instance.State.Host = this;
+            (instance.State.Host, instance.State.Speculation) = (this, _context.Keys.Transaction);
             WriteResult(program, instance, PushList(instance.State, keys), PushList(instance.State, arguments));
             wasStopped = false;
         }

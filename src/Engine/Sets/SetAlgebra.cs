@@ -13,6 +13,9 @@ internal enum SetOperation
 /// <see cref="MemberKey"/>s. It holds one path of each input in memory, and nothing of the result.</summary>
 internal sealed class SetAlgebra
 {
+    private const int PrefetchedRanksMin = 256;
+    private const int PrefetchedRanksMax = 1 << 16;
+
     private readonly SetOperation _operation;
     private readonly Input[] _given;
     private readonly Input[] _inputs;
@@ -20,6 +23,10 @@ internal sealed class SetAlgebra
     // For a union, the inputs by their next key. The one that has supplied the current key is taken out.
     private readonly PriorityQueue<int, int> _queue;
     private int _current;
+
+    // In a transaction across shards, the pages for the first input's members below this rank have been fetched.
+    private readonly FetchedRecords? _fetched;
+    private long _prefetchedEnd;
 
     public SetAlgebra(ReadContext context, ArgumentList keys, SetOperation operation, bool allowsSorted = false)
     {
@@ -29,6 +36,8 @@ internal sealed class SetAlgebra
             context.Hold(TreePage.RootBytesMax);
             var set = context.Open(keys[i], KeyType.Set, allowsSorted ? KeyType.SortedSet : KeyType.Set);
             _given[i] = new Input(context, set.Elements);
+            if (set.IsPaged && context.Keys is Keyspace { Transaction: { } transaction } fetched)
+                (_fetched, _given[i].Prefetch) = (transaction.Records, new TreePrefetch(fetched, set));
         }
         // The smallest set drives an intersection. Redis also adds scores in this order, which affects the rounding.
         _inputs = operation == SetOperation.Difference ? _given : [.. _given.OrderBy(static input => input.Tree.Count)];
@@ -97,6 +106,8 @@ internal sealed class SetAlgebra
             return NextOfUnion();
         while (++_inputs[0].Rank < _inputs[0].Tree.Count)
         {
+            if (_fetched is not null && _inputs[0].Rank == _prefetchedEnd)
+                Prefetch(_fetched);
             if (PassesOtherInputs())
                 return true;
         }
@@ -104,6 +115,23 @@ internal sealed class SetAlgebra
     }
 
     private static double ZeroIfNaN(double score) => double.IsNaN(score) ? 0 : score;
+
+    /// <summary>The range grows gradually, because a command with a limit may need only the first members.</summary>
+    private void Prefetch(FetchedRecords records)
+    {
+        var (first, start) = (_inputs[0], _prefetchedEnd);
+        var count = Math.Clamp(8 * start, PrefetchedRanksMin, PrefetchedRanksMax);
+        _prefetchedEnd = Math.Min(first.Tree.Count, start + count);
+        records.FetchPages(() => first.Prefetch?.WantRanks(start, _prefetchedEnd));
+        records.FetchPages(() =>
+        {
+            foreach (var other in _inputs.Skip(1).Where(static other => other.Prefetch is not null))
+            {
+                for (var rank = start; rank < _prefetchedEnd; rank++)
+                    other.Prefetch!.WantKey(first.Tree[rank].Key);
+            }
+        });
+    }
 
     private bool PassesOtherInputs()
     {
@@ -151,6 +179,7 @@ internal sealed class SetAlgebra
         public long Rank = -1;
 
         public CountedTree Tree => tree;
+        public TreePrefetch? Prefetch { get; set; }
         public double Weight { get; set; } = 1;
         public ReadOnlySpan<byte> Key => tree[Rank].Key;
         public bool IgnoresScores { get; set; }

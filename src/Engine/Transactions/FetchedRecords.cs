@@ -4,30 +4,43 @@ using ShardStore.Storage;
 namespace ShardStore.Engine;
 
 /// <summary>The records on which one attempt of a transaction runs. A run that needs others is discarded, but it
-/// continues as if they were missing, so that one more fetch usually brings everything.</summary>
+/// continues as if they were missing, so that one more fetch usually brings everything. That does not help if each
+/// record leads to the next, so a run may be allowed to wait for fetches instead.</summary>
 /// <param name="shardOfSlot">Must not change during the attempt.</param>
 public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordReader
 {
     internal const string NotFetched = "ERR the key has not been fetched yet";
 
-    private const long PageRadiusMax = 1 << 18;
+    /// <summary>A command with several keys is sent to each of their shards to be rehearsed.</summary>
+    private const int SharedCommandBytesMax = 64 << 10;
 
     private readonly Dictionary<int, Participant> _participants = [];
     private readonly Dictionary<byte[], FetchedKey>.AlternateLookup<ReadOnlySpan<byte>> _keys =
         new Dictionary<byte[], FetchedKey>(new KeyComparer()).GetAlternateLookup<ReadOnlySpan<byte>>();
 
-    private readonly Dictionary<byte[], ReadOnlyMemory<byte>> _pages = new(new KeyComparer());
-    private readonly Dictionary<(CollectionId Id, int Command), long> _radii = [];
+    private readonly FetchedPages _pages = new();
     private readonly List<FetchedKey> _keysOfCommand = [];
+    private Func<bool>? _tryFetch;
     private int _commands;
     private bool _needsValues;
+    private bool _copiesValue;
+    private bool _lacksPages;
 
     public IReadOnlyCollection<Participant> Participants => _participants.Values;
 
     /// <summary>The current run has needed something that is not here.</summary>
-    public bool IsIncomplete { get; private set; }
+    public bool IsIncomplete => MissCount > 0;
 
     public bool HasAllKeys { get; private set; }
+
+    /// <summary>The number of records that the current run has read before it became incomplete.</summary>
+    public int ReadCount { get; private set; }
+
+    /// <summary>A run has needed keys that were not known at the last <see cref="Forget"/>.</summary>
+    public bool HasNewKeys { get; private set; }
+
+    /// <summary>How often the current run has continued without a record.</summary>
+    internal int MissCount { get; private set; }
 
     private IEnumerable<FetchedKey> AllKeys => _participants.Values.SelectMany(static each => each.Keys);
 
@@ -57,7 +70,30 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
     public void Want(FetchedRecords earlier)
     {
         foreach (var key in earlier.AllKeys.Where(static key => key.IsUsed))
-            Find(key.Database, key.Key).NeedsValue |= key.NeedsValue;
+        {
+            var found = Find(key.Database, key.Key);
+            (found.IsUsed, found.NeedsValue) = (true, found.NeedsValue || key.NeedsValue);
+        }
+    }
+
+    /// <summary>Makes the transaction lock every shard as a whole.</summary>
+    public void WantAllKeys()
+    {
+        for (var slot = 0; !HasAllKeys && slot < HashSlot.Count; slot = shardOfSlot(slot).LastSlot + 1)
+            ParticipantOf(slot).HasAllKeys = HasNewKeys = true;
+        HasAllKeys = true;
+    }
+
+    /// <summary>Wants all keys again, because they have been locked since their fetch. No run may have begun.</summary>
+    public void Forget()
+    {
+        HasNewKeys = false;
+        _pages.ForgetHeads();
+        foreach (var key in AllKeys)
+        {
+            (key.Sequence, key.HasValue, key.Value) = (null, false, default);
+            key.Want();
+        }
     }
 
     /// <summary>The reply must stay unchanged until the attempt ends. Returns false if the attempt is outdated.
@@ -66,25 +102,28 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
 
     public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)
     {
+        ReadCount += IsIncomplete ? 0 : 1;
         if (space == KeySpace.Page)
-            return TryReadPage(key, into);
+            return TryReadPage(CollectionId.OfKey(key), CollectionId.PageOf(key), into);
         Invariant.Check(space.Kind == KeySpace.User, "a transaction reads only keys and their pages");
         var found = Find(space.Database, key);
         (found.IsUsed, found.NeedsValue) = (true, found.NeedsValue || _needsValues);
         _keysOfCommand.Add(found);
         if (found.Sequence is null || (found.Sequence != 0 && _needsValues && !found.HasValue))
         {
-            IsIncomplete = found.IsWanted = true;
-            return false;
+            found.Want();
+            if (!TryFetch())
+                return false;
         }
         if (found.Sequence > 0)
             found.Value.Span.CopyTo(into.Reset(found.Value.Length, found.ExpireAtMs, found.Sequence.Value));
         return found.Sequence > 0;
     }
 
-    internal void BeginRun()
+    /// <param name="tryFetch">See <see cref="TransactionRun.TryFetch"/>.</param>
+    internal void BeginRun(Func<bool>? tryFetch)
     {
-        (IsIncomplete, _commands) = (false, 0);
+        (_tryFetch, MissCount, ReadCount, _commands) = (tryFetch, 0, 0, 0);
         foreach (var key in AllKeys)
             (key.IsUsed, key.IsIncomplete, key.Commands) = (false, false, null);
         foreach (var participant in _participants.Values)
@@ -95,19 +134,44 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
     internal bool TryBeginCommand(int database, CommandSpec spec, ArgumentList arguments)
     {
         _needsValues = NeedsValues(spec) && (spec.Name != "set" || !OnlyReplaces(arguments));
+        _copiesValue = spec.Name is "rename" or "renamenx" or "copy";
         _commands++;
         _keysOfCommand.Clear();
         if (spec.IsScript || database == DatabaseChange.None)
             return true;
         foreach (var (index, _) in spec.KeysOf(arguments))
-            _keysOfCommand.Add(Find(database, arguments[index]));
-        if (_keysOfCommand is [{ Sequence: { } sequence } key]
-            && KeyTypes.ValueBytes(sequence, key.Value.Span) > key.Value.Length)
         {
-            (key.Commands ??= []).Add(new RespArguments());
-            key.Commands[^1].AddAll(arguments);
+            var key = Find(database, arguments[index]);
+            key.NeedsValue |= _needsValues && key.Sequence is null;
+            _keysOfCommand.Add(key);
         }
-        return !_keysOfCommand.Exists(static key => key.IsIncomplete);
+        if (!IsIncomplete && _keysOfCommand.Exists(static key => key.Sequence is null))
+            _tryFetch?.Invoke();
+        if (!_copiesValue && (_keysOfCommand.Count == 1 || arguments.Bytes.Length <= SharedCommandBytesMax))
+            RecordForRehearsal(arguments);
+        var mayRun = !_keysOfCommand.Exists(static key => key.IsIncomplete);
+        MissCount += mayRun ? 0 : 1;
+        return mayRun;
+    }
+
+    /// <summary>Repeats an action that calls <see cref="HasOrWants"/> until it wants no more pages.</summary>
+    internal void FetchPages(Action visit)
+    {
+        for (_lacksPages = true; _lacksPages;)
+        {
+            _lacksPages = false;
+            visit();
+            if (_lacksPages)
+                FetchOrEndCommand();
+        }
+    }
+
+    internal bool HasOrWants(CollectionId id, long number)
+    {
+        if (_pages.TryGet(id, number, out _))
+            return true;
+        _lacksPages |= _pages.TryWant(id, number);
+        return false;
     }
 
     internal Participant ParticipantOf(int slot)
@@ -140,17 +204,16 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
 
     private List<FetchedListing> ListingsOf(int database, byte[]? pattern)
     {
-        for (var slot = 0; !HasAllKeys && slot < HashSlot.Count; slot = shardOfSlot(slot).LastSlot + 1)
-            ParticipantOf(slot).HasAllKeys = true;
-        HasAllKeys = true;
+        WantAllKeys();
         List<FetchedListing> found = [];
         foreach (var listings in _participants.Values.Select(static participant => participant.Listings))
         {
             if (listings.Find(each => each.IsFor(database, pattern)) is not { } listing)
                 listings.Add(listing = new FetchedListing(database, pattern));
-            IsIncomplete |= listing.Digest is null;
             found.Add(listing);
         }
+        if (found.Exists(static listing => listing.Digest is null))
+            TryFetch();
         return found;
     }
 
@@ -162,30 +225,60 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
             if (known.Database == database)
                 return known;
         }
-        var found = new FetchedKey(database, key.ToArray()) { Namesake = first };
+        var found = new FetchedKey(ParticipantOf(HashSlot.Of(key)), database, key.ToArray()) { Namesake = first };
         _keys.Dictionary[found.Key] = found;
-        ParticipantOf(HashSlot.Of(key)).Keys.Add(found);
+        found.Participant.Keys.Add(found);
+        found.Want();
+        HasNewKeys |= !HasAllKeys;
         return found;
     }
 
-    /// <summary>A shard cannot rehearse a command whose other keys are elsewhere. If such a command keeps missing
-    /// pages, it probably reads the whole collection, so more and more of the neighboring pages are fetched.</summary>
-    private bool TryReadPage(ReadOnlySpan<byte> key, RecordBuffer into)
+    /// <summary>A shard rehearses a command as if the keys of other shards were missing. A run that waits for its
+    /// fetches already has the pages of its earlier commands.</summary>
+    private void RecordForRehearsal(ArgumentList arguments)
     {
-        if (_pages.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var page))
+        RespArguments? command = null;
+        foreach (var key in _keysOfCommand)
         {
-            page.Span.CopyTo(into.Reset(page.Length, expireAtMs: 0, sequence: 0));
-            return true;
+            if (!key.IsPaged)
+                continue;
+            if (command is null)
+                (command = new RespArguments()).AddAll(arguments);
+            if (key.Commands is null || (_tryFetch is not null && !IsIncomplete))
+                key.Commands = [];
+            key.Commands.Add(command);
         }
-        var id = CollectionId.OfKey(key);
-        var (participant, radius) = (ParticipantOf(id.Slot), _radii.GetValueOrDefault((id, _commands)));
-        _radii[(id, _commands)] = Math.Min(PageRadiusMax, (3 * radius) + 1);
-        participant.WantedPages.Add((key.ToArray(), radius));
-        // The collection may have been renamed within its slot, so all heads that could be its own are fetched again.
-        foreach (var head in participant.Keys)
-            head.IsWanted |= KeyTypes.Of(head.Sequence ?? 0) != KeyType.String && HashSlot.Of(head.Key) == id.Slot;
+    }
+
+    private bool TryReadPage(CollectionId id, long number, RecordBuffer into)
+    {
+        if (!_pages.TryGet(id, number, out var page))
+        {
+            _pages.WantAround(id, number, _commands, readsAll: _copiesValue);
+            foreach (var key in _keysOfCommand.Where(static key => key.NeedsRehearsal))
+                key.Want();
+            FetchOrEndCommand();
+            if (!_pages.TryGet(id, number, out page))
+                return false;
+        }
+        page.Span.CopyTo(into.Reset(page.Length, expireAtMs: 0, sequence: 0));
+        return true;
+    }
+
+    private void FetchOrEndCommand()
+    {
+        if (TryFetch())
+            return;
         _keysOfCommand.ForEach(static each => each.IsIncomplete = true);
-        IsIncomplete = true;
         throw new CommandException(NotFetched);
+    }
+
+    /// <summary>Returns false if the run has to continue without what it wants.</summary>
+    private bool TryFetch()
+    {
+        if (!IsIncomplete && _tryFetch?.Invoke() == true)
+            return true;
+        MissCount++;
+        return false;
     }
 }

@@ -13,6 +13,8 @@ internal ref struct FieldReader(ReadOnlySpan<byte> bytes)
 
     public readonly bool HasMore => _at < _bytes.Length;
 
+    public readonly ReadOnlySpan<byte> Rest => _bytes[_at..];
+
     public long Number() => Varint.Read(_bytes, ref _at);
 
     public bool Flag() => Number() != 0;

@@ -1,11 +1,12 @@
 using System.Buffers;
+using ShardStore.Resp;
 using ShardStore.Storage;
 
 namespace ShardStore.Engine;
 
 /// <summary>A shard's promise to apply its part of a transaction if the home shard commits it. Its keys are locked
 /// until then. After the commit, the home keeps the header as its decision.
-/// <code>record: is-decision hold-ms has-all-keys [key] header change*
+/// <code>record: is-decision hold-ms has-all-keys [key] header (change* | parts count bytes is-complete)
 /// header: id home home-epoch [participant]
 /// change: put space key value expiry tag abandoned-bytes | delete space key | clear | databases one other
 ///         | event database kind name key</code>
@@ -23,6 +24,9 @@ public sealed record Intent(long Id, int Home, long HomeEpoch, int[] Participant
         Clear = 3,
         Event = 4,
         Databases = 5,
+
+        /// <summary>Stands for all changes, which are in records of their own.</summary>
+        Parts = 6,
     }
 
     public bool IsDecision { get; private init; }
@@ -32,7 +36,10 @@ public sealed record Intent(long Id, int Home, long HomeEpoch, int[] Participant
 
     public KeySet Keys { get; private init; } = null!;
 
+    /// <summary>The size of the record and its parts.</summary>
     internal int Bytes { get; private init; }
+
+    internal IntentParts Parts { get; private init; }
 
     /// <summary>Reads a record up to its changes.</summary>
     internal static Intent Read(ref FieldReader record)
@@ -40,10 +47,31 @@ public sealed record Intent(long Id, int Home, long HomeEpoch, int[] Participant
         var (isDecision, holdMs, keys) = (record.Flag(), (int)record.Number(), new KeySet { HasAll = record.Flag() });
         for (var left = record.Number(); left > 0; left--)
             keys.Add(record.Bytes());
-        var intent = new Intent(record.Number(), (int)record.Number(), record.Number(), new int[record.Number()]);
+        var intent = ReadHeader(ref record);
+        var parts = IntentParts.Read(record);
+        return intent with
+        {
+            IsDecision = isDecision,
+            HoldMs = holdMs,
+            Keys = keys,
+            Bytes = record.Length + parts.Bytes,
+            Parts = parts,
+        };
+    }
+
+    internal static void ReadKeys(FieldReader record, RespArguments into)
+    {
+        _ = (record.Flag(), record.Number(), record.Flag());
+        for (var left = record.Number(); left > 0; left--)
+            into.Add(record.Bytes());
+    }
+
+    internal static Intent ReadHeader(ref FieldReader fields)
+    {
+        var intent = new Intent(fields.Number(), (int)fields.Number(), fields.Number(), new int[fields.Number()]);
         foreach (ref var participant in intent.Participants.AsSpan())
-            participant = (int)record.Number();
-        return intent with { IsDecision = isDecision, HoldMs = holdMs, Keys = keys, Bytes = record.Length };
+            participant = (int)fields.Number();
+        return intent;
     }
 
     /// <summary>The records get the shard's current version, so its versions keep increasing.</summary>
@@ -87,5 +115,26 @@ public sealed record Intent(long Id, int Home, long HomeEpoch, int[] Participant
         fields.Number(Participants.Length);
         foreach (var participant in Participants)
             fields.Number(participant);
+    }
+}
+
+/// <summary>Describes the changes of an intent that was prepared in several steps. Each step has stored a piece of
+/// them, which may end in the middle of a change.</summary>
+/// <param name="Count">Is 0 if the changes are in the intent's own record.</param>
+/// <param name="Bytes">The total size of the pieces.</param>
+/// <param name="IsComplete">The last piece has been stored.</param>
+internal readonly record struct IntentParts(int Count, int Bytes, bool IsComplete)
+{
+    public static IntentParts Read(FieldReader changes) =>
+        changes.HasMore && changes.Number() == (long)Intent.Change.Parts
+            ? new((int)changes.Number(), (int)changes.Number(), changes.Flag())
+            : new(Count: 0, Bytes: 0, IsComplete: true);
+
+    public void WriteTo(IBufferWriter<byte> fields)
+    {
+        fields.Number((long)Intent.Change.Parts);
+        fields.Number(Count);
+        fields.Number(Bytes);
+        fields.Flag(IsComplete);
     }
 }

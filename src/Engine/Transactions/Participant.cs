@@ -10,6 +10,9 @@ namespace ShardStore.Engine;
 public sealed class Participant(int shardId)
 {
     private readonly ArrayBufferWriter<byte> _fields = new();
+    private readonly List<FetchedKey> _wanted = [];
+    private int _partsSent;
+    private int _changesSent;
 
     public int ShardId => shardId;
 
@@ -22,13 +25,15 @@ public sealed class Participant(int shardId)
     /// <inheritdoc cref="ShardIntents.Epoch"/>
     public long Epoch { get; private set; }
 
-    public bool NeedsFetch => Epoch == 0 || Keys.Exists(static key => key.IsWanted)
+    public bool NeedsFetch => Epoch == 0 || _wanted.Count > 0
         || Listings.Exists(static listing => listing.Digest is null);
 
     /// <summary>The last run depends on this shard. A script need not use all the keys that it declares.</summary>
-    public bool IsUsed => HasAllKeys || Keys.Exists(static key => key.IsUsed);
+    public bool IsUsed => HasAllKeys || _partsSent > 0 || Keys.Exists(static key => key.IsUsed);
 
     public int ChangedBytes => Changes.WrittenCount;
+
+    public bool HasUnsentChanges => _changesSent < ChangedBytes;
 
     internal bool HasAllKeys { get; set; }
 
@@ -42,9 +47,8 @@ public sealed class Participant(int shardId)
 
     public void WriteFetch(RespArguments step, Claim claim)
     {
-        var wanted = Keys.FindAll(static key => key.IsWanted);
         AddClaim(step, claim);
-        foreach (var key in wanted)
+        foreach (var key in _wanted)
         {
             _fields.Number(key.Database);
             _fields.Flag(key.NeedsValue);
@@ -56,10 +60,10 @@ public sealed class Participant(int shardId)
             _fields.Number(radius);
         }
         WantedPages.Clear();
-        _fields.Number(wanted.Sum(static key => key.Commands?.Count ?? 0));
-        foreach (var (database, command) in wanted.SelectMany(
-            static key => key.Commands ?? Enumerable.Empty<RespArguments>(),
-            static (key, each) => (key.Database, each)))
+        var commands = _wanted.SelectMany(static key => key.TakeRehearsal(), static (key, each) => (key.Database, each))
+            .Distinct().ToList();
+        _fields.Number(commands.Count);
+        foreach (var (database, command) in commands)
         {
             _fields.Number(database);
             _fields.Number(command.Count);
@@ -69,13 +73,31 @@ public sealed class Participant(int shardId)
         Listings.FindAll(static listing => listing.Digest is null).ForEach(listing => listing.WriteQuery(_fields));
         AddFields(step);
         step.Add([]);
-        wanted.ForEach(key => step.Add(key.Key));
+        _wanted.ForEach(key => step.Add(key.Key));
     }
 
-    /// <summary>Writes a prepare step, or a check if there is no intent.</summary>
-    public void WriteValidation(RespArguments step, Claim claim, Intent? intent)
+    /// <summary>Writes a prepare step that only locks the keys. They must be fetched again afterward.</summary>
+    public void WriteLock(RespArguments step, Claim claim, Intent intent)
     {
-        var used = Keys.FindAll(static key => key.IsUsed);
+        AddClaim(step, claim with { Part = ++_partsSent });
+        step.Add([]);
+        intent.WriteHeader(_fields);
+        AddFields(step);
+        foreach (var key in HasAllKeys ? [] : Keys)
+            step.Add(key.Key);
+    }
+
+    /// <summary>Writes the next prepare step, or a check if there is no intent. Only the first one has the keys.
+    /// </summary>
+    public void WriteValidation(RespArguments step, Claim claim, Intent? intent, int partBytesMax = int.MaxValue)
+    {
+        var isFirst = _changesSent == 0;
+        var used = isFirst ? Keys.FindAll(static key => key.IsUsed) : [];
+        var changes = intent is null ? []
+            : Changes.WrittenSpan.Slice(_changesSent, Math.Min(partBytesMax, ChangedBytes - _changesSent));
+        _changesSent += changes.Length;
+        if (intent is not null && (_partsSent > 0 || HasUnsentChanges))
+            claim = claim with { Part = ++_partsSent, IsLastPart = !HasUnsentChanges };
         AddClaim(step, claim);
         foreach (var key in used)
         {
@@ -83,28 +105,34 @@ public sealed class Participant(int shardId)
             _fields.Number((long)key.Sequence!.Value);
             _fields.Number(intent is null ? key.Deletions : 0);
         }
-        foreach (var listing in Listings)
+        foreach (var listing in isFirst ? Listings : [])
         {
             listing.WriteQuery(_fields);
             _fields.Number(listing.Digest!.Value);
         }
         AddFields(step);
         intent?.WriteHeader(_fields);
-        _fields.Write(Changes.WrittenSpan);
+        _fields.Write(changes);
         AddFields(step);
         used.ForEach(key => step.Add(key.Key));
     }
 
+    /// <summary>The next fetch includes the key, for the first time or for its value or pages.</summary>
+    internal void Want(FetchedKey key)
+    {
+        if (!key.IsWanted)
+            _wanted.Add(key);
+        key.IsWanted = true;
+    }
+
     /// <summary>Returns false if a key has changed since an earlier fetch, so that the pages may not fit its head.
     /// </summary>
-    internal bool TryAdd(ReadOnlyMemory<byte> reply, Dictionary<byte[], ReadOnlyMemory<byte>> pages)
+    internal bool TryAdd(ReadOnlyMemory<byte> reply, FetchedPages pages)
     {
         var fields = new FieldReader(reply.Span);
         (_, TimeMs, AgreedMs, Epoch) = (fields.Flag(), fields.Number(), fields.Number(), fields.Number());
-        foreach (var key in Keys)
+        foreach (var key in _wanted)
         {
-            if (!key.IsWanted)
-                continue;
             var sequence = (ulong)fields.Number();
             if ((key.Sequence ??= sequence) != sequence)
                 return false;
@@ -113,9 +141,12 @@ public sealed class Participant(int shardId)
                 key.Deletions = fields.Number();
             else
                 (key.ExpireAtMs, key.HasValue, key.Value) = (fields.Number(), fields.Flag(), reply[fields.Range()]);
+            if (key.IsPaged && !pages.TryAddHead(key))
+                return false;
         }
+        _wanted.Clear();
         while (fields.Flag())
-            pages[fields.Bytes().ToArray()] = reply[fields.Range()];
+            pages.Add(fields.Bytes(), reply[fields.Range()]);
         foreach (var listing in Listings.Where(static listing => listing.Digest is null))
         {
             while (fields.Number() is not 0 and var sequence)
@@ -150,41 +181,6 @@ public sealed class Participant(int shardId)
         step.Add(_fields.WrittenSpan);
         _fields.ResetWrittenCount();
     }
-}
-
-internal sealed class FetchedKey(int database, byte[] key)
-{
-    public int Database => database;
-
-    /// <summary>The key of the same name in another database.</summary>
-    public FetchedKey? Namesake { get; init; }
-
-    public byte[] Key => key;
-
-    /// <summary>The next fetch includes the key, for the first time or for its value or pages.</summary>
-    public bool IsWanted { get; set; } = true;
-
-    public bool NeedsValue { get; set; }
-
-    /// <summary>Null until the key has been fetched, and 0 if it does not exist.</summary>
-    public ulong? Sequence { get; set; }
-
-    public long ExpireAtMs { get; set; }
-
-    public long Deletions { get; set; }
-
-    public bool HasValue { get; set; }
-
-    public ReadOnlyMemory<byte> Value { get; set; }
-
-    public bool IsUsed { get; set; }
-
-    /// <summary>A command of this run stopped at a missing page, and may have left the collection inconsistent.
-    /// </summary>
-    public bool IsIncomplete { get; set; }
-
-    /// <summary>What this run has called on the key, if it has pages.</summary>
-    public List<RespArguments>? Commands { get; set; }
 }
 
 /// <summary>The keys of a shard that match a pattern. Without a pattern, the digest is the number of all keys.

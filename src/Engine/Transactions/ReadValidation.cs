@@ -4,26 +4,33 @@ using ShardStore.Storage;
 namespace ShardStore.Engine;
 
 /// <summary>Decides whether what a transaction has fetched from a shard still holds. Every write renews the head of a
-/// collection, so its version also covers the pages.
+/// collection, so its version also covers the pages. A step without details only needs its keys to be unlocked.
 /// <code>details: (database sequence deletions) for each key, (database is-count pattern digest)*</code></summary>
 internal static class ReadValidation
 {
     /// <summary>A transaction that locks its keys needs them to be equal now. One that does not needs them to have been
-    /// equal ever since the fetch, so a missing key must not have come and gone.</summary>
-    public static bool Holds(ShardContext context, ArgumentList step, bool locks)
+    /// equal ever since the fetch, so a missing key must not have come and gone. Nobody can have seen a key expire
+    /// that the transaction's own intent has <paramref name="held"/> since before the fetch.</summary>
+    public static bool Holds(ShardContext context, ArgumentList step, bool locks, Intent? held = null)
     {
         var (keys, claim) = (context.Keys, Claim.Of(step));
         var details = new FieldReader(step[2]);
-        if (claim.HasAllKeys && context.Intents!.AnyHolder() is not null)
+        if (claim.HasAllKeys && context.Intents!.HasHolderOtherThan(claim.HeldId))
             return false;
         for (var i = TransactionStep.FirstKey; i < step.Count; i++)
         {
+            var holder = context.Intents!.HolderOf(step[i]);
+            if (holder is not null && holder.Id != held?.Id)
+                return false;
+            if (details.Length == 0)
+                continue;
             keys.Database = (int)details.Number();
             var (sequence, deletions) = ((ulong)details.Number(), details.Number());
             var isUnchanged = FetchCommand.TryRead(keys, keys.Space, step[i])
-                ? keys.Record.Sequence == sequence && !ExpiresBetween(keys.Record, claim.TimeMs, keys.NowMs)
+                ? keys.Record.Sequence == sequence
+                    && (holder is not null || !ExpiresBetween(keys.Record, claim.TimeMs, keys.NowMs))
                 : sequence == 0 && (locks || deletions == context.DeletionsOf(step[i]));
-            if (!isUnchanged || context.Intents!.HolderOf(step[i]) is not null)
+            if (!isUnchanged)
                 return false;
         }
         while (details.HasMore)

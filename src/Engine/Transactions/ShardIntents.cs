@@ -8,7 +8,8 @@ namespace ShardStore.Engine;
 /// <summary>The intents and decisions of a replica. They are stored beside the sessions, which FLUSHALL keeps, and a
 /// directory record lists them because a hash index cannot. Any thread may read <see cref="All"/>.
 /// <code>"txn": format epoch id*
-/// "txn" id:8: an intent</code></summary>
+/// "txn" id:8: an intent
+/// "txn" (id + n):8: part n of its changes</code></summary>
 public sealed class ShardIntents
 {
     private const int FormatVersion = 1;
@@ -55,26 +56,48 @@ public sealed class ShardIntents
 
     public Intent? AnyHolder() => Array.Find(_all, static intent => !intent.IsDecision);
 
-    public bool Blocks(Invocation request)
+    public bool HasHolderOtherThan(long id) => Array.Exists(_all, intent => !intent.IsDecision && intent.Id != id);
+
+    public bool IsHeldBy(long id) => Find(id) is { IsDecision: false };
+
+    public bool Blocks(Invocation request, long exceptId = 0)
     {
         foreach (var intent in _all)
         {
-            if (!intent.IsDecision && (intent.Id == request.Script?.AwaitedIntent || intent.Keys.Overlaps(request)))
+            if (!intent.IsDecision && intent.Id != exceptId
+                && (intent.Id == request.Script?.AwaitedIntent || intent.Keys.Overlaps(request)))
                 return true;
         }
         return false;
     }
 
+    /// <summary>A later part needs the intent of the earlier ones, which proves that their keys have stayed locked.
+    /// </summary>
     internal bool Prepare(ShardContext context, ArgumentList step)
     {
         context.Keys.Budget.Charge(step.Bytes.Length);
-        var record = BeginRecord(isDecision: false, Claim.Of(step), step.Slice(TransactionStep.FirstKey));
-        record.Write(step[3]);
-        var fields = new FieldReader(record.WrittenSpan);
-        var intent = Intent.Read(ref fields);
-        if ((intent.HomeEpoch != 0 && intent.HomeEpoch != Epoch) || !ReadValidation.Holds(context, step, locks: true))
+        var changes = new FieldReader(step[3]);
+        var (claim, header) = (Claim.Of(step), Intent.ReadHeader(ref changes));
+        var earlier = claim.Part > 1 ? Find(header.Id) : null;
+        var isExpected = claim.Part > 1 ? earlier?.Parts.Count == claim.Part - 1
+            : header.HomeEpoch == 0 || header.HomeEpoch == Epoch;
+        if (!isExpected || !ReadValidation.Holds(context, step, locks: true, earlier))
             return false;
-        Save(context.Keys, intent.Id, record.WrittenSpan, Epoch);
+        var keys = step.Slice(TransactionStep.FirstKey);
+        var record = BeginRecord(
+            isDecision: false, claim, earlier is null ? keys : AddKeys(context.Keys, earlier, keys));
+        header.WriteHeader(record);
+        if (claim.Part == 0)
+        {
+            record.Write(changes.Rest);
+        }
+        else
+        {
+            var bytes = (earlier?.Parts.Bytes ?? 0) + changes.Rest.Length;
+            new IntentParts(claim.Part, bytes, claim.IsLastPart).WriteTo(record);
+            context.Keys.PutSession(KeyOf(header.Id + claim.Part), changes.Rest, expireAtMs: 0);
+        }
+        Save(context.Keys, header.Id, record.WrittenSpan, Epoch);
         return true;
     }
 
@@ -82,10 +105,12 @@ public sealed class ShardIntents
     {
         if (Find(id) is not { IsDecision: false } intent)
             return Find(id) is not null;
+        // Only a forced recovery can lose the last parts of a committed transaction.
+        if (!intent.Parts.IsComplete)
+            return Abort(keys, id);
         keys.Budget.Charge(intent.Bytes);
-        var changes = Load(keys.Buffer, id, keys.Record);
-        Intent.Read(ref changes);
-        Intent.Apply(changes, keys);
+        Intent.Apply(LoadChanges(keys, intent), keys);
+        DeleteParts(keys, intent);
         var decision = BeginRecord(isDecision: true, new Claim { HoldMs = intent.HoldMs }, keys: default);
         intent.WriteHeader(decision);
         Save(keys, id, intent.Participants.Length > 0 ? decision.WrittenSpan : [], Epoch);
@@ -97,6 +122,7 @@ public sealed class ShardIntents
     {
         if (Find(id) is { IsDecision: true })
             return true;
+        DeleteParts(keys, Find(id));
         Save(keys, id, [], Find(id) is null ? Epoch + 1 : Epoch);
         return false;
     }
@@ -120,6 +146,42 @@ public sealed class ShardIntents
         store.TryRead(KeySpace.Session, KeyOf(id), into)
             ? new FieldReader(into.Value)
             : throw new StorageCorruptException($"transaction {id}", 0, "an intent, found none");
+
+    private static FieldReader LoadChanges(Keyspace keys, Intent intent)
+    {
+        if (intent.Parts.Count == 0)
+        {
+            var record = Load(keys.Buffer, intent.Id, keys.Record);
+            Intent.Read(ref record);
+            return record;
+        }
+        var changes = new ArrayBufferWriter<byte>(1 + intent.Parts.Bytes);
+        for (var part = 1; part <= intent.Parts.Count; part++)
+            changes.Write(Load(keys.Buffer, intent.Id + part, keys.Record).Rest);
+        return new FieldReader(changes.WrittenSpan);
+    }
+
+    private static void DeleteParts(Keyspace keys, Intent? intent)
+    {
+        for (var part = 1; part <= intent?.Parts.Count; part++)
+            keys.DeleteRecord(KeySpace.Session, KeyOf(intent.Id + part));
+    }
+
+    /// <summary>Returns the keys of an intent in their stored order, followed by those of the others that are new.
+    /// </summary>
+    private static ArgumentList AddKeys(Keyspace keys, Intent intent, ArgumentList others)
+    {
+        var all = new RespArguments();
+        var record = Load(keys.Buffer, intent.Id, keys.Record);
+        keys.Budget.Charge(record.Length);
+        Intent.ReadKeys(record, all);
+        for (var i = 0; i < others.Count; i++)
+        {
+            if (!intent.Keys.Contains(others[i]))
+                all.Add(others[i]);
+        }
+        return all.List;
+    }
 
     private static ArrayBufferWriter<byte> BeginRecord(bool isDecision, Claim claim, ArgumentList keys)
     {

@@ -1,3 +1,4 @@
+using ShardStore.Lua;
 using ShardStore.Resp;
 using ShardStore.Storage;
 
@@ -16,16 +17,24 @@ public enum RunStatus
 
 /// <summary>Executes a batch of requests once on fetched records, with the handlers that a shard would use. All runs
 /// of an attempt have the same time and random numbers, or they could need new keys forever.</summary>
-public sealed class TransactionRun : IKeyEvents
+public sealed class TransactionRun : IKeyEvents, ILuaSpeculation
 {
     /// <summary>The versions of a run appear only in the ids of new collections. No shard's version gets this high.
     /// </summary>
     internal const ulong FirstVersion = 1UL << 55;
 
-    private const int ChangedBytesMax = 64 << 20;
+    /// <summary>A batch may change this much even if <see cref="Invocation.MemoryBytesMax"/> is lower.</summary>
+    private const int ChangedBytesMin = 64 << 20;
 
     /// <summary>A script may never end if a key is missing that should not be.</summary>
     private const long IncompleteMicrosMax = 100_000;
+
+    /// <summary>A miss usually raises an error, which takes long to unwind.</summary>
+    private const long MicrosPerMiss = 200;
+
+    /// <summary>A loop may really have ended at its first miss, so the misses that a script skips are limited to a
+    /// multiple of what it has read before them.</summary>
+    private const int SkippedMissesPerRead = 8;
 
     private readonly FetchedRecords _records;
     private readonly ShardContext _context;
@@ -43,6 +52,13 @@ public sealed class TransactionRun : IKeyEvents
         _context = new ShardContext(keys, (int)id, ShardStateMachine.ValueBytesMax) { IsTrial = true };
     }
 
+    /// <summary>Blocks the run until the participants have fetched what they want, or returns false. It may end the
+    /// run with a <see cref="BudgetExceededException"/>.</summary>
+    public Func<bool>? TryFetch { get; init; }
+
+    /// <summary>The run has used up its budget before it could find out all that it lacks.</summary>
+    public bool IsCutShort { get; private set; }
+
     public string? Refusal { get; private set; }
 
     /// <summary>The batch has written something, used all keys, or found a key expired before its shard's log did.
@@ -54,6 +70,8 @@ public sealed class TransactionRun : IKeyEvents
 
     internal FetchedRecords Records => _records;
 
+    int ILuaSpeculation.GuessCount => Math.Min(_records.MissCount, SkippedMissesPerRead * _records.ReadCount);
+
     private Keyspace Keys => _context.Keys;
 
     public static string Exceeded(string limit) =>
@@ -64,7 +82,7 @@ public sealed class TransactionRun : IKeyEvents
         var (clock, startMicros) = (attempt.NowMicros, attempt.NowMicros());
         attempt = attempt with { NowMicros = () => IsPointless(clock()) ? long.MaxValue : clock() };
         var agreedMs = _records.Participants.Select(static each => each.AgreedMs).DefaultIfEmpty().Min();
-        _records.BeginRun();
+        _records.BeginRun(TryFetch);
         Keys.Buffer.Begin();
         try
         {
@@ -72,7 +90,7 @@ public sealed class TransactionRun : IKeyEvents
             {
                 Keys.BeginRead(request, attempt.TimeMs, agreedMs);
                 var isLate = request != requests[0] && clock() - startMicros > attempt.Budget.MicrosMax;
-                if (isLate || !TryExecute(request, attempt, startMicros))
+                if (IsCutShort = isLate || !TryExecute(request, attempt, startMicros))
                     return _records.IsIncomplete ? RunStatus.NeedsRecords
                         : Refusal is null ? RunStatus.NeedsBudget : RunStatus.Refused;
                 NeedsLog |= !Keys.EndRead(request);
@@ -125,7 +143,8 @@ public sealed class TransactionRun : IKeyEvents
     {
         if (!_records.IsIncomplete || _incompleteSinceMicros == 0)
             _incompleteSinceMicros = nowMicros;
-        return nowMicros - _incompleteSinceMicros > IncompleteMicrosMax;
+        var skippedMicros = MicrosPerMiss * ((ILuaSpeculation)this).GuessCount;
+        return nowMicros - _incompleteSinceMicros > IncompleteMicrosMax + skippedMicros;
     }
 
     private bool TryExecute(Invocation request, ScriptAttempt attempt, long startMicros)
@@ -163,8 +182,9 @@ public sealed class TransactionRun : IKeyEvents
     private void CheckWrite(int bytes)
     {
         _context.ScriptRun?.Writes.OnBuffered(bytes);
-        if (Keys.Buffer.PendingBytes > ChangedBytesMax)
-            _context.Refuse(Exceeded($"change at most {ChangedBytesMax >> 20} MiB"));
+        var bytesMax = Math.Max(ChangedBytesMin, _context.MemoryBytesMax);
+        if (Keys.Buffer.PendingBytes > bytesMax)
+            _context.Refuse(Exceeded($"change at most {bytesMax >> 20} MiB with the memory of the smallest node"));
     }
 
     private void Broadcast(DatabaseChange change)

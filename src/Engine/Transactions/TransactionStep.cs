@@ -12,7 +12,7 @@ public enum StepKind
     /// <summary>Confirms that the records are unchanged, and ends the reservation.</summary>
     Check,
 
-    /// <summary>Stores an <see cref="Intent"/> if the records are unchanged.</summary>
+    /// <summary>Stores an <see cref="Intent"/>, or a part of it, if the records are unchanged.</summary>
     Prepare,
 
     /// <summary>Applies an intent. At the home shard, this decides the transaction.</summary>
@@ -80,6 +80,9 @@ public sealed record TransactionStep : CommandSpec
         return (number % 2 == 1, number / 2);
     }
 
+    /// <summary>Whether the step waits for a lock. Otherwise, it is answered with <see cref="No"/>.</summary>
+    public bool MayWait(ArgumentList step) => Kind < StepKind.Prepare && Claim.Of(step).HeldId == 0;
+
     public long SentAtMs(ArgumentList step) =>
         Kind <= StepKind.Prepare ? Claim.Of(step).TimeMs : Token.Integer(step[2]);
 
@@ -102,10 +105,21 @@ public readonly record struct Claim(long Owner, int HoldMs, long TimeMs, bool Ha
     /// <summary>Each conflict doubles the time.</summary>
     public const int FirstHoldMs = 1_000;
 
+    /// <summary>The id of the attempt if it already has an intent in any shard, and otherwise 0. Such a step passes
+    /// that intent, and fails instead of waiting for another, because waiting could deadlock.</summary>
+    public long HeldId { get; init; }
+
+    /// <summary>Numbers the prepare steps of an intent that takes several, from 1. It is 0 for a single step.</summary>
+    public int Part { get; init; }
+
+    public bool IsLastPart { get; init; }
+
     public static Claim Of(ArgumentList step)
     {
         var fields = new FieldReader(step[1]);
-        return new Claim(fields.Number(), (int)fields.Number(), fields.Number(), fields.Flag(), fields.Flag());
+        var claim = new Claim(fields.Number(), (int)fields.Number(), fields.Number(), fields.Flag(), fields.Flag());
+        return !fields.HasMore ? claim
+            : claim with { HeldId = fields.Number(), Part = (int)fields.Number(), IsLastPart = fields.Flag() };
     }
 
     internal void WriteTo(IBufferWriter<byte> fields)
@@ -115,5 +129,10 @@ public readonly record struct Claim(long Owner, int HoldMs, long TimeMs, bool Ha
         fields.Number(TimeMs);
         fields.Flag(HasAllKeys);
         fields.Flag(MayGrow);
+        if (HeldId == 0 && Part == 0)
+            return;
+        fields.Number(HeldId);
+        fields.Number(Part);
+        fields.Flag(IsLastPart);
     }
 }

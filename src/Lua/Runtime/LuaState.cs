@@ -41,6 +41,9 @@ public sealed class LuaState
     /// <summary>The context for the functions that the host has added.</summary>
     public object? Host { get; set; }
 
+    /// <summary>Applies until the end of the run.</summary>
+    public ILuaSpeculation? Speculation { get; set; }
+
     /// <summary>The number of values on the stack.</summary>
     public int Top { get; set; }
 
@@ -86,7 +89,7 @@ public sealed class LuaState
             _callers = new Frame[InitialCallers];
         Array.Clear(Stack);
         Array.Clear(_callers);
-        (Top, Frame, Json, Host) = (0, default, null, null);
+        (Top, Frame, Json, Host, Speculation) = (0, default, null, null, null);
         Meter.Finish();
     }
 
@@ -182,6 +185,27 @@ public sealed class LuaState
         Meter.Charge(StepsPerUnwoundCall * (1L + _depth - depth));
         (Frame, _depth, Meter.HeldBytes, Top) = (frame, depth, heldBytes, at + 1);
         return false;
+    }
+
+    /// <summary>Executes the body of a for loop once.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal Flow Iterate(Block body) => Speculation is null ? body.Execute(this) : Iterate(body, Speculation);
+
+    private Flow Iterate(Block body, ILuaSpeculation speculation)
+    {
+        var (frame, depth, heldBytes, top, guesses) = (Frame, _depth, Meter.HeldBytes, Top, speculation.GuessCount);
+        try
+        {
+            var flow = body.Execute(this);
+            if (flow == Flow.Next || speculation.GuessCount == guesses)
+                return flow;
+        }
+        catch (LuaException) when (speculation.GuessCount != guesses)
+        {
+            Meter.HeldBytes = heldBytes;
+        }
+        (Frame, _depth, Top) = (frame, depth, top);
+        return Flow.Next;
     }
 
     private void MakeCallable(int at, Expression? origin)

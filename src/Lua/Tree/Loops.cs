@@ -32,7 +32,7 @@ internal sealed class NumericFor(Local variable, Expression[] range, Block body,
         for (var i = first - step + step; flow == Flow.Next && (step > 0 ? i <= last : i >= last); i += step)
         {
             variable.Declare(state, i);
-            flow = body.Execute(state);
+            flow = state.Iterate(body);
         }
         return flow == Flow.Break ? Flow.Next : flow;
     }
@@ -65,7 +65,7 @@ internal sealed class GenericFor(Local[] variables, Expression[] values, Block b
                 break;
             state.Stack[callAt - 1] = state.Stack[callAt];
             LocalDeclaration.PopInto(state, variables, callAt);
-            flow = body.Execute(state);
+            flow = state.Iterate(body);
         }
         if (flow is Flow.Return or Flow.TailCall)
             return flow;

@@ -93,6 +93,10 @@ public sealed record ReplicaHostOptions
     /// Default 1 MiB, which takes some milliseconds.</summary>
     public int SlowEntryBytes { get; init; } = 1 << 20;
 
+    /// <summary>A transaction across shards sends larger changes to a shard in several steps, between which other
+    /// writes reach the log. Unit: bytes.</summary>
+    public int IntentPartBytes { get; init; } = 4 << 20;
+
     /// <summary>How fast checkpoints and log are read again to find what was damaged at rest. Unit: bytes a second; 0 =
     /// not at all. Default 4 MiB/s.</summary>
     public long ScrubBytesPerSecond { get; init; } = 4L << 20;

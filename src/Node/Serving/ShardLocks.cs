@@ -79,7 +79,7 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
         NoteChange();
     }
 
-    /// <summary>Returns false if the request has to wait, or if it is a prepare step that has to fail.</summary>
+    /// <summary>Returns false if the request has to wait, or if it is a step that has to fail.</summary>
     public bool Admits(ClientRequest request)
     {
         if (group.Raft.Role != RaftRole.Leader)
@@ -140,6 +140,8 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
 
     private bool Admits(ClientRequest step, StepKind kind, Claim claim)
     {
+        if (claim.HeldId != 0)
+            return AdmitsHolder(step, kind, claim);
         var reserves = claim.Owner != 0 && kind != StepKind.Check;
         if (kind == StepKind.Check)
             Release(claim);
@@ -163,6 +165,14 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
             step.NeedsLog |= _written[HashSlot.Of(step.Arguments[i]) % SlotGroups] > group.Raft.AppliedIndex.Value;
         return true;
     }
+
+    /// <summary>A transaction that has intents ignores reservations, since others may be waiting for it to end.
+    /// </summary>
+    private bool AdmitsHolder(ClientRequest step, StepKind kind, Claim claim) =>
+        (kind != StepKind.Prepare || Intents.IsHeldBy(claim.HeldId) || !(IsPaused || IsDraining))
+        && !Intents.Blocks(step, claim.HeldId) && !(claim.HasAllKeys && Intents.HasHolderOtherThan(claim.HeldId))
+        && !_reservations.Exists(other => other.IsPrepared && other.Owner != claim.Owner
+            && (claim.HasAllKeys || other.Keys.Overlaps(step)));
 
     private void NoteChange()
     {

@@ -141,7 +141,7 @@ internal sealed class ShardRequests
 
     private WaitReason OnLocked(ShardQueue queue, ClientRequest request)
     {
-        if (request.Spec is not TransactionStep { Kind: StepKind.Prepare })
+        if (request.Spec is not TransactionStep step || step.MayWait(request.Arguments.List))
         {
             Dispatcher.LockWaitCount += request.HasAwaitedLock ? 0 : 1;
             request.HasAwaitedLock = true;

@@ -29,6 +29,8 @@ internal sealed class StepRound(Forwarder forwarder, StepKind kind, long writer 
 
     public bool IsAnyGone => Steps.Exists(static step => step.Reply.Written.SequenceEqual(TransactionStep.Gone));
 
+    public bool IsAnyNo => Steps.Exists(static step => step.Reply.Written.SequenceEqual(TransactionStep.No));
+
     public static bool IsYes(ClientRequest step) => TransactionStep.ReadReply(step.Reply.Written).IsYes;
 
     /// <summary>Sends a step that has only an id and a time.</summary>

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Runtime.ExceptionServices;
 using System.Text;
 using ShardStore.Engine;
 using ShardStore.Node.Replication;
@@ -10,8 +8,10 @@ namespace ShardStore.Node.Transactions;
 
 /// <summary>Takes a batch of requests through two-phase commit: it fetches their records, executes them, prepares every
 /// shard that they used, commits at one of those (the home) and then at the others. A batch that only reads checks its
-/// records a second time instead. A conflict starts a new attempt. Nothing here is durable, because the clients'
-/// connections end with this node, and <see cref="IntentRecovery"/> does the rest. Owned by the loop.</summary>
+/// records a second time instead. A conflict starts a new attempt. Keys that keep expiring would fail every one of
+/// them, so later attempts lock their keys with empty intents before they fetch them and choose their time. Nothing
+/// here is durable, because the clients' connections end with this node, and <see cref="IntentRecovery"/> does the
+/// rest. Owned by the loop.</summary>
 internal sealed class TransactionBatch(
     TransactionCoordinator coordinator, BatchMembers members, Action<TransactionBatch> done)
 {
@@ -20,11 +20,25 @@ internal sealed class TransactionBatch(
     private const long SlowBatchMicros = 250_000;
     private const int HoldDoublingsMax = 3;
 
-    /// <summary>A read reserves its keys after one conflict, and locks them after this many.</summary>
+    /// <summary>A read reserves its keys after one conflict. Any batch locks them after this many.</summary>
     private const int CheckedAttemptsMax = 2;
 
-    /// <summary>The changes exist as records, as steps and as messages.</summary>
-    private const int CopiesOfChanges = 3;
+    /// <summary>After this many locked attempts have needed other keys and failed, all keys are locked.</summary>
+    private const int EscapesMax = 2;
+
+    /// <summary>Long runs do not count toward the patience, unless there have been more conflicts than this.</summary>
+    private const int ExcusedConflictsMax = CheckedAttemptsMax + EscapesMax + 1;
+
+    /// <summary>The shards wait once more for each multiple of this many bytes of changes.</summary>
+    private const int ChangedBytesPerHold = 16 << 20;
+
+    private const int HoldMsMax = 60_000;
+
+    /// <summary>The changes also exist as steps and as messages, but only one part at a time.</summary>
+    private const int CopiesOfPart = 2;
+
+    /// <summary>The memory of a fetch apart from its reply.</summary>
+    private const int FetchOverheadBytes = 512;
 
     private readonly IShardLoop _loop = coordinator.Loop;
     private readonly long _startMicros = coordinator.Loop.NowMicros;
@@ -32,19 +46,31 @@ internal sealed class TransactionBatch(
     private readonly List<ClientRequest> _requests = members.Requests;
     private readonly List<ClientRequest> _fetches = [];
     private readonly HashSet<int> _reserved = [];
+
+    // The shards that may have an intent of this attempt, until the home is asked to decide.
+    private readonly List<int> _prepared = [];
     private FetchedRecords _records = null!;
-    private ScriptBudget _budget = ScriptBudget.Short;
+    private Participant? _lockHome;
     private Claim _claim;
     private long _id;
     private long _chargedBytes;
+    private long _fetchedBytes;
     private long _roundMicros;
+    private long _excusedMicros;
     private int _conflicts;
+    private int _escapes;
 
     /// <summary>The batch probably waits for a lock or a leader, and must not hold up the next one. Until then, the
     /// next one collects more requests, and does not compete for the same keys.</summary>
     public bool IsSlow => _loop.NowMicros > Math.Min(_roundMicros + SlowRoundMicros, _startMicros + SlowBatchMicros);
 
     private long Writer => _requests.TrueForAll(each => each.Writer == _requests[0].Writer) ? _requests[0].Writer : 0;
+
+    private BatchRunner Runner => field ??= new BatchRunner(coordinator, _requests, OnExecuted);
+
+    private bool HasParts => Features.IntentParts.IsEnabledAt(coordinator.Forwarder.Map.Level);
+
+    private bool MustLock => _conflicts >= CheckedAttemptsMax && HasParts;
 
     public void Start()
     {
@@ -58,16 +84,21 @@ internal sealed class TransactionBatch(
         }
         if (earlier is not null)
             _records.Want(earlier);
-        _id = (long)(_loop.NextSeed() >> 1);
+        if (MustLock && (earlier!.HasAllKeys || _escapes >= EscapesMax))
+            _records.WantAllKeys();
+        (_id, _lockHome) = ((long)(_loop.NextSeed() >> 1), null);
         var reserves = _conflicts > 0 || _requests.Exists(static request => request.IsWrite);
-        var holdMs = Claim.FirstHoldMs << Math.Min(_conflicts, HoldDoublingsMax);
-        _claim = new Claim { Owner = reserves ? _owner : 0, HoldMs = holdMs };
-        Fetch();
+        // This attempt will compute for about as long as the last one.
+        var holdMs = (Claim.FirstHoldMs << Math.Min(_conflicts, HoldDoublingsMax))
+            + (_conflicts > 0 ? 2 * Runner.BusyMicros / 1000 : 0);
+        _claim = new Claim { Owner = reserves ? _owner : 0, HoldMs = (int)Math.Min(HoldMsMax, holdMs) };
+        Runner.BeginAttempt(_records);
+        Fetch(MustLock ? Lock : Execute);
     }
 
-    private void Fetch()
+    private void Fetch(Action then)
     {
-        if (_loop.NowMicros - _startMicros > PatienceMicros)
+        if (!Runner.IsWaiting && _loop.NowMicros - _startMicros - _excusedMicros > PatienceMicros)
         {
             Refuse($"TRYAGAIN a request across shards could not get its keys within {PatienceMicros / 1_000_000} s; "
                 + "no changes were made");
@@ -83,25 +114,44 @@ internal sealed class TransactionBatch(
             var step = round.Add(participant.ShardId);
             (step.WatchesKeys, step.IsNoTouch) = (watchesKeys, isNoTouch);
             participant.WriteFetch(step.Arguments, _claim);
-            if (_claim.Owner != 0)
+            if (_claim is { Owner: not 0, HeldId: 0 })
                 _reserved.Add(participant.ShardId);
         }
         _fetches.AddRange(round.Steps);
-        Send(round, OnFetched);
+        Send(round, _ => OnFetched(round, then));
     }
 
-    private void OnFetched(StepRound round)
+    private void OnFetched(StepRound round, Action then)
     {
         var bytesMax = _loop.Options.Heap.Replies.ReplyBytesMax;
+        var bytes = round.Steps.Sum(static step => (long)step.Reply.Length + FetchOverheadBytes);
+        (_fetchedBytes, coordinator.FetchedBytes) = (_fetchedBytes + bytes, coordinator.FetchedBytes + bytes);
         if (round.Failed is { } failed)
             Refuse(failed);
-        else if (_fetches.Sum(static step => (long)step.Reply.Length) > bytesMax)
+        else if (_fetchedBytes > bytesMax)
             Refuse(TransactionRun.Exceeded($"read at most {bytesMax >> 20} MiB on this node"));
-        else if (!round.IsAnyGone
+        else if (!round.IsAnyGone && !round.IsAnyNo
             && round.Steps.TrueForAll(step => _records.TryAdd(step.ShardId, step.Reply.WrittenMemory)))
-            Execute();
+            then();
         else
             Retry(round);
+    }
+
+    /// <summary>The fetch before this has waited for the keys and reserved them, because preparing never waits.
+    /// </summary>
+    private void Lock()
+    {
+        coordinator.LockCount++;
+        _lockHome = _records.Participants.FirstOrDefault();
+        var round = new StepRound(coordinator.Forwarder, StepKind.Prepare);
+        foreach (var participant in _records.Participants)
+        {
+            var intent = new Intent(_id, _lockHome!.ShardId, participant == _lockHome ? participant.Epoch : 0, []);
+            participant.WriteLock(round.Add(participant.ShardId).Arguments, _claim, intent);
+        }
+        _records.Forget();
+        FreeRecords();
+        SendPrepare(round, () => Fetch(Execute));
     }
 
     private void Execute()
@@ -111,58 +161,28 @@ internal sealed class TransactionBatch(
             var times = _records.Participants.Select(static each => each.TimeMs).DefaultIfEmpty(_loop.Clock.WallMs);
             _claim = _claim with { TimeMs = times.Max() };
         }
-        var run = new TransactionRun(_records, _id, coordinator.Events.Kinds);
-        if (_budget == ScriptBudget.Short)
-        {
-            OnExecuted(run, Run(run));
-            return;
-        }
-        var (status, longCall) = (RunStatus.Complete, _budget == ScriptBudget.Full ? _requests[0].Script : null);
-        BackgroundRunner runner = longCall is null ? _loop.Background.RunLargeRead : _loop.Background.RunLong;
-        longCall?.SetRunning(true);
-        runner(() => status = Run(run), failure =>
-        {
-            if (failure is not null)
-                ExceptionDispatchInfo.Throw(failure);
-            longCall?.SetRunning(false);
-            OnExecuted(run, status);
-        });
-    }
-
-    /// <summary>May run in the background.</summary>
-    private RunStatus Run(TransactionRun run)
-    {
-        var started = Stopwatch.GetTimestamp();
-        var status = run.Run(_requests, new ScriptAttempt
-        {
-            Index = 0,
-            TimeMs = _claim.TimeMs,
-            Budget = _budget,
-            NowMicros = () => _loop.NowMicros,
-            EntryBytesMax = ClientRequest.BytesMax,
-        });
-        var ticks = (Stopwatch.GetTimestamp() - started) / _requests.Count;
-        _requests.ForEach(request => request.CpuTicks += ticks);
-        return status;
+        Runner.Execute(_id, _claim.TimeMs);
     }
 
     private void OnExecuted(TransactionRun run, RunStatus status)
     {
-        var isQuick = status is RunStatus.NeedsRecords or RunStatus.Complete && _budget == ScriptBudget.Short;
+        if (run.TryFetch is not null && _conflicts <= ExcusedConflictsMax)
+            (_excusedMicros, _roundMicros) = (_excusedMicros + _loop.NowMicros - _roundMicros, _loop.NowMicros);
+        var isQuick = status is RunStatus.NeedsRecords or RunStatus.Complete && Runner.Budget == ScriptBudget.Short;
         if (isQuick && _conflicts == 0 && _loop.NowMicros - _startMicros < SlowRoundMicros && members.TryGrow())
             StartWithNewcomers();
         else if (status == RunStatus.NeedsRecords)
-            Fetch();
+            Fetch(Execute);
         else if (status == RunStatus.Complete && (run.NeedsLog || _conflicts >= CheckedAttemptsMax))
             Prepare(run);
         else if (status == RunStatus.Complete)
             Check();
         else if (run.Refusal is { } refusal)
             Refuse(_requests[0].Spec.Name == ExecCommand.Name ? RespErrorText.ExecAbortedBy(refusal) : refusal);
-        else if (_budget != ScriptBudget.Short && _requests.Count > 1)
+        else if (Runner.Budget != ScriptBudget.Short && _requests.Count > 1)
             End(RequestOutcome.Skipped);
         else
-            ExecuteWith(_budget == ScriptBudget.Short ? ScriptBudget.Medium : ScriptBudget.Full);
+            ExecuteWithLargerBudget();
     }
 
     /// <summary>A new attempt gives the new requests a time that is not before their arrival.</summary>
@@ -173,9 +193,9 @@ internal sealed class TransactionBatch(
         Start();
     }
 
-    private void ExecuteWith(ScriptBudget budget)
+    private void ExecuteWithLargerBudget()
     {
-        _budget = budget;
+        Runner.RaiseBudget();
         Execute();
     }
 
@@ -208,44 +228,71 @@ internal sealed class TransactionBatch(
             End(RequestOutcome.Answered);
             return;
         }
-        var bytes = CopiesOfChanges * used.Sum(static each => (long)each.ChangedBytes);
+        home = _lockHome ?? home;
+        var partBytes = HasParts ? _loop.Options.IntentPartBytes : int.MaxValue;
+        var changedBytes = used.Sum(static each => (long)each.ChangedBytes);
+        var bytes = changedBytes + (CopiesOfPart * used.Sum(each => (long)Math.Min(each.ChangedBytes, partBytes)));
         if (!_loop.Options.Heap.Replies.TryTake(bytes, bytes))
         {
-            Refuse($"SHARDSTORE.OVERLOADED this node has no memory for {bytes / CopiesOfChanges} bytes of changes "
+            Refuse($"SHARDSTORE.OVERLOADED this node has no memory for {changedBytes} bytes of changes "
                 + "across shards; retry later, or use smaller requests");
             return;
         }
         _chargedBytes = bytes;
+        var holdMs = (int)Math.Min(HoldMsMax, _claim.HoldMs * (1 + (changedBytes / ChangedBytesPerHold)));
+        _claim = _claim with { Owner = _owner, HoldMs = holdMs, MayGrow = run.MayGrow };
         var intent = new Intent(
             _id, home.ShardId, home.Epoch, [.. used.Where(each => each != home).Select(static each => each.ShardId)]);
-        var round = new StepRound(coordinator.Forwarder, StepKind.Prepare);
-        foreach (var participant in used)
-        {
-            participant.WriteValidation(
-                round.Add(participant.ShardId).Arguments, _claim with { Owner = _owner, MayGrow = run.MayGrow },
-                participant == home ? intent : new Intent(_id, home.ShardId, HomeEpoch: 0, []));
-        }
-        Send(round, _ => OnPrepared(round, intent));
+        PrepareParts(used, intent, partBytes, timeMs: 0);
     }
 
-    private void OnPrepared(StepRound round, Intent intent)
+    private void PrepareParts(List<Participant> participants, Intent intent, int partBytes, long timeMs)
     {
+        var round = new StepRound(coordinator.Forwarder, StepKind.Prepare);
+        foreach (var participant in participants)
+        {
+            participant.WriteValidation(round.Add(participant.ShardId).Arguments, _claim,
+                participant.ShardId == intent.Home ? intent : new Intent(_id, intent.Home, HomeEpoch: 0, []),
+                partBytes);
+        }
+        SendPrepare(round, () =>
+        {
+            if (participants.FindAll(static each => each.HasUnsentChanges) is [_, ..] left)
+                PrepareParts(left, intent, partBytes, Math.Max(timeMs, round.TimeMs));
+            else
+                Decide(intent, Math.Max(timeMs, round.TimeMs));
+        });
+    }
+
+    private void SendPrepare(StepRound round, Action then) => Send(round, _ =>
+    {
+        var prepared = round.Steps.Where(static step => step.MayHaveRun || StepRound.IsYes(step));
+        _prepared.AddRange([.. prepared.Select(static step => step.ShardId).Except(_prepared)]);
         if (!round.AreAllYes)
         {
-            var prepared = round.Steps.Where(static step => step.MayHaveRun || StepRound.IsYes(step));
-            Abort([.. prepared.Select(static step => step.ShardId)]);
             Retry(round);
             return;
         }
-        _reserved.ExceptWith(round.Steps.Select(static step => step.ShardId));
+        _reserved.ExceptWith(_prepared);
+        _claim = _claim with { HeldId = _id };
+        then();
+    });
+
+    private void Decide(Intent intent, long timeMs)
+    {
+        _prepared.Clear();
         Release();
         _roundMicros = _loop.NowMicros;
-        new StepRound(coordinator.Forwarder, StepKind.Commit, Writer).Send((_id, round.TimeMs), [intent.Home],
+        new StepRound(coordinator.Forwarder, StepKind.Commit, Writer).Send((_id, timeMs), [intent.Home],
             home => OnDecided(home, intent));
     }
 
-    private void Abort(int[] shards) =>
-        StepRound.Send(coordinator.Forwarder, StepKind.Abort, (_id, _claim.TimeMs), shards);
+    private void Abort()
+    {
+        if (_prepared.Count > 0)
+            StepRound.Send(coordinator.Forwarder, StepKind.Abort, (_id, _claim.TimeMs), [.. _prepared]);
+        _prepared.Clear();
+    }
 
     /// <summary>Clients are answered only when all shards have the changes, so that SCAN, keyspace events and backups
     /// need not know about intents.</summary>
@@ -262,7 +309,7 @@ internal sealed class TransactionBatch(
         }
         else
         {
-            Abort(intent.Participants);
+            _prepared.AddRange(intent.Participants);
             Retry(home);
         }
     }
@@ -283,11 +330,19 @@ internal sealed class TransactionBatch(
             Refuse(failed);
             return;
         }
+        if (Runner.IsWaiting)
+        {
+            Runner.Cancel(() => Retry(round));
+            return;
+        }
+        var isGone = round.IsAnyGone;
+        Abort();
         FreeRecords();
-        if (!round.IsAnyGone)
+        _escapes += !isGone && _lockHome is not null && _records.HasNewKeys ? 1 : 0;
+        if (!isGone)
             (_conflicts, coordinator.RetryCount) = (_conflicts + 1, coordinator.RetryCount + _requests.Count);
         // The successors of a sealed shard appear in the map a little later.
-        if (round.IsAnyGone || _conflicts > HoldDoublingsMax)
+        if (isGone || _conflicts > HoldDoublingsMax)
             coordinator.AfterPause(Start);
         else
             Start();
@@ -302,6 +357,12 @@ internal sealed class TransactionBatch(
 
     private void End(RequestOutcome outcome)
     {
+        if (Runner.IsWaiting)
+        {
+            Runner.Cancel(() => End(outcome));
+            return;
+        }
+        Abort();
         Release();
         FreeRecords();
         coordinator.CompletedCount += outcome == RequestOutcome.Answered ? _requests.Count : 0;
@@ -330,6 +391,7 @@ internal sealed class TransactionBatch(
     {
         _fetches.ForEach(static step => step.Reply.Clear());
         _fetches.Clear();
+        _fetchedBytes = 0;
         _loop.Options.Heap.Replies.Return(_chargedBytes);
         _chargedBytes = 0;
     }

@@ -45,6 +45,17 @@ internal sealed class TransactionCoordinator
     /// <summary>How often a batch has started again with more requests.</summary>
     public long GrowthCount { get; set; }
 
+    /// <summary>How often a batch has locked its keys before it ran.</summary>
+    public long LockCount { get; set; }
+
+    /// <summary>How often a batch has been executed, including the runs that were discarded.</summary>
+    public long RunCount { get; set; }
+
+    public long FetchedBytes { get; set; }
+
+    /// <summary>The number of instances of <see cref="WaitingRun"/> that have not ended.</summary>
+    public int WaitingRuns { get; set; }
+
     /// <summary>May be called on any thread.</summary>
     public void Submit(TransactionSubmission submission) => Loop.Post(() =>
     {

@@ -100,7 +100,8 @@ public sealed class CrossShardTests(StandaloneNodes nodes)
             multi -> +OK
             incr a -> +QUEUED
             setrange b 32000000 x -> +QUEUED
-            exec -> -ERR a request across shards may change at most 30 MiB in each shard…
+            shardstore.getv c -> +QUEUED
+            exec -> -EXECABORT Transaction discarded because of: CROSSSLOT…
             shardstore.cas c 0 1 -> :…
             mget a b c -> ["1", "1", "1"]
             """);

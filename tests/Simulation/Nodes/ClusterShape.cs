@@ -57,6 +57,7 @@ public sealed record ClusterShape(int Nodes, int Replicas, int Shards, AppendLog
         ProposalMsMax = 3_000,
         // Half of the processes apply nearly everything in the background.
         SlowEntryBytes = seed % 2 == 0 ? 40 : 1 << 20,
+        IntentPartBytes = seed % 4 < 2 ? 512 : 4 << 20,
         // A shard has only a few records, and its copy should still take several slices.
         CopySliceKeys = 1 + (int)(seed % 7),
         ScrubBytesPerSecond = 1 << 20,
