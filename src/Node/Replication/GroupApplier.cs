@@ -242,6 +242,7 @@ public sealed class GroupApplier
     private void End(in LogEntry entry, IProposal? waiting, Exception? failure)
     {
         _group.Leased?.EndChange();
+        _host.CountFreedRoom(_group);
         // With another copy to take its place from, a damaged store does not end the node.
         if (failure is StorageCorruptException damage
             && (_group.Raft.Configuration.Voters.Length > 1 || _group.HasCopiesElsewhere))

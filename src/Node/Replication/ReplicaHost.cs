@@ -49,6 +49,7 @@ public sealed class ReplicaHost : IShardLoop
     private readonly List<ReplicaGroup> _dirty = [];
     private readonly HostSeams _seams;
     private readonly StorageMaintenance _maintenance;
+    private readonly FollowerLag _followerLag;
     private readonly TickSchedule _schedule;
     private readonly Dictionary<int, bool> _reachable = [];
     private Ready? _ready;
@@ -63,6 +64,7 @@ public sealed class ReplicaHost : IShardLoop
         CheckpointSlots = checkpoints;
         Replay = replay;
         _maintenance = new StorageMaintenance(this);
+        _followerLag = new FollowerLag(seams.Memory, options.Loop);
         _schedule = new TickSchedule(this);
         Hibernation = new Hibernation(this);
         _seams = seams;
@@ -312,6 +314,8 @@ public sealed class ReplicaHost : IShardLoop
         Watch.End();
     }
 
+    internal void CountFreedRoom(ReplicaGroup group) => _maintenance.OnApplied(group);
+
     private void TakeMessages()
     {
         for (var taken = 0; taken < MessagesPerTurnMax && Mailbox.TryTake(out PeerMessage item); taken++)
@@ -385,12 +389,14 @@ public sealed class ReplicaHost : IShardLoop
             group.Processed();
             group.CopyIn?.Continue();
             group.CopyOut?.Continue();
+            _followerLag.OnProcessed(group, _turnEndsMicros - TurnMicrosMax);
             if (!group.Raft.IsAsleep)
                 _schedule.NoteBusy();
             if (group.Applier.CanContinue)
                 _behind.Add(group);
         }
         _dirty.Clear();
+        _followerLag.Report(_turnEndsMicros - TurnMicrosMax);
         foreach (var group in _behind)
             MarkDirty(group);
         _behind.Clear();

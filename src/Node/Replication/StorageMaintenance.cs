@@ -38,6 +38,16 @@ internal sealed class StorageMaintenance(ReplicaHost host)
         _reported = (_pendingBytes, host.Groups.Count);
     }
 
+    /// <summary>Room that an entry has freed counts before its reply is sent, and not only from the next tick on.
+    /// </summary>
+    public void OnApplied(ReplicaGroup group)
+    {
+        if (group.Shard?.Commands.Abandoned.OtherBytes is not { } liveBytes || liveBytes >= group.Counted.LiveBytes)
+            return;
+        Count(group, liveBytes, group.Counted.PendingBytes);
+        host.Memory.Report(host.Options.Loop, LiveBytes);
+    }
+
     public void OnRemoved(ReplicaGroup group) => Count(group, liveBytes: 0, pendingBytes: 0);
 
     public void Tick(long nowMicros)

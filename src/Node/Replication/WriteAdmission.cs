@@ -15,6 +15,9 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock 
     /// <summary>Is shorter than the time for which a request may be held.</summary>
     private const long EvictionWaitMicros = 2_000_000;
 
+    /// <summary>An entry that reached the node before a request may get to its own loop a little later.</summary>
+    private const long ArrivalSkewMicros = 20_000;
+
     private readonly long _heapBytes = heap.HeapBytes;
 
     /// <summary>Other nodes that said that their disk is nearly full.</summary>
@@ -24,7 +27,7 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock 
     public HeapLimits SmallestHeap { get; private set; } = heap;
 
     /// <summary>The error for a script that wants to store more. It has already waited for eviction.</summary>
-    public string? MemoryRefusal => memory.IsReached && !memory.CanEvict ? MemoryLimit.Refusal : null;
+    public string? MemoryRefusal => memory.IsExhausted ? MemoryLimit.Refusal : null;
 
     public void SetSmallestOtherHeap(long bytes)
     {
@@ -32,9 +35,11 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock 
             SmallestHeap = new HeapLimits(smallest);
     }
 
-    /// <summary>Writers that are faster than eviction are slowed down instead of being refused.</summary>
-    public bool WaitsForEviction(ClientRequest request) => memory.CanEvict && memory.IsReached
-        && (request.Script is not null || NeedsRoom(request)) && !HasWaited(request);
+    /// <summary>Writers that are faster than eviction are slowed down instead of being refused. Without
+    /// eviction, a write waits only for the deletions that this node's followers may not have applied yet.</summary>
+    public bool WaitsForEviction(ClientRequest request) => memory.IsReached && !HasWaited(request) && (memory.CanEvict
+        ? request.Script is not null || NeedsRoom(request)
+        : memory.HasUnappliedFrom(request.SubmittedMicros + ArrivalSkewMicros) && NeedsRoom(request));
 
     /// <summary>Null when the write may be proposed by <paramref name="group"/>, which leads here.</summary>
     public string? RefusalOf(ClientRequest request, ReplicaGroup group) =>

@@ -9,6 +9,7 @@ public sealed class MemoryLimit
     private const int LoopsMax = 64;
     private const long UsualSlackBytes = 8 << 20;
     private readonly long[] _storedOfLoop = new long[LoopsMax];
+    private readonly long[] _unappliedSinceOfLoop = [.. Enumerable.Repeat(long.MaxValue, LoopsMax)];
     private long _bytesMax;
     private long _peakBytes;
     private long _evictedCount;
@@ -55,10 +56,27 @@ public sealed class MemoryLimit
     /// <summary>Writes that may store more must wait for eviction, or fail.</summary>
     public bool IsReached => BytesMax > 0 && StoredBytes - (CanEvict ? SlackBytes : 0) > BytesMax;
 
+    /// <summary>Only a deletion can make room.</summary>
+    public bool IsExhausted => IsReached && !CanEvict;
+
     /// <summary>The highest <see cref="StoredBytes"/> since startup.</summary>
     public long PeakBytes => Math.Max(StoredBytes, Volatile.Read(ref _peakBytes));
 
     public void CountEvicted(long keys) => Interlocked.Add(ref _evictedCount, keys);
+
+    /// <summary>Whether a follower on this node has yet to apply an entry that it had received by this time.</summary>
+    public bool HasUnappliedFrom(long micros)
+    {
+        foreach (ref var sinceMicros in _unappliedSinceOfLoop.AsSpan())
+        {
+            if (Volatile.Read(ref sinceMicros) < micros)
+                return true;
+        }
+        return false;
+    }
+
+    public void ReportUnapplied(int loop, long sinceMicros) =>
+        Volatile.Write(ref _unappliedSinceOfLoop[loop], sinceMicros);
 
     public void Report(int loop, long storedBytes)
     {
