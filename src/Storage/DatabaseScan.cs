@@ -2,7 +2,7 @@ namespace ShardStore.Storage;
 
 /// <summary>Defines the operations on whole databases in terms of single records, for a store that has no faster way.
 /// </summary>
-internal sealed class DatabaseScan(int database) : IRecordVisitor
+internal sealed class DatabaseScan(Predicate<KeySpace> isWanted) : IRecordVisitor
 {
     private readonly List<(RecordStamp Stamp, byte[] Key, byte[] Value)> _found = [];
 
@@ -23,15 +23,25 @@ internal sealed class DatabaseScan(int database) : IRecordVisitor
         }
     }
 
+    public static void FindKeys(IKeyValueStore store, KeySpace space, int keysMax, IRecordVisitor visitor)
+    {
+        foreach (var (stamp, key, value) in Read(store, each => each == space).Take(keysMax))
+            visitor.Visit(space, key, value, stamp.ExpireAtMs, stamp.Sequence);
+    }
+
     public void Visit(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
-        if (!space.IsShared && space.Database == database)
+        if (isWanted(space))
             _found.Add((new RecordStamp(space, sequence, expireAtMs), key.ToArray(), value.ToArray()));
     }
 
-    private static List<(RecordStamp Stamp, byte[] Key, byte[] Value)> Read(IKeyValueStore store, int database)
+    private static List<(RecordStamp Stamp, byte[] Key, byte[] Value)> Read(IKeyValueStore store, int database) =>
+        Read(store, space => !space.IsShared && space.Database == database);
+
+    private static List<(RecordStamp Stamp, byte[] Key, byte[] Value)> Read(
+        IKeyValueStore store, Predicate<KeySpace> isWanted)
     {
-        DatabaseScan scan = new(database);
+        DatabaseScan scan = new(isWanted);
         for (ulong cursor = 0; (cursor = store.Scan(cursor, int.MaxValue, scan)) != 0;)
         {
         }

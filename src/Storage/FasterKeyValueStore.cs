@@ -10,6 +10,11 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
 {
     private const int ReadAheadBytesMax = 16 << 10;
 
+    // Deleting this much takes about as long as the files, syncs and tables of a new log.
+    private const int ClearedInPlaceRecordsMax = 4096;
+    private const int ClearedInPlaceColdRecordsMax = 256;
+    private const int ClearedInPlaceBytesMax = 1 << 20;
+
     private readonly string _directory;
     private readonly StoreOptions _options;
     private readonly StoreBudget _budget;
@@ -133,6 +138,20 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         DisposeRetired();
     }
 
+    /// <summary>A grown index and swapped databases are reset only with a new log.</summary>
+    public bool TryClearInPlace()
+    {
+        if (_records.Counters.RecordCount > (IsInMemory ? ClearedInPlaceRecordsMax : ClearedInPlaceColdRecordsMax)
+            || LiveBytes > ClearedInPlaceBytesMax || IndexBytes > _options.IndexBytes || _map is not null)
+            return false;
+        for (KeySpace space = KeySpace.User; space <= Databases.LastSpace; space++)
+        {
+            if (space != KeySpace.Session && _log.Index.BucketsOf(space) is not null)
+                FoundRecords.Drain(this, space, (key, sequence) => Delete(space, key, sequence));
+        }
+        return KeyCount == 0;
+    }
+
     public ulong ComputeContentHash()
     {
         ContentCheck check = new(this);
@@ -151,6 +170,9 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     public KeyCursor ScanKeys(KeyCursor cursor, int keysMax, IRecordVisitor visitor) =>
         _records.Counters.RecordCount == 0
             ? default : _keys.Scan(cursor, Math.Max(1, keysMax), Translate(visitor), _newest);
+
+    public void FindKeys(KeySpace space, int keysMax, IRecordVisitor visitor) =>
+        _keys.Find(Stored(space), Math.Max(1, keysMax), Translate(visitor));
 
     public bool FindExpired(long nowMs, int keysMax, IRecordVisitor visitor) =>
         _log.Expiries.Find(_log, nowMs, keysMax, Translate(visitor));

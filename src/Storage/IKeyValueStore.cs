@@ -86,6 +86,10 @@ public interface IKeyValueStore : IRecordReader, IRecordWriter, IDisposable
     /// <summary>Deletes all records except those of <see cref="KeySpace.Session"/>.</summary>
     void Clear(ulong sequence);
 
+    /// <summary>Has the effect of <see cref="Clear"/> on the records if they are so few that it is cheaper to delete
+    /// them one by one. Readers and scans then remain valid.</summary>
+    bool TryClearInPlace() => false;
+
     /// <summary>Exchanges the records of two different databases, and raises them to a version.</summary>
     void Swap(int one, int other, ulong version) => DatabaseScan.Swap(this, one, other, version);
 
@@ -123,6 +127,12 @@ public interface IKeyValueStore : IRecordReader, IRecordWriter, IDisposable
     /// <summary>Like <see cref="Scan"/>, but it ends regardless of writes, and it may call
     /// <see cref="IRecordVisitor.VisitKey"/> instead of reading a value.</summary>
     KeyCursor ScanKeys(KeyCursor cursor, int keysMax, IRecordVisitor visitor);
+
+    /// <summary>Visits about <paramref name="keysMax"/> records of one space, or all if it has no more, possibly with
+    /// empty values. A record is found again until it is deleted. The cost does not depend on the other spaces.
+    /// </summary>
+    void FindKeys(KeySpace space, int keysMax, IRecordVisitor visitor) =>
+        DatabaseScan.FindKeys(this, space, keysMax, visitor);
 
     /// <summary>No record of any key space expires before this time, although there may be none that expires at
     /// it. Unit: Unix milliseconds.</summary>

@@ -59,6 +59,8 @@ internal sealed class LazyStore(Func<FasterKeyValueStore> open) : IKeyValueStore
 
     public void Clear(ulong sequence) => _store?.Clear(sequence);
 
+    public bool TryClearInPlace() => _store?.TryClearInPlace() ?? true;
+
     public ulong ComputeContentHash() => _store?.ComputeContentHash() ?? 0;
 
     public ulong Scan(ulong cursor, int recordsMax, IRecordVisitor visitor) =>
@@ -69,6 +71,9 @@ internal sealed class LazyStore(Func<FasterKeyValueStore> open) : IKeyValueStore
 
     public KeyCursor ScanKeys(KeyCursor cursor, int keysMax, IRecordVisitor visitor) =>
         _store?.ScanKeys(cursor, keysMax, visitor) ?? default;
+
+    public void FindKeys(KeySpace space, int keysMax, IRecordVisitor visitor) =>
+        _store?.FindKeys(space, keysMax, visitor);
 
     public bool FindExpired(long nowMs, int keysMax, IRecordVisitor visitor) =>
         _store?.FindExpired(nowMs, keysMax, visitor) ?? false;

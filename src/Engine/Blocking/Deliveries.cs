@@ -74,12 +74,11 @@ public static class Deliveries
     }
 
     /// <summary>Lets the unconfirmed elements share the fate of their database. Returns true if any remain in the
-    /// shard. All of them expire soon, so they can be found without a scan.</summary>
+    /// shard.</summary>
     internal static bool Follow(Keyspace keys, DatabaseChange change)
     {
-        var (found, stored, anyRemain) = (new FoundKeys(KeySpace.Delivery), new RecordBuffer(), false);
-        keys.Store.FindExpired(keys.NowMs + TimeoutMs, int.MaxValue, found);
-        foreach (var (recordKey, _) in found)
+        var (stored, anyRemain) = (new RecordBuffer(), false);
+        foreach (var (recordKey, _) in FoundRecords.In(keys.Store, KeySpace.Delivery))
         {
             keys.Buffer.TryRead(KeySpace.Delivery, recordKey, stored);
             var database = change.PartnerOf(stored.Value[2] >> 1);

@@ -8,8 +8,6 @@ internal readonly record struct DatabaseChange(int Database, int Other)
     /// <summary>Stands for a database that is always empty.</summary>
     public const int None = byte.MaxValue;
 
-    private const int RecordsPerStep = 1024;
-
     /// <summary>The key of an empty record beside the sessions, whose keys have other lengths.</summary>
     public static ReadOnlySpan<byte> LastSwapKey => "swap"u8;
 
@@ -41,29 +39,15 @@ internal readonly record struct DatabaseChange(int Database, int Other)
     private void DeleteKeys(Keyspace keys)
     {
         using var selection = keys.Select(Database);
-        var (found, head, cursor) = (new FoundKeys(keys.Space), new RecordBuffer(), default(KeyCursor));
-        for (var left = keys.Store.CountOf(Database).Keys; left > 0; found.Clear())
+        var head = new RecordBuffer();
+        FoundRecords.Drain(keys.Store, keys.Space, (key, sequence) =>
         {
-            cursor = keys.Store.ScanKeys(cursor, RecordsPerStep, found);
-            foreach (var (key, type) in found)
-            {
-                if (type != KeyType.String && keys.Buffer.TryRead(keys.Space, key, head))
-                    keys.Abandon(key, head);
-                keys.DeleteRecord(keys.Space, key);
-            }
-            left = keys.Store.CountOf(Database).Keys;
-            Invariant.Check(left == 0 || cursor != default, "a scan finds every key of a database");
-        }
+            if (KeyTypes.Of(sequence) != KeyType.String && keys.Buffer.TryRead(keys.Space, key, head))
+                keys.Abandon(key, head);
+            keys.Buffer.Delete(keys.Space, key, keys.Version);
+        });
+        if (keys.Store.CountOf(Database).Keys is var left and > 0)
+            throw new StorageCorruptException($"database {Database}", 0, $"{left} more keys, found none");
         keys.Buffer.Watcher?.OnCleared();
-    }
-}
-
-/// <summary>Collects the keys of one space, because a store must not be changed during a step of a scan.</summary>
-internal sealed class FoundKeys(KeySpace wanted) : List<(byte[] Key, KeyType Type)>, IRecordVisitor
-{
-    public void Visit(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
-    {
-        if (space == wanted)
-            Add((key.ToArray(), KeyTypes.Of(sequence)));
     }
 }

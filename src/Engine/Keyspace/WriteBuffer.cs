@@ -216,7 +216,8 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
             Add(new(Cleared, IsDeletion: true, ExpireAtMs: 0, sequence), [], []);
             return;
         }
-        Store.Clear(sequence);
+        if (!Store.TryClearInPlace())
+            Store.Clear(sequence);
         Mirror?.Clear();
         Watcher?.OnCleared();
     }

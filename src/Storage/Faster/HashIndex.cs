@@ -33,6 +33,7 @@ internal sealed unsafe class HashIndex
     private readonly nint[] _blocks;
     private readonly Func<long> _allocate;
     private readonly Func<int> _allocated;
+    private readonly SpaceBuckets?[] _spaces = new SpaceBuckets?[StoredKey.PartFlag];
 
     public HashIndex(long tableBytes)
     {
@@ -59,6 +60,14 @@ internal sealed unsafe class HashIndex
 
     public long BucketOf(long hash) => hash & (Buckets - 1);
 
+    /// <summary>Null if the index has never held a record of the space.</summary>
+    public SpaceBuckets? BucketsOf(KeySpace space) => _spaces[(int)space];
+
+    /// <summary>Must be called for every key that becomes live.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void Mark(ReadOnlySpan<byte> storedKey, long hash) =>
+        (_spaces[storedKey[0]] ??= new SpaceBuckets(Buckets)).Mark(BucketOf(hash));
+
     /// <summary>Starts to load a key's bucket into the processor's cache, and returns its hash.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public long Prefetch(ReadOnlySpan<byte> storedKey)
@@ -83,6 +92,8 @@ internal sealed unsafe class HashIndex
                     continue;
                 long hash = Prefetch(record.Key);
                 group[count++] = (hash, record.Address);
+                if (record.IsKey)
+                    Mark(record.Key, hash);
                 if (expiries is not null && record.ExpireAtMs is var expireAtMs and not 0)
                     expiries.Add(record.Address, expireAtMs);
             }

@@ -48,6 +48,25 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
         return position >= InIndex + HashPositions ? default : new KeyCursor(generation | (ulong)position, boundary);
     }
 
+    /// <inheritdoc cref="IKeyValueStore.FindKeys"/>
+    public void Find(KeySpace space, int keysMax, IRecordVisitor visitor)
+    {
+        if (log.Index.BucketsOf(space) is not { } marked)
+            return;
+        _keysLeft = keysMax;
+        _newerKeys.Clear();
+        using RawLog raw = new(log);
+        for (long bucket = -1; _keysLeft > 0 && (bucket = marked.NextFrom(bucket + 1)) >= 0;)
+        {
+            long before = _keysLeft;
+            VisitBucket(raw, bucket, marked.LowestAddress, visitor, space);
+            if (_keysLeft == before)
+                marked.Unmark(bucket);
+        }
+        if (_keysLeft == keysMax)
+            marked.LowestAddress = log.TailAddress;
+    }
+
     private static uint Reversed(uint bits)
     {
         bits = ((bits >> 1) & 0x5555_5555) | ((bits & 0x5555_5555) << 1);
@@ -67,7 +86,7 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
         return walk.Next;
     }
 
-    private void VisitBucket(RawLog raw, long bucket, long boundary, IRecordVisitor visitor)
+    private void VisitBucket(RawLog raw, long bucket, long boundary, IRecordVisitor visitor, KeySpace? only = null)
     {
         _examinedLeft--;
         _heads.Clear();
@@ -82,6 +101,8 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
                 if (!raw.TryRead(address, out RawRecord record) || record.Info.PreviousAddress >= address)
                     throw new StorageCorruptException(log.Directory, address, "a record of a hash chain");
                 address = record.Info.PreviousAddress;
+                if (only is { } space && record.Key[0] != (byte)space)
+                    continue;
                 // A chain that was written under a smaller index also holds keys of other buckets.
                 if (record.Info.Invalid || log.Index.BucketOf(HashIndex.HashOf(record.Key)) != bucket
                     || IsSuperseded(record.Key))

@@ -132,12 +132,15 @@ internal sealed class ShardLog : IDisposable
     public bool Replace(ReadOnlySpan<byte> storedKey, ReadOnlySpan<byte> stored, ReadSink old)
     {
         _device.ThrowIfFailed();
-        long tail = TailAddress;
-        if (!_resident.TryOverwrite(Index.HeadOf(storedKey), storedKey, stored, old))
+        var (tail, hash) = (TailAddress, HashIndex.HashOf(storedKey));
+        if (!_resident.TryOverwrite(Index.HeadOf(hash), storedKey, stored, old))
+        {
+            Index.Mark(storedKey, hash);
             ReplaceInSession(storedKey, stored, old);
+        }
         ThrowIfDamaged(old);
         if (RecordCodec.ExpiryOf(stored) is var expireAtMs and not 0)
-            Expiries.Add(tail == TailAddress ? old.Address : Index.HeadOf(storedKey), expireAtMs);
+            Expiries.Add(tail == TailAddress ? old.Address : Index.HeadOf(hash), expireAtMs);
         OnWritten();
         return old.Header.Format != 0;
     }
