@@ -49,6 +49,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         Use(log, new ShardRecords(log, newest?.Counters ?? default));
     }
 
+    public required DeletionHistory Deletions { get; init; }
     public long KeyCount => _records.Counters.KeyCount;
     public long ExpiringCount => _records.Counters.ExpiringCount;
     public long LiveBytes => _records.Counters.LiveBytes;
@@ -62,6 +63,9 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     public bool IsEvicting => _log.Memory.IsEvicting;
 
     internal long IndexBytes => _log.Index.TableBytes;
+
+    /// <inheritdoc cref="KeyScanner.Examined"/>
+    internal long ExaminedRecords => _keys.Examined;
 
     /// <summary>Null until the first swap. Any thread.</summary>
     internal DatabaseMap? Map => _map;
@@ -215,7 +219,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
             return false;
         Invariant.Check(_log.TailAddress >= _checkpointed.Tail, "a checkpoint covers the previous one");
         Invariant.Check(KeyCount <= _records.Counters.RecordCount, "every key has a record");
-        _run = CheckpointRun.Begin(_directory, _log, _newest, state, (_records.Counters, _map));
+        _run = CheckpointRun.Begin(_directory, _log, _newest, state, (_records.Counters, _map, Deletions.Write()));
         (_checkpointed, _clearedBytes) = ((_log.BeginAddress, _log.TailAddress), 0);
         return true;
     }

@@ -45,8 +45,9 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
         string generation = StoreFiles.Generation(directory, newest.Generation);
         if (!Directory.Exists(generation))
             throw new StorageCorruptException(generation, 0, "the log of the newest checkpoint, but it is missing");
+        DeletionHistory deletions = DeletionHistory.Read(directory, newest.Deletions);
         if (_received.TryRemove(directory, out ShardLog? received))
-            return new FasterKeyValueStore(directory, _options, _budget, received, newest);
+            return new FasterKeyValueStore(directory, _options, _budget, received, newest) { Deletions = deletions };
         ShardLog log = ShardLog.Recover(generation, newest, LogShape.Reopened(_options, newest), _budget);
         try
         {
@@ -57,7 +58,7 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
             log.Dispose();
             throw;
         }
-        return new FasterKeyValueStore(directory, _options, _budget, log, newest);
+        return new FasterKeyValueStore(directory, _options, _budget, log, newest) { Deletions = deletions };
     }
 
     public bool Exists(string directory) =>
@@ -99,9 +100,10 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
         string path = StoreFiles.Generation(directory, generation);
         // The first checkpoint makes the directories durable. Until then they hold nothing that a restart needs.
         Directory.CreateDirectory(path);
-        return !isLazy && _budget.Logs < _options.EagerStoresMax ? Open() : new LazyStore(Open);
+        DeletionHistory deletions = new();
+        return !isLazy && _budget.Logs < _options.EagerStoresMax ? Open() : new LazyStore(Open, deletions);
 
         FasterKeyValueStore Open() => new(directory, _options, _budget,
-            ShardLog.Create(path, generation, LogShape.New(_options), _budget), newest: null);
+            ShardLog.Create(path, generation, LogShape.New(_options), _budget), newest: null) { Deletions = deletions };
     }
 }

@@ -95,6 +95,9 @@ public interface IKeyValueStore : IRecordReader, IRecordWriter, IDisposable
 
     KeyCounts CountOf(int database) => DatabaseScan.Count(this, database);
 
+    /// <summary>The store does not change it, but saves it with every checkpoint.</summary>
+    DeletionHistory Deletions { get; }
+
     /// <summary>Live user keys of all databases, expired ones included until they are deleted.</summary>
     long KeyCount { get; }
 

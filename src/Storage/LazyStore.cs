@@ -2,12 +2,13 @@ namespace ShardStore.Storage;
 
 /// <summary>An empty store that is opened by its first write or checkpoint. Until then it needs none of FASTER's pages,
 /// tables and sessions, which take half a megabyte.</summary>
-internal sealed class LazyStore(Func<FasterKeyValueStore> open) : IKeyValueStore
+internal sealed class LazyStore(Func<FasterKeyValueStore> open, DeletionHistory deletions) : IKeyValueStore
 {
     private readonly Lock _opening = new();
     private readonly List<LazyReader> _waiting = [];
     private volatile FasterKeyValueStore? _store;
 
+    public DeletionHistory Deletions => deletions;
     public long KeyCount => _store?.KeyCount ?? 0;
     public long ExpiringCount => _store?.ExpiringCount ?? 0;
     public long LiveBytes => _store?.LiveBytes ?? 0;

@@ -4,15 +4,16 @@ using ShardStore.Storage.Segments;
 
 namespace ShardStore.MemoryStore;
 
-/// <summary>A memory store as one blob: magic, version, state, content hash, records, CRC32C over all before it.
-/// </summary>
+/// <summary>A memory store as one blob: magic, version, state, content hash, records, the history of deletions and
+/// its length, CRC32C over all before it.</summary>
 internal static class MemoryCheckpointCodec
 {
     private const uint Magic = 0x504B_4D53; // "SMKP"
     private const byte Version = 1;
     private const int CrcBytes = 4;
 
-    public static byte[] Write(CheckpointState state, ulong contentHash, IReadOnlyCollection<MemoryRecord> records)
+    public static byte[] Write(
+        CheckpointState state, ulong contentHash, IReadOnlyCollection<MemoryRecord> records, DeletionHistory deletions)
     {
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes, Encoding.UTF8);
@@ -23,6 +24,9 @@ internal static class MemoryCheckpointCodec
         writer.Write(records.Count);
         foreach (MemoryRecord record in records)
             WriteRecord(writer, record);
+        byte[] history = deletions.Write();
+        writer.Write(history);
+        writer.Write(history.Length);
         writer.Flush();
         writer.Write(Crc32C.Compute(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));
         writer.Flush();
@@ -40,6 +44,12 @@ internal static class MemoryCheckpointCodec
         for (int number = 0; number < count; number++)
             onRecord(ReadRecord(reader));
         return state;
+    }
+
+    public static DeletionHistory ReadDeletions(string name, byte[] bytes)
+    {
+        int end = bytes.Length - CrcBytes - sizeof(int);
+        return DeletionHistory.Read(name, bytes[(end - BitConverter.ToInt32(bytes, end))..end]);
     }
 
     public static void WriteState(BinaryWriter writer, CheckpointState state)

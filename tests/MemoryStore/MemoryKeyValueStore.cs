@@ -18,6 +18,7 @@ public sealed class MemoryKeyValueStore : IKeyValueStore
     /// <summary>Goes up when all readers must stop.</summary>
     internal int Generation { get; private set; }
 
+    public DeletionHistory Deletions { get; private set; } = new();
     public long KeyCount => _counters.KeyCount;
     public long ExpiringCount => _counters.ExpiringCount;
     public long LiveBytes => _counters.LiveBytes;
@@ -108,7 +109,7 @@ public sealed class MemoryKeyValueStore : IKeyValueStore
     {
         if (_pendingState is not null)
             return false;
-        _pendingBytes = MemoryCheckpointCodec.Write(state, _counters.ContentHash, [.. _records.All]);
+        _pendingBytes = MemoryCheckpointCodec.Write(state, _counters.ContentHash, [.. _records.All], Deletions);
         _pendingState = state;
         return true;
     }
@@ -150,6 +151,7 @@ public sealed class MemoryKeyValueStore : IKeyValueStore
         CheckpointState state = MemoryCheckpointCodec.Read(name, bytes, out ulong contentHash, Set);
         if (contentHash != _counters.ContentHash)
             throw new StorageCorruptException(name, 0, $"content hash {contentHash:x16}, found {ContentHash:x16}");
+        Deletions = MemoryCheckpointCodec.ReadDeletions(name, bytes);
         return state;
     }
 

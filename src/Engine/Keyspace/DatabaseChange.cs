@@ -22,7 +22,7 @@ internal readonly record struct DatabaseChange(int Database, int Other)
         if (Other != None)
             Swap(keys);
         else if (!hasDeliveries && keys.Store.CountOf(Database).Keys == keys.Store.KeyCount)
-            keys.Clear();
+            keys.ClearNow();
         else
             DeleteKeys(keys);
     }
@@ -31,6 +31,8 @@ internal readonly record struct DatabaseChange(int Database, int Other)
     /// </summary>
     private void Swap(Keyspace keys)
     {
+        keys.Recorder?.BeforeEmptying(Database, keys.Version);
+        keys.Recorder?.BeforeEmptying(Other, keys.Version);
         keys.Buffer.Swap(Database, Other, keys.Version);
         keys.PutSession(LastSwapKey, [], expireAtMs: 0);
     }
@@ -39,6 +41,7 @@ internal readonly record struct DatabaseChange(int Database, int Other)
     private void DeleteKeys(Keyspace keys)
     {
         using var selection = keys.Select(Database);
+        keys.Recorder?.BeforeEmptying(Database, keys.Version);
         var head = new RecordBuffer();
         FoundRecords.Drain(keys.Store, keys.Space, (key, sequence) =>
         {

@@ -114,9 +114,7 @@ public static class ExecCommand
         for (var left = TakeNumber(arguments, ref at); left > 0; left--)
         {
             var key = arguments[at++];
-            var seen = KeyVersion.Of(TakeNumber(arguments, ref at));
-            using var selection = context.Keys.Select(seen.Database);
-            holds &= context.Keys.VersionOf(key) == seen.Version;
+            holds &= WatchCommand.Holds(context.Keys, key, KeyVersion.Of(TakeNumber(arguments, ref at)));
         }
         return holds;
     }

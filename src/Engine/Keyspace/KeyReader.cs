@@ -31,6 +31,9 @@ public class KeyReader(IRecordReader records, WorkBudget? budget = null)
 
     public WorkBudget Budget { get; } = budget ?? new WorkBudget();
 
+    /// <summary>Null if the records were fetched from several shards.</summary>
+    public DeletionHistory? Deletions { get; init; }
+
     /// <summary>Fails the command if the key holds a collection.</summary>
     public bool TryReadString(ReadOnlySpan<byte> key)
     {

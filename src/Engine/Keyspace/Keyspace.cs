@@ -15,7 +15,8 @@ public sealed class Keyspace : KeyReader
     {
     }
 
-    private Keyspace(WriteBuffer buffer) : base(buffer, buffer.Budget) => Buffer = buffer;
+    private Keyspace(WriteBuffer buffer) : base(buffer, buffer.Budget) =>
+        (Buffer, Deletions) = (buffer, buffer.Store?.Deletions);
 
     /// <summary>It lacks the writes that are still in the <see cref="Buffer"/>.</summary>
     public IKeyValueStore Store => Buffer.Store;
@@ -37,6 +38,9 @@ public sealed class Keyspace : KeyReader
 
     /// <summary>Null if the writes never reach the store.</summary>
     internal AbandonedPages? Abandoned { get; init; }
+
+    /// <inheritdoc cref="Abandoned"/>
+    internal DeletionRecorder? Recorder { get; set; }
 
     /// <summary>Is set if the records were fetched from several shards.</summary>
     internal TransactionRun? Transaction { get; init; }
@@ -68,10 +72,13 @@ public sealed class Keyspace : KeyReader
         return !isExpired;
     }
 
+    /// <summary>A replica first lists its keys, which needs an up-to-date store and cannot be rolled back.</summary>
     public void Clear()
     {
-        Buffer.Clear(Version);
-        Abandoned?.OnClear();
+        if (Recorder is not null && Budget.IsLimited)
+            WorkBudget.Exceed();
+        if (Recorder is null || !Buffer.TryBypass(ClearNow))
+            ClearNow();
     }
 
     /// <summary>Sends a keyspace notification for the selected database.</summary>
@@ -92,9 +99,18 @@ public sealed class Keyspace : KeyReader
     internal long CountStored() => Buffer.SourceOf(Database) is var source and not DatabaseChange.None
         ? Transaction?.Records.CountKeys(source) ?? Store.CountOf(source).Keys : 0;
 
+    /// <summary>On a replica, no write may be pending.</summary>
+    internal void ClearNow()
+    {
+        Recorder?.BeforeClear(Version);
+        Buffer.Clear(Version);
+        Abandoned?.OnClear();
+    }
+
     internal void DeleteLastRead(ReadOnlySpan<byte> key)
     {
-        DeleteRecord(Space, key);
+        Recorder?.OnDeleted(Database, key, RecordTag.VersionOf(Record.Sequence));
+        Buffer.Delete(Space, key, Version);
         if (Record.Type != KeyType.String)
             Abandon(key, Record);
     }
@@ -112,7 +128,12 @@ public sealed class Keyspace : KeyReader
         KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, KeyType type = default) =>
         Buffer.Put(space, key, value, expireAtMs, RecordTag.Add((byte)type, Version));
 
-    internal void DeleteRecord(KeySpace space, ReadOnlySpan<byte> key) => Buffer.Delete(space, key, Version);
+    internal void DeleteRecord(KeySpace space, ReadOnlySpan<byte> key)
+    {
+        if (space.Kind == KeySpace.User)
+            Recorder?.OnDeleted(space.Database, key, Version);
+        Buffer.Delete(space, key, Version);
+    }
 
     internal CollectionId NewCollectionId(int slot) => new(slot, Version, _collectionIds++);
 

@@ -41,8 +41,14 @@ internal static class KeyspaceCommands
             { Keys = [Key(1, KeyPermissions.Read), Key(2, KeyPermissions.Write)], OnShard = Copy },
         new("object", -2, CommandFlags.None) { Subcommands = ObjectCommands },
         new("memory", -2, CommandFlags.None) { Subcommands = MemoryCommands },
-        new("shardstore.versions", -2, Read | CommandFlags.Internal)
+        new(WatchCommand.OlderName, -2, Read | CommandFlags.Internal)
             { Keys = [KeysFrom(1, KeyPermissions.Read)], OnKeys = Versions },
+        new(WatchCommand.Name, -2, Read | CommandFlags.Internal)
+        {
+            Keys = [KeysFrom(1, KeyPermissions.Read)],
+            OnKeys = WatchCommand.Run,
+            Level = Features.MissingKeyWatches.Level,
+        },
     ];
 
     private static CommandSpec[] ObjectCommands =>

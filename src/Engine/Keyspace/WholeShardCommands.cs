@@ -13,14 +13,16 @@ public static class WholeShardCommands
     private const int ScanSliceRecords = 1024;
     private const int SparseScanRecordsMax = 8192;
     private const CommandFlags Read = CommandFlags.ReadOnly | CommandFlags.AllShards;
+    private const CommandFlags Write =
+        CommandFlags.Write | CommandFlags.Metered | CommandFlags.AllShards | CommandFlags.ArbitraryKeys;
     private const CommandFlags Internal = CommandFlags.ReadOnly | CommandFlags.Internal;
 
     internal static CommandSpec[] All =>
     [
         new("dbsize", 1, Read | CommandFlags.Fast, "Return the number of keys on this node")
             { OnShard = DbSize, Group = "server", Categories = CommandCategories.Keyspace },
-        Flush("flushall", CommandFlags.None, FlushAll, "Remove all keys of the shards this node leads"),
-        Flush("flushdb", CommandFlags.Metered, FlushDatabase, "Remove all keys of the selected database"),
+        Flush("flushall", FlushAll, "Remove all keys of the shards this node leads"),
+        Flush("flushdb", FlushDatabase, "Remove all keys of the selected database"),
         new("keys", 2, Read, "Find all keys matching the given pattern")
             { OnShard = Keys, Categories = CommandCategories.Dangerous },
         new("randomkey", 1, Read | CommandFlags.ArbitraryKeys, "Return a random key") { OnShard = RandomKey },
@@ -30,9 +32,8 @@ public static class WholeShardCommands
         new("shardstore.slotkeys", 3, Internal) { OnShard = SlotKeys },
     ];
 
-    private static CommandSpec Flush(
-        string name, CommandFlags flags, Action<ShardContext, ArgumentList> handler, string summary) =>
-        new(name, -1, flags | CommandFlags.Write | CommandFlags.AllShards | CommandFlags.ArbitraryKeys, summary)
+    private static CommandSpec Flush(string name, Action<ShardContext, ArgumentList> handler, string summary) =>
+        new(name, -1, Write, summary)
         {
             OnShard = handler,
             Group = "server",

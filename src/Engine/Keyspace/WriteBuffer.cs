@@ -266,10 +266,14 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
     }
 
     /// <summary>The pending writes since the last <see cref="Clear"/>, in their order. A superseded write is left out,
-    /// unless a swap may have taken it to another database first.</summary>
+    /// unless a swap may have taken it to another database first. They follow a deletion for each key that was written
+    /// before the clearing, because a shard must learn that such a key has existed.</summary>
     public IEnumerable<PendingWrites.Write> Changes() =>
-        Enumerable.Range(_clearedAt + 1, _pending.Count - _clearedAt - 1)
-            .Where(i => _simulated.Count > 0 || _pending.IsNewest(i)).Select(i => _pending[i]);
+        Enumerable.Range(0, Math.Max(0, _clearedAt)).Select(i => _pending[i])
+            .Where(static write => write.Space.Kind == KeySpace.User)
+            .Select(static write => write with { Change = write.Change with { IsDeletion = true } })
+            .Concat(Enumerable.Range(_clearedAt + 1, _pending.Count - _clearedAt - 1)
+                .Where(i => _simulated.Count > 0 || _pending.IsNewest(i)).Select(i => _pending[i]));
 
     private bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into, bool needsString)
     {

@@ -42,12 +42,14 @@ internal sealed class BoundedSteps(ShardContext context)
         try
         {
             step.Run(context);
+            keys.Recorder!.EndAttempt(isKept: true);
             _deferred?.Deliver();
             return true;
         }
         catch (BudgetExceededException)
         {
             keys.Buffer.RollBack(savepoint);
+            keys.Recorder!.EndAttempt(isKept: false);
             _deferred?.Discard();
             context.EndCommand();
             return false;

@@ -27,6 +27,7 @@ public sealed class LogReplay(ShardStateMachine shard, ulong appliedIndex)
                 import.Import(place, scan.Take());
             }
         }
+        shard.Store.Deletions.Inherit(parents.Select(static parent => parent.Store.Deletions));
         return new ShardOpening(
             parents.Max(parent => parent.ClockMs), parents.Max(parent => parent.Lifecycle.VersionEnd),
             shard.Store.ContentHash);

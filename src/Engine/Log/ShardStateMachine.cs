@@ -20,6 +20,7 @@ public sealed class ShardStateMachine
 
     private readonly ShardContext _context;
     private readonly BoundedSteps _steps;
+    private readonly DeletionHistory _deletions;
     private readonly RespWriter _unseen = new() { Budget = ReplyBudget.None };
     private readonly EntryTime _time = new();
     private RoundLedger? _ledger;
@@ -43,6 +44,8 @@ public sealed class ShardStateMachine
         Abandoned = new AbandonedPages(store);
         Intents = new ShardIntents(store);
         _context = new(new Keyspace(store) { Abandoned = Abandoned }, seed, ValueBytesMax) { Intents = Intents };
+        _context.Keys.Recorder = new DeletionRecorder(store, _context.Keys.Budget);
+        _deletions = store.Deletions;
         _steps = new BoundedSteps(_context);
     }
 
@@ -165,9 +168,7 @@ public sealed class ShardStateMachine
             var spec = ShardCommands.Table.Resolve(arguments);
             if (spec is not { RunsOnShard: true } || !spec.TakesCount(arguments.Count))
                 reader.Throw($"contains a command that this node does not know: {RespErrorText.Show(arguments[0])}");
-            _context.Keys.Version = VersionAt(index) + (uint)i;
-            (_context.Level, _context.MemoryBytesMax) = (reader.Level, reader.MemoryBytesMax);
-            _context.Keys.Database = reader.Database;
+            BeginCommand(reader, VersionAt(index) + (uint)i);
             var request = waiting?[next++];
             if (next < waiting?.Count)
                 waiting[next].Prefetch();
@@ -180,6 +181,7 @@ public sealed class ShardStateMachine
                 _doneOfEntry = i;
                 return false;
             }
+            _deletions.Advance(VersionAt(index) + (uint)i, ClockMs);
             request?.Failure = _context.Failure;
             _context.Reply.DropIfOverdrawn();
             if (i == reader.Count - 1 || isOutOfTime?.Invoke() != true)
@@ -195,6 +197,14 @@ public sealed class ShardStateMachine
         Invariant.Check(waiting is null || next == waiting.Count, "an entry answers each of its requests");
         _doneOfEntry = _servedOfEntry = 0;
         return true;
+    }
+
+    private void BeginCommand(in EntryReader reader, ulong version)
+    {
+        (_context.Keys.Version, _context.Keys.Database) = (version, reader.Database);
+        (_context.Level, _context.MemoryBytesMax) = (reader.Level, reader.MemoryBytesMax);
+        if (!_deletions.IsStarted && Features.MissingKeyWatches.IsEnabledAt(reader.Level))
+            _deletions.Start();
     }
 
     private bool TryExecute(scoped in CommandStep step, WriteTicket ticket, bool isOnLoop)
@@ -259,6 +269,7 @@ public sealed class ShardStateMachine
                 _doneOfEntry = i;
                 return false;
             }
+            _deletions.Advance(VersionAt(index) + (uint)i, ClockMs);
             if (i == reader.Count - 1 || isOutOfTime?.Invoke() != true)
                 continue;
             _doneOfEntry = i + 1;

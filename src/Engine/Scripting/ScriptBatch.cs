@@ -69,6 +69,9 @@ public sealed class ScriptBatch
             // The buffer does not simulate what a flush or a swap does to unconfirmed deliveries.
             if (Keys.Buffer.HasSimulated)
                 break;
+            // Nor does it record deletions.
+            if (count > 0 && WatchCommand.NeedsHistory(request))
+                break;
             _needsEntry |= request.Script is null || !request.Ticket.IsNone;
             if (!request.IsWrite)
                 continue;

@@ -4,12 +4,15 @@ using ShardStore.Storage;
 namespace ShardStore.Engine;
 
 /// <summary>Returns the records that a transaction needs from a shard, including expired ones.
-/// <code>details: (database needs-value) for each key, [page-key radius], [database [argument]],
+/// <code>details: (database needs-value + 2 * is-watched) for each key, [page-key radius], [database [argument]],
 ///          (database is-count pattern)*
-/// reply: 1 time log-time epoch, (0 deletions | sequence expiry has-value value) for each key,
+/// reply: 1 time log-time epoch, ([watch] 0 deletions | [watch] sequence expiry has-value value) for each key,
 ///        (1 page-key page)* 0, ((sequence expiry key)* 0 digest)*</code></summary>
 internal static class FetchCommand
 {
+    /// <summary>Only requests of <see cref="Features.MissingKeyWatches"/> cause it to be sent.</summary>
+    public const int IsWatchedFlag = 2;
+
     /// <summary>A shorter string is returned even if only its existence is needed so far.</summary>
     private const int UnaskedBytesMax = 256;
 
@@ -26,7 +29,10 @@ internal static class FetchCommand
         for (var i = TransactionStep.FirstKey; i < step.Count; i++)
         {
             keys.Database = (int)details.Number();
-            var (needsValue, exists, record) = (details.Flag(), TryRead(keys, keys.Space, step[i]), keys.Record);
+            var wants = details.Number();
+            if ((wants & IsWatchedFlag) != 0)
+                FetchedWatch.Write(keys, step[i], reply);
+            var (needsValue, exists, record) = ((wants & 1) != 0, TryRead(keys, keys.Space, step[i]), keys.Record);
             reply.Number(exists ? (long)record.Sequence : 0);
             reply.Number(exists ? record.ExpireAtMs : context.DeletionsOf(step[i]));
             if (!exists)

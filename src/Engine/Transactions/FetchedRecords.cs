@@ -39,11 +39,16 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
         if (request.Spec.Name != ExecCommand.Name)
         {
             Want(database, request.Spec, arguments);
+            for (var i = 1; request.Spec.Name == WatchCommand.Name && i < arguments.Count; i++)
+                Find(database, arguments[i]).Watch ??= new FetchedWatch();
             return;
         }
         var watched = ExecCommand.Watched(arguments);
         for (var i = 0; i < watched.Count; i += 2)
-            Find(KeyVersion.Of(Token.Integer(watched[i + 1])).Database, watched[i]);
+        {
+            var seen = KeyVersion.Of(Token.Integer(watched[i + 1]));
+            Find(seen.Database, watched[i]).Watch ??= seen.MissingSince is null ? null : new FetchedWatch();
+        }
         foreach (var command in new ExecCommand.Queued(arguments))
         {
             var spec = ShardCommands.Table.Resolve(command)!;
@@ -110,6 +115,8 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
         return !_keysOfCommand.Exists(static key => key.IsIncomplete);
     }
 
+    internal FetchedWatch WatchOf(int database, ReadOnlySpan<byte> key) => Find(database, key).Watch!;
+
     internal Participant ParticipantOf(int slot)
     {
         var id = shardOfSlot(slot).Id;
@@ -129,7 +136,7 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
     /// <summary>A large string is not fetched only to be replaced or deleted.</summary>
     private static bool NeedsValues(CommandSpec spec) => spec.Name is not ("del" or "unlink" or "exists" or "touch"
         or "type" or "ttl" or "pttl" or "mset" or "msetnx" or "setex" or "psetex" or "setnx" or "dbsize"
-        or "shardstore.versions" or ExecCommand.Name);
+        or WatchCommand.Name or WatchCommand.OlderName or ExecCommand.Name);
 
     private static bool OnlyReplaces(ArgumentList set) =>
         set.Count == 3 || (set.Count == 5 && (Token.Is(set[3], "EX"u8) || Token.Is(set[3], "PX"u8)));

@@ -47,7 +47,7 @@ public sealed class Participant(int shardId)
         foreach (var key in wanted)
         {
             _fields.Number(key.Database);
-            _fields.Flag(key.NeedsValue);
+            _fields.Number((key.NeedsValue ? 1 : 0) + (key.Watch is null ? 0 : FetchCommand.IsWatchedFlag));
         }
         _fields.Number(WantedPages.Count);
         foreach (var (key, radius) in WantedPages)
@@ -81,7 +81,7 @@ public sealed class Participant(int shardId)
         {
             _fields.Number(key.Database);
             _fields.Number((long)key.Sequence!.Value);
-            _fields.Number(intent is null ? key.Deletions : 0);
+            _fields.Number(intent is null ? key.Deletions : key.Watch?.Condition ?? 0);
         }
         foreach (var listing in Listings)
         {
@@ -105,6 +105,7 @@ public sealed class Participant(int shardId)
         {
             if (!key.IsWanted)
                 continue;
+            key.Watch?.Read(ref fields);
             var sequence = (ulong)fields.Number();
             if ((key.Sequence ??= sequence) != sequence)
                 return false;
@@ -172,6 +173,9 @@ internal sealed class FetchedKey(int database, byte[] key)
     public long ExpireAtMs { get; set; }
 
     public long Deletions { get; set; }
+
+    /// <summary>Is set before the first fetch if WATCH asks for the key, or found it missing.</summary>
+    public FetchedWatch? Watch { get; set; }
 
     public bool HasValue { get; set; }
 

@@ -22,7 +22,7 @@ internal static class ReadValidation
             var (sequence, deletions) = ((ulong)details.Number(), details.Number());
             var isUnchanged = FetchCommand.TryRead(keys, keys.Space, step[i])
                 ? keys.Record.Sequence == sequence && !ExpiresBetween(keys.Record, claim.TimeMs, keys.NowMs)
-                : sequence == 0 && (locks || deletions == context.DeletionsOf(step[i]));
+                : sequence == 0 && StayedMissing(context, step[i], locks, deletions);
             if (!isUnchanged || context.Intents!.HolderOf(step[i]) is not null)
                 return false;
         }
@@ -33,6 +33,9 @@ internal static class ReadValidation
         }
         return true;
     }
+
+    private static bool StayedMissing(ShardContext context, ReadOnlySpan<byte> key, bool locks, long deletions) =>
+        locks ? FetchedWatch.Holds(context.Keys, key, deletions) : deletions == context.DeletionsOf(key);
 
     /// <summary>Other clients may already have seen the absence of what the transaction has read.</summary>
     private static bool ExpiresBetween(RecordBuffer record, long fromMs, long toMs)

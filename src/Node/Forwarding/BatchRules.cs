@@ -102,8 +102,10 @@ internal sealed class BatchRules
     }
 
     /// <summary>WATCH must not see the provisional versions of earlier writes in the same transaction.</summary>
-    private static bool MayJoin(ClientRequest request) =>
-        request is { MayCrossShards: true, RunsAlone: false, Spec.Name: not "shardstore.versions" };
+    private static bool MayJoin(ClientRequest request) => request is
+    {
+        MayCrossShards: true, RunsAlone: false, Spec.Name: not (WatchCommand.Name or WatchCommand.OlderName),
+    };
 
     private static bool HandsOver(ClientRequest write) => s_handOvers.Contains(write.Spec.Name)
         || write.Afterwards is not null

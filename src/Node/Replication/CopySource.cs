@@ -222,7 +222,7 @@ internal sealed class CopySource : IRecordMirror
         }
         var end = new ShardOpening(_machine.ClockMs, lifecycle.VersionEnd, ContentHash: 0);
         foreach (var stream in _feeds.Select(feed => feed.Stream))
-            _host.Tell(stream.Target.Host, () => stream.Target.Finish(stream, end));
+            _host.Tell(stream.Target.Host, () => stream.Target.Finish(stream, end, _machine.Store.Deletions));
     }
 
     private sealed class Feed(CopyStream stream, CopyScan scan)

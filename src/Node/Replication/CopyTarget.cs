@@ -128,11 +128,13 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
         });
 
     /// <summary>The parent is sealed, and all its batches have been imported.</summary>
-    public void Finish(CopyStream stream, ShardOpening end)
+    public void Finish(CopyStream stream, ShardOpening end, Storage.DeletionHistory deletions)
     {
         if (!IsCurrent(stream))
             return;
-        _parents[stream.Place].End = end;
+        (_parents[stream.Place].End, _parents[stream.Place].Deletions) = (end, deletions);
+        if (IsComplete)
+            group.Machine.Store.Deletions.Inherit(Array.ConvertAll(_parents, static parent => parent.Deletions!));
         host.MarkDirty(group);
     }
 
@@ -200,5 +202,7 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
         public bool IsScanned { get; set; }
 
         public ShardOpening? End { get; set; }
+
+        public Storage.DeletionHistory? Deletions { get; set; }
     }
 }

@@ -15,11 +15,11 @@ internal sealed class LeasedReader : IRecordReader
     private StoreRead _last;
     private bool _mayWait;
 
-    public LeasedReader(IStoreReader store, MeterPart meter)
+    public LeasedReader(IStoreReader store, DeletionHistory deletions, MeterPart meter)
     {
         _store = store;
         Meter = meter;
-        _context = new ReadContext(new KeyReader(this), Random.Shared.Next());
+        _context = new ReadContext(new KeyReader(this) { Deletions = deletions }, Random.Shared.Next());
     }
 
     public MeterPart Meter { get; }

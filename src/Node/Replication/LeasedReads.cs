@@ -220,7 +220,7 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
         for (var loop = 0; loop < _readers.Length; loop++)
         {
             var counted = _readers[loop]?.Meter ?? meter.NewPart();
-            Volatile.Write(ref _readers[loop], new LeasedReader(store.OpenReader(), counted));
+            Volatile.Write(ref _readers[loop], new LeasedReader(store.OpenReader(), store.Deletions, counted));
         }
     }
 }

@@ -51,6 +51,8 @@ internal sealed class StepRound(Forwarder forwarder, StepKind kind, long writer 
         step.Prepare(protocol: 2);
         TransactionStep.Begin(step, kind);
         (step.ShardId, step.IsNoTouch, step.Writer) = (shardId, true, writer);
+        // A shard that only gets such steps must also learn that an upgrade has been finalized.
+        step.Level = Math.Max(step.Level, forwarder.Map.Level);
         Steps.Add(step);
         return step;
     }

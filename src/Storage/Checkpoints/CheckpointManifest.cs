@@ -19,6 +19,9 @@ internal sealed record CheckpointManifest
     /// <summary>Appends the counts and the map of the databases, once the store has used another one than 0.</summary>
     private const byte DatabasesVersion = 3;
 
+    /// <summary>Also appends the <see cref="DeletionHistory"/>, once that has been started.</summary>
+    private const byte DeletionsVersion = 4;
+
     /// <summary>FASTER's addresses have 48 bits.</summary>
     private const long AddressMax = (1L << 48) - 1;
 
@@ -32,6 +35,7 @@ internal sealed record CheckpointManifest
     public required CheckpointState State { get; init; }
     public required StoreCounters Counters { get; init; }
     public DatabaseMap? Map { get; init; }
+    public byte[] Deletions { get; init; } = [];
     public required int PageBytes { get; init; }
     public required long SegmentBytes { get; init; }
     public required long IndexBytes { get; init; }
@@ -57,7 +61,9 @@ internal sealed record CheckpointManifest
         using BinaryWriter writer = new(bytes, Encoding.UTF8);
         writer.Write(Magic);
         bool hasDatabases = Counters.Numbered is not null || Map is not null;
-        writer.Write(hasDatabases ? DatabasesVersion : Counters.HasCollections ? CollectionsVersion : Version);
+        byte version = Deletions.Length > 0 ? DeletionsVersion
+            : hasDatabases ? DatabasesVersion : Counters.HasCollections ? CollectionsVersion : Version;
+        writer.Write(version);
         writer.Write(Number);
         writer.Write(Generation);
         writer.Write(Token.ToByteArray());
@@ -73,8 +79,13 @@ internal sealed record CheckpointManifest
         writer.Write(PageCrcs.Length);
         foreach (uint crc in PageCrcs)
             writer.Write(crc);
-        if (hasDatabases)
+        if (version >= DatabasesVersion)
             WriteDatabases(writer);
+        if (version >= DeletionsVersion)
+        {
+            writer.Write(Deletions.Length);
+            writer.Write(Deletions);
+        }
         writer.Flush();
         writer.Write(Crc32C.Compute(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));
         writer.Flush();
@@ -115,7 +126,10 @@ internal sealed record CheckpointManifest
             FasterMetadata = reader.ReadBytes(ReadCount(reader, 1)),
             PageCrcs = ReadCrcs(reader),
         };
-        return bytes[sizeof(uint)] == DatabasesVersion ? manifest.ReadDatabases(reader) : manifest;
+        if (bytes[sizeof(uint)] >= DatabasesVersion)
+            manifest = manifest.ReadDatabases(reader);
+        return bytes[sizeof(uint)] >= DeletionsVersion
+            ? manifest with { Deletions = reader.ReadBytes(ReadCount(reader, 1)) } : manifest;
     }
 
     private static void CheckEnvelope(string file, byte[] bytes)
@@ -126,10 +140,10 @@ internal sealed record CheckpointManifest
         uint expected = Crc32C.Compute(bytes.AsSpan(0, bytes.Length - CrcBytes));
         if (found != expected)
             throw new StorageCorruptException(file, bytes.Length - CrcBytes, $"CRC32C {expected:x8}, found {found:x8}");
-        if (bytes[sizeof(uint)] is < Version or > DatabasesVersion)
+        if (bytes[sizeof(uint)] is < Version or > DeletionsVersion)
         {
             throw new IOException($"{file}: checkpoint manifest version {bytes[sizeof(uint)]}, this node reads "
-                + $"version {Version} to {DatabasesVersion}");
+                + $"version {Version} to {DeletionsVersion}");
         }
     }
 

@@ -24,6 +24,9 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
     private long _keysLeft;
     private long _examinedLeft;
 
+    /// <summary>The buckets and records that <see cref="Find"/> has looked at so far.</summary>
+    public long Examined { get; private set; }
+
     private bool IsExhausted => _keysLeft <= 0 || _examinedLeft <= 0;
 
     public KeyCursor Scan(KeyCursor cursor, int keysMax, IRecordVisitor visitor, CheckpointManifest? newest)
@@ -53,7 +56,7 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
     {
         if (log.Index.BucketsOf(space) is not { } marked)
             return;
-        _keysLeft = keysMax;
+        (_keysLeft, _examinedLeft) = (keysMax, 0);
         _newerKeys.Clear();
         using RawLog raw = new(log);
         for (long bucket = -1; _keysLeft > 0 && (bucket = marked.NextFrom(bucket + 1)) >= 0;)
@@ -63,6 +66,7 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
             if (_keysLeft == before)
                 marked.Unmark(bucket);
         }
+        Examined -= _examinedLeft;
         if (_keysLeft == keysMax)
             marked.LowestAddress = log.TailAddress;
     }

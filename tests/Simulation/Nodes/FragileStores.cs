@@ -123,6 +123,7 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
     {
         private readonly Compaction _compaction = new(owner);
 
+        public DeletionHistory Deletions => store.Deletions;
         public long KeyCount => store.KeyCount;
         public long ExpiringCount => store.ExpiringCount;
         public long LiveBytes => store.LiveBytes;

@@ -10,6 +10,7 @@ internal sealed class DictionaryStore : IKeyValueStore
 
     private sealed record Entry(KeySpace Space, byte[] Key, byte[] Value, long ExpireAtMs, ulong Sequence);
 
+    public DeletionHistory Deletions { get; } = new();
     public long KeyCount => Live.LongCount(entry => entry.Space.Kind == KeySpace.User);
     public long ExpiringCount => Live.LongCount(entry => entry.Space.Kind == KeySpace.User && entry.ExpireAtMs != 0);
     public long LiveBytes => Live.Sum(entry => (long)entry.Key.Length + entry.Value.Length);

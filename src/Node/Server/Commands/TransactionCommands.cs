@@ -67,9 +67,10 @@ internal static class TransactionCommands
             ?? (spec.Has(CommandFlags.DenyOutOfMemory) && IsFull(session, target) ? MemoryLimit.Refusal : null);
     }
 
-    /// <summary>Whether this node would have to store the write, and cannot make room for it.</summary>
+    /// <summary>Whether this node would have to store the write, and cannot make room for it. If it has yet to
+    /// apply what may be a deletion, the decision is left to EXEC.</summary>
     private static bool IsFull(ConnectionSession session, ShardTarget target) =>
-        session.Server.Live.Memory is { CanEvict: false, IsReached: true }
+        session.Server.Live.Memory is { IsExhausted: true } memory && !memory.HasUnappliedFrom(long.MaxValue)
         && session.Map.Shard(target.ShardId)?.Replicas.Select(static replica => replica.Node)
             .Contains(session.Server.Cluster.SelfNode) == true;
 
@@ -124,7 +125,7 @@ internal static class TransactionCommands
         }
         var watches = transaction.BeginWatch();
         var command = new RespArguments();
-        command.Add("shardstore.versions"u8);
+        command.Add(WatchCommand.NameAt(session.Map.Level));
         command.AddAll(arguments.Slice(1));
         new ShardFanOut(session, request, command, (shards, reply) => Keep(shards, reply, watches)).Start(target);
     }
