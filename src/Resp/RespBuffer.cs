@@ -71,12 +71,13 @@ public class RespBuffer(int capacityBytes) : IBufferWriter<byte>
         return written;
     }
 
-    /// <summary>Replaces the content by that of a complete buffer with the same budget, without copying it.</summary>
+    /// <summary>Replaces the content by that of another buffer with the same budget, without copying it.</summary>
     public void MoveFrom(RespBuffer other)
     {
         Clear();
         (_buffer, other._buffer) = (other._buffer, _buffer);
         (_length, _room, _chargedBytes, other._chargedBytes) = (other._length, other._room, other._chargedBytes, 0);
+        _droppedBytes = other._droppedBytes;
         other.Clear();
     }
 

@@ -200,6 +200,15 @@ public sealed class ClientRequest : Invocation
         (KeysFound, KeysMissed) = (part.KeysFound, part.KeysMissed);
     }
 
+    /// <summary>For the owner of a complete request. The other reply must have the same budget.</summary>
+    internal void ReplaceReply(RespWriter other)
+    {
+        Reply.MoveFrom(other);
+        Reply.MayOverdraw = other.MayOverdraw;
+        if (Reply.IsDropped)
+            ReportDroppedReply();
+    }
+
     /// <summary>For the owner, before it fills the request anew.</summary>
     internal void Prepare(int protocol)
     {

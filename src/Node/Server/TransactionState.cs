@@ -14,9 +14,6 @@ public sealed class QueuedCommand(CommandSpec spec, RespArguments arguments)
     public Action<RespWriter>? WriteReply { get; set; }
 }
 
-/// <summary>A key and the version it had when WATCH saw it; 0 = it did not exist.</summary>
-public sealed record WatchedKey(byte[] Key, KeyVersion Version);
-
 /// <summary>MULTI and WATCH of one connection. The list of watched keys is replaced when the watches end, so that
 /// versions which arrive late have no effect. Owned by the connection's loop.</summary>
 public sealed class TransactionState
@@ -25,7 +22,7 @@ public sealed class TransactionState
     private const int SpareCommandsMax = 16;
     private const int SpareCommandBytesMax = 512;
 
-    private List<WatchedKey> _watched = [];
+    private WatchedKeys? _watched;
     private List<QueuedCommand> _queue = [];
     private List<QueuedCommand>? _spareQueue;
     private Stack<QueuedCommand>? _spareCommands;
@@ -40,10 +37,10 @@ public sealed class TransactionState
     /// <summary>Of the arguments in the queue.</summary>
     public long QueuedBytes { get; private set; }
 
-    public IReadOnlyList<WatchedKey> Watched => _watched;
+    public IReadOnlyList<WatchedKey> Watched => _watched?.All ?? [];
 
     /// <summary>WATCH was sent; its versions may not be here yet.</summary>
-    public bool HasWatches { get; private set; }
+    public bool HasWatches => _watched is not null;
 
     public void Open() => IsOpen = true;
 
@@ -80,23 +77,14 @@ public sealed class TransactionState
     }
 
     /// <summary>The list that versions are to be added to.</summary>
-    public List<WatchedKey> BeginWatch()
-    {
-        HasWatches = true;
-        return _watched;
-    }
+    public WatchedKeys BeginWatch() => _watched ??= new();
 
-    public void Unwatch()
-    {
-        if (HasWatches)
-            _watched = [];
-        HasWatches = false;
-    }
+    public void Unwatch() => _watched = null;
 
     /// <summary>Ends the transaction and hands out what it was.</summary>
-    public (List<WatchedKey> Watched, List<QueuedCommand> Queue) Take()
+    public (IReadOnlyList<WatchedKey> Watched, List<QueuedCommand> Queue) Take()
     {
-        var taken = (_watched, _queue);
+        var taken = (Watched, _queue);
         Discard();
         return taken;
     }

@@ -115,8 +115,8 @@ internal static class TransactionCommands
         }
         var arguments = request.Arguments.List;
         var error = ShardTarget.Find(session.Map, request.Spec, arguments, out var target, session.MayCrossShards);
-        if (error == null && transaction.Watched.Count + arguments.Count > session.Server.Options.Limits.WatchedKeysMax)
-            error = $"ERR at most {session.Server.Options.Limits.WatchedKeysMax} keys can be watched";
+        if (error == null && arguments.Count - 1 > session.Server.Options.Limits.WatchedKeysMax)
+            error = TooManyWatches(session);
         if (error != null)
         {
             request.Fail(error);
@@ -126,19 +126,29 @@ internal static class TransactionCommands
         var command = new RespArguments();
         command.Add("shardstore.versions"u8);
         command.AddAll(arguments.Slice(1));
-        new ShardFanOut(session, request, command, (shards, reply) => Keep(shards, reply, watches)).Start(target);
+        new ShardFanOut(session, request, command, (shards, reply) => Keep(session, shards, reply, watches))
+            .Start(target);
     }
 
-    private static void Keep(ShardFanOut shards, RespWriter reply, List<WatchedKey> watches)
+    private static string TooManyWatches(ConnectionSession session) =>
+        $"ERR at most {session.Server.Options.Limits.WatchedKeysMax} keys can be watched";
+
+    private static void Keep(ConnectionSession session, ShardFanOut shards, RespWriter reply, WatchedKeys watches)
     {
         var part = shards.Parts[0];
-        var at = 0;
+        var (at, countBefore) = (0, watches.All.Count);
         var count = FanOut.ReadNumber(part.Reply.Written, ref at);
         for (var i = 1; i <= count; i++)
         {
             var version = (ulong)FanOut.ReadNumber(part.Reply.Written, ref at);
             watches.Add(new WatchedKey(part.Arguments[i].ToArray(), new KeyVersion(part.Database, version)));
         }
-        reply.WriteOk();
+        if (watches.All.Count <= session.Server.Options.Limits.WatchedKeysMax)
+        {
+            reply.WriteOk();
+            return;
+        }
+        watches.Truncate(countBefore);
+        reply.WriteError(TooManyWatches(session));
     }
 }

@@ -65,10 +65,7 @@ internal static class TransactionExec
             arguments.Add(watch.Key);
             arguments.Add(watch.Version.Argument);
         }
-        arguments.Add(queue.Count);
-        // A transaction that the replies of its local commands have made too large is refused when it is submitted.
-        for (var i = 0; i < queue.Count && arguments.ByteCount <= ReplicaHostOptions.CommandBytesMax; i++)
-            AddCommand(session, request, queue[i]);
+        AddCommands(session, request, queue, hasWatches: watched.Count > 0);
         request.Spec = ShardCommands.Table.Resolve(arguments.List)!;
         request.IsWrite = queue.Exists(command => command.Spec.IsWrite);
         session.Transaction.Recycle(queue);
@@ -87,40 +84,68 @@ internal static class TransactionExec
         request.Reply.WriteError(RespErrorText.ExecAbortedBy(MemoryLimit.Refusal));
     }
 
-    /// <summary>On the connection, before it sends the reply of EXEC: publishes what was to be, if all was carried out.
-    /// </summary>
+    /// <summary>On the connection, before it sends the reply of EXEC: does what had to wait for the shard, unless the
+    /// transaction was aborted.</summary>
     public static void Finish(ClientRequest request)
     {
-        if (request.Reply.Written is not [(byte)'*', not (byte)'-', ..])
+        var reply = request.Reply.Written;
+        if (reply is not [(byte)'*', not (byte)'-', ..] && !reply.StartsWith("-SHARDSTORE.APPLIED"u8))
             return;
         foreach (var after in request.Afterwards!)
             after();
     }
 
-    private static void AddCommand(ConnectionSession session, ClientRequest request, QueuedCommand command)
+    private static void AddCommands(
+        ConnectionSession session, ClientRequest request, List<QueuedCommand> queue, bool hasWatches)
+    {
+        DeferredCommands? deferred = null;
+        var firstDeferred = DeferredCommands.FirstPosition(queue, hasWatches);
+        var lastScript = queue.FindLastIndex(static command => command.Spec.IsScript || command.Spec.InnerAt > 0);
+        request.Arguments.Add(queue.Count);
+        // A transaction that the replies of its local commands have made too large is refused when it is submitted.
+        for (var i = 0; i < queue.Count && request.Arguments.ByteCount <= ReplicaHostOptions.CommandBytesMax; i++)
+        {
+            // A later script may be the one that is loaded here. Like EVAL, that only fills the cache.
+            var mayDefer = i >= firstDeferred && (i > lastScript || queue[i].Spec.Name != "script|load");
+            if (!TryAddCommand(session, request, queue[i], mayDefer))
+                (deferred ??= new(session, request)).Add(i, queue[i]);
+        }
+        if (deferred is null)
+            return;
+        (request.Afterwards ??= []).Add(deferred.Run);
+        session.Hold();
+    }
+
+    /// <summary>Returns false if it has added only a placeholder.</summary>
+    private static bool TryAddCommand(
+        ConnectionSession session, ClientRequest request, QueuedCommand command, bool mayDefer)
     {
         var arguments = request.Arguments;
         var refusal = AccessCheck.RefuseQueued(session, command)
             ?? DatabaseCommands.CheckRange(command.Spec, command.Arguments.List, session.Server.Live.DatabaseCount);
         if (refusal is null && command.Spec.Name == "select" && TryAddSelect(session, request, command))
-            return;
+            return true;
         if (refusal is null && command.Spec.Scope != CommandScope.Connection)
         {
             arguments.Add(command.Arguments.Count);
             arguments.Add(command.Spec.Name == "scan" ? WholeShardCommands.ScanAllName : command.Arguments[0]);
             arguments.AddAll(command.Arguments.List.Slice(1));
             ClientScriptCall.Attach(session, request, command.Spec, command.Arguments.List);
-            return;
+            return true;
         }
         arguments.Add(0);
+        var isDeferred = false;
         var reply = new RespWriter { Protocol = request.Reply.Protocol };
         if (refusal is not null)
             reply.WriteError(refusal);
         else if (command.Spec.Name is "publish" or "spublish")
             PubSubCommands.PublishAfter(session, command, request, reply);
+        else if (isDeferred = mayDefer && !DeferredCommands.HasNoEffect(command))
+            reply.WriteOk();
         else
             reply = RunHere(session, command, request.Reply.Protocol);
         arguments.Add(reply.Written);
+        return !isDeferred;
     }
 
     /// <summary>The connection changes its database only if the transaction runs, so its next command must wait.
@@ -145,8 +170,8 @@ internal static class TransactionExec
         return reply;
     }
 
-    /// <summary>Commands that touch no data run before the transaction is sent; nobody can tell.</summary>
-    private static RespWriter RunHere(ConnectionSession session, QueuedCommand command, int protocol)
+    /// <summary>Runs a command that touches no data, and returns its reply.</summary>
+    internal static RespWriter RunHere(ConnectionSession session, QueuedCommand command, int protocol)
     {
         var request = new ClientRequest(DetachedOwner.Instance);
         request.Prepare(protocol);
