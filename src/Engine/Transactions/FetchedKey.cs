@@ -28,6 +28,9 @@ internal sealed class FetchedKey(Participant participant, int database, byte[] k
 
     public long Deletions { get; set; }
 
+    /// <summary>Is set before the first fetch if WATCH asks for the key, or found it missing.</summary>
+    public FetchedWatch? Watch { get; set; }
+
     public bool HasValue { get; set; }
 
     public ReadOnlyMemory<byte> Value { get; set; }

@@ -51,7 +51,7 @@ public sealed class Participant(int shardId)
         foreach (var key in _wanted)
         {
             _fields.Number(key.Database);
-            _fields.Flag(key.NeedsValue);
+            _fields.Number((key.NeedsValue ? 1 : 0) + (key.Watch is null ? 0 : FetchCommand.IsWatchedFlag));
         }
         _fields.Number(WantedPages.Count);
         foreach (var (key, radius) in WantedPages)
@@ -103,7 +103,7 @@ public sealed class Participant(int shardId)
         {
             _fields.Number(key.Database);
             _fields.Number((long)key.Sequence!.Value);
-            _fields.Number(intent is null ? key.Deletions : 0);
+            _fields.Number(intent is null ? key.Deletions : key.Watch?.Condition ?? 0);
         }
         foreach (var listing in isFirst ? Listings : [])
         {
@@ -133,6 +133,7 @@ public sealed class Participant(int shardId)
         (_, TimeMs, AgreedMs, Epoch) = (fields.Flag(), fields.Number(), fields.Number(), fields.Number());
         foreach (var key in _wanted)
         {
+            key.Watch?.Read(ref fields);
             var sequence = (ulong)fields.Number();
             if ((key.Sequence ??= sequence) != sequence)
                 return false;
