@@ -14,6 +14,7 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
     private const int ClientsPerBurst = 4;
     private const int RequestsPerClient = 7;
     private const int LeaseClientsPerBurst = 2;
+    private const int LeaseRequestsPerClient = 12;
     private const int IncrementsPerClient = 2;
     private const int WatchesPerBurst = 100;
     private const int FinalReadsMax = 20;
@@ -100,7 +101,7 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
         for (var i = 0; i < LeaseClientsPerBurst; i++)
         {
             if (Connect() is { } holder)
-                UseLeases(holder, RequestsPerClient);
+                UseLeases(holder, LeaseRequestsPerClient);
             if (Connect() is { } watcher)
                 Increment(watcher, IncrementsPerClient);
         }
@@ -110,9 +111,11 @@ internal sealed class TransactionPlan(SimulatedCluster cluster)
     private void UseLeases(ClientConnection connection, int left)
     {
         if (connection.IsOpen && !Stopping && left > 0)
-            Send(connection, _leases.Draw(), _ => UseLeases(connection, left - 1));
+            Send(connection, _leases.Draw(), _ => _world.Events.After(_world.Between(0, 20_000), Next));
         else
             connection.Close();
+
+        void Next() => UseLeases(connection, left - 1);
     }
 
     /// <summary>After a failure, the connection may still have watches, and is not used again.</summary>

@@ -31,7 +31,7 @@ internal sealed class LeaseWorkload(SimulatedWorld world)
     public DrawnRequest Draw()
     {
         string[] some = [.. _keys.Where(_ => world.Chance(0.6)).DefaultIfEmpty(PickKey())];
-        string[] renewal = ["0", $"{world.Between(2, 30)}", $"{++_lastValue}", .. some];
+        string[] renewal = ["0", $"{world.Between(1, 12)}", $"{++_lastValue}", .. some];
         return world.Random.Next(100) switch
         {
             < 4 => Record(["EVAL", ListAndRenew, .. renewal], some),
@@ -40,8 +40,6 @@ internal sealed class LeaseWorkload(SimulatedWorld world)
             _ => Read(PickKey()),
         };
     }
-
-    public DrawnRequest Read(string key) => Record(["MGET", key], [key]);
 
     /// <summary>Returns what records the value that a request, which is sent now, has found.</summary>
     public Action<RespReply> Observe(string key)
@@ -62,6 +60,8 @@ internal sealed class LeaseWorkload(SimulatedWorld world)
             world.Counters.Count("transactions: expired leases checked", gone.Count > 0 ? 1 : 0);
         }
     }
+
+    private DrawnRequest Read(string key) => Record(["MGET", key], [key]);
 
     private DrawnRequest Record(string[] line, string[] keys)
     {
