@@ -113,7 +113,7 @@ public sealed class IntentTests
     public void An_intent_in_parts_survives_restarts_and_leaves_no_records(string end, string length)
     {
         Execute("setrange k 5000 x");
-        while (Participant.HasUnsentChanges)
+        while (Participant.UnsentBytes > 0)
         {
             Assert.Equal(Yes, Validate(StepKind.Prepare, partBytes: 1000));
             _shard = new ShardStateMachine(_shard.Store);
@@ -218,7 +218,8 @@ public sealed class IntentTests
         var step = new Invocation();
         TransactionStep.Begin(step, kind);
         var intent = kind == StepKind.Prepare ? new Intent(Id, Home: 1, Participant.Epoch, Participants: [2]) : null;
-        Participant.WriteValidation(step.Arguments, _claim, intent, partBytes);
+        var claim = _claim with { HasMoreParts = Participant.UnsentBytes > partBytes };
+        Participant.WriteValidation(step.Arguments, claim, intent, partBytes);
         return Call(step);
     }
 }

@@ -36,6 +36,9 @@ public sealed record Intent(long Id, int Home, long HomeEpoch, int[] Participant
 
     public KeySet Keys { get; private init; } = null!;
 
+    /// <summary>The number of prepare steps so far, if the intent takes several.</summary>
+    public int PartCount => Parts.Count;
+
     /// <summary>The size of the record and its parts.</summary>
     internal int Bytes { get; private init; }
 

@@ -13,6 +13,7 @@ public sealed class Participant(int shardId)
     private readonly List<FetchedKey> _wanted = [];
     private int _partsSent;
     private int _changesSent;
+    private bool _hasSentVersions;
 
     public int ShardId => shardId;
 
@@ -33,7 +34,7 @@ public sealed class Participant(int shardId)
 
     public int ChangedBytes => Changes.WrittenCount;
 
-    public bool HasUnsentChanges => _changesSent < ChangedBytes;
+    public int UnsentBytes => ChangedBytes - _changesSent;
 
     internal bool HasAllKeys { get; set; }
 
@@ -79,7 +80,7 @@ public sealed class Participant(int shardId)
     /// <summary>Writes a prepare step that only locks the keys. They must be fetched again afterward.</summary>
     public void WriteLock(RespArguments step, Claim claim, Intent intent)
     {
-        AddClaim(step, claim with { Part = ++_partsSent });
+        AddClaim(step, claim with { Part = ++_partsSent, HasMoreParts = true });
         step.Add([]);
         intent.WriteHeader(_fields);
         AddFields(step);
@@ -89,15 +90,15 @@ public sealed class Participant(int shardId)
 
     /// <summary>Writes the next prepare step, or a check if there is no intent. Only the first one has the keys.
     /// </summary>
-    public void WriteValidation(RespArguments step, Claim claim, Intent? intent, int partBytesMax = int.MaxValue)
+    public void WriteValidation(RespArguments step, Claim claim, Intent? intent, int partBytes = int.MaxValue)
     {
-        var isFirst = _changesSent == 0;
+        var isFirst = !_hasSentVersions;
+        _hasSentVersions = intent is not null;
         var used = isFirst ? Keys.FindAll(static key => key.IsUsed) : [];
-        var changes = intent is null ? []
-            : Changes.WrittenSpan.Slice(_changesSent, Math.Min(partBytesMax, ChangedBytes - _changesSent));
+        var changes = intent is null ? [] : Changes.WrittenSpan.Slice(_changesSent, Math.Min(partBytes, UnsentBytes));
         _changesSent += changes.Length;
-        if (intent is not null && (_partsSent > 0 || HasUnsentChanges))
-            claim = claim with { Part = ++_partsSent, IsLastPart = !HasUnsentChanges };
+        if (_partsSent > 0 || claim.HasMoreParts)
+            claim = claim with { Part = ++_partsSent };
         AddClaim(step, claim);
         foreach (var key in used)
         {

@@ -94,7 +94,7 @@ public sealed class ShardIntents
         else
         {
             var bytes = (earlier?.Parts.Bytes ?? 0) + changes.Rest.Length;
-            new IntentParts(claim.Part, bytes, claim.IsLastPart).WriteTo(record);
+            new IntentParts(claim.Part, bytes, IsComplete: !claim.HasMoreParts).WriteTo(record);
             context.Keys.PutSession(KeyOf(header.Id + claim.Part), changes.Rest, expireAtMs: 0);
         }
         Save(context.Keys, header.Id, record.WrittenSpan, Epoch);

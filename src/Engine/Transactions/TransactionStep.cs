@@ -112,14 +112,14 @@ public readonly record struct Claim(long Owner, int HoldMs, long TimeMs, bool Ha
     /// <summary>Numbers the prepare steps of an intent that takes several, from 1. It is 0 for a single step.</summary>
     public int Part { get; init; }
 
-    public bool IsLastPart { get; init; }
+    public bool HasMoreParts { get; init; }
 
     public static Claim Of(ArgumentList step)
     {
         var fields = new FieldReader(step[1]);
         var claim = new Claim(fields.Number(), (int)fields.Number(), fields.Number(), fields.Flag(), fields.Flag());
         return !fields.HasMore ? claim
-            : claim with { HeldId = fields.Number(), Part = (int)fields.Number(), IsLastPart = fields.Flag() };
+            : claim with { HeldId = fields.Number(), Part = (int)fields.Number(), HasMoreParts = fields.Flag() };
     }
 
     internal void WriteTo(IBufferWriter<byte> fields)
@@ -133,6 +133,6 @@ public readonly record struct Claim(long Owner, int HoldMs, long TimeMs, bool Ha
             return;
         fields.Number(HeldId);
         fields.Number(Part);
-        fields.Flag(IsLastPart);
+        fields.Flag(HasMoreParts);
     }
 }

@@ -32,6 +32,8 @@ internal sealed class IntentRecovery(Forwarder forwarder)
                 continue;
             }
             oldest = Math.Max(oldest, nowMicros - watch.SinceMicros);
+            if (intent.PartCount > watch.PartCount)
+                (watch.PartCount, watch.TriedMicros) = (intent.PartCount, Math.Max(watch.TriedMicros, nowMicros));
             if (nowMicros - watch.TriedMicros > intent.HoldMs * 1000L)
                 Recover((int)key.Group.Id, key.Group.Machine.ClockMs, intent, watch);
         }
@@ -62,5 +64,8 @@ internal sealed class IntentRecovery(Forwarder forwarder)
         public long SinceMicros { get; } = nowMicros;
 
         public long TriedMicros { get; set; } = nowMicros;
+
+        /// <summary>Each new part shows that the coordinator is alive.</summary>
+        public int PartCount { get; set; }
     }
 }

@@ -29,8 +29,8 @@ internal sealed class TransactionBatch(
     /// <summary>Long runs do not count toward the patience, unless there have been more conflicts than this.</summary>
     private const int ExcusedConflictsMax = CheckedAttemptsMax + EscapesMax + 1;
 
-    /// <summary>The shards wait once more for each multiple of this many bytes of changes.</summary>
-    private const int ChangedBytesPerHold = 16 << 20;
+    /// <summary>The shards wait this many times longer for a step that carries a whole part.</summary>
+    private const int HoldsPerPart = 4;
 
     private const int HoldMsMax = 60_000;
 
@@ -239,28 +239,29 @@ internal sealed class TransactionBatch(
             return;
         }
         _chargedBytes = bytes;
-        var holdMs = (int)Math.Min(HoldMsMax, _claim.HoldMs * (1 + (changedBytes / ChangedBytesPerHold)));
+        var holdMs = Math.Min(HoldMsMax, _claim.HoldMs * (changedBytes > partBytes ? HoldsPerPart : 1));
         _claim = _claim with { Owner = _owner, HoldMs = holdMs, MayGrow = run.MayGrow };
         var intent = new Intent(
             _id, home.ShardId, home.Epoch, [.. used.Where(each => each != home).Select(static each => each.ShardId)]);
-        PrepareParts(used, intent, partBytes, timeMs: 0);
+        PrepareParts(used, intent, partBytes);
     }
 
-    private void PrepareParts(List<Participant> participants, Intent intent, int partBytes, long timeMs)
+    /// <summary>A shard that has all its changes gets empty parts, which show that the coordinator is alive.</summary>
+    private void PrepareParts(List<Participant> participants, Intent intent, int partBytes)
     {
         var round = new StepRound(coordinator.Forwarder, StepKind.Prepare);
+        var claim = _claim with { HasMoreParts = participants.Exists(each => each.UnsentBytes > partBytes) };
         foreach (var participant in participants)
         {
-            participant.WriteValidation(round.Add(participant.ShardId).Arguments, _claim,
-                participant.ShardId == intent.Home ? intent : new Intent(_id, intent.Home, HomeEpoch: 0, []),
-                partBytes);
+            var own = participant.ShardId == intent.Home ? intent : new Intent(_id, intent.Home, HomeEpoch: 0, []);
+            participant.WriteValidation(round.Add(participant.ShardId).Arguments, claim, own, partBytes);
         }
         SendPrepare(round, () =>
         {
-            if (participants.FindAll(static each => each.HasUnsentChanges) is [_, ..] left)
-                PrepareParts(left, intent, partBytes, Math.Max(timeMs, round.TimeMs));
+            if (claim.HasMoreParts)
+                PrepareParts(participants, intent, partBytes);
             else
-                Decide(intent, Math.Max(timeMs, round.TimeMs));
+                Decide(intent, round.TimeMs);
         });
     }
 

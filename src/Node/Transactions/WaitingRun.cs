@@ -57,13 +57,13 @@ internal sealed class WaitingRun(Func<WaitingRun, RunStatus> run, int waitsMax, 
         return true;
     }
 
+    [SuppressMessage("Design", "CA1031", Justification = "Continue throws the exception again.")]
     private void Run()
     {
         try
         {
             _status = run(this);
         }
-        // The caller of Continue throws it again.
         catch (Exception failure)
         {
             _failure = ExceptionDispatchInfo.Capture(failure);
