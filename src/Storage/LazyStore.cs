@@ -2,12 +2,13 @@ namespace ShardStore.Storage;
 
 /// <summary>An empty store that is opened by its first write or checkpoint. Until then it needs none of FASTER's pages,
 /// tables and sessions, which take half a megabyte.</summary>
-internal sealed class LazyStore(Func<FasterKeyValueStore> open) : IKeyValueStore
+internal sealed class LazyStore(Func<FasterKeyValueStore> open, DeletionHistory deletions) : IKeyValueStore
 {
     private readonly Lock _opening = new();
     private readonly List<LazyReader> _waiting = [];
     private volatile FasterKeyValueStore? _store;
 
+    public DeletionHistory Deletions => deletions;
     public long KeyCount => _store?.KeyCount ?? 0;
     public long ExpiringCount => _store?.ExpiringCount ?? 0;
     public long LiveBytes => _store?.LiveBytes ?? 0;
@@ -59,6 +60,8 @@ internal sealed class LazyStore(Func<FasterKeyValueStore> open) : IKeyValueStore
 
     public void Clear(ulong sequence) => _store?.Clear(sequence);
 
+    public bool TryClearInPlace() => _store?.TryClearInPlace() ?? true;
+
     public ulong ComputeContentHash() => _store?.ComputeContentHash() ?? 0;
 
     public ulong Scan(ulong cursor, int recordsMax, IRecordVisitor visitor) =>
@@ -69,6 +72,9 @@ internal sealed class LazyStore(Func<FasterKeyValueStore> open) : IKeyValueStore
 
     public KeyCursor ScanKeys(KeyCursor cursor, int keysMax, IRecordVisitor visitor) =>
         _store?.ScanKeys(cursor, keysMax, visitor) ?? default;
+
+    public void FindKeys(KeySpace space, int keysMax, IRecordVisitor visitor) =>
+        _store?.FindKeys(space, keysMax, visitor);
 
     public bool FindExpired(long nowMs, int keysMax, IRecordVisitor visitor) =>
         _store?.FindExpired(nowMs, keysMax, visitor) ?? false;

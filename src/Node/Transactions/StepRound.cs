@@ -29,6 +29,8 @@ internal sealed class StepRound(Forwarder forwarder, StepKind kind, long writer 
 
     public bool IsAnyGone => Steps.Exists(static step => step.Reply.Written.SequenceEqual(TransactionStep.Gone));
 
+    public bool IsAnyNo => Steps.Exists(static step => step.Reply.Written.SequenceEqual(TransactionStep.No));
+
     public static bool IsYes(ClientRequest step) => TransactionStep.ReadReply(step.Reply.Written).IsYes;
 
     /// <summary>Sends a step that has only an id and a time.</summary>
@@ -51,6 +53,8 @@ internal sealed class StepRound(Forwarder forwarder, StepKind kind, long writer 
         step.Prepare(protocol: 2);
         TransactionStep.Begin(step, kind);
         (step.ShardId, step.IsNoTouch, step.Writer) = (shardId, true, writer);
+        // A shard that only gets such steps must also learn that an upgrade has been finalized.
+        step.Level = Math.Max(step.Level, forwarder.Map.Level);
         Steps.Add(step);
         return step;
     }
