@@ -1,3 +1,4 @@
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Storage.Tests.Store;
