@@ -19,6 +19,9 @@ public static class Features
     public static Feature ReleaseCheck { get; } = new(
         CommandLevel.Release13, "Nodes of older releases are rejected when they connect or open a data directory.");
 
+    public static Feature NewerReleaseCheck { get; } = new(
+        CommandLevel.Release14, "Nodes of release 1.3.0 are rejected when they connect or open a data directory.");
+
     public static Feature MissingKeyWatches { get; } = new(
         CommandLevel.Release14, "EXEC fails if a watched key that was missing has been created and deleted again.");
 

@@ -11,10 +11,12 @@ namespace ShardStore.Node.Transport;
 /// Every version keeps the first eight bytes, so that a newer peer can be refused by name.</summary>
 internal sealed record PeerGreeting(int Node, string Name, string ClusterId, string DiskId)
 {
-    /// <summary>Both versions have the same layout. A node of a finalized cluster sends the newer one, so that
+    /// <summary>All versions have the same layout. A node of a finalized cluster sends that of its level, so that
     /// releases which cannot read its formats refuse to talk to it.</summary>
     private const int OldestVersion = 2;
-    private const int NewestVersion = 3;
+    private const int Release13Version = 3;
+    private const int NewestVersion = 4;
+
     /// <summary>One member that says this is enough to stop a node, because the lost nodes may be a majority.</summary>
     public const string LostRefusal = "it was declared lost by ctl recover and removed from this cluster, so its data "
         + "must not be used; to rejoin, start it with an empty --dir and --join-existing";
@@ -42,7 +44,8 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
             throw new ArgumentException($"cluster id and node name have {body} bytes; the limit is {BodyBytesMax}");
         var bytes = new byte[PrefixBytes + body + CrcBytes];
         Magic.CopyTo(bytes);
-        var version = Features.ReleaseCheck.IsEnabledAt(FinalizedLevel) ? NewestVersion : OldestVersion;
+        var version = Features.NewerReleaseCheck.IsEnabledAt(FinalizedLevel) ? NewestVersion
+            : Features.ReleaseCheck.IsEnabledAt(FinalizedLevel) ? Release13Version : OldestVersion;
         BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(4), (ushort)version);
         BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(6), (ushort)body);
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(PrefixBytes), Node);
@@ -71,7 +74,7 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
         var version = BinaryPrimitives.ReadUInt16LittleEndian(prefix[4..]);
         if (version is < OldestVersion or > NewestVersion)
             throw new PeerProtocolException(
-                $"it uses protocol version {version}, but this node uses version {OldestVersion} or {NewestVersion}");
+                $"it uses protocol version {version}, but this node uses version {OldestVersion} to {NewestVersion}");
         var body = BinaryPrimitives.ReadUInt16LittleEndian(prefix[6..]);
         if (body > BodyBytesMax)
             throw new PeerProtocolException($"its handshake has {body} bytes; the limit is {BodyBytesMax}");

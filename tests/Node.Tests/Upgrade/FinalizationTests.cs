@@ -128,7 +128,8 @@ public sealed class FinalizationTests : IAsyncLifetime
 
     [Theory]
     [InlineData(0, 2)]
-    [InlineData(CommandLevel.Current, 3)]
+    [InlineData(CommandLevel.Release13, 3)]
+    [InlineData(CommandLevel.Current, 4)]
     public void Only_a_finalized_node_sends_a_handshake_that_older_releases_reject(int level, byte version)
     {
         var bytes = new PeerGreeting(2, "n2", "cafe", "") { FinalizedLevel = level }.Encode();

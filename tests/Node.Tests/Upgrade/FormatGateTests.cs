@@ -97,6 +97,7 @@ public sealed class FormatGateTests
         ["version NodeDirectory 3"] = Features.ReleaseCheck,
         ["version ObjectCodec 1"] = Features.DisasterRecovery,
         ["version PeerGreeting 3"] = Features.ReleaseCheck,
+        ["version PeerGreeting 4"] = Features.NewerReleaseCheck,
         ["version ShardIntents 1"] = Features.Transactions,
     };
 
