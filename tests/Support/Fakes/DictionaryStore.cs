@@ -13,7 +13,7 @@ internal sealed class DictionaryStore : IKeyValueStore
     public DeletionHistory Deletions { get; } = new();
     public long KeyCount => Live.LongCount(entry => entry.Space.Kind == KeySpace.User);
     public long ExpiringCount => Live.LongCount(entry => entry.Space.Kind == KeySpace.User && entry.ExpireAtMs != 0);
-    public long LiveBytes => Live.Sum(entry => (long)entry.Key.Length + entry.Value.Length);
+    public long LiveBytes { get; private set; }
     public long DiskBytes => 0;
     public ulong ContentHash => ComputeContentHash();
     public long EarliestExpiryMs => 0;
@@ -37,8 +37,10 @@ internal sealed class DictionaryStore : IKeyValueStore
     {
         var entry = new Entry(space, key.ToArray(), value.ToArray(), expireAtMs, sequence);
         var name = Name(space, key);
+        LiveBytes += key.Length + value.Length;
         if (_places.TryGetValue(name, out var place))
         {
+            LiveBytes -= key.Length + _records[place]!.Value.Length;
             Assert.True(RecordTag.VersionOf(_records[place]!.Sequence) <= RecordTag.VersionOf(sequence));
             _records[place] = entry;
             return;
@@ -51,6 +53,7 @@ internal sealed class DictionaryStore : IKeyValueStore
     {
         if (!_places.Remove(Name(space, key), out var place))
             return false;
+        LiveBytes -= key.Length + _records[place]!.Value.Length;
         _records[place] = null;
         return true;
     }
