@@ -1,47 +1,59 @@
+using System.Net;
 using System.Security.Cryptography;
 using ShardStore.Cluster.Tests.Docker;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Events;
 using ShardStore.Tests;
+using ShardStore.Tests.Load;
 using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Upgrade;
 
-/// <summary>Runs the real program of release 1.2.0 in one cluster with this one.</summary>
+/// <summary>Runs the real programs of earlier releases in one cluster with this one.</summary>
 [Trait("Category", Categories.Processes)]
 public sealed class RollbackTests(ITestOutputHelper output)
 {
+    private const string Finalized = "The upgrade to 1.4.0 is finalized";
+
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(120);
-    private static readonly Lazy<Task<string>> s_previous = new(BuildPreviousAsync);
 
     [LongTheory]
-    [InlineData("builtin")]
-    [InlineData("dotnext")]
-    public async Task A_cluster_is_upgraded_rolled_back_upgraded_and_finalized_under_load(string controlPlane)
+    [InlineData("1.2.0", "builtin")]
+    [InlineData("1.2.0", "dotnext")]
+    [InlineData("1.3.0", "dotnext")]
+    public async Task A_cluster_is_upgraded_rolled_back_upgraded_and_finalized_under_load(
+        string release, string controlPlane)
     {
-        var previous = await s_previous.Value;
+        var previous = await BuildAsync(release);
+        var crossesShards = release != "1.2.0";
         await using var cluster = await LiveCluster.StartAsync(new ClusterShape
         {
             Nodes = 4,
             Shards = 2,
             CheckpointMb = 1,
             FirstProgram = previous,
+            HasStandalonePorts = crossesShards,
             More = ["--control-plane", controlPlane],
         });
         using var api = new AdminApi(cluster.AdminPorts);
         await using var load = await EveryTypeLoad.StartAsync(cluster);
+        using var transactions = new TransactionLoad { ExpectsOutages = true };
+        IPEndPoint[] standalone = [.. cluster.StandalonePorts.Select(port => new IPEndPoint(IPAddress.Loopback, port))];
+        transactions.Start(standalone);
         await load.AdvanceAsync();
 
         await SwitchAsync(cluster, load, program: null, 0, 1);
-        (await FinalizeAsync(cluster)).AssertRefused(1, "n3 runs release 1.2.0", "n4 runs release 1.2.0");
+        (await FinalizeAsync(cluster)).AssertRefused(1, $"n3 runs release {release}", $"n4 runs release {release}");
+        if (crossesShards)
+            await transactions.ProgressAsync();
         // A split and a move compare the content hashes of replicas, which here run different releases.
         await api.ReshardAsync(new ReshardRequest("split", [1], [4096]), s_patience);
         await MoveAsync(cluster, api, shard: 2);
         await SwitchAsync(cluster, load, program: null, 2, 3);
-        Assert.Contains("A rollback to 1.2.0 is possible", await CtlAsync(cluster, "upgrade", "status"));
+        Assert.Contains($"A rollback to {release} is possible", await CtlAsync(cluster, "upgrade", "status"));
         Assert.Contains("run ctl upgrade finalize", await CtlAsync(cluster, "status"));
-        Assert.EndsWith("run 'ctl upgrade finalize'", await PublishLargeAsync(cluster));
+        Assert.EndsWith(release == "1.2.0" ? "run 'ctl upgrade finalize'" : ":0", await PublishLargeAsync(cluster));
         await api.ReshardAsync(new ReshardRequest("split", [2], [12288]), s_patience);
         await MoveAsync(cluster, api, shard: 3);
 
@@ -53,44 +65,49 @@ public sealed class RollbackTests(ITestOutputHelper output)
         cluster.Start(3);
         await cluster.WaitReadyAsync();
         await Waiting.UntilAsync(async () => (await api.ClusterAsync()).State == "ok", s_patience, cluster.Errors);
-        Assert.Contains("The upgrade to 1.3.0 is finalized", (await FinalizeAsync(cluster)).Checked());
+        Assert.Contains(Finalized, (await FinalizeAsync(cluster)).Checked());
         Assert.Null((await api.ClusterAsync()).UpgradeReminder);
         Assert.Equal(":0", await PublishLargeAsync(cluster));
 
         await cluster.KillAsync(3);
-        await AssertRefusesDirectoryAsync(cluster, previous, 3);
+        await AssertRefusesDirectoryAsync(cluster, release, 3);
         cluster.Start(3);
         await cluster.WaitReadyAsync();
         await MoveAsync(cluster, api, shard: 5);
         await load.AdvanceAsync();
         await load.VerifyAsync();
+        if (crossesShards)
+            await transactions.CheckAsync(standalone[0]);
         var corrupt = (await api.EventsAsync()).Where(entry => entry.Kind == EventKinds.Corruption);
         Safety.Equal("", string.Join('\n', corrupt.Select(entry => entry.Text)), "the replicas that differed");
-        new Figures(output).Write($"rollback on {controlPlane}: {load.Rounds} rounds of writes to every type");
+        new Figures(output).Write($"rollback to {release} on {controlPlane}: {load.Rounds} rounds of writes to every "
+            + $"type, and {transactions.AnsweredCount} requests across shards");
     }
 
-    [LongFact]
-    public async Task A_new_cluster_is_finalized_unless_one_of_its_initial_nodes_runs_the_previous_release()
+    [LongTheory]
+    [InlineData("1.2.0")]
+    [InlineData("1.3.0")]
+    public async Task A_new_cluster_is_finalized_unless_one_of_its_initial_nodes_runs_an_earlier_release(string release)
     {
-        var previous = await s_previous.Value;
+        var previous = await BuildAsync(release);
         await using (var fresh = await LiveCluster.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1 }))
         {
-            Assert.Contains("The upgrade to 1.3.0 is finalized", await CtlAsync(fresh, "upgrade", "status"));
+            Assert.Contains(Finalized, await CtlAsync(fresh, "upgrade", "status"));
             await fresh.StopAsync(0);
-            await AssertRefusesDirectoryAsync(fresh, previous, 0);
+            await AssertRefusesDirectoryAsync(fresh, release, 0);
         }
         await using var mixed = await LiveCluster.BeginAsync(
             new ClusterShape { Nodes = 2, Replicas = 2, Shards = 2 });
         await mixed.KillAsync(1);
         mixed.StartProgram(1, previous);
         await mixed.WaitReadyAsync();
-        Assert.Contains("n2 runs release 1.2.0", await CtlAsync(mixed, "upgrade", "status"));
+        Assert.Contains($"n2 runs release {release}", await CtlAsync(mixed, "upgrade", "status"));
     }
 
-    private static async Task<string> BuildPreviousAsync()
+    private static async Task<string> BuildAsync(string release)
     {
         await using var build = ToolProcess.Start(
-            Path.Combine(ProgramRun.RepositoryRoot(), ".ci", "build-release"), "previous");
+            Path.Combine(ProgramRun.RepositoryRoot(), ".ci", "build-release"), release);
         return (await build.WaitAsync(TimeSpan.FromMinutes(10))).Checked().Trim();
     }
 
@@ -136,13 +153,15 @@ public sealed class RollbackTests(ITestOutputHelper output)
         await CtlAsync(cluster, "migrate", $"{shard}", "--from", holders[0], "--to", spare.Name, "--watch");
     }
 
-    private static async Task AssertRefusesDirectoryAsync(LiveCluster cluster, string previous, int node)
+    private static async Task AssertRefusesDirectoryAsync(LiveCluster cluster, string release, int node)
     {
         var before = ContentsOf(cluster.DirOf(node));
-        cluster.StartProgram(node, previous);
+        cluster.StartProgram(node, await BuildAsync(release));
         var (code, errors) = await cluster.WaitEndAsync(node, s_patience);
         Assert.Equal(1, code);
-        Assert.Contains("its format is version 3, this node reads version 1 to 2", errors);
+        Assert.Contains(
+            release == "1.2.0" ? "its format is version 3, this node reads version 1 to 2" : "supports only level 4",
+            errors);
         Assert.Equal(before, ContentsOf(cluster.DirOf(node)));
     }
 
