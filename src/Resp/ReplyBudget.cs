@@ -18,6 +18,9 @@ public sealed class ReplyBudget(long bytesMax)
     public long BytesMax => bytesMax;
     public long Bytes => Interlocked.Read(ref _bytes);
 
+    /// <summary>Creates the buffer of a reply, or throws an <see cref="OutOfMemoryException"/>.</summary>
+    public Func<int, byte[]> Allocate { get; init; } = static size => GC.AllocateUninitializedArray<byte>(size);
+
     /// <summary>The limit for a single reply.</summary>
     public int ReplyBytesMax { get; } = (int)Math.Min(bytesMax / 2, 1 << 30);
 

@@ -12,19 +12,39 @@ public sealed class RespArguments
     private const int KeptArgumentsMax = 1024;
     private const int AnnouncedFactor = 16;
 
-    /// <summary>Room for more is taken only once this much has arrived, so that a server can pause a large request
-    /// while it still holds little.</summary>
-    private const int EarlyBytesMax = 2 << 20;
+    /// <summary>For a request above <see cref="ModestBytesMax"/>, room for more is taken only once this much has
+    /// arrived, so that a server can pause it while it still holds little.</summary>
+    private const int EarlyBytesMax = 256 << 10;
+
+    private const int ModestBytesMax = 1 << 20;
+
+    /// <summary>This object and the headers of its arrays.</summary>
+    private const int OverheadBytes = 104;
 
     /// <summary>The pool keeps a block for each thread and several for each core, even when the heap is full.</summary>
     private const int PooledBytesMax = 4 << 20;
 
-    private byte[] _bytes = new byte[128];
-    private int[] _ends = new int[8];
+    private byte[] _bytes;
+    private int[] _ends;
     private int _used;
+    private bool _isRented;
+
+    public RespArguments() => (_bytes, _ends) = (new byte[128], new int[8]);
+
+    /// <summary>Makes a copy without spare room.</summary>
+    public RespArguments(ArgumentList arguments)
+    {
+        _bytes = GC.AllocateUninitializedArray<byte>(arguments.Bytes.Length);
+        _ends = new int[Math.Max(arguments.Count, 1)];
+        AddAll(arguments);
+    }
 
     public int Count { get; private set; }
     public int ByteCount => _used;
+
+    /// <summary>The memory that this object occupies, including its spare room.</summary>
+    public long MemoryBytes => OverheadBytes + _bytes.Length + ((long)sizeof(int) * _ends.Length);
+
     /// <summary>The size of the arguments that were left empty because the request is too large.</summary>
     public long SkippedBytes { get; internal set; }
 
@@ -72,7 +92,7 @@ public sealed class RespArguments
         if (needed > _bytes.Length)
         {
             var wanted = needed + Math.Min(left, AnnouncedFactor * needed);
-            Grow(needed <= EarlyBytesMax ? Math.Min(wanted, EarlyBytesMax) : wanted);
+            Grow(needed <= EarlyBytesMax && needed + left > ModestBytesMax ? Math.Min(wanted, EarlyBytesMax) : wanted);
         }
         part.CopyTo(_bytes.AsSpan(_used));
         _used += part.Length;
@@ -82,19 +102,18 @@ public sealed class RespArguments
     {
         var length = checked((int)Math.Min(Math.Max(needed, _bytes.Length * 2L), Array.MaxLength));
         // Memory that is touched for the first time costs more than what is done with it.
-        var bytes = IsPooled(length)
-            ? ArrayPool<byte>.Shared.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
+        var isPooled = length is > KeptBytesMax and <= PooledBytesMax;
+        var bytes = isPooled ? ArrayPool<byte>.Shared.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
         _bytes.AsSpan(0, _used).CopyTo(bytes);
         ReturnBlock();
-        _bytes = bytes;
+        (_bytes, _isRented) = (bytes, isPooled);
     }
-
-    private static bool IsPooled(int length) => length is > KeptBytesMax and <= PooledBytesMax;
 
     private void ReturnBlock()
     {
-        if (IsPooled(_bytes.Length))
+        if (_isRented)
             ArrayPool<byte>.Shared.Return(_bytes);
+        _isRented = false;
     }
 
     internal void EndArgument()

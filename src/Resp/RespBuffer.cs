@@ -48,6 +48,8 @@ public class RespBuffer(int capacityBytes) : IBufferWriter<byte>
     /// <summary>Includes the bytes that were dropped.</summary>
     public int Length => _droppedBytes == 0 ? _length : (int)Math.Min(_length + _droppedBytes, int.MaxValue);
 
+    public int Capacity => _buffer.Length;
+
     public ReadOnlySpan<byte> Written => _buffer.AsSpan(0, _length);
     public ReadOnlyMemory<byte> WrittenMemory => _buffer.AsMemory(0, _length);
 
@@ -178,19 +180,31 @@ public class RespBuffer(int capacityBytes) : IBufferWriter<byte>
         var size = needed <= _buffer.Length ? _buffer.Length
             : Math.Min(Math.Max(needed + SlackBytes, 2L * _buffer.Length), Math.Max(needed, Array.MaxLength));
         var isFree = Budget is null || needed <= ReplyBudget.FreeBytes;
-        if (!isFree && (size = Charge(needed, size)) == 0)
+        if ((!isFree && (size = Charge(needed, size)) == 0)
+            || (size > _buffer.Length && !TryReallocate(checked((int)size), !isFree && needed > _requiredBytes)))
         {
             _room = -1;
             return false;
         }
-        if (size > _buffer.Length)
-        {
-            var grown = GC.AllocateUninitializedArray<byte>(checked((int)size));
-            Written.CopyTo(grown);
-            _buffer = grown;
-        }
         _room = (int)(isFree && Budget is not null ? Math.Min(size, ReplyBudget.FreeBytes) : size);
         return true;
+    }
+
+    /// <summary>The budget cannot promise that an allocation succeeds. It counts neither the old buffer, nor the memory
+    /// that the collector still holds for earlier ones, nor the rest of the heap.</summary>
+    private bool TryReallocate(int size, bool mayDrop)
+    {
+        try
+        {
+            var grown = Budget is null ? GC.AllocateUninitializedArray<byte>(size) : Budget.Allocate(size);
+            Written.CopyTo(grown);
+            _buffer = grown;
+            return true;
+        }
+        catch (OutOfMemoryException) when (mayDrop)
+        {
+            return false;
+        }
     }
 
     /// <summary>Returns the size that the buffer may have, or 0.</summary>

@@ -23,6 +23,12 @@ public sealed class RespRequestReader
     /// <summary>After <see cref="RespReadResult.ProtocolError"/>: what to answer, without the '-'.</summary>
     public string ErrorText { get; private set; } = "";
 
+    /// <summary>A request has begun, and is not complete.</summary>
+    public bool IsWithinRequest => _argumentsLeft != BetweenRequests;
+
+    /// <summary>The bytes of the current argument that have been announced but not received.</summary>
+    public long AnnouncedBytes => Math.Max(_bulkLeft, 0);
+
     private int LineBytesMax =>
         IsAuthenticated ? _limits.LineBytesMax : Math.Min(_limits.LineBytesMax, _limits.UnauthenticatedBulkBytesMax);
 

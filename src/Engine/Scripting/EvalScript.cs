@@ -8,17 +8,17 @@ namespace ShardStore.Engine;
 /// script is long.</summary>
 public sealed class EvalScript : LuaProgram
 {
-    private readonly string _code;
     private volatile LuaChunk? _chunk;
 
     /// <exception cref="CommandException">The source is too long, or its shebang line is invalid.</exception>
     public EvalScript(ReadOnlySpan<byte> source)
     {
-        _code = DecodeSource(source);
-        (Name, Source) = (DigestOf(source), source.ToArray());
+        var text = DecodeSource(source);
+        (Name, Source, Length) = (DigestOf(source), source.ToArray(), text.Length);
         if (!source.StartsWith("#!"u8))
             return;
-        (var engine, var options, _code) = SplitShebang(_code, "ERR Invalid script shebang");
+        var (engine, options, code) = SplitShebang(text, "ERR Invalid script shebang");
+        Length = code.Length;
         CommandException.ThrowIf(engine != "lua", $"ERR Unexpected engine in script shebang: #!{engine}");
         Flags = options.Aggregate(ScriptFlags.None, (flags, option) => flags | ParseOption(option));
     }
@@ -27,7 +27,11 @@ public sealed class EvalScript : LuaProgram
 
     public byte[] Source { get; }
 
-    public int Length => _code.Length;
+    /// <summary>The length of the code, which follows any shebang line.</summary>
+    public int Length { get; }
+
+    /// <summary>Is called after each compilation with an upper bound for the memory of the syntax tree.</summary>
+    public Action<EvalScript, long>? Compiled { get; set; }
 
     public bool HasSyntaxError { get; private set; }
 
@@ -38,6 +42,9 @@ public sealed class EvalScript : LuaProgram
 
     /// <exception cref="CommandException">The script has a syntax error.</exception>
     public void Compile() => Compile(new LuaState(RedisLibrary.FunctionGlobals).Meter);
+
+    /// <summary>Frees the syntax tree once no run uses it. Any thread.</summary>
+    public void DropTree() => _chunk = null;
 
     internal override LuaValue Call(LuaInstance instance, LuaTable keys, LuaTable arguments)
     {
@@ -64,7 +71,11 @@ public sealed class EvalScript : LuaProgram
     {
         try
         {
-            return _chunk = new LuaChunk("user_script", _code, meter);
+            var code = DecodeSource(Source)[^Length..];
+            var allocatedBefore = GC.GetAllocatedBytesForCurrentThread();
+            var chunk = _chunk = new LuaChunk("user_script", code, meter);
+            Compiled?.Invoke(this, GC.GetAllocatedBytesForCurrentThread() - allocatedBefore);
+            return chunk;
         }
         catch (LuaException error)
         {

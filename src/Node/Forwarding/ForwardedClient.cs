@@ -51,6 +51,9 @@ public sealed class ForwardedClient
     /// <summary>Keeps the complete order, whatever pipeline-order says.</summary>
     internal bool IsStrict { get; init; }
 
+    /// <summary>The memory of the lists, which are reused.</summary>
+    internal long SpareBytes => (8L * _queued.Capacity) + (24L * _batch.Capacity);
+
     private PipelineOrder Order => IsStrict ? PipelineOrder.Strict : _forwarder.Gateway.Hooks.PipelineOrder;
 
     private Span<Attempt> Batch => CollectionsMarshal.AsSpan(_batch);
@@ -76,6 +79,12 @@ public sealed class ForwardedClient
 
     internal bool MayReadAtOnce(ClientRequest request) =>
         !_isActive && request is { IsCrossShard: false, Level: >= CommandLevel.Release12 };
+
+    internal void Trim()
+    {
+        _queued.TrimExcess();
+        _batch.TrimExcess();
+    }
 
     /// <summary>Starts an attempt.</summary>
     internal void Send()

@@ -18,6 +18,9 @@ public sealed class ClientRequest : Invocation
     /// <summary>A rough charge for a command's header in an entry. Unit: bytes.</summary>
     private const int EncodedOverheadBytes = 16;
 
+    /// <summary>This object, its reply's, and the slots that refer to it.</summary>
+    private const int OverheadBytes = 448;
+
     private readonly IRequestOwner _owner;
     private int _state;
 
@@ -119,6 +122,11 @@ public sealed class ClientRequest : Invocation
     /// <summary>About what the command adds to a log entry. Unit: bytes.</summary>
     public int PayloadBytes =>
         Arguments.ByteCount + (int)Arguments.SkippedBytes + (Arguments.Count * 2) + EncodedOverheadBytes;
+
+    internal long MemoryBytes => OverheadBytes + Arguments.MemoryBytes + Reply.Capacity;
+
+    /// <summary>What its connection has last counted for it.</summary>
+    internal long CountedBytes { get; set; }
 
     internal string SizeRefusal => $"ERR command of {PayloadBytes} bytes exceeds the limit of {BytesMax}";
 

@@ -38,6 +38,7 @@ public sealed class ConnectionSession
         Server = server;
         _connection = connection;
         (Id, LoopIndex) = (id, connection?.Loop.Index ?? -1);
+        StateCharge = new ClientCharge(server.Memory.State, this);
         Submitter = new RequestSubmitter(server.Router, LoopIndex);
         Remote = remote?.ToString() ?? "?:0";
         Local = local?.ToString() ?? "?:0";
@@ -155,6 +156,17 @@ public sealed class ConnectionSession
 
     internal RequestSubmitter Submitter { get; }
 
+    internal ClientCharge StateCharge { get; }
+
+    /// <summary>The memory of everything that the client has asked this node to remember.</summary>
+    internal long StateBytes => Transaction.MemoryBytes + (Subscriptions?.MemoryBytes ?? 0)
+        + (Tracking?.PrefixBytes ?? 0) + (Blocked?.MemoryBytes ?? 0)
+        + (sizeof(char) * (Name.Length + LibraryName.Length + LibraryVersion.Length));
+
+    /// <summary>The memory that the session uses for its own purposes.</summary>
+    internal long BufferBytes => Transaction.SpareBytes + (Forwarding?.SpareBytes ?? 0)
+        + (Tracking?.PendingBytes ?? 0) + (Pushed?.MemoryBytes ?? 0);
+
     /// <summary>The map that the current command is routed by.</summary>
     internal ShardMap Map => _map ?? Server.Cluster.Map;
 
@@ -174,6 +186,20 @@ public sealed class ConnectionSession
 
     /// <summary>An idle connection must not keep an old map in memory.</summary>
     internal void ReleaseMap() => _map = null;
+
+    /// <summary>Charges <see cref="StateBytes"/>, and what the caller is about to add. If this returns false, the
+    /// command must leave the state as it was, and fail with <see cref="ClientMemory.StateRefusal"/>.</summary>
+    internal bool TryKeep(long addedBytes = 0) => StateCharge.TrySet(StateBytes + addedBytes);
+
+    /// <summary>Drops the memory that is kept for reuse.</summary>
+    internal void Trim()
+    {
+        Transaction.Trim();
+        Forwarding?.Trim();
+        Tracking?.Trim();
+        if (Pushed?.IsOutdated(Server.NowMicros) == true)
+            Pushed = null;
+    }
 
     internal void TrackDeliveries() => Deliveries ??= new PendingDeliveries(Server, LoopIndex);
 
@@ -247,6 +273,9 @@ public sealed class ConnectionSession
     /// <summary>Ends the connection without waiting for replies (CLIENT KILL).</summary>
     public void Kill() => _connection?.Abort();
 
+    /// <summary>The same, but returns false if the connection was already closing.</summary>
+    internal bool TryKill() => _connection?.TryDisconnect() == true;
+
     /// <summary>Whatever it has sent and was not carried out yet is refused. Any thread.</summary>
     internal void LogOut()
     {
@@ -255,6 +284,8 @@ public sealed class ConnectionSession
     }
 
     internal void PauseFor(Channels.PublishRelay relay) => _connection?.PauseFor(relay);
+
+    internal void CountWork(long bytes) => _connection?.CountWork(bytes);
 
     internal void Hold() => _isHeld = true;
 
@@ -270,6 +301,7 @@ public sealed class ConnectionSession
     {
         Blocked?.Interrupt(Interruption.Disconnected);
         Deliveries?.OnClosed();
+        Transaction.Discard();
         StopTracking();
         IsMonitor = false;
         if (Subscriptions is not null && IsStandalone)

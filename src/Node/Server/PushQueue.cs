@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using ShardStore.Node.Sockets;
 
 namespace ShardStore.Node.Server;
@@ -7,7 +6,16 @@ namespace ShardStore.Node.Server;
 /// client-output-buffer-limit. Any thread may add, and everything else belongs to the connection's loop.</summary>
 internal sealed class PushQueue(ConnectionSession session)
 {
-    private readonly ConcurrentQueue<(byte[] Head, byte[] Tail)> _messages = new();
+    private const int SlotBytes = 16;
+
+    /// <summary>A list up to this capacity is reused, and a longer one is charged whenever it grows.</summary>
+    private const int KeptSlotsMax = 256;
+
+    private readonly Lock _gate = new();
+    private readonly ClientCharge _charge = new(session.Server.Memory.Buffers, session);
+    private List<(byte[] Head, byte[] Tail)> _messages = [];
+    private List<(byte[] Head, byte[] Tail)> _spare = [];
+    private volatile bool _hasMessages;
     private long _bytes;
 
     // Since when the client has been above the soft limit, or 0.
@@ -20,31 +28,74 @@ internal sealed class PushQueue(ConnectionSession session)
         set
         {
             Volatile.Write(ref field, value);
-            if (value == 0 && Commands.SyncCommands.TransferOf(session) is { } transfer && _messages.IsEmpty)
+            if (value == 0 && Commands.SyncCommands.TransferOf(session) is { } transfer && !_hasMessages)
                 transfer.Continue();
         }
     }
 
-    /// <summary>Returns false if the client has exceeded the hard limit.</summary>
+    public long SpareBytes => SlotBytes * (_spare.Capacity + Math.Min(_messages.Capacity, KeptSlotsMax));
+
+    /// <summary>Returns false if the client has exceeded the hard limit, or the node has no room.</summary>
     public bool TryAdd(byte[] head, byte[] tail)
     {
-        var waiting = Interlocked.Add(ref _bytes, head.Length + tail.Length) + UnsentBytes;
-        if (session.IsObserver && session.Server.Live.Subscribers.HardBytes is > 0 and var limit && waiting > limit)
-            return false;
-        _messages.Enqueue((head, tail));
-        return true;
+        var limit = session.IsObserver ? session.Server.Live.Subscribers.HardBytes : 0;
+        lock (_gate)
+        {
+            if ((_bytes += head.Length + tail.Length) + UnsentBytes > limit && limit > 0)
+                return false;
+            var count = _messages.Count;
+            if (count >= KeptSlotsMax && count == _messages.Capacity && !_charge.TrySet(2L * SlotBytes * count))
+                return false;
+            _messages.Add((head, tail));
+            return _hasMessages = true;
+        }
     }
 
     public void MoveTo(SendQueue replies)
     {
-        while (_messages.TryDequeue(out var message))
+        if (!_hasMessages)
+            return;
+        lock (_gate)
         {
-            Interlocked.Add(ref _bytes, -(message.Head.Length + message.Tail.Length));
-            // A RESP2 client that has unsubscribed would mistake it for a reply.
-            if (session.Protocol < 3 && !session.IsObserver && Commands.SyncCommands.TransferOf(session) is null)
-                continue;
-            replies.Add(message.Head);
-            replies.Add(message.Tail);
+            (_messages, _spare, _bytes, _hasMessages) = (_spare, _messages, 0, false);
+            _charge.TrySet(0);
+        }
+        // A RESP2 client that has unsubscribed would mistake them for replies.
+        if (session.Protocol >= 3 || session.IsObserver || Commands.SyncCommands.TransferOf(session) is not null)
+        {
+            foreach (var (head, tail) in _spare)
+            {
+                replies.Add(head);
+                replies.Add(tail);
+            }
+        }
+        _spare.Clear();
+        if (_spare.Capacity > KeptSlotsMax)
+            _spare.Capacity = 0;
+    }
+
+    public void Trim()
+    {
+        _spare.Capacity = 0;
+        lock (_gate)
+        {
+            if (!_hasMessages)
+                _messages.Capacity = 0;
+        }
+    }
+
+    public void Settle()
+    {
+        lock (_gate)
+            _charge.Settle((long)SlotBytes * _messages.Capacity);
+    }
+
+    public void Close()
+    {
+        lock (_gate)
+        {
+            (_messages, _hasMessages) = ([], false);
+            _charge.Close();
         }
     }
 

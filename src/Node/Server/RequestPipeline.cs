@@ -19,12 +19,18 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
     private const int RunCommandsMax = 16;
     private const int QuickBytesMax = 2048;
 
+    /// <summary>A shorter reply hardly adds to the memory of its request.</summary>
+    private const int ShortReplyBytesMax = 512;
+
     private readonly ConnectionSession _session = connection.Session;
     private readonly RequestRing _ring = new(server.Options.Limits.RequestsInFlightMax, connection);
     private readonly RespRequestReader _parser = new(server.Options.Limits.Request);
     private readonly CommandPrerequisites _prerequisites = new(connection);
     private CommandSpec? _nextCommand;
-    private long _argumentBytes;
+    private bool _hasTurn;
+
+    // The complete replies that wait for earlier ones, and that the reply budget does not count.
+    private long _waitingReplyBytes;
     private long _recentReplyBytesMax;
     private long _runStartMicros;
     private int _runCommandsLeft;
@@ -46,15 +52,34 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
     public bool IsEmpty => _ring.IsEmpty;
     public bool IsFull => _ring.IsFull;
     public long AnsweredCount => StartedCount - _ring.Count;
-    public long HeldBytes => _argumentBytes + NextBytes + _session.Transaction.QueuedBytes;
+    public long HeldBytes => StartedBytes + IncompleteBytes;
+    public long StartedBytes => _ring.StartedBytes + (IsEmpty ? 0 : Volatile.Read(ref _waitingReplyBytes));
     public long ExpectedReplyBytes => _ring.Count * _recentReplyBytesMax;
-    public bool IsReceivingLarge => NextBytes > LargeRequests.LargeBytes;
+
+    /// <summary>The memory of a request that has arrived in part, or that has not started yet.</summary>
+    public long IncompleteBytes => HasNext ? _ring.Next.Arguments.MemoryBytes : 0;
+
+    /// <summary>The memory that is not needed for requests in progress, apart from a request that has its turn.
+    /// </summary>
+    public long BufferBytes => _ring.SpareBytes
+        + (HasNext && !_hasTurn ? _ring.Next.MemoryBytes - _ring.Next.CountedBytes : 0);
+
+    /// <summary>A request that announces its size waits for its turn before it has taken much memory.</summary>
+    public bool IsReceivingLarge => HasNext && _ring.Next.Arguments is var next
+        && next.ByteCount + (sizeof(int) * next.Count)
+        + (next is { ByteCount: > ClientMemory.SmallRequestBytesMax, SkippedBytes: 0 } ? _parser.AnnouncedBytes : 0)
+        > LargeRequests.LargeBytes;
 
     /// <summary>The next request depends on those in progress. After a login, even its size limit does.</summary>
     public bool MustWait => ((WaitsForIdle || _session.IsHeld) && (!IsEmpty || _prerequisites.IsBusy))
         || (IsReceivingLarge && !TryTakeTurn());
 
-    private int NextBytes => _ring.IsFull ? 0 : _ring.Next.Arguments.ByteCount;
+    private bool HasNext => (_parser.IsWithinRequest || WaitsForIdle) && !_ring.IsFull;
+
+    public void Trim() => _ring.Trim(keepsNext: HasNext);
+
+    /// <summary>Any thread.</summary>
+    public void OnCompleted(int replyBytes) => CountWaiting(replyBytes, sign: 1);
 
     public void PrefetchNext() => _ring.PrefetchNext();
 
@@ -99,11 +124,11 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
         var (counts, bytes) = (new AnswerCounts(_session), 0L);
         while (_ring.DoneHead() is { } request)
         {
+            CountWaiting(request.Reply.Length, sign: -1);
             request.WriteOutcome(_session.IsStandalone, connection.IsSecure);
             counts.Add(request);
             bytes += request.Reply.Length;
             _recentReplyBytesMax = Math.Max(request.Reply.Length, _recentReplyBytesMax - (_recentReplyBytesMax / 8));
-            _argumentBytes -= request.Arguments.ByteCount;
             if (request.Afterwards is not null)
                 TransactionExec.Finish(request);
             if (_session.Blocked is not null)
@@ -113,23 +138,34 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
             IsInputOver |= request.ClosesConnection;
             EndTurn();
             _ring.ReleaseHead();
+            if (IsEmpty)
+                _session.Blocked = null;
         }
         counts.End();
         EndRun();
         return bytes;
     }
 
-    /// <summary>Frees the complete replies after the client has left.</summary>
-    public void Discard()
+    /// <summary>Frees the complete requests after the client has left, and returns the memory of the others.</summary>
+    public long Discard()
     {
         EndTurn();
+        while (_ring.DoneHead() is not null)
+            _ring.ReleaseHead();
         _ring.DiscardReplies();
+        _ring.Trim(keepsNext: false);
+        return _ring.StartedBytes;
+    }
+
+    private void CountWaiting(int replyBytes, int sign)
+    {
+        if (replyBytes is > ShortReplyBytesMax and <= ReplyBudget.FreeBytes)
+            Interlocked.Add(ref _waitingReplyBytes, sign * replyBytes);
     }
 
     private void Add(ClientRequest request)
     {
         request.Prepare(_session.Protocol);
-        _argumentBytes += request.Arguments.ByteCount;
         _ring.Publish();
         StartedCount++;
     }
@@ -151,7 +187,10 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
             (_runStartMicros, _runCommandsLeft) = (server.NowMicros, RunCommandsMax);
         request.ReceivedMicros = _session.LastUsedMicros = _runStartMicros;
         request.SubmittedMicros = connection.Loop.RoundStartMicros;
+        var queuedBytes = _session.Transaction.QueueMemoryBytes;
         CommandDispatcher.Dispatch(_session, request, _nextCommand);
+        if (queuedBytes > 0 && request.Called.Name == "exec")
+            CountTransaction(request, queuedBytes);
         if (submitter.RunLength == IRequestRouter.RunReadsMax)
             FlushReads();
         if (!isQuick || request.IsSlow || (request.IsDone && request.Reply.Length > QuickBytesMax))
@@ -162,6 +201,11 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
             _recentReplyBytesMax = Math.Max(_recentReplyBytesMax, SlowReplyBytes);
         IsInputOver = _session.IsClosing;
     }
+
+    /// <summary>EXEC has copied its commands into its own arguments or into parts, and keeps those that run afterward.
+    /// </summary>
+    private void CountTransaction(ClientRequest exec, long queuedBytes) => _ring.Grow(
+        exec, exec.Arguments.MemoryBytes + (exec.Spec == exec.Called || exec.Afterwards is not null ? queuedBytes : 0));
 
     private void FlushReads()
     {
@@ -176,14 +220,14 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
         if (!IsEmpty)
             return false;
         LargeSinceMs = server.NowMs;
-        return server.Memory.LargeRequests.TryEnter(connection);
+        return _hasTurn = server.Memory.LargeRequests.TryEnter(connection);
     }
 
     private void EndTurn()
     {
         if (LargeSinceMs == 0)
             return;
-        LargeSinceMs = 0;
+        (LargeSinceMs, _hasTurn) = (0, false);
         server.Memory.LargeRequests.Leave(connection);
     }
 

@@ -1,3 +1,4 @@
+using System.Numerics;
 using ShardStore.Node.Requests;
 
 namespace ShardStore.Node.Server;
@@ -7,10 +8,21 @@ namespace ShardStore.Node.Server;
 /// that sends few at a time has few. Loop of the connection only.</summary>
 internal sealed class RequestRing(int size, IRequestOwner owner)
 {
+    private const int SlotsMin = 16;
+
     private readonly int _mask = size - 1;
-    private ClientRequest?[] _slots = new ClientRequest?[Math.Min(size, 16)];
+    private ClientRequest?[] _slots = new ClientRequest?[Math.Min(size, SlotsMin)];
     private int _head;
     private int _tail;
+
+    /// <summary>The memory of the requests between head and tail.</summary>
+    public long StartedBytes { get; private set; }
+
+    /// <summary>The memory of the other requests, as of their last use.</summary>
+    public long SpareBytes { get; private set; }
+
+    /// <summary><see cref="Next"/> if it exists already.</summary>
+    public ClientRequest? NextOrNull => !IsFull && (_tail & _mask) < _slots.Length ? _slots[_tail & _mask] : null;
 
     public bool IsEmpty => _head == _tail;
     public bool IsFull => Count > _mask;
@@ -28,7 +40,34 @@ internal sealed class RequestRing(int size, IRequestOwner owner)
     }
 
     /// <summary>Puts <see cref="Next"/> behind the others, before anyone can complete it.</summary>
-    public void Publish() => _tail++;
+    public void Publish()
+    {
+        var request = _slots[_tail++ & _mask]!;
+        SpareBytes -= request.CountedBytes;
+        StartedBytes += request.CountedBytes = request.MemoryBytes;
+    }
+
+    /// <summary>Counts memory that a published request has gained, until it is released.</summary>
+    public void Grow(ClientRequest request, long bytes)
+    {
+        request.CountedBytes += bytes;
+        StartedBytes += bytes;
+    }
+
+    /// <summary>Drops the requests that are kept for reuse.</summary>
+    public void Trim(bool keepsNext)
+    {
+        var next = keepsNext ? NextOrNull : null;
+        if (SpareBytes == (next?.CountedBytes ?? 0) && (keepsNext || NextOrNull is null))
+            return;
+        var length = (int)BitOperations.RoundUpToPowerOf2((uint)Math.Max(Count + 1, SlotsMin));
+        var slots = new ClientRequest?[Math.Min(size, length)];
+        for (var i = 0; i < Count; i++)
+            slots[i] = _slots[(_head + i) & _mask];
+        if (next is not null)
+            slots[Count] = next;
+        (_slots, _head, _tail, SpareBytes) = (slots, 0, Count, next?.CountedBytes ?? 0);
+    }
 
     /// <summary>Prefetches the request that will be filled next.</summary>
     public void PrefetchNext() => _slots[_tail & (_slots.Length - 1)]?.Prefetch();
@@ -59,8 +98,10 @@ internal sealed class RequestRing(int size, IRequestOwner owner)
     /// <summary>Gives the head back for reuse.</summary>
     public void ReleaseHead()
     {
-        _slots[_head & _mask]!.Release();
-        _head++;
+        var request = _slots[_head++ & _mask]!;
+        request.Release();
+        StartedBytes -= request.CountedBytes;
+        SpareBytes += request.CountedBytes = request.MemoryBytes;
         if (!IsEmpty)
             return;
         // To the front again, which is still in the processor's cache. What is being received moves along.

@@ -17,6 +17,9 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
     private const int VisitBytesMax = 1024 * 1024;
     private const int SendBytes = 64 * 1024;
 
+    /// <summary>A connection that has received nothing at this many checks in a row is idle.</summary>
+    private const int IdleChecks = 2;
+
     private static readonly byte[] s_noTls =
         "-DENIED this port does not accept TLS; connect without TLS, or use the TLS port\r\n"u8.ToArray();
 
@@ -27,17 +30,18 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
     private readonly RequestPipeline _requests;
     private readonly SendQueue _replies;
     private readonly PushQueue _pushes;
-    private byte[] _rest = [];
-    private int _restBytes;
-    private long _claimedBytes;
+    private readonly ConnectionMemory _held;
     private long _visitBytes;
     // Since when the client has read none of its replies; 0 while all of them are sent.
     private long _stuckSinceMs;
+    private int _quietChecks;
+    private int _stalledChecks;
     private int _isPosted;
     private bool _hasSpoken;
     private bool _isVisited;
     private bool _isPaused;
     private bool _isBroken;
+    private bool _hasFailed;
     private volatile bool _isThrottled;
     private volatile bool _isStopping;
     private volatile bool _isAborted;
@@ -54,8 +58,9 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
             Forwarding = isStandalone ? server.Options.Gateway!.Connect(loop.Index, () => IsBackedUp) : null,
         };
         _pushes = new PushQueue(Session);
-        _replies = new SendQueue(_limits.Replies);
+        _replies = new SendQueue(_limits.Replies, _memory.CountShared);
         _requests = new RequestPipeline(this, server, _replies);
+        _held = new ConnectionMemory(Session, _requests, _replies, _pushes);
     }
 
     public ConnectionSession Session { get; }
@@ -108,6 +113,9 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         });
     }
 
+    /// <summary>Brings the end of the current visit nearer, as if that many bytes had been read. Loop only.</summary>
+    public void CountWork(long bytes) => _visitBytes += bytes;
+
     public int Protocol => Session.Protocol;
 
     /// <summary>Sends a message between two replies; who is too far behind is closed. Any thread.</summary>
@@ -118,16 +126,14 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         if (_isAborted || _isGone)
             return;
         if (!_pushes.TryAdd(head, tail))
-        {
-            _memory.CountEvicted();
-            _isAborted = true;
-        }
+            Evict();
         Post();
     }
 
     /// <summary>Any thread.</summary>
     public void OnCompleted(ClientRequest request, int replyBytes)
     {
+        _requests.OnCompleted(replyBytes);
         // A visit collects the replies before it ends.
         if (!_isVisited || !Loop.IsCurrent)
             Post();
@@ -151,10 +157,13 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         var holdsUpOthers = _requests is { LargeSinceMs: not 0, IsReceivingLarge: true } && !_isPaused
             && now - _requests.LargeSinceMs > _limits.StalledRequestSecondsMax * 1000L
             && _memory.LargeRequests.AnyWaits;
-        if (isStuck || holdsUpOthers || _pushes.IsBehind(now))
+        _held.Settle(isIdle: ++_quietChecks >= IdleChecks);
+        var incompleteBytes = _isPaused ? 0 : _requests.IncompleteBytes + _held.Rest.Length;
+        _stalledChecks = incompleteBytes > ClientCharge.FreeBytes ? _stalledChecks + 1 : 0;
+        var isStalled = _stalledChecks > 2 * _limits.CrowdedSendSecondsMax && _memory.IsFull && !Session.IsNoEvict;
+        if (isStuck || holdsUpOthers || isStalled || _pushes.IsBehind(now))
         {
-            _memory.CountEvicted();
-            Abort();
+            Evict();
         }
         else if (IsIdle)
         {
@@ -187,6 +196,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
     {
         CpuCache.Prefetch(_requests, lines: 6);
         CpuCache.Prefetch(Session, lines: 5);
+        CpuCache.Prefetch(_held, lines: 3);
         CpuCache.Prefetch(_pushes, lines: 2);
         CpuCache.Prefetch(_replies, lines: 5);
         _requests.PrefetchNext();
@@ -197,7 +207,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
     {
         if (_isGone)
         {
-            _requests.Discard();
+            DiscardRequests();
             return;
         }
         Exception? failure = null;
@@ -222,7 +232,8 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         _isVisited = false;
         if (!_requests.WaitsForIdle)
             Session.ReleaseMap();
-        Claim(HeldBytes);
+        if (!_isAborted && !_held.TryCharge())
+            Evict();
         _pushes.UnsentBytes = _replies.Length;
         var isAnswered = _requests.IsEmpty && _replies.Length == 0;
         if (_isAborted || _isBroken || (isAnswered && (_requests.IsInputOver || _isStopping || Session.IsClosing)))
@@ -234,13 +245,13 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         if (_isPaused && !MustPause)
         {
             _isPaused = false;
-            _rest.AsSpan(0, _restBytes).CopyTo(Loop.Buffer);
-            Parse(Loop.Buffer.AsSpan(0, _restBytes));
+            _held.Rest.CopyTo(Loop.Buffer);
+            Parse(Loop.Buffer.AsSpan(0, _held.Rest.Length));
         }
         while (_socket.IsReadable && !_isPaused && !_requests.IsInputOver)
         {
-            _rest.AsSpan(0, _restBytes).CopyTo(Loop.Buffer);
-            var room = Loop.Buffer.AsMemory(_restBytes);
+            _held.Rest.CopyTo(Loop.Buffer);
+            var room = Loop.Buffer.AsMemory(_held.Rest.Length);
             var count = _socket.Receive(room, out var error);
             if (error == SocketError.WouldBlock)
                 return;
@@ -251,11 +262,12 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
                 return;
             }
             _visitBytes += count;
+            _quietChecks = _stalledChecks = 0;
             _server.Traffic.AddReceived(count);
             Session.Deliveries?.OnReceived();
             if (!_hasSpoken && IsMistaken(Loop.Buffer[0]))
                 return;
-            Parse(Loop.Buffer.AsSpan(0, _restBytes + count));
+            Parse(Loop.Buffer.AsSpan(0, _held.Rest.Length + count));
         }
     }
 
@@ -279,10 +291,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
             _isPaused = _requests.IsReceivingLarge && _requests.MustWait;
             break;
         }
-        _restBytes = input.Length;
-        if (_rest.Length < _restBytes)
-            _rest = new byte[Math.Max(_restBytes, 256)];
-        input.CopyTo(_rest);
+        _held.Rest = input;
     }
 
     /// <summary>Pauses until there is room again, or until the loop's other sockets have had their turn.</summary>
@@ -302,21 +311,21 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         return !_isPaused;
     }
 
-    private long HeldBytes => _requests.HeldBytes + _restBytes + _replies.Length;
-
     /// <summary>A client that holds no memory may always send one request.</summary>
     private bool HasRoom => (_requests.IsEmpty && _replies.Length == 0)
-        || (!_requests.IsFull && !_memory.IsFull && HeldBytes + _requests.ExpectedReplyBytes <= Session.HeldBytesMax);
+        || (!_requests.IsFull && !_memory.IsFull
+            && _held.HeldBytes + _requests.ExpectedReplyBytes <= Session.HeldBytesMax);
 
     private bool MustPause => !HasRoom || _isThrottled || _requests.MustWait;
 
-    private void Claim(long bytes)
+    private void Evict()
     {
-        if (bytes == _claimedBytes)
-            return;
-        _memory.Add(bytes - _claimedBytes);
-        _claimedBytes = bytes;
+        if (TryDisconnect())
+            _memory.CountEvicted();
     }
+
+    /// <summary>After an internal error, a request may never complete, and must not stay charged forever.</summary>
+    private void DiscardRequests() => _held.ClaimAbandoned(_requests.Discard() is var bytes && _hasFailed ? 0 : bytes);
 
     private void Collect()
     {
@@ -350,9 +359,10 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         _isGone = true;
         Session.Subscriptions?.Clear();
         Session.Leave();
-        Claim(0);
-        _requests.Discard();
+        _hasFailed = failure is not null;
         _replies.Discard();
+        _held.Close();
+        DiscardRequests();
         _socket.Close(failure);
         _server.Connections.Remove(this);
     }

@@ -31,6 +31,24 @@ public sealed record ServerLimits
     /// time, and who takes nothing for <see cref="CrowdedSendSecondsMax"/> is closed.</summary>
     public long AllHeldBytesMax { get; init; } = 1024L * 1024 * 1024;
 
+    /// <summary>What all connections keep between commands: transactions, watches, subscriptions, tracked prefixes,
+    /// blocked commands and names. Unit: bytes. Default: half of <see cref="AllHeldBytesMax"/>, and enough for the
+    /// largest transaction. Beyond: a much larger connection is closed, or else the command is refused.</summary>
+    public long AllStateBytesMax
+    {
+        get => field > 0 ? field : Math.Max(AllHeldBytesMax / 2, 48L << 20);
+        init;
+    }
+
+    /// <summary>The hard limit for the buffers of all connections, and separately for their requests in progress. Unit:
+    /// bytes. Default: half as much again as <see cref="AllHeldBytesMax"/>, and at least 96 MiB. Beyond: the connection
+    /// with the largest buffers is closed, and requests above 16 KiB are refused.</summary>
+    public long AllBufferBytesMax
+    {
+        get => field > 0 ? field : Math.Max(Math.Min(AllHeldBytesMax, long.MaxValue / 2) / 2 * 3, 96L << 20);
+        init;
+    }
+
     /// <summary>The memory for replies, from when they are built until they are sent. Default: a quarter of the heap.
     /// Beyond: the command gets an error.</summary>
     public ReplyBudget Replies { get; init; } = HeapLimits.OfThisProcess.Replies;

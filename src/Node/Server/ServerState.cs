@@ -44,7 +44,7 @@ public sealed class ServerState
         options.ClusterParameters?.ApplyTo(Config);
         if (options.Gateway is { } gateway)
             (gateway.Hooks, Interests) = (new ForwardingHooks(this), new PeerInterests(this, gateway.Messenger));
-        Memory = new ClientMemory(options.Limits.AllHeldBytesMax);
+        Memory = new ClientMemory(options.Limits);
         Users.Accounts.Changed += () =>
         {
             foreach (var connection in Connections.Open)
@@ -199,28 +199,4 @@ public sealed class ErrorCounts
 
     internal IEnumerable<string> Lines() => _counts.OrderBy(pair => pair.Key, StringComparer.Ordinal)
         .Select(pair => string.Create(CultureInfo.InvariantCulture, $"errorstat_{pair.Key}:count={pair.Value}"));
-}
-
-/// <summary>What all clients together hold of this node's memory: requests that are not done and replies that are not
-/// taken. Any thread.</summary>
-public sealed class ClientMemory(long bytesMax)
-{
-    private readonly long _bytesMax = bytesMax;
-    private long _bytes;
-    private long _evictedCount;
-
-    internal LargeRequests LargeRequests { get; } = new(bytesMax);
-
-    public long BytesMax => _bytesMax;
-    public long Bytes => Interlocked.Read(ref _bytes);
-
-    /// <summary>No client may add to what it holds.</summary>
-    public bool IsFull => Bytes > _bytesMax;
-
-    /// <summary>Clients closed because they did not take their replies.</summary>
-    public long EvictedCount => Interlocked.Read(ref _evictedCount);
-
-    public void Add(long bytes) => Interlocked.Add(ref _bytes, bytes);
-
-    public void CountEvicted() => Interlocked.Increment(ref _evictedCount);
 }

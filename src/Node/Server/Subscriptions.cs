@@ -9,6 +9,9 @@ namespace ShardStore.Node.Server;
 /// the permissions.</summary>
 public sealed class Subscriptions(ChannelBoard board, ISubscriber subscriber)
 {
+    /// <summary>The string's header, and the nodes and arrays in this set and in the node's table.</summary>
+    private const int EntryBytes = 176;
+
     private readonly SortedSet<string>[] _names =
         [new(StringComparer.Ordinal), new(StringComparer.Ordinal), new(StringComparer.Ordinal)];
 
@@ -20,6 +23,14 @@ public sealed class Subscriptions(ChannelBoard board, ISubscriber subscriber)
 
     /// <summary>Of all kinds.</summary>
     public int Count { get; private set; }
+
+    public long MemoryBytes { get; private set; }
+
+    /// <summary>A pattern has a second copy, in a larger entry.</summary>
+    public static long MemoryBytesOf(SubscriptionKind kind, int nameLength) =>
+        kind == SubscriptionKind.Pattern ? (2 * EntryBytes) + (3L * nameLength) : EntryBytes + (2L * nameLength);
+
+    public bool Contains(SubscriptionKind kind, string name) => _names[(int)kind].Contains(name);
 
     public int CountOf(SubscriptionKind kind) => _names[(int)kind].Count;
 
@@ -44,6 +55,7 @@ public sealed class Subscriptions(ChannelBoard board, ISubscriber subscriber)
                 return;
         }
         Count++;
+        MemoryBytes += MemoryBytesOf(kind, name.Length);
         if (kind == SubscriptionKind.Pattern)
             board.SubscribePattern(name, subscriber);
         else
@@ -58,6 +70,7 @@ public sealed class Subscriptions(ChannelBoard board, ISubscriber subscriber)
                 return;
         }
         Count--;
+        MemoryBytes -= MemoryBytesOf(kind, name.Length);
         if (kind == SubscriptionKind.Pattern)
             board.UnsubscribePattern(name, subscriber);
         else

@@ -20,7 +20,10 @@ public sealed class TransactionState
 {
     // These bound what an idle connection keeps for its next transaction.
     private const int SpareCommandsMax = 16;
-    private const int SpareCommandBytesMax = 512;
+    private const int SpareCommandBytesMax = 1024;
+
+    /// <summary>A <see cref="QueuedCommand"/>, and its slot in a list that has just doubled.</summary>
+    private const int CommandBytes = 56;
 
     private WatchedKeys? _watched;
     private List<QueuedCommand> _queue = [];
@@ -37,6 +40,13 @@ public sealed class TransactionState
     /// <summary>Of the arguments in the queue.</summary>
     public long QueuedBytes { get; private set; }
 
+    public long QueueMemoryBytes { get; private set; }
+
+    public long MemoryBytes => QueueMemoryBytes + (_watched?.MemoryBytes ?? 0);
+
+    /// <summary>The memory that is kept for the next transaction.</summary>
+    public long SpareBytes { get; private set; }
+
     public IReadOnlyList<WatchedKey> Watched => _watched?.All ?? [];
 
     /// <summary>WATCH was sent; its versions may not be here yet.</summary>
@@ -44,14 +54,30 @@ public sealed class TransactionState
 
     public void Open() => IsOpen = true;
 
-    public void Break() => IsBroken |= IsOpen;
+    /// <summary>The queue of a broken transaction will never run, so it is freed at once.</summary>
+    public void Break()
+    {
+        if (IsOpen && !IsBroken)
+            (IsBroken, _queue, QueuedBytes, QueueMemoryBytes) = (true, [], 0, 0);
+    }
+
+    public void Trim() => (_spareQueue, _spareCommands, SpareBytes) = (null, null, 0);
 
     /// <summary>Queues a copy of the arguments.</summary>
     public QueuedCommand Add(CommandSpec spec, ArgumentList arguments)
     {
-        var command = _spareCommands is { Count: > 0 } ? _spareCommands.Pop() : new(spec, new RespArguments());
-        command.Spec = spec;
-        command.Arguments.AddAll(arguments);
+        if (arguments.Bytes.Length <= SpareCommandBytesMax && _spareCommands is { } spare
+            && spare.TryPop(out var command))
+        {
+            SpareBytes -= CommandBytes + command.Arguments.MemoryBytes;
+            command.Spec = spec;
+            command.Arguments.AddAll(arguments);
+        }
+        else
+        {
+            command = new(spec, new RespArguments(arguments));
+        }
+        QueueMemoryBytes += CommandBytes + command.Arguments.MemoryBytes;
         _queue.Add(command);
         QueuedBytes += command.Arguments.ByteCount;
         return command;
@@ -67,10 +93,12 @@ public sealed class TransactionState
         foreach (var command in queue)
         {
             // The connection's own commands may still be in use: PUBLISH sends its message after the reply.
-            if (command.Spec.Scope != CommandScope.Shard || command.Arguments.ByteCount > SpareCommandBytesMax)
+            if (command.Spec.Scope != CommandScope.Shard || _spareCommands?.Count >= SpareCommandsMax
+                || command.Arguments.MemoryBytes > 2 * SpareCommandBytesMax)
                 continue;
             command.Arguments.Clear();
             (_spareCommands ??= new()).Push(command);
+            SpareBytes += CommandBytes + command.Arguments.MemoryBytes;
         }
         queue.Clear();
         _spareQueue = queue;
@@ -94,7 +122,7 @@ public sealed class TransactionState
         IsOpen = false;
         IsBroken = false;
         (_queue, _spareQueue) = (_spareQueue ?? [], null);
-        QueuedBytes = 0;
+        QueuedBytes = QueueMemoryBytes = 0;
         Unwatch();
     }
 }

@@ -20,7 +20,7 @@ public sealed class WatchedKeys
 
     public IReadOnlyList<WatchedKey> All => _keys;
 
-    public long Bytes { get; private set; }
+    public long MemoryBytes { get; private set; }
 
     public void Add(WatchedKey watch)
     {
@@ -29,14 +29,14 @@ public sealed class WatchedKeys
         if (!(_index?.Add(watch) ?? !_keys.Contains(watch, SameKey.Instance)))
             return;
         _keys.Add(watch);
-        Bytes += EntryBytes + watch.Key.Length;
+        MemoryBytes += EntryBytes + watch.Key.Length;
     }
 
     /// <summary>Takes back the keys that a refused WATCH has added.</summary>
     public void Truncate(int count)
     {
         foreach (var watch in _keys.Skip(count))
-            Bytes -= EntryBytes + watch.Key.Length;
+            MemoryBytes -= EntryBytes + watch.Key.Length;
         _keys.RemoveRange(count, _keys.Count - count);
         _keys.TrimExcess();
         _index = null;

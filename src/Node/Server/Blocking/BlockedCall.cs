@@ -16,6 +16,14 @@ internal sealed class BlockedCall : IRequestOwner
     public const KeyType LaneType = KeyType.String;
 
     private const long TimerMsMax = 24 * 3_600_000;
+
+    /// <summary>The queue, the lists and the table entries that exist for each awaited key.</summary>
+    private const int KeyEntryBytes = 640;
+
+    /// <summary>The attempt's buffer can be twice the size of the arguments, and each key has three more copies.
+    /// </summary>
+    private const int ArgumentCopies = 5;
+
     private const string StreamGone = "UNBLOCKED the stream key no longer exists";
 
     private readonly ConnectionSession _session;
@@ -38,6 +46,7 @@ internal sealed class BlockedCall : IRequestOwner
         (_session, _request, _arguments, _plan) = (session, request, request.Arguments, plan);
         Slot = plan.KeyCount > 1 && session.IsStandalone ? -1 : request.Slot;
         _startedMicros = request.ReceivedMicros;
+        MemoryBytes = MemoryBytesOf(request, plan);
         _deliveryId = session.Server.Options.Random.NextInt64();
         _attempt = new ClientRequest(this);
         _waits = new KeyWait[plan.KeyCount];
@@ -47,6 +56,8 @@ internal sealed class BlockedCall : IRequestOwner
 
     /// <summary>It is -1 if the keys may be in several shards.</summary>
     public int Slot { get; }
+
+    public long MemoryBytes { get; }
 
     public int Database => _request.Database;
 
@@ -96,6 +107,8 @@ internal sealed class BlockedCall : IRequestOwner
         {
             if (command.Plan(arguments) is not { } plan)
                 return false;
+            if (!session.TryKeep(MemoryBytesOf(request, plan)))
+                throw new CommandException(session.Server.Memory.StateRefusal);
             call = session.Blocked = new BlockedCall(session, request, plan);
         }
         catch (CommandException invalid)
@@ -178,6 +191,9 @@ internal sealed class BlockedCall : IRequestOwner
             Finish();
         }
     }
+
+    private static long MemoryBytesOf(ClientRequest request, WaitPlan plan) =>
+        ((long)KeyEntryBytes * plan.KeyCount) + ((long)ArgumentCopies * request.PayloadBytes);
 
     private static bool IsMove(CommandSpec command) => command.Name is "blmove" or "brpoplpush";
 

@@ -25,6 +25,8 @@ internal sealed class PendingDeliveries(ServerState server, int loop)
     {
         ConfirmUpTo(_sentBytesLastSecond);
         _sentBytesLastSecond = _sentBytes;
+        if (_pending.Count == 0)
+            _pending.TrimExcess();
     }
 
     public void OnClosed()

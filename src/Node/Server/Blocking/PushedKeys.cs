@@ -25,6 +25,8 @@ internal sealed class PushedKeys
     private int _bytes;
     private int _taken;
 
+    public long MemoryBytes => _bytes;
+
     /// <summary>Looks at a write before it is submitted, while its waiting clients are still there.</summary>
     public static void Note(ConnectionSession session, ClientRequest write)
     {

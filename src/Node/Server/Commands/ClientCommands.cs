@@ -12,7 +12,8 @@ namespace ShardStore.Node.Server.Commands;
 /// <summary>CLIENT: what connections are called and how they want to be treated.</summary>
 internal static class ClientCommands
 {
-    public const string BadName = "ERR Client names cannot contain spaces, newlines or special characters.";
+    /// <summary>The slow log and the ACL log keep names after their connections have ended.</summary>
+    private const int NameBytesMax = 65_535;
 
     private const CommandFlags Flags = CommandFlags.NoScript | CommandFlags.Loading | CommandFlags.Stale;
 
@@ -49,14 +50,17 @@ internal static class ClientCommands
         },
     ];
 
-    /// <summary>Names may hold what prints and is no blank.</summary>
-    public static bool TryName(ReadOnlySpan<byte> bytes, out string name)
+    /// <summary>Returns null if the connection may keep the name, which may hold what prints and is no blank.</summary>
+    public static string? CheckName(
+        ConnectionSession session, ReadOnlySpan<byte> bytes, out string name, string subject = "Client names")
     {
         name = "";
         if (bytes.ContainsAnyExceptInRange((byte)'!', (byte)'~'))
-            return false;
+            return $"ERR {subject} cannot contain spaces, newlines or special characters.";
+        if (bytes.Length > NameBytesMax)
+            return $"ERR the name has {bytes.Length} bytes; at most {NameBytesMax} are allowed";
         name = Encoding.ASCII.GetString(bytes);
-        return true;
+        return session.TryKeep(sizeof(char) * name.Length) ? null : session.Server.Memory.StateRefusal;
     }
 
     internal static string Describe(ConnectionSession session)
@@ -98,9 +102,9 @@ internal static class ClientCommands
 
     private static void SetName(ConnectionSession session, ClientRequest request)
     {
-        if (!TryName(request.Arguments[2], out var name))
+        if (CheckName(session, request.Arguments[2], out var name) is { } error)
         {
-            request.Fail(BadName);
+            request.Fail(error);
             return;
         }
         session.Name = name;
@@ -110,9 +114,9 @@ internal static class ClientCommands
     private static void SetInfo(ConnectionSession session, ClientRequest request)
     {
         var option = request.Arguments[2];
-        if (!TryName(request.Arguments[3], out var value))
+        if (CheckName(session, request.Arguments[3], out var value, RespErrorText.Show(option)) is { } error)
         {
-            request.Fail($"ERR {RespErrorText.Show(option)} cannot contain spaces, newlines or special characters.");
+            request.Fail(error);
             return;
         }
         if (Token.Is(option, "LIB-NAME"u8))

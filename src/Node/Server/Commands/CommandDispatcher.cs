@@ -44,6 +44,8 @@ internal static class CommandDispatcher
         var error = FindSpec(session, named, arguments, out var spec);
         if (request.Arguments.SkippedBytes > 0)
             error = request.SizeRefusal;
+        else if (error is null && IsSizable(session, request, spec) && session.Server.Memory.HasTooManyRequests)
+            error = session.Server.Memory.RequestRefusal;
         if (error != null)
         {
             session.Server.Calls.CountRefused(session.LoopIndex, spec);
@@ -79,6 +81,12 @@ internal static class CommandDispatcher
             request.Fail(failure);
         }
     }
+
+    /// <summary>Larger requests have had to wait for their turn, which limits their number.</summary>
+    private static bool IsSizable(ConnectionSession session, ClientRequest request, CommandSpec spec) =>
+        request.Arguments.ByteCount + (sizeof(int) * request.Arguments.Count)
+            is > ClientMemory.SmallRequestBytesMax and <= 2 * LargeRequests.LargeBytes
+        || (session.Transaction.QueuedBytes > ClientMemory.SmallRequestBytesMax && spec.Name == "exec");
 
     /// <summary>Null when the command may run; else the error to answer.</summary>
     private static string? FindSpec(

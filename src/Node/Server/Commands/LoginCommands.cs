@@ -59,7 +59,7 @@ internal static class LoginCommands
             request.Fail(RespErrorText.NoProtocol);
             return;
         }
-        var error = TryOptions(arguments, out var login, out var name);
+        var error = TryOptions(session, arguments, out var login, out var name);
         if (error is null && login is null && !session.IsAuthenticated)
             error = HelloBeforeLogin;
         if (error is not null)
@@ -80,7 +80,8 @@ internal static class LoginCommands
             LogIn(session, request, login, Finish);
     }
 
-    private static string? TryOptions(ArgumentList arguments, out Login? login, out string? name)
+    private static string? TryOptions(
+        ConnectionSession session, ArgumentList arguments, out Login? login, out string? name)
     {
         login = null;
         name = null;
@@ -93,8 +94,8 @@ internal static class LoginCommands
             }
             else if (Token.Is(arguments[i], "SETNAME"u8) && i + 1 < arguments.Count)
             {
-                if (!ClientCommands.TryName(arguments[++i], out name))
-                    return ClientCommands.BadName;
+                if (ClientCommands.CheckName(session, arguments[++i], out name) is { } error)
+                    return error;
             }
             else
             {

@@ -16,6 +16,10 @@ internal static class PubSubCommands
     private const CommandFlags Flags = CommandFlags.PubSub | CommandFlags.Loading | CommandFlags.Stale;
     private const CommandFlags ListenFlags = Flags | CommandFlags.NoScript | CommandFlags.NoMulti;
 
+    /// <summary>Each receiver shortens the publisher's turn, so that subscribers can send before much is queued.
+    /// </summary>
+    private const int ReceiverWorkBytes = 4;
+
     public static CommandSpec[] All =>
     [
         Row("subscribe", -2, ListenFlags, Subscribe(SubscriptionKind.Channel), "Subscribe to channels"),
@@ -110,14 +114,7 @@ internal static class PubSubCommands
         var arguments = request.Arguments.List;
         var subscriptions = session.Listen();
         var error = kind == SubscriptionKind.Sharded ? WhyNotHere(session, request.Spec, arguments) : null;
-        var limits = session.Server.Options.Limits;
-        if (subscriptions.Count + arguments.Count > limits.SubscriptionsMax)
-            error = $"ERR a client can subscribe to at most {limits.SubscriptionsMax} channels and patterns";
-        for (var i = 1; i < arguments.Count; i++)
-        {
-            if (arguments[i].Length > ShardTarget.KeyBytesMax)
-                error = $"ERR channel name is too long; the limit is {ShardTarget.KeyBytesMax} bytes";
-        }
+        error ??= WhyNotKept(session, kind, arguments);
         if (error is not null)
         {
             request.Fail(error);
@@ -134,6 +131,23 @@ internal static class PubSubCommands
             session.Kill();
         request.Complete();
     };
+
+    private static string? WhyNotKept(ConnectionSession session, SubscriptionKind kind, ArgumentList arguments)
+    {
+        var subscriptions = session.Listen();
+        var (count, countMax, bytes) = (subscriptions.Count, session.Server.Options.Limits.SubscriptionsMax, 0L);
+        for (var i = 1; i < arguments.Count; i++)
+        {
+            if (arguments[i].Length > ShardTarget.KeyBytesMax)
+                return $"ERR channel name is too long; the limit is {ShardTarget.KeyBytesMax} bytes";
+            if (subscriptions.Contains(kind, Encoding.Latin1.GetString(arguments[i])))
+                continue;
+            if (++count > countMax)
+                return $"ERR a client can subscribe to at most {countMax} channels and patterns";
+            bytes += Subscriptions.MemoryBytesOf(kind, arguments[i].Length);
+        }
+        return session.TryKeep(bytes) ? null : session.Server.Memory.StateRefusal;
+    }
 
     private static ConnectionHandler Unsubscribe(SubscriptionKind kind) => (session, request) =>
     {
@@ -183,7 +197,9 @@ internal static class PubSubCommands
             request.Fail(error);
             return;
         }
-        request.Reply.WriteInteger(Send(session, request.Arguments.List));
+        var receivers = Send(session, request.Arguments.List);
+        session.CountWork((long)ReceiverWorkBytes * receivers);
+        request.Reply.WriteInteger(receivers);
         request.Complete();
     }
 

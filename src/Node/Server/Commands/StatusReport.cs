@@ -72,6 +72,10 @@ internal static class StatusReport
         "client_bytes_max:" + Number(server.Options.Limits.HeldBytesMax),
         "clients_bytes:" + Number(server.Memory.Bytes),
         "clients_bytes_max:" + Number(server.Memory.BytesMax),
+        "clients_state_bytes:" + Number(server.Memory.State.Bytes),
+        "clients_state_bytes_max:" + Number(server.Memory.State.BytesMax),
+        "clients_buffer_bytes:" + Number(server.Memory.Buffers.Bytes),
+        "clients_buffer_bytes_max:" + Number(server.Memory.Buffers.BytesMax),
         "reply_bytes:" + Number(server.Options.Limits.Replies.Bytes),
         "reply_bytes_max:" + Number(server.Options.Limits.Replies.BytesMax),
     ];

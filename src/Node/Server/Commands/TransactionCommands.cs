@@ -27,14 +27,17 @@ internal static class TransactionCommands
     public static void Queue(ConnectionSession session, ClientRequest request)
     {
         var error = WhyNotQueued(session, request);
+        var command = error is null && !session.Transaction.IsBroken
+            ? session.Transaction.Add(request.Spec, request.Arguments.List) : null;
+        if (command is not null && !session.TryKeep())
+            error = session.Server.Memory.StateRefusal;
         if (error != null)
         {
             session.Transaction.Break();
             request.Fail(error);
             return;
         }
-        var command = session.Transaction.Add(request.Spec, request.Arguments.List);
-        if (request.Spec.Name == "info")
+        if (command is not null && request.Spec.Name == "info")
         {
             StatusReportCommand.Queue(session, request, command);
             return;
@@ -143,12 +146,14 @@ internal static class TransactionCommands
             var version = (ulong)FanOut.ReadNumber(part.Reply.Written, ref at);
             watches.Add(new WatchedKey(part.Arguments[i].ToArray(), new KeyVersion(part.Database, version)));
         }
-        if (watches.All.Count <= session.Server.Options.Limits.WatchedKeysMax)
+        var error = watches.All.Count > session.Server.Options.Limits.WatchedKeysMax ? TooManyWatches(session)
+            : session.TryKeep() ? null : session.Server.Memory.StateRefusal;
+        if (error is null)
         {
             reply.WriteOk();
             return;
         }
         watches.Truncate(countBefore);
-        reply.WriteError(TooManyWatches(session));
+        reply.WriteError(error);
     }
 }

@@ -20,6 +20,7 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
     /// <summary>If more is waiting, the client is asked to drop its whole cache instead.</summary>
     private const int PendingBytesMax = 1 << 20;
     private const int OverheadBytes = 48;
+    private const int SlotBytes = 24;
     private const long RepeatFlushMs = 1_000;
 
     // A null key stands for all keys.
@@ -31,7 +32,16 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
 
     public TrackingMode Mode => mode;
     public bool IsStandalone { get; } = connection.Session.IsStandalone;
-    public byte[][] Prefixes { get; set; } = [];
+
+    public byte[][] Prefixes
+    {
+        get;
+        set => (field, PrefixBytes) = (value, MemoryBytesOf(value));
+    } = [];
+
+    public long PrefixBytes { get; private set; }
+
+    public long PendingBytes => Volatile.Read(ref _pendingBytes) + ((long)SlotBytes * _pending.Capacity);
 
     /// <summary>The client that receives the invalidations instead of this one, or 0.</summary>
     public long RedirectId { get; set; }
@@ -45,8 +55,27 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
     public bool IsActive => _connection is not null;
     public bool HasPending => Volatile.Read(ref _pendingBytes) > 0;
 
+    /// <summary>The announcement to other nodes has further copies of each prefix.</summary>
+    public static long MemoryBytesOf(byte[][] prefixes) =>
+        prefixes.Sum(static each => 3L * (OverheadBytes + each.Length));
+
     /// <summary>The table may refer to this object for a long time, and must not keep the connection alive.</summary>
-    public void Stop() => _connection = null;
+    public void Stop()
+    {
+        _connection = null;
+        lock (_pending)
+        {
+            _pending.Clear();
+            _pending.TrimExcess();
+            _pendingBytes = 0;
+        }
+    }
+
+    public void Trim()
+    {
+        lock (_pending)
+            _pending.TrimExcess();
+    }
 
     /// <summary>On the connection's loop, before the request is executed.</summary>
     public void Track(ClientRequest request)

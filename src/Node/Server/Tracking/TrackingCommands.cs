@@ -105,6 +105,8 @@ internal static class TrackingCommands
                     + $"'{RespErrorText.Show(shorter)}'. Prefixes for a single client must not overlap.");
             }
         }
+        if (!session.TryKeep(ClientTracking.MemoryBytesOf(prefixes) - (session.Tracking?.PrefixBytes ?? 0)))
+            throw new CommandException(session.Server.Memory.StateRefusal);
         var tracking = session.StartTracking(mode, prefixes);
         tracking.RedirectId = redirectId;
         // Client ids repeat after a restart, and among the cluster ports.
