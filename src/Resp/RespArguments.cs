@@ -14,9 +14,9 @@ public sealed class RespArguments
 
     /// <summary>For a request above <see cref="ModestBytesMax"/>, room for more is taken only once this much has
     /// arrived, so that a server can pause it while it still holds little.</summary>
-    private const int EarlyBytesMax = 256 << 10;
+    private const int EarlyBytesMax = 128 << 10;
 
-    private const int ModestBytesMax = 1 << 20;
+    private const int ModestBytesMax = 256 << 10;
 
     /// <summary>This object and the headers of its arrays.</summary>
     private const int OverheadBytes = 104;

@@ -44,6 +44,12 @@ public sealed class ClientMemory
 
     internal Action<byte[], int> CountShared { get; }
 
+    /// <summary>Requests that need a larger buffer should wait, so that the hard limits are not reached.</summary>
+    internal bool IsCrowded => IsFull && Bytes > _requestBytesMax / 3 * 2;
+
+    /// <summary>Much memory will be freed without the help of any client.</summary>
+    internal bool HasManyRequests => Interlocked.Read(ref _requestBytes) > _requestBytesMax / 3;
+
     internal bool HasTooManyRequests => Interlocked.Read(ref _requestBytes) > _requestBytesMax;
 
     internal string StateRefusal => "SHARDSTORE.OVERLOADED the transactions, watches, subscriptions and other state "

@@ -22,11 +22,15 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
     /// <summary>A shorter reply hardly adds to the memory of its request.</summary>
     private const int ShortReplyBytesMax = 512;
 
+    /// <summary>After waiting this long for memory that other clients keep, a request competes for it.</summary>
+    private const int RoomSecondsMax = 5;
+
     private readonly ConnectionSession _session = connection.Session;
     private readonly RequestRing _ring = new(server.Options.Limits.RequestsInFlightMax, connection);
     private readonly RespRequestReader _parser = new(server.Options.Limits.Request);
     private readonly CommandPrerequisites _prerequisites = new(connection);
     private CommandSpec? _nextCommand;
+    private int _roomSeconds;
     private bool _hasTurn;
 
     // The complete replies that wait for earlier ones, and that the reply budget does not count.
@@ -65,16 +69,27 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
         + (HasNext && !_hasTurn ? _ring.Next.MemoryBytes - _ring.Next.CountedBytes : 0);
 
     /// <summary>A request that announces its size waits for its turn before it has taken much memory.</summary>
-    public bool IsReceivingLarge => HasNext && _ring.Next.Arguments is var next
-        && next.ByteCount + (sizeof(int) * next.Count)
-        + (next is { ByteCount: > ClientMemory.SmallRequestBytesMax, SkippedBytes: 0 } ? _parser.AnnouncedBytes : 0)
-        > LargeRequests.LargeBytes;
+    public bool IsReceivingLarge => HasNext && NextBytes > LargeRequests.LargeBytes;
 
     /// <summary>The next request depends on those in progress. After a login, even its size limit does.</summary>
     public bool MustWait => ((WaitsForIdle || _session.IsHeld) && (!IsEmpty || _prerequisites.IsBusy))
-        || (IsReceivingLarge && !TryTakeTurn());
+        || MustWaitToReceive;
+
+    public bool MustWaitToReceive => HasNext && (IsReceivingLarge ? !TryTakeTurn()
+        : NextBytes > IncompleteBytes && server.Memory.IsCrowded
+            && (_roomSeconds < RoomSecondsMax || server.Memory.HasManyRequests));
 
     private bool HasNext => (_parser.IsWithinRequest || WaitsForIdle) && !_ring.IsFull;
+
+    /// <summary>Includes the announced rest of the current argument, once more than a small request has arrived.
+    /// </summary>
+    private long NextBytes => _ring.Next.Arguments is var next && next.ByteCount > ClientMemory.SmallRequestBytesMax
+        ? next.ByteCount + (sizeof(int) * next.Count) + (next.SkippedBytes == 0 ? _parser.AnnouncedBytes : 0)
+        : next.ByteCount + (sizeof(int) * next.Count);
+
+    /// <summary>Called each second while reading is paused. Returns true if the request may be waiting for memory,
+    /// whose release is not signaled.</summary>
+    public bool CountPause() => HasNext && !IsReceivingLarge && NextBytes > IncompleteBytes && ++_roomSeconds > 0;
 
     public void Trim() => _ring.Trim(keepsNext: HasNext);
 
@@ -167,6 +182,7 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
     {
         request.Prepare(_session.Protocol);
         _ring.Publish();
+        _roomSeconds = 0;
         StartedCount++;
     }
 

@@ -158,6 +158,8 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
             && now - _requests.LargeSinceMs > _limits.StalledRequestSecondsMax * 1000L
             && _memory.LargeRequests.AnyWaits;
         _held.Settle(isIdle: ++_quietChecks >= IdleChecks);
+        if (_isPaused && _requests.CountPause())
+            Post();
         var incompleteBytes = _isPaused ? 0 : _requests.IncompleteBytes + _held.Rest.Length;
         _stalledChecks = incompleteBytes > ClientCharge.FreeBytes ? _stalledChecks + 1 : 0;
         var isStalled = _stalledChecks > 2 * _limits.CrowdedSendSecondsMax && _memory.IsFull && !Session.IsNoEvict;
@@ -250,6 +252,8 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         }
         while (_socket.IsReadable && !_isPaused && !_requests.IsInputOver)
         {
+            if (_isPaused = _requests.MustWaitToReceive)
+                return;
             _held.Rest.CopyTo(Loop.Buffer);
             var room = Loop.Buffer.AsMemory(_held.Rest.Length);
             var count = _socket.Receive(room, out var error);
@@ -288,7 +292,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         {
             if (_requests.TryAdvance(ref input))
                 continue;
-            _isPaused = _requests.IsReceivingLarge && _requests.MustWait;
+            _isPaused = _requests.MustWaitToReceive;
             break;
         }
         _held.Rest = input;

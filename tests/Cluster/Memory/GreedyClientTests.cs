@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Text;
 using ShardStore.Cluster.Tests.Standalone;
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Resp;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 using ShardStore.Tests.Redis;
@@ -27,14 +28,15 @@ public sealed class GreedyClientTests
         (client, tag, size) => Repeat(client, size, i => $"subscribe {tag}{i}{s_long}"),
         (client, tag, size) => Repeat(client, size, i => $"psubscribe {tag}{i}{s_long}"),
         (client, tag, size) => Repeat(client, size / 4, i => $"client tracking on bcast prefix {tag}{i}{s_long}"),
-        (client, tag, size) => Repeat(client, size, i => $"get {tag}{i}{s_long}", first: "client tracking on"),
+        (client, tag, size) => Repeat(client, size / 2, i => $"get {tag}{i}{s_long}", first: "client tracking on"),
         (client, tag, size) => Send(client, $"blpop {Keys(tag, size * 100)} 0"),
         (client, tag, size) => Send(client, $"blpop {string.Join(' ', Enumerable.Repeat(tag + s_long, size))} 0"),
         (client, tag, size) => Repeat(client, 1, _ => $"eval return#{{'{tag}'{Times(",{1,2}", size * 500)}}} 0"),
         (client, _, _) => Repeat(client, 2, i => $"client setinfo lib-{(i == 0 ? "name" : "ver")} {s_long}",
             first: $"client setname {s_long}"),
         (client, _, size) => client.SendRaw(Times(size % 2 == 0 ? "get large\r\n" : "get small\r\n", size * 20)),
-        (client, _, size) => client.SendRaw($"*2\r\n$4\r\necho\r\n${(size * 60_000) + 1}\r\n{s_long}"),
+        (client, _, size) => client.SendRaw(
+            $"*2\r\n$4\r\necho\r\n${size * 200_000}\r\n{Times(s_long, size < 6 ? 3 : 1)}"),
         (client, _, _) => client.Call("subscribe news"),
         (client, _, _) => client.Pipeline(Enumerable.Repeat("exists small", 1000)),
     ];
@@ -72,9 +74,10 @@ public sealed class GreedyClientTests
             greedy.ForEach(client => client.Dispose());
         }
         string[] budgets = ["clients_state_bytes", "clients_buffer_bytes", "clients_bytes", "reply_bytes"];
+        using var observer = await SmallHeapNodes.ConnectAsync(cluster);
         await Waiting.UntilAsync(
-            () => budgets.All(name => StandaloneNodes.Statistic(modest, name) is >= 0 and < 128 << 10),
-            LiveCluster.ReadyTimeout, () => modest.Call("info clients"));
+            () => budgets.All(name => StandaloneNodes.Statistic(observer, name) is >= 0 and < 32 << 10),
+            LiveCluster.ReadyTimeout, () => observer.Call("info clients"));
         Assert.DoesNotContain("OutOfMemory", cluster.Errors(), StringComparison.Ordinal);
     }
 
@@ -121,9 +124,11 @@ public sealed class GreedyClientTests
 
     private static void Send(RespClient client, string line)
     {
-        var words = line.Split(' ');
-        client.SendRaw(Encoding.ASCII.GetBytes(
-            $"*{words.Length}\r\n{string.Concat(words.Select(word => $"${word.Length}\r\n{word}\r\n"))}"));
+        var (text, request) = (Encoding.ASCII.GetBytes(line), new RespWriter(2 * line.Length));
+        request.WriteArrayHeader(text.AsSpan().Count((byte)' ') + 1);
+        foreach (var word in text.AsSpan().Split((byte)' '))
+            request.WriteBulk(text.AsSpan(word));
+        client.SendRaw(request.Written);
     }
 
     private static string Keys(string tag, int count) =>

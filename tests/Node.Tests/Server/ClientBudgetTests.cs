@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text;
 using ShardStore.Node.Server;
 using ShardStore.Node.Tests.Commands;
@@ -94,10 +95,41 @@ public sealed class ClientBudgetTests
         var memory = cluster.Server.State.Memory;
         var clients = await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => cluster.ConnectAsync()));
         foreach (var client in clients)
-            client.SendRaw($"*2\r\n$4\r\necho\r\n$900000\r\n{s_long}");
+            client.SendRaw($"*2\r\n$4\r\necho\r\n$900000\r\n{s_long}{s_long}{s_long}");
         await UntilAsync(() => memory.EvictedCount >= 5, memory);
         using var other = await cluster.ConnectAsync();
         Assert.Equal("+OK", other.Call($"set k {s_long}"));
+        Array.ForEach(clients, client => client.Dispose());
+    }
+
+    [Fact]
+    public async Task Clients_that_send_more_than_the_budget_at_once_wait_instead_of_being_closed()
+    {
+        var limits = new ServerLimits
+        {
+            AllHeldBytesMax = 8 << 20,
+            AllBufferBytesMax = 12 << 20,
+            CrowdedSendSecondsMax = 600,
+        };
+        await using var cluster = LocalCluster.Start(limits: limits);
+        var memory = cluster.Server.State.Memory;
+        var clients = await Task.WhenAll(Enumerable.Range(0, 14).Select(_ => cluster.ConnectAsync()));
+        foreach (var client in clients)
+        {
+            var before = memory.Bytes;
+            client.SendRaw($"*3\r\n$3\r\nset\r\n$1\r\nk\r\n$900000\r\n{s_long}");
+            await UntilAsync(() => memory.Bytes > before, memory);
+        }
+        // Without the last bytes, no request completes, so those that fit use up the memory.
+        var sends = clients.Select(client => client.Socket.SendAsync(new byte[840_000], SocketFlags.None)).ToList();
+        await UntilAsync(() => memory.IsCrowded, memory);
+        var replies = await Task.WhenAll(clients.Zip(sends, async (client, send) =>
+        {
+            await send;
+            client.SendRaw("\r\n");
+            return await Task.Run(client.Read);
+        }));
+        Assert.All(replies, reply => Assert.Equal("+OK", reply));
         Array.ForEach(clients, client => client.Dispose());
     }
 
