@@ -52,7 +52,7 @@ internal static class HarmTable
     /// <summary>Share of a node's requests that are slow, as <see cref="LatencyTail"/> has it.</summary>
     public static double Slow(double median)
     {
-        var at = double.MinNative(1, median) * PerLoad;
+        var at = double.MinNative(1, double.MaxNative(0, median)) * PerLoad;
         return double.Lerp(s_slow[(int)at], s_slow[(int)at + 1], at - (int)at);
     }
 }

@@ -50,7 +50,7 @@ internal sealed class NodeHarm
     /// <summary>Adds what a change saves its node in each of the first spans.</summary>
     /// <param name="change">Not made yet.</param>
     /// <param name="gains">Points a second.</param>
-    /// <param name="cores">What the node is to use beside it.</param>
+    /// <param name="cores">What the node is to use beside it; negative for work that it is relieved of.</param>
     public void AddGains(in NodeChange change, Span<double> gains, double cores = 0)
     {
         var before = Of(change.Node);
@@ -73,7 +73,8 @@ internal sealed class NodeHarm
                 : 0;
             for (var span = 1; span < rates.Length; span++)
             {
-                var median = loads[span].Median + busy + lead;
+                // The cores that leave at a peak may be more than the node uses in a quieter span.
+                var median = double.MaxNative(0, loads[span].Median + busy) + lead;
                 var spread = double.Lerp(loads[1].Spread, loads[span].Spread, OpenPart);
                 rates[span] += curves.IsFilled
                     ? _overload * PerFill * double.MaxNative(0, median - curves.Limit)

@@ -166,11 +166,13 @@ internal sealed class Round
     /// </summary>
     private void AddInFlight(MoveInFlight running)
     {
+        // Even a move whose source or target has left the cluster keeps its shard until it has ended.
+        if (State.TryShard(running.Shard, out var shard))
+            _moving.Add(shard);
         if (State.Find(running.Shard, running.From, running.To, running.Kind) is not { } move)
             return;
         if (Parts.Has(PredictivePart.InFlight))
             Place(move, 0, running.Cause);
-        _moving.Add(move.Shard);
         Occupy(move);
     }
 

@@ -192,7 +192,10 @@ public sealed class SnapshotBuilder(
             Id = new ShardId(shard.Id),
             Replicas = [.. shard.Replicas.Select(replica =>
                 new Balancer.ShardReplica(new NodeId(replica.Node), replica.IsVoter))],
-            Leader = new NodeId(shard.LeaderNode),
+            // Leaders and replicas are reported separately, so the last known leader may have lost its replica.
+            Leader = shard.Replicas.Any(replica => replica.Node == shard.LeaderNode)
+                ? new NodeId(shard.LeaderNode)
+                : NodeId.None,
             SizeBytes = known.SizeBytes,
             WrittenBytesPerSecond = known.WritesPerSecond > 0 ? known.BytesInPerSecond : 0,
             Demand = new Balancer.ShardDemand(
