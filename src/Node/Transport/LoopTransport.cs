@@ -8,6 +8,9 @@ internal sealed class LoopTransport(TcpPeerTransport transport) : IPeerTransport
 {
     private readonly Dictionary<int, MessageBlock> _gathering = [];
 
+    // Blocks that take no more messages, in the order of their messages.
+    private readonly List<(int Node, MessageBlock Block)> _full = [];
+
     public void Send(int toNode, ulong group, in Message message)
     {
         var bytes = RaftMessageCodec.BytesMax(message);
@@ -19,8 +22,8 @@ internal sealed class LoopTransport(TcpPeerTransport transport) : IPeerTransport
         if (bytes >= TransportLimits.FrameBytesTarget)
         {
             if (_gathering.Remove(toNode, out var before))
-                transport.Enqueue(toNode, before);
-            transport.Enqueue(toNode, MessageBlock.OfLarge(group, message));
+                _full.Add((toNode, before));
+            _full.Add((toNode, MessageBlock.OfLarge(group, message)));
             return;
         }
         if (!_gathering.TryGetValue(toNode, out var block))
@@ -29,7 +32,7 @@ internal sealed class LoopTransport(TcpPeerTransport transport) : IPeerTransport
         // What follows goes into a frame of its own, so that a heartbeat never waits behind more than that.
         if (block.Length < TransportLimits.FrameBytesTarget)
             return;
-        transport.Enqueue(toNode, block);
+        _full.Add((toNode, block));
         _gathering.Remove(toNode);
     }
 
@@ -38,6 +41,9 @@ internal sealed class LoopTransport(TcpPeerTransport transport) : IPeerTransport
 
     public void Flush()
     {
+        foreach (var (node, block) in _full)
+            transport.Enqueue(node, block);
+        _full.Clear();
         foreach (var (node, block) in _gathering)
             transport.Enqueue(node, block);
         _gathering.Clear();
