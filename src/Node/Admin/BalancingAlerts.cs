@@ -6,8 +6,8 @@ using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin;
 
-/// <summary>What is wrong with the balancing itself: shards that go to and fro, forecasts that do not hold, moves that
-/// were not worth it. Each says what to do about it.</summary>
+/// <summary>What is wrong with the balancing itself: rounds that fail, shards that go to and fro, forecasts that do not
+/// hold, moves that were not worth it. Each says what to do about it.</summary>
 internal static class BalancingAlerts
 {
     private const string Warning = "warning";
@@ -16,6 +16,8 @@ internal static class BalancingAlerts
     /// <param name="round">The controller's last round; null elsewhere, where forecasts are not looked at.</param>
     public static IEnumerable<AlertView> Of(ClusterReading reading, ControllerRound? round)
     {
+        if (reading.RoundFailures.AreRepeated)
+            yield return OfFailedRounds(reading.RoundFailures, reading.NameOf(reading.SelfNode));
         foreach (var shard in ThrashRule.Find(MovesOf(reading.View), reading.UnixMs))
             yield return OfThrash(shard);
         var tally = OutcomeTally.Of(JudgedOf(reading.View));
@@ -36,6 +38,15 @@ internal static class BalancingAlerts
         .Where(record => record is { Outcome: not null, Expected: not null } && !RecommendationRules.IsReturn(record))
         .OrderBy(record => record.EndedMs)
         .Select(record => new JudgedMove(record.Outcome!.Help, record.Expected!.Source.ChanceWithout));
+
+    private static AlertView OfFailedRounds(RoundFailures failures, string controller) => New("balancerFailing",
+        $"{failures.Count} balancing rounds have failed, so shards may not be moved, repaired or split: check the log "
+        + $"of {controller}. The latest error was {failures.Cause}") with
+    {
+        Severity = "error",
+        Value = failures.Count,
+        Limit = RoundFailures.RepeatedMin,
+    };
 
     private static AlertView OfThrash(ShardThrash shard)
     {

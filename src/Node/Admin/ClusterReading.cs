@@ -22,6 +22,7 @@ internal sealed class ClusterReading
         _source = source;
         View = view;
         Conflict = source.Conflict;
+        RoundFailures = source.RoundFailures;
         NowMs = source.Clock.MonotonicMicros / 1000;
         UnixMs = source.Clock.WallMs;
         _known = source.Telemetry.Nodes().ToDictionary(known => known.Utilization.Node);
@@ -32,6 +33,9 @@ internal sealed class ClusterReading
 
     /// <inheritdoc cref="IAdminSource.Conflict"/>
     public ClusterConflict? Conflict { get; }
+
+    /// <inheritdoc cref="IAdminSource.RoundFailures"/>
+    public RoundFailures RoundFailures { get; }
 
     /// <summary>Monotonic, as the ages of samples count.</summary>
     public long NowMs { get; }

@@ -50,6 +50,9 @@ public interface IAdminSource : IControllerSource
 
     MajorityRecovery Recovery { get; }
 
+    /// <summary>Only the controller counts more than one.</summary>
+    RoundFailures RoundFailures => RoundFailures.None;
+
     /// <inheritdoc cref="Autoscaler.WaitsBecause"/>
     string? ScalingWaitsBecause => null;
 

@@ -39,6 +39,12 @@ internal static class Runbook
             "An operation on the repository has failed, or the newest restorable time is more than a minute old.",
             "Run `ctl backup status`, and fix the problem that it reports. The backup then catches up by itself.",
             "If the repository has lost objects, start a new backup with `ctl backup start --to OTHER`."),
+        Entry("balancerFailing", "The balancer is failing",
+            "At least three of the controller's rounds have failed with an internal error. A failed round starts no "
+            + "move, repair, split or scaling operation. The alert ends when three rounds in a row succeed.",
+            "Look for \"A balancing round failed\" in the controller's log, and report the error as a bug.",
+            "If the failures began with a change of the policy, undo it with `ctl policy rollback`.",
+            "Until the rounds succeed again, move shards with `ctl migrate`."),
         Entry("scalingFailed scalingBlocked", "Automatic scaling does not work",
             "The provider failed, a node did not join, a drain stalled, or the policy keeps the cluster from growing.",
             "Run `ctl scale` for the cause, and check the logs of the controller and of the new nodes.",

@@ -31,6 +31,7 @@ public sealed class BalancerService(
     private readonly RecommendationKeeper _recommendations = new(loads);
     private readonly ScalePlanning _scaling = new(loads);
     private ControllerRound? _latest;
+    private volatile RoundFailures _failures = RoundFailures.None;
 
     /// <summary>What applies while no policy has been set.</summary>
     public BalancingPolicy DefaultPolicy { get; set; } = BalancingPolicy.Default;
@@ -45,6 +46,9 @@ public sealed class BalancerService(
 
     /// <summary>The last round of this node as controller, or null.</summary>
     public ControllerRound? Latest => Volatile.Read(ref _latest);
+
+    /// <summary>Set by the loop that runs the rounds. Any thread may read it.</summary>
+    public RoundFailures Failures { get => _failures; set => _failures = value; }
 
     /// <summary>Each second on the meta leader: adds the newest samples to the history.</summary>
     public void AddSamples(MetaView view, long nowMonotonicMs, long unixMs)
@@ -143,7 +147,7 @@ public sealed class BalancerService(
     public void StepDown()
     {
         _learning.StepDown();
-        (JointUses, EntryNodes) = ([], null);
+        (JointUses, EntryNodes, Failures) = ([], null, RoundFailures.None);
         Volatile.Write(ref _latest, null);
         _recommendations.Forget();
         _scaling.Forget();

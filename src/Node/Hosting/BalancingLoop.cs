@@ -63,6 +63,7 @@ internal sealed class BalancingLoop(ControllerParts parts, IClock clock, ILogger
             catch (Exception failure)
             {
                 ControllerLog.RoundFailed(logger, failure);
+                parts.Balancer.Failures = parts.Balancer.Failures.AfterFailure(failure);
             }
         }
     }
@@ -108,6 +109,7 @@ internal sealed class BalancingLoop(ControllerParts parts, IClock clock, ILogger
     {
         var round = parts.Balancer.Decide(view, monotonicMs, unixMs);
         Propose(parts.Balancer.Due(view, round));
+        parts.Balancer.Failures = parts.Balancer.Failures.AfterSuccess();
         if (_rounds++ % RoundsPerSlotQuery != 0)
             return;
         // The answers serve the following rounds.

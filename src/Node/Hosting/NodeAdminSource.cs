@@ -54,6 +54,7 @@ public sealed class NodeAdminSource : IAdminSource
     public ClusterTelemetry Telemetry => _node.Telemetry;
     public LoadKeeper Loads => _node.Loads;
     public ControllerRound? LatestRound => _node.Balancer.Latest;
+    public RoundFailures RoundFailures => _node.Balancer.Failures;
     public BalancingPolicy DefaultPolicy => _node.Balancer.DefaultPolicy;
 
     public ClusterConflict? Conflict => _node.Guard.Conflict;

@@ -70,8 +70,9 @@ internal sealed class AlertTeller : IAsyncDisposable
     {
         var reading = new ClusterReading(_source, await _source.ViewAsync(_stop.Token));
         await ReportConflictAsync(reading);
-        // Without a round it may lead and not have heard of the others yet, who would all seem to be down.
-        if (!reading.View.IsLeader || _source.LatestRound is not { } round)
+        // Before its first rounds it may lead and not have heard of the others yet, who would all seem to be down.
+        var round = _source.LatestRound;
+        if (!reading.View.IsLeader || (round is null && !reading.RoundFailures.AreRepeated))
         {
             _ledger = null;
             return;
@@ -95,7 +96,7 @@ internal sealed class AlertTeller : IAsyncDisposable
             await TellAsync(reading, _conflicts, due);
     }
 
-    private static IEnumerable<Notice> NoticesOf(ClusterReading reading, ControllerRound round) =>
+    private static IEnumerable<Notice> NoticesOf(ClusterReading reading, ControllerRound? round) =>
         AlertRules.Of(reading, round).Select(alert => Notice.Of(alert) with
         {
             Done = alert is { Kind: AlertRules.MigrationStuck, Shard: { } shard }
