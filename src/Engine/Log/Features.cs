@@ -19,12 +19,19 @@ public static class Features
     public static Feature ReleaseCheck { get; } = new(
         CommandLevel.Release13, "Nodes of older releases are rejected when they connect or open a data directory.");
 
+    public static Feature MissingKeyWatches { get; } = new(
+        CommandLevel.Release14, "EXEC fails if a watched key that was missing has been created and deleted again.");
+
     public static Feature LoggedWriteLimit { get; } = new(
         CommandLevel.Release13,
         "Replicas enforce the memory limit of a write also if the leader underestimated it.");
 
     public static Feature Transactions { get; } = new(
         CommandLevel.Release13, "Transactions, scripts and multi-key commands on the standalone port may span shards.");
+
+    public static Feature IntentParts { get; } = new(
+        CommandLevel.Release14,
+        "A request across shards may change more than 30 MiB in a shard, and locks keys that keep expiring.");
 
     public static Feature Databases { get; } = new(CommandLevel.Release13, "Clients may use other databases than 0.");
 

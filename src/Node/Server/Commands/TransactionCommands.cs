@@ -67,9 +67,10 @@ internal static class TransactionCommands
             ?? (spec.Has(CommandFlags.DenyOutOfMemory) && IsFull(session, target) ? MemoryLimit.Refusal : null);
     }
 
-    /// <summary>Whether this node would have to store the write, and cannot make room for it.</summary>
+    /// <summary>Whether this node would have to store the write, and cannot make room for it. If it has yet to
+    /// apply what may be a deletion, the decision is left to EXEC.</summary>
     private static bool IsFull(ConnectionSession session, ShardTarget target) =>
-        session.Server.Live.Memory is { CanEvict: false, IsReached: true }
+        session.Server.Live.Memory is { IsExhausted: true } memory && !memory.HasUnappliedFrom(long.MaxValue)
         && session.Map.Shard(target.ShardId)?.Replicas.Select(static replica => replica.Node)
             .Contains(session.Server.Cluster.SelfNode) == true;
 
@@ -115,8 +116,8 @@ internal static class TransactionCommands
         }
         var arguments = request.Arguments.List;
         var error = ShardTarget.Find(session.Map, request.Spec, arguments, out var target, session.MayCrossShards);
-        if (error == null && transaction.Watched.Count + arguments.Count > session.Server.Options.Limits.WatchedKeysMax)
-            error = $"ERR at most {session.Server.Options.Limits.WatchedKeysMax} keys can be watched";
+        if (error == null && arguments.Count - 1 > session.Server.Options.Limits.WatchedKeysMax)
+            error = TooManyWatches(session);
         if (error != null)
         {
             request.Fail(error);
@@ -124,21 +125,31 @@ internal static class TransactionCommands
         }
         var watches = transaction.BeginWatch();
         var command = new RespArguments();
-        command.Add("shardstore.versions"u8);
+        command.Add(WatchCommand.NameAt(session.Map.Level));
         command.AddAll(arguments.Slice(1));
-        new ShardFanOut(session, request, command, (shards, reply) => Keep(shards, reply, watches)).Start(target);
+        new ShardFanOut(session, request, command, (shards, reply) => Keep(session, shards, reply, watches))
+            .Start(target);
     }
 
-    private static void Keep(ShardFanOut shards, RespWriter reply, List<WatchedKey> watches)
+    private static string TooManyWatches(ConnectionSession session) =>
+        $"ERR at most {session.Server.Options.Limits.WatchedKeysMax} keys can be watched";
+
+    private static void Keep(ConnectionSession session, ShardFanOut shards, RespWriter reply, WatchedKeys watches)
     {
         var part = shards.Parts[0];
-        var at = 0;
+        var (at, countBefore) = (0, watches.All.Count);
         var count = FanOut.ReadNumber(part.Reply.Written, ref at);
         for (var i = 1; i <= count; i++)
         {
             var version = (ulong)FanOut.ReadNumber(part.Reply.Written, ref at);
             watches.Add(new WatchedKey(part.Arguments[i].ToArray(), new KeyVersion(part.Database, version)));
         }
-        reply.WriteOk();
+        if (watches.All.Count <= session.Server.Options.Limits.WatchedKeysMax)
+        {
+            reply.WriteOk();
+            return;
+        }
+        watches.Truncate(countBefore);
+        reply.WriteError(TooManyWatches(session));
     }
 }
