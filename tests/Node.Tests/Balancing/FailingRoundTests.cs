@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Balancer;
 using ShardStore.Node.Balancing;
 using ShardStore.Node.Hosting;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Node.Tests.Hosting;
 using ShardStore.Tests;
@@ -24,7 +25,7 @@ public sealed class FailingRoundTests
     public void Failures_count_until_three_rounds_in_a_row_succeed(string rounds, bool areRepeated)
     {
         var failures = rounds.Aggregate(RoundFailures.None,
-            (before, round) => round == 'f' ? before.AfterFailure(new ArgumentException()) : before.AfterSuccess());
+            (before, round) => round == 'f' ? before.AfterFailure(new IOException()) : before.AfterSuccess());
         Assert.Equal(areRepeated, failures.AreRepeated);
     }
 
@@ -32,8 +33,8 @@ public sealed class FailingRoundTests
     public void A_leader_that_has_lost_its_replica_does_not_fail_the_round()
     {
         var cluster = new TestCluster();
-        var shard = cluster.State.Shards[1];
-        cluster.Replace(shard with { Replicas = shard.Replicas.RemoveAll(each => each.Node == shard.LeaderNode) });
+        var former = cluster.State.Nodes.Keys.Except(cluster.State.Shards[1].Replicas.Select(each => each.Node));
+        cluster.Apply(new ReportLeaders([new LeaderReport(1, former.Single(), 4)]));
         cluster.Decide();
         Assert.True(cluster.Round!.Snapshot.Shards.Single(each => each.Id.Value == 1).Leader.IsNone);
     }

@@ -1,5 +1,6 @@
 using ShardStore.Node.Transport;
 using ShardStore.Raft;
+using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Transport;
 
@@ -18,7 +19,10 @@ public sealed class LoopTransportTests
     {
         await using var leader = new TestPeer(1);
         await using var follower = new TestPeer(2);
-        await TestPeer.Connect(leader, follower);
+        // If both dialed, one connection would be closed with what was sent on it.
+        leader.Transport.SetPeers([follower.Address]);
+        await Waiting.UntilAsync(
+            () => leader.Transport.Link(2) is { Connected: true }, TimeSpan.FromSeconds(60), () => "no connection");
         var (stalled, other, received) = (leader.Sender, leader.Transport.ForLoop(), follower.Receiver);
         LogEntry[] entries = [new(new LogIndex(2), new Term(1), EntryKind.Command, new byte[bytes])];
         List<Message> turn =
