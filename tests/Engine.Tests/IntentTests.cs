@@ -18,6 +18,7 @@ public sealed class IntentTests
     private Claim _claim;
     private ulong _index;
     private long _nowMs = 1_000;
+    private int _stepLevel = CommandLevel.Current;
 
     private Participant Participant => _records.Participants.Single();
 
@@ -60,6 +61,56 @@ public sealed class IntentTests
         Execute("hincrby k f 1");
         _nowMs += 50;
         Assert.Equal((No, No), (Validate(StepKind.Check), Validate(StepKind.Prepare)));
+    }
+
+    [Theory]
+    [InlineData(0, 50, No)]
+    [InlineData(2000, 50, No)]
+    [InlineData(0, 49, Yes)]
+    [InlineData(2000, 49, Yes)]
+    public void A_field_is_not_revived_behind_others_that_expired_earlier(int others, int passedMs, string expected)
+    {
+        ExpireAfterOthers(others);
+        Execute("hpersist k fields 1 f");
+        _nowMs += passedMs;
+        Assert.Equal(expected == Yes ? ":1" : ":0", Call("hexists k f"));
+        Assert.Equal((expected, expected), (Validate(StepKind.Check), Validate(StepKind.Prepare)));
+    }
+
+    [Fact]
+    public void Fields_that_had_expired_before_they_were_read_are_no_conflict()
+    {
+        ExpireAfterOthers(others: 0);
+        _nowMs += 50;
+        Execute("hset k f 2");
+        _nowMs += 50;
+        Assert.Equal(Yes, Validate(StepKind.Prepare));
+    }
+
+    [Theory]
+    [InlineData("k1 1 px 50", No)]
+    [InlineData("k1 1 px 51", Yes)]
+    [InlineData("other 1 px 50", Yes)]
+    public void A_listed_key_that_expires_meanwhile_is_a_conflict(string set, string expected)
+    {
+        Call("set k0 1 px 10");
+        _nowMs += 10;
+        Call("set " + set);
+        Execute("keys k*");
+        _nowMs += 50;
+        Assert.Equal(expected, Validate(StepKind.Prepare));
+    }
+
+    [Theory]
+    [InlineData("hpersist k fields 1 f")]
+    [InlineData("keys listed")]
+    public void A_step_of_release_13_is_applied_as_it_was_there(string line)
+    {
+        ExpireAfterOthers(others: 0);
+        Call("set listed 1 px 50");
+        Execute(line);
+        (_nowMs, _stepLevel) = (_nowMs + 50, CommandLevel.Release13);
+        Assert.Equal(Yes, Validate(StepKind.Prepare));
     }
 
     [Fact]
@@ -173,6 +224,16 @@ public sealed class IntentTests
         return request;
     }
 
+    /// <summary>Leaves a hash with expired fields that are not deleted yet, and one that expires in 50 ms.</summary>
+    private void ExpireAfterOthers(int others)
+    {
+        var names = Enumerable.Range(0, 1 + others).Select(i => $"old{i}").ToList();
+        Call("hset k f 1 " + string.Join(' ', names.Select(name => $"{name} 1")));
+        Call($"hpexpire k 10 fields {names.Count} {string.Join(' ', names)}");
+        Call("hpexpire k 60 fields 1 f");
+        _nowMs += 10;
+    }
+
     private string Call(string line) => Call(Request(line));
 
     private string Call(Invocation request)
@@ -217,6 +278,7 @@ public sealed class IntentTests
     {
         var step = new Invocation();
         TransactionStep.Begin(step, kind);
+        step.Level = _stepLevel;
         var intent = kind == StepKind.Prepare ? new Intent(Id, Home: 1, Participant.Epoch, Participants: [2]) : null;
         Participant.WriteValidation(step.Arguments, _claim, intent, partBytes);
         return Call(step);

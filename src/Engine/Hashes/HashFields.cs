@@ -70,6 +70,13 @@ internal readonly struct HashFields(Collection collection, KeyReader keys)
         return true;
     }
 
+    /// <summary>Returns <see cref="long.MaxValue"/> if no field expires after that time.</summary>
+    public long FirstExpiryAfter(long timeMs)
+    {
+        ByExpiry.Find(ExpiryKey(timeMs + 1, []), out var rank);
+        return rank < ByExpiry.Count ? ExpiryAt(rank) : long.MaxValue;
+    }
+
     public void DeleteExpired(ReadOnlySpan<byte> key, int countMax)
     {
         var count = Math.Min(CountExpired(), countMax);

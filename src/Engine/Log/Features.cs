@@ -35,6 +35,10 @@ public static class Features
 
     public static Feature Databases { get; } = new(CommandLevel.Release13, "Clients may use other databases than 0.");
 
+    public static Feature ExpiryConflicts { get; } = new(
+        CommandLevel.Release14,
+        "A write across shards is repeated if a hash field or a listed key that it has read expires meanwhile.");
+
     public static Feature SubscriberCounts { get; } = new(
         CommandLevel.Release13, "PUBLISH and PUBSUB on the standalone port count the subscribers of all nodes.");
 

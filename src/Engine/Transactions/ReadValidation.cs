@@ -28,14 +28,16 @@ internal static class ReadValidation
             var (sequence, deletions) = ((ulong)details.Number(), details.Number());
             var isUnchanged = FetchCommand.TryRead(keys, keys.Space, step[i])
                 ? keys.Record.Sequence == sequence
-                    && (holder is not null || !ExpiresBetween(keys.Record, claim.TimeMs, keys.NowMs))
+                    && (holder is not null || !ExpiredSince(context, step[i], claim.TimeMs))
                 : sequence == 0 && StayedMissing(context, step[i], locks, deletions);
             if (!isUnchanged)
                 return false;
         }
+        var isExpiryVisible = held is not { Keys.HasAll: true } && Features.ExpiryConflicts.IsEnabledAt(context.Level);
         while (details.HasMore)
         {
-            if (KeyListing.Run(context, ref details, into: null) != details.Number())
+            if (KeyListing.Run(context, ref details, into: null, isExpiryVisible ? claim.TimeMs : long.MaxValue)
+                != details.Number())
                 return false;
         }
         return true;
@@ -45,29 +47,37 @@ internal static class ReadValidation
         locks ? FetchedWatch.Holds(context.Keys, key, deletions) : deletions == context.DeletionsOf(key);
 
     /// <summary>Other clients may already have seen the absence of what the transaction has read.</summary>
-    private static bool ExpiresBetween(RecordBuffer record, long fromMs, long toMs)
+    private static bool ExpiredSince(ShardContext context, ReadOnlySpan<byte> key, long fromMs)
     {
+        var (record, toMs) = (context.Keys.Record, context.NowMs);
         var dueAtMs = record.Type == KeyType.String ? 0 : Collection.DueAtMsOf(record.Value);
-        return (record.ExpireAtMs > fromMs && record.ExpireAtMs <= toMs) || (dueAtMs > fromMs && dueAtMs <= toMs);
+        if ((record.ExpireAtMs > fromMs && record.ExpireAtMs <= toMs) || (dueAtMs > fromMs && dueAtMs <= toMs))
+            return true;
+        if (dueAtMs == 0 || dueAtMs > fromMs || !Features.ExpiryConflicts.IsEnabledAt(context.Level))
+            return false;
+        // The head has only the earliest time, which belongs to a field that had expired but is not deleted yet.
+        var nextMs = new HashFields(context.OpenLastRead(key), context.Keys).FirstExpiryAfter(fromMs);
+        context.CloseCollections();
+        return nextMs <= toMs;
     }
 }
 
 /// <summary>Counts a shard's keys, or lists those that match a pattern. The digest of the result is the same on all
-/// replicas, although their order is not.</summary>
-internal sealed class KeyListing(ShardContext context, byte[] pattern, RespWriter? into) : IRecordVisitor
+/// replicas, although their order is not. It omits keys that have expired since <paramref name="sinceMs"/>.</summary>
+internal sealed class KeyListing(ShardContext context, byte[] pattern, RespWriter? into, long sinceMs) : IRecordVisitor
 {
     private const int SliceRecords = 1024;
     private const long FnvPrime = 0x100000001B3;
 
     private long _digest;
 
-    public static long Run(ShardContext context, ref FieldReader query, RespWriter? into)
+    public static long Run(ShardContext context, ref FieldReader query, RespWriter? into, long sinceMs = long.MaxValue)
     {
         // The store lacks the buffered writes of an event loop.
         if (context.Keys.Budget.IsLimited)
             WorkBudget.Exceed();
         var (database, isCount) = ((int)query.Number(), query.Flag());
-        var listing = new KeyListing(context, query.Bytes().ToArray(), into);
+        var listing = new KeyListing(context, query.Bytes().ToArray(), into, sinceMs);
         var count = database == DatabaseChange.None ? 0 : context.Keys.Store.CountOf(database).Keys;
         if (isCount || count == 0)
             return count;
@@ -81,6 +91,8 @@ internal sealed class KeyListing(ShardContext context, byte[] pattern, RespWrite
     public void Visit(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
         if (space != context.Keys.Space || (pattern is not [(byte)'*'] && !Glob.IsMatch(pattern, key)))
+            return;
+        if (expireAtMs > sinceMs && expireAtMs <= context.NowMs)
             return;
         var hash = (expireAtMs << 8) + RecordTag.Of(sequence) + 1;
         foreach (var letter in key)
