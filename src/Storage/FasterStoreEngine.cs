@@ -103,7 +103,10 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
         DeletionHistory deletions = new();
         return !isLazy && _budget.Logs < _options.EagerStoresMax ? Open() : new LazyStore(Open, deletions);
 
-        FasterKeyValueStore Open() => new(directory, _options, _budget,
-            ShardLog.Create(path, generation, LogShape.New(_options), _budget), newest: null) { Deletions = deletions };
+        FasterKeyValueStore Open()
+        {
+            ShardLog log = ShardLog.Create(path, generation, LogShape.New(_options), _budget);
+            return new(directory, _options, _budget, log, newest: null) { Deletions = deletions };
+        }
     }
 }

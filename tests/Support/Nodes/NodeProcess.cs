@@ -75,18 +75,23 @@ internal sealed class NodeProcess : IRunningCommand
     public void ExpectExit() => _exit.Expect();
 
     /// <summary>Returns the thread's ID.</summary>
-    public string ThreadNamed(string name) => Path.GetFileName(Directory.GetDirectories($"/proc/{Id}/task").First(task =>
+    public string ThreadNamed(string name)
     {
-        try
+        return Path.GetFileName(Directory.GetDirectories($"/proc/{Id}/task").First(HasName));
+
+        bool HasName(string task)
         {
-            return File.ReadAllText(Path.Combine(task, "comm")).TrimEnd() == name;
+            try
+            {
+                return File.ReadAllText(Path.Combine(task, "comm")).TrimEnd() == name;
+            }
+            catch (IOException)
+            {
+                // That thread has exited meanwhile.
+                return false;
+            }
         }
-        catch (IOException)
-        {
-            // That thread has exited meanwhile.
-            return false;
-        }
-    }));
+    }
 
     /// <summary>kill -9: nothing is flushed, nobody is told.</summary>
     public async Task KillAsync()
