@@ -84,11 +84,13 @@ public sealed class ChannelTests(ThreeNodes nodes)
         {
             clients.Add(await nodes.Cluster.ConnectAsync(node));
             Assert.StartsWith("{", clients[node].Call("hello 3"), StringComparison.Ordinal);
-            Assert.Equal("+OK", clients[node].Call("client maint_notifications on moving-endpoint-type internal-ip"));
         }
         var key = Enumerable.Range(0, 10_000).Select(i => string.Create(CultureInfo.InvariantCulture, $"k{i}"))
             .First(key => (HashSlot.Of(System.Text.Encoding.ASCII.GetBytes(key)) * 12 / 16_384) + 1 == shard);
+        // With notifications, a node that has only just given the shard away would accept the write too.
         var from = clients.FindIndex(client => client.Call($"set {key} 1") == "+OK");
+        foreach (var client in clients)
+            Assert.Equal("+OK", client.Call("client maint_notifications on moving-endpoint-type internal-ip"));
         Assert.Equal(1, await nodes.MoveLeadersAsync(shard));
         var notice = clients[from].Read();
         Assert.StartsWith(">[\"SMIGRATED\", :", notice, StringComparison.Ordinal);
