@@ -113,6 +113,9 @@ public sealed record NodeOptions
     /// <summary>Time between a leader's signs of life.</summary>
     public required int HeartbeatMs { get; init; }
 
+    /// <inheritdoc cref="Raft.RaftOptions.HasLeases"/>
+    public bool LeaseReads { get; init; } = true;
+
     /// <summary>A shard's store is checkpointed after this much log.</summary>
     public required int CheckpointMb { get; init; }
 

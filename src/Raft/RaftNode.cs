@@ -149,7 +149,11 @@ public sealed class RaftNode
     /// <summary>True while this leader may answer reads from its applied state without asking anyone. Check it after
     /// the value is read, and read only once what was committed when the request came is applied: a follower may
     /// have shown that already.</summary>
-    public bool HoldsLease(long nowMicros)
+    public bool HoldsLease(long nowMicros) => HasRecentQuorum(nowMicros) && _replica.Options.HasLeases;
+
+    /// <summary>True while this leader has heard from a majority recently enough for a lease, by its own clock.
+    /// </summary>
+    public bool HasRecentQuorum(long nowMicros)
     {
         _replica.Observe(nowMicros);
         return LeaderLease.Holds(_replica, _replica.Now);
@@ -159,7 +163,7 @@ public sealed class RaftNode
     public long LeaseUntil(long nowMicros)
     {
         _replica.Observe(nowMicros);
-        return LeaderLease.Until(_replica, _replica.Now);
+        return _replica.Options.HasLeases ? LeaderLease.Until(_replica, _replica.Now) : 0;
     }
 
     /// <summary>No lease is held and no proposal taken until the transfer ends, by success or timeout.</summary>

@@ -21,6 +21,10 @@ public sealed record RaftOptions
     /// Unit: percent. Default 10: far beyond the drift of real clocks, little cost. Range 1-90.</summary>
     public int LeaseDriftPercent { get; } = 10;
 
+    /// <summary>Whether a leader may answer reads alone. That is safe only if its clock never stands still, as it does
+    /// in a virtual machine that is paused. Default on.</summary>
+    public bool HasLeases { get; init; } = true;
+
     /// <summary>Append messages to one peer without an answer. Unit: messages. Default 64. Range 1-4096.</summary>
     public int MaxInflightMessages { get; init; } = 64;
 

@@ -72,6 +72,7 @@ public static class NodeOptionsReader
             ModelPath = values.TryGet(NodeSettings.Model, out var model) ? Path.GetFullPath(model) : null,
             ElectionMs = values.Get(NodeSettings.ElectionMs),
             HeartbeatMs = HeartbeatMs(values),
+            LeaseReads = values.Get(NodeSettings.ReadMode) == ReadMode.Lease,
             CheckpointMb = values.Get(NodeSettings.CheckpointMb),
             DiskReserveMb = values.Get(NodeSettings.DiskReserveMb),
             ScrubMbPerSecond = values.Get(NodeSettings.ScrubMbPerSecond),

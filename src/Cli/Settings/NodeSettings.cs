@@ -149,6 +149,10 @@ public static class NodeSettings
         "Interval between a leader's heartbeats. It can be at most a third of election-ms. For the dotnext control "
         + "plane, it is at least a fifth of election-ms.");
 
+    public static readonly Setting<ReadMode> ReadMode = Choice("read-mode", Settings.ReadMode.Lease,
+        "How a leader confirms that a read is current. lease relies on the node's clock. log commits each read like a "
+        + "write, which is slower but stays correct if the node's virtual machine is paused.");
+
     // Bounds both the log to replay after a crash and the bytes rewritten for checkpoints.
     public static readonly Setting<int> CheckpointMb = Whole("checkpoint-mb", "MiB", 64, (1, 65_536),
         "Amount of data that a shard writes before it is checkpointed. All shards of a node together may write four "
@@ -172,7 +176,7 @@ public static class NodeSettings
         PeerAnnounceHost, Join, FoundingNodes, Enter, Shards, Replicas, ControlPlane, Zone, CapacityCores,
         CapacityDiskMb, CapacityNetworkMb, Loops,
         MemoryMb, ClientMb, ClientsMb, ForecastStepSeconds, ForecastSeasonSteps, Balancer, Model, ElectionMs,
-        HeartbeatMs, CheckpointMb, DiskReserveMb, ScrubMbPerSecond, AllowRemote, .. TlsSettings.All,
+        HeartbeatMs, ReadMode, CheckpointMb, DiskReserveMb, ScrubMbPerSecond, AllowRemote, .. TlsSettings.All,
         .. AccessSettings.All, .. SurroundingsSettings.All, .. ScalingSettings.All, .. ServerSettings.All,
     ];
 

@@ -84,6 +84,7 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
         {
             ElectionTimeoutMs = options.ElectionMs,
             HeartbeatMs = options.HeartbeatMs,
+            HasLeases = options.LeaseReads,
             Quiesce = true,
             QuiesceAfterHeartbeats = Math.Max(HibernateAfterMs, 2 * options.ElectionMs) / options.HeartbeatMs,
             // So that a node that died is replaced in half the time that a silent one is waited for.

@@ -22,7 +22,8 @@ internal sealed class ShardExpiry(IShardLoop loop, ReplicaGroup group, ShardRepl
     /// <summary>More keys have expired, and the next entry need not wait for the next poll.</summary>
     public bool CanContinue => _hasBacklog && CanPropose;
 
-    private bool HasMajority => group.IsReadyLeader && (group.Raft.IsAsleep || group.Raft.HoldsLease(loop.NowMicros));
+    private bool HasMajority =>
+        group.IsReadyLeader && (group.Raft.IsAsleep || group.Raft.HasRecentQuorum(loop.NowMicros));
 
     private bool CanPropose => !group.Stopped && group.IsReadyLeader && group.IsServing && !group.Raft.IsTransferring
         && !group.Applier.IsBusy && (group.Raft.Term != _proposed.Term || group.Raft.AppliedIndex >= _proposed.Index);

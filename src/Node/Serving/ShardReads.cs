@@ -29,7 +29,7 @@ internal sealed class ShardReads(IShardLoop loop, ReplicaGroup group, ShardRepli
         if (IsLeased)
             return true;
         var now = loop.NowMicros;
-        if (group.Raft.IsAsleep && group.IsReadyLeader)
+        if (group.Raft.IsAsleep && group.IsReadyLeader && loop.Options.Raft.HasLeases)
         {
             group.Raft.Wake(now, now);
             loop.MarkDirty(group);

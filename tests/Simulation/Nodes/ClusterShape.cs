@@ -23,6 +23,9 @@ public sealed record ClusterShape(int Nodes, int Replicas, int Shards, AppendLog
     /// <summary>The number of loops of every process. By default, it is drawn at each start.</summary>
     public int? Loops { get; init; }
 
+    /// <inheritdoc cref="RaftOptions.HasLeases"/>
+    public bool HasLeases { get; init; } = true;
+
     public int InitialNodes => Nodes - Joining;
 
     public const string ClusterId = "simulated";
@@ -67,6 +70,7 @@ public sealed record ClusterShape(int Nodes, int Replicas, int Shards, AppendLog
             ElectionTimeoutMs = ElectionMs,
             HeartbeatMs = 50,
             PromiseMs = 200,
+            HasLeases = HasLeases,
             MaxAppendBytes = AppendBytesMax,
             MaxUnsyncedBytes = seed % 5 < 2 ? 30 : 512 << 10,
             Quiesce = true,

@@ -36,6 +36,13 @@ public sealed class SimulatedClock(SimulatedWorld world, double rate, long bootM
     /// <summary>The process has died, perhaps in a stall, whose end nobody will see.</summary>
     public void Forget() => (StallMicros, StoppedUntilMicros) = (0, 0);
 
+    /// <summary>Both clocks miss that much time, as those of a virtual machine do while it is paused.</summary>
+    public void Miss(long micros)
+    {
+        bootMicros -= (long)(micros * rate);
+        WallSkewMs -= micros / 1000;
+    }
+
     /// <summary>The monotonic clock as an onlooker sees it: looking stalls nobody.</summary>
     public long Reading => At(world.NowMicros + StallMicros);
 
