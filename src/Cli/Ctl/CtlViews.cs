@@ -58,7 +58,8 @@ internal static class CtlViews
         table.Row(Text("shards"), Text(
             $"{cluster.ShardCount}, with {cluster.ReplicasPerShard} "
             + $"{(cluster.ReplicasPerShard == 1 ? "replica" : "replicas")} each; {cluster.ShardsWithoutLeader} "
-            + "without a leader"));
+            + "without a leader"
+            + (cluster.ShardsUnderReplicated is > 0 and var lacking ? $", {lacking} with too few replicas" : "")));
         table.Row(Text("controller"), Text(cluster.MetaLeader));
         table.Row(Text("balancer"), Text($"{cluster.BalancerMode}, policy {cluster.PolicyVersion}"));
         table.Row(Text("migrations"), Text($"{cluster.MigrationsRunning} running"));

@@ -107,6 +107,7 @@ internal static class RecoverCommand
         if (plan.Shards.Count == 0)
         {
             screen.Say("Every shard has a majority, and loses nothing.");
+            DrawTransactions(plan, screen);
             return;
         }
         var table = Screen.Table("shard", "slots", "survivor", "may lose");
@@ -118,9 +119,46 @@ internal static class RecoverCommand
         }
         screen.Write(table);
         screen.Say("Each time is just before the last write that the survivor has. Writes that were never acknowledged "
-            + "may appear, and a later transaction across shards may be incomplete. Other shards lose nothing.");
+            + "may appear. Other shards lose nothing.");
+        DrawTransactions(plan, screen);
         if (plan.Backup is { } backup)
             screen.Say($"To see whether the continuous backup is newer, run `ctl backup verify` on {backup}.");
+    }
+
+    /// <summary>A node of an earlier release does not look for them.</summary>
+    private static void DrawTransactions(RecoveryView plan, IAnsiConsole screen)
+    {
+        var found = plan.IncompleteTransactions ?? [];
+        if (found.Count > 0)
+        {
+            screen.Say("These transactions across shards will be applied in some of their shards only. Save this list "
+                + "and check their keys afterward, because it cannot be shown again once the recovery has started.");
+        }
+        foreach (var (unixMs, applied, missing) in found)
+        {
+            screen.Say($"Transaction committed at {(unixMs is { } ms ? RestoreWindow.Format(ms) : "an unknown time")}");
+            foreach (var part in applied)
+                screen.Say($"  applied in shard {part.Shard}: {KeysOf(part)}");
+            foreach (var part in missing)
+                screen.Say($"  missing in shard {part.Shard}: {KeysOf(part)}");
+        }
+        if (plan.IsTransactionListPartial != false)
+        {
+            screen.Say("Not all logs could be read far enough, so any transaction across shards after these times may "
+                + "be incomplete.");
+        }
+        else if (found.Count == 0 && plan.Shards.Count > 0)
+        {
+            screen.Say("The survivors' logs show no transaction across shards that is left incomplete.");
+        }
+    }
+
+    private static string KeysOf(TransactionPartView part)
+    {
+        var names = part.Keys.Select(key => key.Name is null ? $"(a key in slot {key.Slot} that you may not read)"
+            : $"\"{key.Name}\"{(key.IsTruncated ? "..." : "")}");
+        return part.HasAllKeys ? "possibly all keys"
+            : part.Keys.Count == 0 ? "no survivor knows its keys" : Listed([.. names]);
     }
 
     private static string Listed(IReadOnlyList<string> names) => string.Join(", ", names);

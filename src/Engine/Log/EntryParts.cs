@@ -25,6 +25,8 @@ public sealed class EntryParts
     public static bool IsInterleaved(ReadOnlySpan<byte> payload) =>
         payload is [_, _, var flags, ..] && IsPart(payload) && (flags & FlagInterleaved) != 0;
 
+    public static bool IsFirst(ReadOnlySpan<byte> part) => part is [_, _, var flags, ..] && (flags & FlagFirst) != 0;
+
     public static bool IsPart(ReadOnlySpan<byte> payload) => EntryCodec.KindOf(payload) == ShardEntryKind.Part;
 
     public static ReadOnlyMemory<byte>[] Split(ReadOnlySpan<byte> payload, int partBytes, bool interleaves = false)

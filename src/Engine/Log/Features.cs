@@ -25,6 +25,9 @@ public static class Features
     public static Feature MissingKeyWatches { get; } = new(
         CommandLevel.Release14, "EXEC fails if a watched key that was missing has been created and deleted again.");
 
+    public static Feature RecoveryAccounting { get; } = new(
+        CommandLevel.Release14, "A recovery lists incomplete transactions, and never reuses a sequence number.");
+
     public static Feature LoggedWriteLimit { get; } = new(
         CommandLevel.Release13,
         "Replicas enforce the memory limit of a write also if the leader underestimated it.");

@@ -14,6 +14,8 @@ public sealed class KeySet
 
     public bool HasAll { get; set; }
 
+    public IReadOnlyCollection<byte[]> Names => _keys.Set;
+
     public void Add(ReadOnlySpan<byte> key) => _keys.Add(key);
 
     public bool Contains(ReadOnlySpan<byte> key) => HasAll || _keys.Contains(key);

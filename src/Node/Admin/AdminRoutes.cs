@@ -129,11 +129,13 @@ internal sealed class AdminRoutes
         var keys = new KeyEndpoints(context);
         return
         [
-            View("GET", $"{Api}/keys/hot", "List the most requested keys: ?limit=COUNT", keys.HotAsync),
-            View("GET", $"{Api}/keys/big", "Scan the shards and list the biggest keys: ?limit=COUNT", keys.BigAsync),
+            View("GET", $"{Api}/keys/hot", "List the most requested keys: ?limit=COUNT", keys.HotAsync)
+                with { WorksWithoutMajority = false },
+            View("GET", $"{Api}/keys/big", "Scan the shards and list the biggest keys: ?limit=COUNT", keys.BigAsync)
+                with { WorksWithoutMajority = false },
             View("GET", $"{Api}/slowlog",
                 "List the slow commands of all nodes. This also requires +slowlog|get: ?limit=COUNT",
-                new SlowLogEndpoints(context).GetAsync),
+                new SlowLogEndpoints(context).GetAsync) with { WorksWithoutMajority = false },
             View("GET", $"{Api}/commands", "Get the calls, errors and latency of each command, summed over all nodes.",
                 new CommandEndpoints(context).GetAsync),
         ];
@@ -220,7 +222,7 @@ internal sealed class AdminRoutes
         new(method, path, help, AdminRoles.None, answer);
 
     private static AdminRoute View(string method, string path, string help, RequestDelegate answer) =>
-        new(method, path, help, AdminRoles.View, answer);
+        new(method, path, help, AdminRoles.View, answer) { WorksWithoutMajority = true };
 
     private static AdminRoute Operate(string method, string path, string help, RequestDelegate answer) =>
         new(method, path, help, AdminRoles.Operate, answer);
@@ -237,6 +239,7 @@ internal sealed class AdminRoutes
 /// <param name="Answer">Its endpoint.</param>
 internal sealed record AdminRoute(string Method, string Path, string Help, AdminRoles Needs, RequestDelegate Answer)
 {
-    /// <summary>A node that has restarted alone cannot confirm its users, and accepts those on its own disk.</summary>
+    /// <summary>A node that has restarted alone cannot confirm its users, and accepts those on its own disk. Those
+    /// may be outdated, so this is only for monitoring, which shows no keys or values, and for the recovery.</summary>
     public bool WorksWithoutMajority { get; init; }
 }

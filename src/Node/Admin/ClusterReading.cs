@@ -67,9 +67,20 @@ internal sealed class ClusterReading
     public BalancingPolicy Policy =>
         field ??= View.Policy is { } set ? PolicyDocument.Parse(set.Json) : _source.DefaultPolicy;
 
-    /// <summary>How far the placement is from the desired one; null while an initial node has not registered.</summary>
+    /// <summary>How far the placement is from the desired one; null while the initial nodes are starting.</summary>
     public PlacementHealth? Placement =>
         field ??= PlacementAlerts.Measure(this, shard => _source.Telemetry.Demand(shard)?.Demand.SizeBytes ?? 0);
+
+    /// <summary>The initial nodes that have been assigned replicas, but have never joined.</summary>
+    public IReadOnlyList<int> Unregistered => field ??=
+    [
+        .. View.Shards.SelectMany(shard => shard.Replicas).Select(replica => replica.Node).Distinct()
+            .Where(node => Find(node) is null).Order(),
+    ];
+
+    /// <summary>The nodes that a recovery has removed, as far as the replica count still needs replacements.</summary>
+    public IEnumerable<int> Unreplaced => View.Removed.Values.Where(node => node.IsLost).Select(node => node.Number)
+        .Take(View.ReplicaCount - View.Nodes.Count(node => !node.Draining));
 
     public IEnumerable<string> NodeNames => View.Nodes.Select(node => node.Name);
 

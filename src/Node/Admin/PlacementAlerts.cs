@@ -32,7 +32,7 @@ internal static class PlacementAlerts
             yield return New(
                 "underReplicated", health.UnderReplicated.Length,
                 $"Too few live replicas of {shards}; shard {worst.Shard} has {worst.Live} of {worst.Wanted}. "
-                    + RepairOutlook(reading));
+                    + RepairOutlook(reading, worst.Wanted));
         }
         if (!health.ZoneViolations.IsEmpty)
         {
@@ -50,12 +50,20 @@ internal static class PlacementAlerts
         }
     }
 
-    /// <summary>Null while some holder of a replica has not registered.</summary>
+    /// <summary>Null while an initial node that holds a replica may still be starting.</summary>
     public static PlacementHealth? Measure(ClusterReading reading, Func<int, long> bytesOf)
     {
         var view = reading.View;
-        if (view.Shards.IsEmpty || view.Shards.Any(shard => shard.Replicas.Any(r => reading.Find(r.Node) is null)))
+        if (view.Shards.IsEmpty || !reading.Unregistered.All(reading.IsDown))
             return null;
+        // Without these, the nodes that remain would look like a small cluster that has all the replicas it can hold.
+        var absent = reading.Unregistered.Concat(reading.Unreplaced).Select(node => new NodeLoad
+        {
+            Id = new NodeId(node),
+            CapacityCores = 1,
+            State = NodeState.Down,
+            Zone = $"absent node {node}",
+        });
         return PlacementHealth.Of(new ClusterSnapshot
         {
             Nodes = [.. view.Nodes.Select(node => new NodeLoad
@@ -67,7 +75,7 @@ internal static class PlacementAlerts
                 IsLeaving = node.Draining,
                 InMaintenance = node.IsInMaintenance(reading.UnixMs),
                 Zone = node.Zone,
-            })],
+            }).Concat(absent)],
             Shards = [.. view.Shards.Select(shard => new ShardLoad
             {
                 Id = new ShardId(shard.Id),
@@ -80,15 +88,18 @@ internal static class PlacementAlerts
         });
     }
 
-    private static string RepairOutlook(ClusterReading reading)
+    private static string RepairOutlook(ClusterReading reading, int wanted)
     {
         var (view, graceSeconds) = (reading.View, reading.Policy.Limits.RepairAfterSeconds);
         var down = view.Nodes.Where(node => reading.IsDown(node.Number)).ToArray();
         if (WhyNothingStarts(reading) is { } reason)
             return reason;
-        if (down.Length == 0)
+        var up = view.Nodes.Count(node => !node.Draining && !reading.IsDown(node.Number));
+        if (reading.Unregistered.Count > 0)
+            return "Nothing is repaired until all initial nodes have joined: start the missing ones.";
+        if (down.Length == 0 && up >= wanted)
             return "Replicas are being added.";
-        if (view.Nodes.Count(node => !node.Draining && !reading.IsDown(node.Number)) < view.ReplicaCount)
+        if (up < view.ReplicaCount)
             return "Too few nodes are up to hold them all: start or add a node.";
         if (down.All(node => node.IsInMaintenance(reading.UnixMs)))
             return "Repair is suspended during maintenance.";

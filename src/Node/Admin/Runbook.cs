@@ -54,7 +54,8 @@ internal static class Runbook
         Entry("underReplicated", "Shards have too few replicas",
             "Some shards have fewer live replicas than the replica count. The alert says when repair starts or what "
             + "prevents it.",
-            "Follow the repair with `ctl migrations`, and do not stop a node until it has finished."),
+            "Follow the repair with `ctl migrations`, and do not stop a node until it has finished.",
+            "If the cluster has too few nodes, as after `ctl recover`, add nodes with `--join-existing`."),
         Entry("addCapacity", "The cluster needs more capacity",
             "No other node has room for the load that a node must shed. The alert says how much capacity is missing.",
             "Add a node with `--join-existing`. `ctl scale` shows how many nodes are needed."),

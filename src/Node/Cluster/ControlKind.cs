@@ -76,4 +76,7 @@ public enum ControlKind : byte
 
     /// <summary>How many requests the node's clients have sent to each shard since the last such question.</summary>
     EntryRates = 30,
+
+    /// <summary>The recent transactions in the node's logs, for the plan of a recovery.</summary>
+    TraceTransactions = 31,
 }

@@ -63,8 +63,9 @@ public sealed class NodeRuntime : IAsyncDisposable
         };
         Transport = new TcpPeerTransport(peers, inbox, Feed, Logger, events);
         Transport.Guard = Guard = new ClusterGuard(options.Dir, identity, Transport, _recovered);
-        Search = new MemberSearch(options, identity, Transport, Guard, OnFatal);
-        _members = new Members(identity, Transport, Search, _recovered, OnFatal);
+        Fence = new LostNodeFence(this);
+        Search = new MemberSearch(options, identity, Transport, Guard, Fence.OnRejected);
+        _members = new Members(identity, Transport, Search, _recovered, Fence.OnRejected);
         var reads = new ReadBoard(options.Loops, Clock);
         Space = new DiskSpaceWatch(options.Dir, options.Id, (long)options.DiskReserveMb << 20, Logger);
         Committer = new LogCommitterThread(
@@ -132,6 +133,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     internal MajorityRecovery Recovery { get; }
 
     internal ClusterGuard Guard { get; }
+    internal LostNodeFence Fence { get; }
     internal NodeEnvironment Environment { get; }
     internal ILogger Logger { get; }
     internal TlsStore? Tls { get; }

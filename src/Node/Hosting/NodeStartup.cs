@@ -72,6 +72,7 @@ internal static class NodeStartup
             var files = options.Tls with { Names = [options.Id, options.PeerAnnounce.Host] };
             tls = TlsStore.Open(files, logger);
             directory.Bind(new NodeIdentity(identity.ClusterId, options.Id, (ulong)identity.Number));
+            LostNodeFence.CheckDirectory(options.Dir, directory.Identity!.DiskId);
             if (RecoveryOrder.Read(options.Dir) is { } order)
             {
                 ControllerLog.Recovering(logger, order.Shards.Length);

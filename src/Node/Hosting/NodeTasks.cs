@@ -16,13 +16,15 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
     private Task _archiving = Task.CompletedTask;
     private Task _scaling = Task.CompletedTask;
     private Task _searching = Task.CompletedTask;
+    private Task _fencing = Task.CompletedTask;
 
     public Task Controller { get; private set; } = Task.CompletedTask;
 
     /// <summary>Completes only after the transport has been disposed.</summary>
     public Task PeerListener { get; private set; } = Task.CompletedTask;
 
-    private bool CanServe => node.IsReady() && node.Resp.State.Users.IsCurrent && node.Search.HasSearched;
+    private bool CanServe => node.IsReady() && node.Resp.State.Users.IsCurrent && node.Search.HasSearched
+        && node.Fence.HasAsked;
 
     public void Start()
     {
@@ -34,6 +36,8 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
             "continuous backup", () => node.Backup.RunAsync(stop), node.Logger, stop);
         _scaling = BackgroundLoop.RestartOnFailureAsync(
             "automatic scaling", () => node.Autoscaler!.RunAsync(stop), node.Logger, stop);
+        _fencing = BackgroundLoop.RestartOnFailureAsync(
+            "the check for lost nodes", () => node.Fence.RunAsync(stop), node.Logger, stop);
         _searching = BackgroundLoop.RestartOnFailureAsync(
             "member discovery",
             () => node.Search.RunAsync(() => node.Peers, () => node.Core.Hosts.First.Post(node.UpdatePeers), stop),
@@ -46,6 +50,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
         await _stopping.CancelAsync();
         await _serving;
         await _searching;
+        await _fencing;
     }
 
     /// <summary>Also waits for the tasks that order uploads or nodes.</summary>
@@ -76,7 +81,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
         var deadline = node.Clock.MonotonicMicros + MapWaitMicrosMax;
         while (!CanServe && !stop.IsCancellationRequested && node.Clock.MonotonicMicros < deadline)
             await Task.Delay(10, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (stop.IsCancellationRequested)
+        if (stop.IsCancellationRequested || node.Fence.IsLost)
             return;
         node.Resp.Accept();
         ControllerLog.Serving(node.Logger, node.Options.Listen.ToString());

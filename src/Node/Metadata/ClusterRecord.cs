@@ -50,6 +50,15 @@ public sealed record ClusterRecord(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Recoveries { get; init; }
 
+    /// <summary>When a recovery of release 1.4.0 or later was last applied.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long RecoveredMs { get; init; }
+
+    /// <summary>Policy versions and the ids of splits and merges up to this one may have been assigned by changes that
+    /// a recovery has lost.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long NumberFloor { get; init; }
+
     /// <summary>Null until the first automatic scale operation.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ScalingRecord? Scaling { get; init; }

@@ -172,8 +172,9 @@ public sealed class MetaStateMachine : IGroupMachine
         var current = State.Policy?.Version ?? 0;
         if (policy.Replaces is { } replaces && replaces != current)
             return MetaResult.Refused($"version {replaces}: the policy is now at version {current}; read it again");
-        State.Set(Store, _index, new PolicyRecord(current + 1, _nowMs, policy.Json));
-        return Change.Record(new EventFields(EventTypes.PolicyChanged) { Version = current + 1 });
+        var next = Math.Max(current, State.Cluster!.NumberFloor) + 1;
+        State.Set(Store, _index, new PolicyRecord(next, _nowMs, policy.Json));
+        return Change.Record(new EventFields(EventTypes.PolicyChanged) { Version = next });
     }
 
     /// <summary>No event: there is one each quarter of an hour, and the record has its own list.</summary>

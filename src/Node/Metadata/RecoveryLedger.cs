@@ -1,4 +1,6 @@
+using ShardStore.Engine;
 using ShardStore.Node.Events;
+using ShardStore.Node.Routing;
 
 namespace ShardStore.Node.Metadata;
 
@@ -9,7 +11,15 @@ namespace ShardStore.Node.Metadata;
 /// <param name="IsSealed">The split or merge in progress is past the seals, and must be completed.</param>
 /// <param name="Level">The command level of the survivors.</param>
 public sealed record RecoverCluster(
-    IReadOnlyList<int> Lost, IReadOnlyList<SoleReplica> Replicas, bool IsSealed, int Level) : MetaCommand;
+    IReadOnlyList<int> Lost, IReadOnlyList<SoleReplica> Replicas, bool IsSealed, int Level) : MetaCommand
+{
+    /// <summary>Is set if the metadata itself has lost its majority, to the time of its last surviving change.
+    /// </summary>
+    public long? LostAfterMs { get; init; }
+
+    /// <summary>Shards that surviving intents name, but whose split or merge the metadata has lost.</summary>
+    public IReadOnlyList<int>? UnknownShards { get; init; }
+}
 
 public sealed record SoleReplica(int Shard, ulong Replica, int Node);
 
@@ -19,9 +29,18 @@ internal static class RecoveryLedger
 {
     private const string Reason = "nodes were lost";
 
+    /// <summary>Assumes that no counter of the metadata grows faster than this on average.</summary>
+    private const long GrowthPerSecond = 100;
+
+    /// <summary>Covers bursts and clocks that differ.</summary>
+    private const long MarginSeconds = 3_600;
+    private const long AgeSecondsMax = 365 * 86_400;
+
     public static MetaResult Apply(MetaChange change, RecoverCluster recover)
     {
         var state = change.State;
+        if (recover.LostAfterMs is { } lostAfterMs)
+            SkipLostNumbers(change, lostAfterMs);
         var sole = recover.Replicas.ToDictionary(replica => replica.Shard);
         if (state.Reshards.Active is { } reshard)
             ReshardLedger.Recover(change, recover.IsSealed, isBroken: reshard.Shards.Any(sole.ContainsKey), Reason);
@@ -34,10 +53,13 @@ internal static class RecoveryLedger
             change.Set(Surviving(shard));
         foreach (var shard in state.Reshards.Unmapped.Values)
             state.Reshards = state.Reshards.WithUnmapped(change, Surviving(shard));
+        foreach (var shard in recover.UnknownShards ?? [])
+            Retire(change, shard);
         var incarnations = recover.Replicas.Select(each => BootstrapLayout.IncarnationOf(new(each.Replica)) + 1);
         change.Set(state.Cluster! with
         {
             Recoveries = state.Cluster.Recoveries + 1,
+            RecoveredMs = Features.RecoveryAccounting.IsEnabledAt(recover.Level) ? change.NowMs : 0,
             NextReplica = incarnations.Append(state.Cluster.NextReplica).Max(),
         });
         var known = state.Nodes.Values.Concat(state.Removed.Values);
@@ -56,5 +78,47 @@ internal static class RecoveryLedger
                 Replicas = shard.Replicas.RemoveAll(replica => recover.Lost.Contains(replica.Node)),
                 LeaderNode = recover.Lost.Contains(shard.LeaderNode) ? 0 : shard.LeaderNode,
             };
+    }
+
+    /// <summary>Scaling providers, clients and readers of the event log have seen numbers that the lost changes
+    /// assigned, and ignore or confuse those that are not higher.</summary>
+    private static void SkipLostNumbers(MetaChange change, long lostAfterMs)
+    {
+        var (state, cluster) = (change.State, change.State.Cluster!);
+        var scaling = cluster.Scaling ?? ScalingRecord.Empty;
+        long[] numbers =
+        [
+            cluster.Epoch, cluster.NextEvent, cluster.NextMigration, cluster.Recommendations, cluster.NumberFloor,
+            scaling.Version, state.Policy?.Version ?? 0, state.Reshards.LastId,
+        ];
+        var seconds = Math.Clamp((change.NowMs - lostAfterMs) / 1000, 0, AgeSecondsMax) + MarginSeconds;
+        var floor = numbers.Max() + (GrowthPerSecond * seconds);
+        change.Set(cluster with
+        {
+            Epoch = floor,
+            NextEvent = floor,
+            NextMigration = floor,
+            Recommendations = floor,
+            NumberFloor = floor,
+            Scaling = scaling with { Version = floor },
+        });
+    }
+
+    /// <summary>The steps of a transaction end at a retired shard, whereas they wait for an unknown one forever.
+    /// </summary>
+    private static void Retire(MetaChange change, int shard)
+    {
+        var (state, reshards) = (change.State, change.State.Reshards);
+        if (state.Shards.ContainsKey(shard) || reshards.Unmapped.ContainsKey(shard)
+            || reshards.Retired.ContainsKey(shard))
+            return;
+        change.Set(state.Cluster! with
+        {
+            LastShard = Math.Max(state.LastShard, shard),
+            FoundingShards = state.FoundingShards,
+            FoundingReplicas = state.FoundingReplicas,
+        });
+        state.Reshards = reshards.WithRetired(change, reshards.Records.Values.SelectMany(record => record.Children)
+            .FirstOrDefault(child => child.Id == shard, new ShardRange(shard, 0, ShardMap.SlotCount - 1)));
     }
 }

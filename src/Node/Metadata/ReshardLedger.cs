@@ -24,7 +24,8 @@ internal static class ReshardLedger
             FoundingShards = state.FoundingShards,
             FoundingReplicas = state.FoundingReplicas,
         });
-        var record = new ReshardRecord(state.Reshards.LastId + 1, start.Kind, parents, children)
+        var number = Math.Max(state.Reshards.LastId, state.Cluster.NumberFloor) + 1;
+        var record = new ReshardRecord(number, start.Kind, parents, children)
         {
             Stage = AreAligned(state, parents) ? ReshardStage.Copying : ReshardStage.Aligning,
             StartedMs = change.NowMs,

@@ -12,6 +12,7 @@ public sealed class MajorityRecovery
     private readonly MetadataAccess _access;
     private readonly ControlCall<bool, SurvivorReport> _report;
     private readonly ControlCall<RecoveryOrder, bool> _order;
+    private readonly ControlCall<TraceQuery, TraceReport> _traces;
     private readonly Func<IEnumerable<int>> _peers;
     private int _isRestarting;
 
@@ -25,6 +26,8 @@ public sealed class MajorityRecovery
         (_access, _peers) = (access, peers);
         _report = new(access, ControlKind.ReportSurvivor, () => RecoveryJson.Default);
         _order = new(access, ControlKind.ForceRecovery, () => RecoveryJson.Default);
+        _traces = new(access, ControlKind.TraceTransactions, () => RecoveryJson.Default);
+        _traces.Serve(query => TraceSurvey.ReportAsync(hosts, query));
         _report.Serve(_ => Volatile.Read(ref _isRestarting) == 0
             ? new SurvivorSurvey(hosts, access.Meta).ReportAsync() : throw Restarting());
         _order.Serve(order => Task.FromResult(Accept(order, restartWith)));
@@ -45,6 +48,22 @@ public sealed class MajorityRecovery
                 throw RecoveryException.Running(node.Name);
         }
         return plan;
+    }
+
+    /// <summary>Must precede <see cref="ApplyAsync"/>, which discards the logs that show them.</summary>
+    internal async Task<(IncompleteTransaction[] Found, bool IsPartial)> FindIncompleteAsync(
+        RecoveryPlan plan, CancellationToken stop)
+    {
+        if (plan.Shards.Count == 0 && plan.UnknownShards.Count == 0)
+            return ([], false);
+        // A split that the metadata has lost began after its last surviving change.
+        var sinceMs = plan.Shards.Select(shard => shard.LastMs).Append(plan.Metadata?.LastMs ?? long.MaxValue).Min();
+        var answers = await Task.WhenAll(plan.Continuing.GroupBy(replica => replica.State.Node).Select(node =>
+            _traces.AskAsync(node.Key, new([.. node.Select(replica => replica.State.Shard)], sinceMs), stop)));
+        var traces = answers.SelectMany(answer => answer.Value?.Traces ?? []);
+        return (
+            IncompleteTransaction.Find(traces, plan.LossAfterMs),
+            answers.Any(answer => answer.Value is not { IsPartial: false }));
     }
 
     /// <summary>Starts the next step of a plan. The caller then plans again, until no work remains.</summary>

@@ -55,6 +55,8 @@ internal sealed class RecoveryPlan
             if (!HasMajority(shard.Id))
                 Add(shard.Range(), Newest(_replicas[shard.Id].Where(replica => !replica.IsClosed)));
         }
+        var named = _replicas.SelectMany(all => all).SelectMany(replica => replica.NamedShards ?? []);
+        UnknownShards = [.. named.Except(Layout.Shards.Select(shard => shard.Id)).Except(Layout.Retired ?? []).Order()];
     }
 
     public ClusterLayout Layout { get; }
@@ -71,14 +73,40 @@ internal sealed class RecoveryPlan
     /// <inheritdoc cref="RecoverCluster.IsSealed"/>
     public bool IsSealed { get; }
 
-    public bool HasWork => Lost.Count > 0 || _shards.Count > 0;
+    /// <inheritdoc cref="RecoverCluster.UnknownShards"/>
+    public IReadOnlyList<int> UnknownShards { get; }
+
+    public bool HasWork => Lost.Count > 0 || _shards.Count > 0 || UnknownShards.Count > 0;
+
+    /// <summary>For each shard, the replica whose log it continues with.</summary>
+    public IEnumerable<SurvivingReplica> Continuing => Layout.Shards.Select(shard =>
+        _shards.Find(forced => forced.Range.Id == shard.Id) is { } recovery
+            ? _replicas[shard.Id].FirstOrDefault(replica => replica.State.Replica == recovery.Replica.Replica)
+            : Newest(_replicas[shard.Id])).OfType<SurvivingReplica>();
 
     public bool HasLeaders => Layout.Shards.Select(shard => shard.Id).Append((int)BootstrapLayout.MetaGroup)
         .All(id => ReplicaReport.ConfirmedLeader(_replicas[id].Select(replica => replica.State)) is not null);
 
     public RecoverCluster Command => new(
         [.. Lost.Select(node => node.Number)], [.. _shards.Select(shard => shard.Replica)], IsSealed,
-        CommandLevel.Current);
+        CommandLevel.Current)
+    {
+        LostAfterMs = Metadata?.LastMs,
+        UnknownShards = UnknownShards,
+    };
+
+    /// <summary>The time from which a shard may lack entries, which is 0 if it loses all of them, or null if it loses
+    /// none.</summary>
+    public long? LossAfterMs(int shard)
+    {
+        if (_shards.Find(forced => forced.Range.Id == shard) is { } recovery)
+            return recovery.IsParent ? null : recovery.IsEmpty ? 0 : recovery.LastMs;
+        var isAbandoned = !IsSealed && Layout.Reshard is { } reshard
+            && reshard.Children.Any(child => child.Id == shard)
+            && _shards.Exists(forced => reshard.Shards.Contains(forced.Range.Id));
+        var isKnown = Array.Exists(Layout.Shards, each => each.Id == shard) || Layout.Retired?.Contains(shard) != false;
+        return isAbandoned || !isKnown ? 0 : null;
+    }
 
     public RecoveryOrder OrderFor(int node)
     {

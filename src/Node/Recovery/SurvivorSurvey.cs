@@ -27,7 +27,13 @@ internal sealed class SurvivorSurvey(ReplicaHosts hosts, MetaGroup meta)
     {
         group.Raft.TryGetTerm(group.Raft.LastIndex, out var term);
         var state = ReplicaReport.Of(group);
-        return new(state, term.Value, state.ClockMs) { HasSeal = state.IsSealed, IsClosed = group.IsClosed };
+        var intents = group.Shard?.Commands.Intents.All ?? [];
+        return new(state, term.Value, state.ClockMs)
+        {
+            HasSeal = state.IsSealed,
+            IsClosed = group.IsClosed,
+            NamedShards = [.. intents.SelectMany(intent => intent.Participants.Append(intent.Home)).Distinct()],
+        };
     }
 
     private SurvivingReplica WithUnappliedEntries(SurvivingReplica replica)

@@ -111,6 +111,29 @@ public sealed class TcpPeerTransport : IAsyncDisposable
         }
     }
 
+    /// <summary>Gives the node at an address this node's verdict on it, without keeping the connection.</summary>
+    internal async Task NotifyAsync(HostPort at, CancellationToken cancel)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        deadline.CancelAfter(_options.HandshakeMs);
+        try
+        {
+            var address = new PeerAddress(0, "", at.Host, at.Port);
+            using var socket = await PeerSocket.ConnectAsync(address, _options, _loops[0], deadline.Token);
+            await PeerHandshake.SecureAsync(socket, _options, address, deadline.Token);
+            await PeerHandshake.GreetAsync(
+                socket, Greeting() with { IsQuestion = true },
+                (other, _) => Task.FromResult(other.Refusal(_self, expected: null, RecordOf(other.Node))),
+                Timeout.InfiniteTimeSpan, deadline.Token);
+        }
+        catch (Exception ended) when (ended is SocketException or OperationCanceledException or PeerProtocolException
+            or PeerTurnedAwayException)
+        {
+            // A rejection ends the handshake like this, and so does an address where no node answers.
+            return;
+        }
+    }
+
     /// <summary>For one loop of the node, or whoever else sends from one thread.</summary>
     public IPeerTransport ForLoop() => new LoopTransport(this);
 
@@ -223,8 +246,9 @@ public sealed class TcpPeerTransport : IAsyncDisposable
         {
             if (IsNews(key, verdict.Reason))
                 TransportLog.TurnedAway(_log, verdict.ByName, endpoint, verdict.Reason);
-            // A peer that dialled may have been looking for the node that had this address before.
-            if (expected is not null)
+            // A peer that dialled may have been looking for the node that had this address before. Only
+            // the notice that a node is lost depends on nothing but its own greeting.
+            if (expected is not null || (verdict.Reason == PeerGreeting.LostRefusal && Guard is { Claim.Exists: true }))
                 TurnedAway?.Invoke(verdict.ByNode, verdict.Reason);
             return false;
         }

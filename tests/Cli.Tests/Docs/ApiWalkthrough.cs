@@ -51,7 +51,11 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         api.Declare(Post, "versions", new VersionFloorRequest(1UL << 40, 0, 16383), response: null);
         var survivor = new RecoveredGroupView("n1", cluster.WallMs);
         var plan = new RecoveryView(["n2", "n3"], ["n1"], survivor, [new(1, 0, 16383, survivor)]);
-        api.Declare(Get, "recovery", body: null, plan);
+        var key = new KeyView { Name = "account:7", IsTruncated = false, Slot = 1893, Shard = 1 };
+        var incomplete = new IncompleteTransactionView(cluster.WallMs, [new(1, [key], false)], [new(2, [], false)]);
+        api.Declare(
+            Get, "recovery", body: null,
+            plan with { IncompleteTransactions = [incomplete], IsTransactionListPartial = false });
         api.Declare(Post, "recovery", new RecoveryRequest(plan.Lost), plan);
     }
 

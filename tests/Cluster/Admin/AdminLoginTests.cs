@@ -70,7 +70,7 @@ public sealed class AdminLoginTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_that_cannot_know_its_users_answers_nobody_but_probes()
+    public async Task A_node_that_cannot_know_its_users_answers_only_probes_and_monitoring()
     {
         await using var cluster = await LiveCluster.StartAsync();
         for (var node = 0; node < cluster.Count; node++)
@@ -79,13 +79,19 @@ public sealed class AdminLoginTests : IDisposable
         await Waiting.UntilAsync(
             async () => (await TextAsync(cluster.AdminPorts[2], "/healthz")).Text == "ok\n", Patience, cluster.Errors);
         Assert.Contains("the metadata group has no leader", (await TextAsync(cluster.AdminPorts[2], "/readyz")).Text);
-        var (status, text) = await TextAsync(cluster.AdminPorts[2], "/api/v1/nodes");
-        Assert.Equal(503, status);
-        Assert.Contains("has not loaded the cluster's users yet", text);
+        await Waiting.UntilAsync(
+            async () => (await TextAsync(cluster.AdminPorts[2], "/api/v1/nodes")).Status == 200, Patience,
+            cluster.Errors);
+        foreach (var answer in await Task.WhenAll(((string[])["keys/hot", "keys/big", "slowlog", "users"])
+            .Select(path => TextAsync(cluster.AdminPorts[2], $"/api/v1/{path}"))))
+        {
+            Assert.Equal(503, answer.Status);
+            Assert.Contains("has not loaded the cluster's users yet", answer.Text);
+        }
         cluster.Start(0);
         cluster.Start(1);
         await Waiting.UntilAsync(
-            async () => (await TextAsync(cluster.AdminPorts[2], "/api/v1/nodes")).Status == 200, Patience,
+            async () => (await TextAsync(cluster.AdminPorts[2], "/api/v1/users")).Status == 200, Patience,
             cluster.Errors);
     }
 

@@ -25,7 +25,8 @@ public sealed class OutageTests
         ["/events", "Bootstrapped cluster"],
         ["/runbook", "A node is down", "A disk is full"],
         // On a busy machine, the nodes may raise alerts about stalls and CPU.
-        ["/", "(Healthy|Serving, with warnings|Needs attention): ", @"Shards serving\s+6 of 6"],
+        ["/", "(Healthy|Serving, with warnings|Needs attention): ", @"Shards serving\s+6 of 6",
+            @"Under-replicated\s+0\s+Backup age\s+\d"],
     ];
 
     private static readonly string[][] s_nodeDown =
@@ -39,7 +40,8 @@ public sealed class OutageTests
         ["/backups", @"not included: n3\.", AllPanelsWork],
         ["/events", "Too few live replicas of 6 shards", AllPanelsWork],
         ["/runbook/nodeDown", "--join-existing"],
-        ["/", "What to do: Start the node with", @"n3\tdown for [^\t]+\t–\s+–", AllPanelsWork],
+        ["/", "What to do: Start the node with", @"Under-replicated\s+6\s",
+            @"n3\tdown for [^\t]+\t–\s+–", AllPanelsWork],
     ];
 
     private static readonly string[][] s_majorityLost =
@@ -67,6 +69,8 @@ public sealed class OutageTests
         await Ctl.RunAsync(cluster.AdminPorts[0], "backup", "start", "--to", Path.Combine(cluster.Folder, "archive"));
         await VisitAsync(page, s_healthy, AllPanelsWork);
 
+        await RemovedNodesLeaveSixMembersTheirLinesAsync(page);
+
         await cluster.KillAsync(2);
         await CountsCommandsOfOtherNodesAsync(cluster, page);
         await VisitAsync(page, s_nodeDown, @"Degraded: n3 is down\.");
@@ -79,6 +83,14 @@ public sealed class OutageTests
         await page.WaitTextAsync("This node is not responding");
         Assert.DoesNotContain("Requests/s", await page.TextAsync());
     }
+
+    private static async Task RemovedNodesLeaveSixMembersTheirLinesAsync(BrowserPage page) => Assert.Equal(
+        "n1,n2,n3,n4,n5,n6,highest removed node",
+        await page.RunAsync("""
+            import('/history.js').then(({ linesByNode }) => linesByNode(
+              [1, 2, 3, 4, 5, 6, 7, 8].map(id => ({ id, startUnixMs: 0, stepSeconds: 1, values: [id] })),
+              [1, 2, 3, 4, 5, 6].map(number => ({ number, name: `n${number}` }))).map(line => line.name).join())
+            """));
 
     private static async Task CountsCommandsOfOtherNodesAsync(LiveCluster cluster, BrowserPage page)
     {

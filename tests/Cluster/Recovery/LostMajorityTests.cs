@@ -34,7 +34,8 @@ public sealed class LostMajorityTests(ITestOutputHelper output)
             Assert.StartsWith("-CLUSTERDOWN", early.Call("GET fence"));
 
         var admin = cluster.AdminPorts[0];
-        (await Ctl.TryRunAsync(admin, "status")).AssertRefused(1, "ctl recover plan");
+        await UntilAsync(cluster, async () =>
+            (await Ctl.TryRunAsync(admin, "status")).Output.Contains("n2 and n3 are down", StringComparison.Ordinal));
         (await Ctl.TryRunAsync(admin, "recover", "apply", "--lost", "n2,n3")).AssertRefused(2, "--yes");
         var plan = await RecoverAsync(cluster, "n2,n3");
 

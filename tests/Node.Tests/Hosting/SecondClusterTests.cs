@@ -87,7 +87,7 @@ public sealed class SecondClusterTests
         await UntilAsync(() => nodes[1].Guard.Conflict is not null, "the survivor has noticed nothing");
         await AssertAlertAsync(nodes, 1, "a second cluster was bootstrapped");
         var (status, refusal) = await KeepAsync(nodes, 1);
-        // A survivor that has not loaded the users cannot check logins, and so refuses every request.
+        // A survivor that has not loaded the users cannot check logins, and so refuses every change.
         var knowsUsers = nodes[1].Resp.State.Users.IsCurrent;
         Assert.Equal(knowsUsers ? HttpStatusCode.Conflict : HttpStatusCode.ServiceUnavailable, status);
         Assert.Contains("a second cluster was bootstrapped", refusal);
@@ -213,8 +213,8 @@ public sealed class SecondClusterTests
 
     private static async Task AssertAlertAsync(InitialNodes nodes, int node, string text)
     {
-        var (_, alerts) = await nodes.AdminAsync(node, HttpMethod.Get, "/api/v1/alerts");
-        var alert = nodes[node].Resp.State.Users.IsCurrent
+        var (status, alerts) = await nodes.AdminAsync(node, HttpMethod.Get, "/api/v1/alerts");
+        var alert = status == HttpStatusCode.OK
             ? "\"kind\": ?\"clusterConflict\",\\s*\"severity\": ?\"critical\""
             : "critical alert clusterConflict: ";
         Assert.Matches(alert, alerts);

@@ -59,6 +59,24 @@ public sealed class RecoveryPlanTests
         Assert.Equal(16384, map.Shards.Sum(shard => shard.LastSlot - shard.FirstSlot + 1));
     }
 
+    [Fact]
+    public void Shards_that_only_intents_still_name_are_retired_and_their_ids_are_not_used_again()
+    {
+        _cluster.Apply(new FinalizeUpgrade(CommandLevel.Current, [1, 2, 3, 4]));
+        _cluster.Apply(new StartReshard(ReshardKind.Split, [1], [1000], "test"));
+        RecoveryPlan Next() => Plan("n2,n3", replica =>
+            replica with { IsClosed = replica.State.Shard > 8, NamedShards = [2, 9, 12] });
+        var plan = Next();
+        Assert.Equal([1, 0, 0, null], ((int[])[2, 9, 12, 3]).Select(plan.LossAfterMs));
+
+        _cluster.Apply(plan.Command);
+        _cluster.Apply(Next().Command);
+
+        Assert.False(Next().HasWork);
+        Assert.Equal([9, 12], _cluster.State.Reshards.Retired.Keys.Order());
+        Assert.Equal((12, 8), (_cluster.State.LastShard, _cluster.State.FoundingShards));
+    }
+
     private RecoveryPlan Plan(string lost, Func<SurvivingReplica, SurvivingReplica>? change = null)
     {
         var layout = ClusterLayout.Of(_cluster.State)!;

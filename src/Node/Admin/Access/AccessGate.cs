@@ -15,6 +15,9 @@ internal sealed class AccessGate(IAdminSource source) : IDisposable
     private static readonly TimeSpan s_usersPatience = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_lookAgain = TimeSpan.FromMilliseconds(10);
 
+    /// <summary>A node that has found no leader for this long after its start is taken to have no majority.</summary>
+    private const long ElectionWaitMs = 5_000;
+
     public LoginCheck Logins { get; } = new(source.Users);
     public BrowserSessions Sessions { get; } = new(source.Users.Accounts, source.Clock);
 
@@ -39,14 +42,16 @@ internal sealed class AccessGate(IAdminSource source) : IDisposable
     }
 
     /// <summary>What a starting node has missed may be that somebody is no user any more.</summary>
-    public async Task WaitForUsersAsync(CancellationToken cancellation)
+    public async Task WaitForUsersAsync(bool worksWithoutMajority, CancellationToken cancellation)
     {
         var began = Stopwatch.GetTimestamp();
         while (!source.Users.IsCurrent)
         {
+            if (worksWithoutMajority && (source.Clock.MonotonicMicros / 1000) - source.StartedMs > ElectionWaitMs
+                && (await source.ViewAsync(cancellation)).LeaderNode == 0)
+                return;
             if (Stopwatch.GetElapsedTime(began) > s_usersPatience)
             {
-                // The survivor of a replaced cluster has no majority, so it may never get as far as its alerts.
                 throw AdminProblem.Later("this node is starting and has not loaded the cluster's users yet"
                     + (source.Conflict is { } conflict ? $"; critical alert clusterConflict: {conflict.Text}"
                         : $". {OutageAdvice.Text}"));
@@ -56,10 +61,9 @@ internal sealed class AccessGate(IAdminSource source) : IDisposable
     }
 
     /// <summary>Who sends the request; null when it does not say, and needed to.</summary>
-    public async Task<Caller?> FindAsync(HttpContext http, bool worksWithoutMajority = false)
+    public async Task<Caller?> FindAsync(HttpContext http, bool worksWithoutMajority)
     {
-        if (!worksWithoutMajority || (await source.ViewAsync(http.RequestAborted)).LeaderNode != 0)
-            await WaitForUsersAsync(http.RequestAborted);
+        await WaitForUsersAsync(worksWithoutMajority, http.RequestAborted);
         var open = source.Users.Accounts.Open is { } account ? new Caller(account.Name, account.Rights.AdminRoles)
         {
             IsProven = false,

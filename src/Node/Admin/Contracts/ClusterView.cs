@@ -32,6 +32,15 @@ public sealed record ClusterView
     public int? InitialShardCount { get; init; }
 
     public required int ShardsWithoutLeader { get; init; }
+
+    /// <summary>Shards with fewer live replicas than they should have. It is null while the initial nodes are starting,
+    /// and in answers of releases before 1.4.0.</summary>
+    public int? ShardsUnderReplicated { get; init; }
+
+    /// <summary>The age of the newest time that the continuous backup can restore, or of the backup if there is none
+    /// yet. It is null if no continuous backup is running.</summary>
+    public double? BackupAgeSeconds { get; init; }
+
     public required int ReplicasPerShard { get; init; }
     public required int MigrationsRunning { get; init; }
 

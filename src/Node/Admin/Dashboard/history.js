@@ -12,6 +12,8 @@ import { combined, pointsOf, readSeries, sum } from './series.js';
 
 /** A cluster with more nodes than colors is shown as its highest and its average node. */
 const COLORS = ['past', 'pink', 'well', 'reshard', 'teal', 'faint'];
+/** The removed nodes share one line, which may be one more than there are colors. */
+const SPARE_COLOR = 'coming';
 const [POINTS_MIN, POINTS_MAX, VALUES_PER_METRIC] = [40, 180, 2000];
 
 /** @type {(title: string, format: Measure['format'], topMin: number, metrics: Measure['metrics']) => Measure} */
@@ -63,20 +65,25 @@ async function readLines({ metrics }, period, { cluster, nodes }, subject) {
   const lines = subject || found.length > 1 || nodes.length === 0
     ? Object.keys(metrics).map((name, i) => ({ name, points: combined(found[i], sum) }))
     : linesByNode(found[0], nodes);
-  return lines.map((line, i) => ({ ...line, color: COLORS[i] }));
+  return lines.map((line, i) => ({ ...line, color: COLORS[i] ?? SPARE_COLOR }));
 }
 
 /** A node has the same position, and therefore the same color, in every chart.
  * @param {Api.SeriesView[]} series
  * @param {Api.NodeView[]} nodes */
-function linesByNode(series, nodes) {
-  const removed = series.filter(one =>
-    !nodes.some(node => node.number === one.id) && one.values.some(value => value !== null));
-  const members = [...nodes, ...removed.map(one => ({ number: one.id, name: `removed node ${one.id}` }))];
-  if (members.length > COLORS.length) {
-    return [{ name: 'highest node', points: combined(series, values => Math.max(...values)) },
+export function linesByNode(series, nodes) {
+  if (nodes.length > COLORS.length) {
+    return [{ name: 'highest node', points: combined(series, highest) },
       { name: 'average', points: combined(series, values => sum(values) / values.length) }];
   }
-  return members.map(({ number, name }) =>
+  const removed = series.filter(one =>
+    !nodes.some(node => node.number === one.id) && one.values.some(value => value !== null));
+  const members = nodes.map(({ number, name }) =>
     ({ name, points: series.filter(one => one.id === number).flatMap(pointsOf) }));
+  if (removed.length === 0) return members;
+  const name = removed.length === 1 ? `removed node ${removed[0].id}` : 'highest removed node';
+  return [...members, { name, points: combined(removed, highest) }];
 }
+
+/** @param {number[]} values */
+const highest = values => Math.max(...values);

@@ -1,10 +1,6 @@
 using Microsoft.AspNetCore.Http;
-using ShardStore.Node.Admin.Access;
 using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Server.Commands;
 using ShardStore.Node.Telemetry;
-using ShardStore.Node.Users;
-using ShardStore.Resp;
 
 namespace ShardStore.Node.Admin.Endpoints;
 
@@ -24,7 +20,7 @@ internal sealed class KeyEndpoints(AdminContext context)
         var (others, missing) = await OtherNodes.AskAsync(context, http, reading, AdminJson.Default.HotKeysView);
         var own = context.Source.HotKeys(limit).Select(key => new HotKeyView
         {
-            Key = ViewOf(key.Name, http, reading),
+            Key = KeyNames.ViewOf(key.Name, context, http, reading),
             Node = reading.NameOf(reading.SelfNode),
             ReadsPerSecond = key.ReadsPerSecond,
             WritesPerSecond = key.WritesPerSecond,
@@ -47,8 +43,12 @@ internal sealed class KeyEndpoints(AdminContext context)
         var asking = OtherNodes.AskAsync(context, http, reading, AdminJson.Default.BigKeysView);
         var isScanned = await Task.WhenAny(scan, Task.Delay(s_scanPatience, http.RequestAborted)) == scan;
         var (others, missing) = await asking;
-        var own = (isScanned ? (await scan).Biggest : []).Take(limit).Select(
-            key => new BigKeyView { Key = ViewOf(key.Name, http, reading), Node = self, Bytes = key.Bytes });
+        var own = (isScanned ? (await scan).Biggest : []).Take(limit).Select(key => new BigKeyView
+        {
+            Key = KeyNames.ViewOf(key.Name, context, http, reading),
+            Node = self,
+            Bytes = key.Bytes,
+        });
         var keys = own.Concat(others.SelectMany(view => view.Keys)).OrderByDescending(key => key.Bytes).Take(limit);
         var merged = new BigKeysView
         {
@@ -63,26 +63,5 @@ internal sealed class KeyEndpoints(AdminContext context)
     {
         Query.Only(http, "limit");
         return (int)Query.Number(http, "limit", LimitDefault, (1, KeyInventory.BigKeysMax));
-    }
-
-    private KeyView ViewOf(KeyName name, HttpContext http, ClusterReading reading) => new()
-    {
-        Name = MayRead(Caller.Of(http)!, name) ? name.ToText() : null,
-        IsTruncated = name.IsTruncated,
-        Slot = name.Slot,
-        Shard = reading.View.Map.ShardOfSlot(name.Slot)?.Id ?? 0,
-    };
-
-    /// <summary>A pattern cannot be checked against a truncated name. A backup contains every key anyway.</summary>
-    private bool MayRead(Caller caller, KeyName name)
-    {
-        var accounts = context.Source.Users.Accounts;
-        if ((caller.IsProven ? accounts.Find(caller.Name) : accounts.Open) is not { IsOn: true, Rights: var rights })
-            return false;
-        var get = new RespArguments();
-        get.Add("get"u8);
-        get.Add(name.Bytes.Span);
-        return rights.AdminRoles.HasFlag(AdminRoles.Backup)
-            || (!name.IsTruncated && rights.Check(AllCommands.Table.Find(get[0])!, get.List).IsNone);
     }
 }

@@ -3,6 +3,7 @@ using ShardStore.Engine;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Recovery;
+using ShardStore.Node.Telemetry;
 
 namespace ShardStore.Node.Admin.Endpoints;
 
@@ -14,7 +15,7 @@ internal sealed class RecoveryEndpoints(AdminContext context)
         Query.Only(http, "lost");
         var lost = http.Request.Query["lost"].ToString();
         return lost.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) is [_, ..] names
-            ? AnswerAsync(http, names, _ => Task.CompletedTask)
+            ? AnswerAsync(http, names, plan => ViewWithTransactionsAsync(http, plan))
             : throw AdminProblem.BadQuery("lost", lost, "the comma-separated names of the lost nodes");
     }
 
@@ -23,7 +24,7 @@ internal sealed class RecoveryEndpoints(AdminContext context)
         var request = await AdminContext.BodyAsync(http, AdminJson.Default.RecoveryRequest);
         if (request.Lost is not [_, ..])
             throw AdminProblem.BadBody("lost: must be an array with the names of the lost nodes");
-        await AnswerAsync(http, request.Lost, plan =>
+        await AnswerAsync(http, request.Lost, async plan =>
         {
             long[] empty = [.. plan.Shards.Where(shard => shard.IsEmpty).Select(shard => (long)shard.Range.Id)];
             if (empty.Length > 0 && !request.AllowEmpty)
@@ -31,7 +32,9 @@ internal sealed class RecoveryEndpoints(AdminContext context)
                 throw AdminProblem.Refused($"no replica of shards {AdminProblem.Ranges(empty)} has survived; restore "
                     + "a backup into a new cluster, or pass --allow-empty to continue without their keys");
             }
-            return plan.HasWork ? context.Source.Recovery.ApplyAsync(plan, http.RequestAborted) : Task.CompletedTask;
+            if (plan.HasWork)
+                await context.Source.Recovery.ApplyAsync(plan, http.RequestAborted);
+            return ViewOf(plan);
         });
     }
 
@@ -56,7 +59,27 @@ internal sealed class RecoveryEndpoints(AdminContext context)
             lastMs - ClusterClock.AgreementMs);
     }
 
-    private async Task AnswerAsync(HttpContext http, IReadOnlyList<string> lost, Func<RecoveryPlan, Task> act)
+    private async Task<RecoveryView> ViewWithTransactionsAsync(HttpContext http, RecoveryPlan plan)
+    {
+        var (found, isPartial) = await context.Source.Recovery.FindIncompleteAsync(plan, http.RequestAborted);
+        var reading = await context.ReadAsync(http.RequestAborted);
+        return ViewOf(plan) with
+        {
+            IncompleteTransactions = [.. found.Select(each => new IncompleteTransactionView(
+                each.CommittedMs > 0 ? each.CommittedMs : null, PartsOf(each.Applied), PartsOf(each.Missing)))],
+            IsTransactionListPartial = isPartial,
+        };
+
+        TransactionPartView[] PartsOf(TransactionTrace[] traces) => Array.ConvertAll(traces, trace =>
+        {
+            var keys = trace.Keys.Select(key => KeyName.Of(key)).Distinct()
+                .Select(name => KeyNames.ViewOf(name, context, http, reading));
+            return new TransactionPartView(trace.Shard, [.. keys], trace.HasAllKeys);
+        });
+    }
+
+    private async Task AnswerAsync(
+        HttpContext http, IReadOnlyList<string> lost, Func<RecoveryPlan, Task<RecoveryView>> act)
     {
         try
         {
@@ -64,9 +87,8 @@ internal sealed class RecoveryEndpoints(AdminContext context)
             var view = await context.Source.ViewAsync(http.RequestAborted);
             var isComplete = !plan.HasWork && plan.HasLeaders && context.Source.Users.IsCurrent
                 && view.Nodes.Length == plan.Layout.Nodes.Length && view.Shards.All(shard => shard.LeaderNode != 0);
-            await act(plan);
             await AdminContext.WriteAsync(
-                http, ViewOf(plan) with { IsComplete = isComplete }, AdminJson.Default.RecoveryView);
+                http, await act(plan) with { IsComplete = isComplete }, AdminJson.Default.RecoveryView);
         }
         catch (RecoveryException failure)
         {

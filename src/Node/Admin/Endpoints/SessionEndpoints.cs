@@ -15,7 +15,7 @@ internal sealed class SessionEndpoints(AccessGate gate)
 
     public async Task LogInAsync(HttpContext http)
     {
-        await gate.WaitForUsersAsync(http.RequestAborted);
+        await gate.WaitForUsersAsync(worksWithoutMajority: true, http.RequestAborted);
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
             limit.MaxRequestBodySize = BodyBytesMax;
         var given = await AdminContext.BodyAsync(http, AdminJson.Default.SessionRequest);
@@ -47,7 +47,7 @@ internal sealed class SessionEndpoints(AccessGate gate)
     {
         try
         {
-            return await gate.FindAsync(http);
+            return await gate.FindAsync(http, worksWithoutMajority: true);
         }
         catch (AdminProblem refused) when (refused.View.Status == StatusCodes.Status401Unauthorized)
         {

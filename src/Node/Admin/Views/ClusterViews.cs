@@ -3,7 +3,6 @@ using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Admin.Overloads;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Events;
-using ShardStore.Node.Metadata;
 using ShardStore.Node.Routing;
 
 namespace ShardStore.Node.Admin.Views;
@@ -39,7 +38,9 @@ internal static class ClusterViews
             ShardCount = map.Shards.Length,
             InitialShardCount = view.FoundingShards,
             ShardsWithoutLeader = isSuspended ? map.Shards.Length : unserved.Length,
-            ReplicasPerShard = WantedReplicas(view),
+            ShardsUnderReplicated = reading.Placement?.UnderReplicated.Length,
+            ReplicasPerShard = WantedReplicas(reading),
+            BackupAgeSeconds = reading.Backup?.AgeMs(reading.UnixMs) / 1000.0,
             MigrationsRunning = view.Active.Count(),
             Stalls = [.. AlertRules.Stalls(reading).Select(stall => EventText.Of(stall, reading.Names))],
             AlertsActive = alerts,
@@ -62,8 +63,9 @@ internal static class ClusterViews
         shard.LeaderNode == 0 || reading.IsDown(shard.LeaderNode) || !shard.HasMajority(reading.IsReachable);
 
     /// <summary>A node holds one replica of a shard. Initial nodes hold theirs before they have registered.</summary>
-    private static int WantedReplicas(MetaView view) => Math.Min(
-        view.ReplicaCount, Math.Max(view.Nodes.Length, view.Shards.FirstOrDefault()?.Replicas.Length ?? 0));
+    private static int WantedReplicas(ClusterReading reading) => Math.Min(
+        reading.View.ReplicaCount,
+        reading.View.Nodes.Length + reading.Unregistered.Count + reading.Unreplaced.Count());
 
     private static List<string> Reasons(ClusterReading reading, ShardEntry[] unserved)
     {
@@ -78,8 +80,10 @@ internal static class ClusterViews
         reasons.AddRange(reading.View.Nodes
             .Where(node => reading.IsDown(node.Number))
             .Select(node => $"{node.Name} is down"));
+        reasons.AddRange(reading.Unregistered.Where(reading.IsDown)
+            .Select(node => $"{reading.NameOf(node)} is an initial node and has not joined the cluster"));
         reasons.AddRange(unserved.Select(shard => $"shard {shard.Id} has no reachable leader"));
-        var wanted = WantedReplicas(reading.View);
+        var wanted = WantedReplicas(reading);
         reasons.AddRange(reading.View.Shards
             .Where(shard => shard.Replicas.Count(replica => replica.IsVoter) < wanted)
             .Select(shard => $"shard {shard.Id} has fewer than {wanted} replicas"));

@@ -3,7 +3,7 @@ import { readIfKnown } from '../api.js';
 import { hasController, loadOf } from '../current.js';
 import { show } from '../elements.js';
 import { eventTable, limitEvents, readEvents, recordingNote } from '../events.js';
-import { bytes, count, milliseconds } from '../format.js';
+import { bytes, count, milliseconds, span } from '../format.js';
 import { historyPanel, MEASURES } from '../history.js';
 import { nodeTable } from '../nodes.js';
 import { outlookOf } from '../outlook.js';
@@ -40,12 +40,21 @@ function showTotals({ cluster, nodes }) {
   show('totals', facts([
     ['Nodes reporting', ratio(loads.length, cluster.nodeCount)],
     ['Shards serving', ratio(serving, cluster.shardCount)],
+    ['Under-replicated', colored(cluster.shardsUnderReplicated ? 'warning' : '', count(cluster.shardsUnderReplicated))],
+    ['Backup age', backupAge(cluster)],
     ['Requests/s', count(sum(busy.map(load => load.opsPerSecond)))],
     ['Highest latency, p99', milliseconds(busy.length > 0 ? Math.max(...busy.map(load => load.requestMsP99)) : null)],
     [loads.length < nodes.length ? 'Stored on reporting nodes' : 'Stored, with replicas',
       bytes(sum(loads.map(load => load.storedBytes)))],
     ['Moves in progress', hasController(nodes) ? `${cluster.migrationsRunning}` : '–'],
   ]));
+}
+
+/** @param {Api.ClusterView} cluster */
+function backupAge({ backupAgeSeconds, problems = [] }) {
+  const isBehind = problems.some(problem => problem.kind === 'backupBehind');
+  return backupAgeSeconds == null ? link('/backups', 'not running')
+    : colored(isBehind ? 'problem' : '', span(1000 * backupAgeSeconds));
 }
 
 /** @param {State} state */
