@@ -43,10 +43,12 @@ auth:
   # A Secret whose key users.acl has further users, in the format of a Redis ACL file.
   usersSecret: ""
 
-# The first Pod starts the continuous backup whenever it starts. Only `ctl backup stop` stops it.
+# Each Pod applies these values when it starts, and raises the alert backupNotRunning if it cannot. To end the backup,
+# clear `to` and then run `ctl backup stop`.
 backup:
   # s3://BUCKET/PREFIX, or a directory on one of the extraVolumes that all Pods share.
   to: ""
+  # A duration with a unit: s, min, h, d or w. Confirm a shorter one with `ctl backup start --retention TIME --yes`.
   retention: 7d
   # A Secret with variables such as AWS_REGION, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
   credentialsSecret: ""

@@ -42,10 +42,12 @@ end_maintenance() (
 retry end_maintenance &
 if [ "${SHARDSTORE_ID##*-}" = 0 ]; then
   retry ctl scale --mode "$SCALING_MODE" --min-nodes "$SCALING_MIN" --max-nodes "$SCALING_MAX" &
-  if [ -n "$BACKUP_TO" ]; then
-    set -- --to "$BACKUP_TO" --retention "$BACKUP_RETENTION"
-    if [ -e "$secrets/backup.key" ]; then set -- "$@" --key-file "$secrets/backup.key"; fi
-    retry ctl backup start "$@" &
+fi
+if [ -n "$BACKUP_TO" ]; then
+  export SHARDSTORE_BACKUP_TO="$BACKUP_TO" SHARDSTORE_BACKUP_RETENTION="$BACKUP_RETENTION"
+  # If backup.keySecret lacks the key, the node raises an alert instead of starting an unencrypted backup.
+  if [ -n "${BACKUP_KEY_SECRET:-}" ] || [ -e "$secrets/backup.key" ]; then
+    export SHARDSTORE_BACKUP_KEY_FILE="$secrets/backup.key"
   fi
 fi
 exec dotnet /app/shardstore.dll node

@@ -81,6 +81,7 @@ spec:
             - {name: SCALING_MAX, value: {{ ternary $scaling.maxNodes 0 $scaling.enabled | quote }}}
             - {name: BACKUP_TO, value: {{ quote .Values.backup.to }}}
             - {name: BACKUP_RETENTION, value: {{ quote .Values.backup.retention }}}
+            - {name: BACKUP_KEY_SECRET, value: {{ quote .Values.backup.keySecret }}}
             {{- if $usesApi }}
             - {name: SHARDSTORE_KUBERNETES_ACCOUNT_DIR, value: /var/run/secrets/kubernetes.io/serviceaccount}
             {{- end }}
