@@ -13,6 +13,7 @@
 # The optional secret shardstore-metrics gives a new cluster the read-only user that podmonitor.yaml logs in as.
 # To add nodes, raise replicas. To remove the last one, run `ctl drain shardstore-3 --watch` and
 # `ctl remove shardstore-3`, lower replicas, and delete the claim data-shardstore-3.
+# A pod that has lost its volume rejoins by itself.
 apiVersion: v1
 kind: Service
 metadata:
@@ -108,12 +109,25 @@ spec:
             - sh
             - -ceu
             - |
-              # The first three pods bootstrap the cluster, and later ones join it through any of those three.
+              # Probes and DNS use the pod's primary address, which may be an IPv6 address.
+              case ${POD_IP:-} in *:*)
+                for setting in LISTEN PEER_LISTEN ADMIN_LISTEN TLS_LISTEN STANDALONE_LISTEN STANDALONE_TLS_LISTEN; do
+                  address=$(printenv "SHARDSTORE_$setting") || continue
+                  case $address in 0.0.0.0:*) export "SHARDSTORE_$setting=[::]:${address##*:}" ;; esac
+                done
+                ;;
+              esac
+              # A pod whose volume is empty rejoins through any of the first five, and replaces the node that it was before.
+              {
+                echo "$INITIAL_HOSTS" | tr , '\n'
+                for ordinal in 3 4; do echo "${INITIAL_HOSTS%%,*}" | sed -n "s/^\([^.]*\)-0\./\1-$ordinal./p"; done
+              } | sed 's/$/:8001/' >/tmp/members
+              export SHARDSTORE_REJOIN_VIA=file:/tmp/members
+              # The first three pods bootstrap the cluster, and later ones join it.
               case ",$INITIAL_HOSTS," in
                 *",$SHARDSTORE_PEER_ANNOUNCE_HOST,"*)
                   export SHARDSTORE_JOIN="$(echo "$INITIAL_HOSTS" | sed 's/,/:7101,/g'):7101" ;;
                 *)
-                  echo "$INITIAL_HOSTS" | tr , '\n' | sed 's/$/:8001/' >/tmp/members
                   export SHARDSTORE_JOIN_EXISTING=file:/tmp/members ;;
               esac
               if [ -s /run/secrets/shardstore/metrics-password ]; then
@@ -138,6 +152,10 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            - name: POD_IP
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIP
             # This list never changes, whatever the number of replicas.
             - name: INITIAL_HOSTS
               value: "shardstore-0.shardstore.$(POD_NAMESPACE).svc,\
@@ -202,7 +220,7 @@ spec:
               path: /readyz?scope=node
               port: admin
               scheme: HTTPS
-            periodSeconds: 5
+            periodSeconds: 3
             timeoutSeconds: 5
           lifecycle:
             preStop:

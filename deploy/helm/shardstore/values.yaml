@@ -22,6 +22,10 @@ autoscaling:
   minNodes: 3
   maxNodes: 6
 
+# With Argo CD or `helm template`, a cluster-wide ValidatingAdmissionPolicy rejects a sync that would delete Pods.
+scaleGuard:
+  enabled: true
+
 zones:
   # Spreads Pods and replicas by the label topology.kubernetes.io/zone. This creates a ClusterRole that can get nodes.
   enabled: false

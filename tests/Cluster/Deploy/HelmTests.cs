@@ -50,6 +50,19 @@ public sealed class HelmTests : IAsyncLifetime
         Assert.Equal("yes\n", await RedisAsync(3, "GET", "app:kept"));
         Assert.Contains("to rejoin", Kubelet.Logs());
         await CheckRightsAndVariantsAsync();
+        await CheckScaleGuardAsync();
+    }
+
+    /// <summary>Like Argo CD, this renders the chart without access to the cluster, and so with three Pods.</summary>
+    private async Task CheckScaleGuardAsync()
+    {
+        await Server.CreateAsync(await Server.RunAsync(
+            "helm", "template", "shardstore", DeployFiles.Chart, "--show-only", "templates/scaleguard.yaml"));
+        string[] sync = ["patch", "statefulset/shardstore", "--dry-run=server", "-p", """{"spec":{"replicas":3}}"""];
+        await Waiting.UntilAsync(
+            async () => (await Server.TryRunAsync("kubectl", sync)).Errors.Contains("without draining them"),
+            s_timeout, () => "a sync may delete Pods");
+        await Server.RunAsync("kubectl", "scale", "statefulset/shardstore", "--replicas=3", "--dry-run=server");
     }
 
     private async Task CheckRightsAndVariantsAsync()
@@ -64,6 +77,9 @@ public sealed class HelmTests : IAsyncLifetime
             await Server.RunAsync("helm", "install", "other", DeployFiles.Chart, "--dry-run=server", "--set", values);
         var refused = await Server.TryRunAsync("helm", "template", DeployFiles.Chart, "--set", "replicas=2");
         Assert.Contains("replicas is 2, but must be at least 3", refused.Errors);
+        refused = await Server.TryRunAsync("helm", "template", DeployFiles.Chart, "--set", "backup.keySecrte=own");
+        Assert.Contains("keySecrte", refused.Errors);
+        await Server.RunAsync("helm", "template", DeployFiles.Chart, "--set", "global.any=1,image.tag=13");
         await Server.RunAsync("kubectl", "create", "-n=kube-public", "--dry-run=server", "-f", DeployFiles.Manifests);
     }
 

@@ -4,19 +4,32 @@ set -eu
 
 secrets=/run/secrets/shardstore
 
-# The first three Pods bootstrap the cluster, and later ones join it through any of those three.
+# Probes and DNS use the Pod's primary address, which may be an IPv6 address.
+case ${POD_IP:-} in *:*)
+  for setting in LISTEN PEER_LISTEN ADMIN_LISTEN TLS_LISTEN STANDALONE_LISTEN STANDALONE_TLS_LISTEN; do
+    address=$(printenv "SHARDSTORE_$setting") || continue
+    case $address in 0.0.0.0:*) export "SHARDSTORE_$setting=[::]:${address##*:}" ;; esac
+  done
+  ;;
+esac
+
+# A Pod whose volume is empty rejoins through any of the first five, and replaces the node that it was before.
+{
+  echo "$INITIAL_HOSTS" | tr , '\n'
+  for ordinal in 3 4; do echo "${INITIAL_HOSTS%%,*}" | sed -n "s/^\([^.]*\)-0\./\1-$ordinal./p"; done
+} | sed 's/$/:8001/' >/tmp/members
+export SHARDSTORE_REJOIN_VIA=file:/tmp/members
+
+# The first three Pods bootstrap the cluster, and later ones join it.
 case ",$INITIAL_HOSTS," in
   *",$SHARDSTORE_PEER_ANNOUNCE_HOST,"*)
     SHARDSTORE_JOIN="$(echo "$INITIAL_HOSTS" | sed 's/,/:7101,/g'):7101"
     export SHARDSTORE_JOIN
     ;;
-  *)
-    echo "$INITIAL_HOSTS" | tr , '\n' | sed 's/$/:8001/' >/tmp/members
-    export SHARDSTORE_JOIN_EXISTING=file:/tmp/members
-    # A new Pod may get the volume of a removed node. The Pod in which that node was removed must not join again.
-    if [ ! -e /tmp/started ]; then export SHARDSTORE_REJOIN=yes; fi
-    ;;
+  *) export SHARDSTORE_JOIN_EXISTING=file:/tmp/members ;;
 esac
+# A new Pod may get the volume of a removed node. The Pod in which that node was removed must not join again.
+if [ ! -e /tmp/started ]; then export SHARDSTORE_REJOIN=yes; fi
 touch /tmp/started
 rm -f /tmp/stopping
 

@@ -8,6 +8,8 @@ kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{- include "shardstore.labels" . | nindent 4 }}
+  # Flux would otherwise restore the number of Pods of the last upgrade, without draining any node.
+  annotations: {helm.toolkit.fluxcd.io/driftDetection: disabled}
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ include "shardstore.replicas" . }}
@@ -71,6 +73,7 @@ spec:
           {{- end }}
           env:
             - {name: SHARDSTORE_ID, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: SHARDSTORE_PEER_ANNOUNCE_HOST, value: "$(SHARDSTORE_ID).{{ $domain }}"}
             - {name: SHARDSTORE_ANNOUNCE_HOST, value: "$(SHARDSTORE_ID).{{ $domain }}"}
             - {name: SHARDSTORE_PASSWORD_FILE, value: /run/secrets/shardstore/password}
@@ -128,7 +131,7 @@ spec:
           # Plain /readyz would empty the Services while any one shard has no leader.
           readinessProbe:
             httpGet: {path: "/readyz?scope=node", port: admin, scheme: {{ $scheme }}}
-            periodSeconds: 5
+            periodSeconds: 3
             timeoutSeconds: 5
           resources: {{ toJson .Values.resources }}
           securityContext:
