@@ -36,6 +36,7 @@ public sealed class Hosts : IHosts
                 await unit.FollowAsync(node.IsReady, $"serves clients on {options.Listen}", life.Token);
                 if (stop.IsCancellationRequested)
                     unit.ReportStopping();
+                options = node.RejoinOptions ?? options;
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)

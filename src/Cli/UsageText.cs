@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 
 namespace ShardStore.Cli;
 
@@ -10,6 +11,12 @@ internal static class UsageText
         var command = parsed.CommandResult.Command;
         var complaint = parsed.Errors[0].Message.TrimEnd('.');
         var advice = Allowed(command);
+        if (OptionWithoutValue(parsed) is { } given)
+        {
+            var unit = given.Option.HelpName is { } name ? $" <{name}>" : "";
+            complaint = $"{given.IdentifierToken?.Value ?? given.Option.Name}{unit} is missing its value";
+            return $"{complaint}. {given.Option.Description?.TrimEnd('.')} (see shardstore {PathOf(parsed)}--help)";
+        }
         if (parsed.UnmatchedTokens.Count > 0)
         {
             var typed = WithoutValue(parsed.UnmatchedTokens[0]);
@@ -19,6 +26,18 @@ internal static class UsageText
                 advice = $"did you mean '{string.Join("' or '", meant)}'?";
         }
         return $"{complaint}; {advice} (see shardstore {PathOf(parsed)}--help)";
+    }
+
+    /// <summary>Unless such an option comes last, the parser takes the name of the next one for its value.</summary>
+    private static OptionResult? OptionWithoutValue(ParseResult parsed)
+    {
+        Option[] options = [.. OptionsOf(parsed.CommandResult.Command)];
+        return options.Where(option => option.Arity.MinimumNumberOfValues > 0).Select(parsed.GetResult)
+            .FirstOrDefault(result => result is { Implicit: false, IdentifierToken: not null }
+                && (result.Tokens.Count < result.IdentifierTokenCount || result.Tokens.Any(IsOption)));
+
+        bool IsOption(Token token) =>
+            options.Any(option => option.Name == token.Value || option.Aliases.Contains(token.Value));
     }
 
     /// <summary>The value of an unknown option may be a password.</summary>
@@ -51,7 +70,7 @@ internal static class UsageText
     {
         var names = new List<string>();
         for (var at = parsed.CommandResult; at?.Command is not (null or RootCommand);
-            at = at.Parent as System.CommandLine.Parsing.CommandResult)
+            at = at.Parent as CommandResult)
             names.Insert(0, at.Command.Name);
         return names.Count == 0 ? "" : string.Join(' ', names) + " ";
     }

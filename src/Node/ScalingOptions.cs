@@ -21,6 +21,9 @@ public sealed record ScalingOptions
     /// <summary>If this node was removed from its cluster, it deletes its data and joins again.</summary>
     public bool Rejoins { get; init; }
 
+    /// <summary>The admin address through which this node joins again if it has lost its data.</summary>
+    public HostPort? RejoinVia { get; init; }
+
     public string? ProviderKind =>
         StatefulSet is not null ? "kubernetes" : Command is not null ? "command" : Url is not null ? "webhook" : null;
 }

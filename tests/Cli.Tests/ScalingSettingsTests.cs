@@ -9,6 +9,7 @@ public sealed class ScalingSettingsTests
     [Theory]
     [InlineData("choose one provider", "scaling-command", "true", "scaling-url", "http://127.0.0.1/")]
     [InlineData("requires --join-existing", "rejoin", "true")]
+    [InlineData("requires --join-existing or --join", "rejoin-via", "127.0.0.1:8001")]
     [InlineData("is for --scaling-url", "scaling-token-file", "/etc/hostname")]
     [InlineData("--scaling-url: must", "scaling-url", "ftp://127.0.0.1/")]
     [InlineData("needs KUBERNETES_SERVICE_HOST", "scaling-statefulset", "store")]

@@ -176,7 +176,7 @@ public static class NodeSettings
         .. AccessSettings.All, .. SurroundingsSettings.All, .. ScalingSettings.All, .. ServerSettings.All,
     ];
 
-    private static Setting<HostPort> WithSources(Setting<HostPort> setting) => setting with
+    internal static Setting<HostPort> WithSources(Setting<HostPort> setting) => setting with
     {
         Allowed = $"{setting.Allowed}, {HostPortSource.Forms}",
         Parse = text => HostPortSource.Parse(text.Trim()) is { } source

@@ -24,7 +24,14 @@ public static class ScalingSettings
     { DefaultWords = "none" };
 
     private static readonly Setting<bool> s_rejoin = SettingKinds.Flag("rejoin",
-        "If this node was removed from its cluster, delete its data and join again. Requires join-existing.");
+        "If this node was removed from its cluster, delete its data and join again. Requires join-existing or "
+        + "rejoin-via.");
+
+    private static readonly Setting<HostPort> s_rejoinVia = NodeSettings.WithSources(SettingKinds.OneHostPort(
+        "rejoin-via",
+        "If this node has lost its data, it joins again through this admin address and replaces the member with its "
+        + "id. With join, a new cluster then needs all initial nodes to start.") with
+    { DefaultWords = "none" });
 
     private static readonly Setting<string> s_zoneOfNode = SettingKinds.Host("kubernetes-zone-of",
         "Take the zone from the label topology.kubernetes.io/zone of the Kubernetes node with this name.") with
@@ -35,14 +42,20 @@ public static class ScalingSettings
     { Default = new Parsed<string>("/var/run/secrets/kubernetes.io/serviceaccount") };
 
     public static IReadOnlyList<Setting> All { get; } =
-        [s_statefulSet, s_command, s_url, s_tokenFile, s_rejoin, s_zoneOfNode, s_account];
+        [s_statefulSet, s_command, s_url, s_tokenFile, s_rejoin, s_rejoinVia, s_zoneOfNode, s_account];
 
     internal static ScalingOptions Read(SettingValues values, Func<string, string?> environment)
     {
         if (Given(s_statefulSet, s_command, s_url) is [var first, var second, ..])
             throw new UsageException($"--{second.Name} cannot be combined with --{first.Name}; choose one provider");
-        if (values.Get(s_rejoin) && !values.TryGet(NodeSettings.Enter, out _))
-            throw new UsageException(values.Refusal(s_rejoin, $"requires --{NodeSettings.Enter.Name}"));
+        var (rejoinVia, joins) = (values.TryGet(s_rejoinVia, out var via) ? via : null, $"--{NodeSettings.Enter.Name}");
+        if (!values.TryGet(NodeSettings.Enter, out _))
+        {
+            if (values.Get(s_rejoin) && rejoinVia is null)
+                throw new UsageException(values.Refusal(s_rejoin, $"requires {joins} or --{s_rejoinVia.Name}"));
+            if (rejoinVia is not null && values.Get(NodeSettings.Join).Count == 0)
+                throw new UsageException(values.Refusal(s_rejoinVia, $"requires {joins} or --join"));
+        }
         return new ScalingOptions
         {
             StatefulSet = Text(s_statefulSet),
@@ -54,6 +67,7 @@ public static class ScalingSettings
                 ? Kubernetes(values, user, environment)
                 : null,
             Rejoins = values.Get(s_rejoin),
+            RejoinVia = rejoinVia,
         };
 
         string? Text(Setting<string> setting) => values.TryGet(setting, out var text) ? text : null;

@@ -54,6 +54,12 @@ public static class Features
     public static Feature Autoscaling { get; } = new(
         CommandLevel.Release13, "The policy's scaling rules can be changed, and the cluster can resize itself.");
 
+    public static Feature GracefulRemoval { get; } = new(
+        CommandLevel.Release14, "A node answers and disconnects its clients before it is removed.");
+
+    public static Feature NodeReplacement { get; } = new(
+        CommandLevel.Release14, "A node that has lost its data can rejoin under its name and replace itself.");
+
     public static Feature RemoteWaiters { get; } = new(
         CommandLevel.Release13, "A client that waits on another node is served before the pusher's next command.");
 

@@ -50,6 +50,8 @@ public interface IAdminSource : IControllerSource
 
     MajorityRecovery Recovery { get; }
 
+    Hosting.DepartureStage Departure => Hosting.DepartureStage.None;
+
     /// <summary>Only the controller counts more than one.</summary>
     RoundFailures RoundFailures => RoundFailures.None;
 

@@ -74,6 +74,10 @@ public enum ControlKind : byte
     ReportSurvivor = 28,
     ForceRecovery = 29,
 
+    /// <summary>Answer and disconnect all clients, before the node's removal. The reply's index is 0 once that is done.
+    /// </summary>
+    ReleaseClients = 40,
+
     /// <summary>How many requests the node's clients have sent to each shard since the last such question.</summary>
     EntryRates = 30,
 }

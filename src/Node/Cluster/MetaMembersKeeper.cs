@@ -1,4 +1,5 @@
 using ShardStore.Node.Clocks;
+using ShardStore.Node.Metadata;
 using ShardStore.Node.Transport;
 
 namespace ShardStore.Node.Cluster;
@@ -35,6 +36,8 @@ public sealed class MetaMembersKeeper(int self, IClock clock, IPeerTransport tra
             meta.Consensus.HandOver(next);
         else if (!IsRemoved(self) && ChangeOf(members, nowMicros) is var change && change != default)
             meta.Consensus.Change(change);
+        else if (meta.State.Nodes.Values.FirstOrDefault(node => node.IsReplaced && IsEmpty(node.Number)) is { } lost)
+            meta.Propose(new RemoveNode(lost.Number), _ => { });
     }
 
     private void NoteAbsences(long nowMicros)

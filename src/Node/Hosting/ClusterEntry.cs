@@ -15,6 +15,10 @@ internal static class ClusterEntry
     /// <summary>An election of the meta group fits in.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);
 
+    /// <summary>For a cluster that answers. It may be waiting for a scaling provider, or to declare a node down.
+    /// </summary>
+    private static readonly TimeSpan s_answeredPatience = TimeSpan.FromSeconds(60);
+
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(300);
 
     /// <exception cref="IOException">Nobody answered, or the cluster said no; the text says which.</exception>
@@ -30,7 +34,8 @@ internal static class ClusterEntry
             }
             catch (Exception problem) when (problem is AdminProblemException or IOException)
             {
-                if (problem is AdminProblemException { IsFinal: true } || began.Elapsed > s_patience)
+                var patience = problem is AdminProblemException { Type: not null } ? s_answeredPatience : s_patience;
+                if (problem is AdminProblemException { IsFinal: true } || began.Elapsed > patience)
                     throw new IOException($"--join-existing {options.Enter}: {problem.Message}", problem);
             }
             // The nonce makes a second try the same entry, and members may have other addresses by then.
@@ -43,7 +48,9 @@ internal static class ClusterEntry
     public static async Task<bool> WasRemovedAsync(
         NodeOptions options, NodeIdentity identity, ILogger logger, CancellationToken stop)
     {
-        var members = await Seeds.FindAsync([options.Enter!], stop);
+        if (options.Enter is null)
+            return false;
+        var members = await Seeds.FindAsync([options.Enter], stop);
         var answers = await Task.WhenAll(members.Select(async member =>
         {
             using var client = new AdminClient(new Uri($"http://{member}"));
@@ -75,7 +82,8 @@ internal static class ClusterEntry
             }
             catch (AdminProblemException unanswered) when (!unanswered.IsFinal)
             {
-                problem = unanswered;
+                // The reason that a member has given is more useful than the silence of another.
+                problem = problem?.Type is null ? unanswered : problem;
             }
         }
         throw problem!;
@@ -92,6 +100,7 @@ internal static class ClusterEntry
         Zone = options.Zone,
         CapacityCores = options.CapacityCores,
         Nonce = RandomNumberGenerator.GetHexString(32),
+        Replaces = options.Scaling.RejoinVia is null ? null : true,
     };
 
     private static ClusterMembership MembershipOf(EntryView entry) => new(

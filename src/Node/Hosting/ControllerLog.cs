@@ -89,6 +89,10 @@ internal static partial class ControllerLog
     [LoggerMessage(4041, LogLevel.Warning, "This node was removed from its cluster; emptying {Directory} to rejoin")]
     public static partial void Rejoining(ILogger logger, string directory);
 
+    [LoggerMessage(4049, LogLevel.Warning,
+        "The cluster already exists, but {Directory} has none of its data; rejoining as a new node")]
+    public static partial void RejoiningEmpty(ILogger logger, string directory);
+
     [LoggerMessage(4042, LogLevel.Information, "Could not ask {Member} whether this node was removed: {Reason}")]
     public static partial void RemovalUnknown(ILogger logger, string member, string reason);
 }

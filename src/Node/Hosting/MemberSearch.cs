@@ -29,6 +29,9 @@ internal sealed class MemberSearch(
     private int _turn;
     private volatile bool _hasSearched;
 
+    /// <summary>Restarts an empty initial node as a new member. Returns false if it is not configured to.</summary>
+    public required Func<bool> TryRejoin { get; init; }
+
     /// <summary>The initial nodes have been asked once, if there was a reason to.</summary>
     public bool HasSearched => _hasSearched;
 
@@ -82,7 +85,8 @@ internal sealed class MemberSearch(
             ? [.. (await AddressesAsync(stop)).Where(address => address != options.PeerAnnounce)] : [];
         HostPort[] asked = [.. listed
             .Where(address => guard.IsEmpty || !known.Any(peer => IsAt(peer, address) && !IsMissing(peer)))
-            .Union(guard.IsComplete ? [] : OthersToAsk(known))];
+            .Union(guard.IsComplete ? [] : OthersToAsk(known))
+            .Union(guard.IsEmpty ? await Rejoining.LaterPeersAsync(options, stop) : [])];
         var (answers, conflicting) = (new List<PeerAnswer>(), new List<PeerAnswer>());
         await foreach (var asking in Task.WhenEach(asked.Select(address => transport.AskAsync(address, stop))))
         {
@@ -97,7 +101,8 @@ internal sealed class MemberSearch(
             return;
         if (WhyNotToRun(answers, listed) is { } reason)
         {
-            onRejected(new IOException(reason));
+            if (!(guard.IsEmpty && answers.Exists(IsFromOwnCluster) && TryRejoin()))
+                onRejected(new IOException(reason));
             return;
         }
         foreach (var answer in answers.Where(answer => !IsForeign(answer) && answer.Member.Node != self.Number))
@@ -122,7 +127,7 @@ internal sealed class MemberSearch(
     {
         if (answers.Find(answer => answer.Rejection == PeerGreeting.LostRefusal) is { } survivor)
             return $"{survivor.Greeting.Name} rejects this node: {survivor.Rejection}";
-        var against = guard.IsEmpty ? guard.CheckBootstrap(answers) : [];
+        var against = guard.IsEmpty && IsConclusive(answers, listed) ? guard.CheckBootstrap(answers) : [];
         if (against.Length > 0)
             return IsForeign(against[0]) ? Mismatch(against[0].Greeting.ClusterId) : Rejection(against);
         // Empty nodes that find this node's cluster exit themselves.
@@ -130,6 +135,16 @@ internal sealed class MemberSearch(
             IsForeign(answer) && listed.Contains(answer.Address) && (answer.HasCluster || guard.IsEmpty))];
         return 2 * foreign.Length > listed.Length ? Mismatch(foreign[0].Greeting.ClusterId) : null;
     }
+
+    /// <summary>A node that expects to lose its data does not assume that a silent initial node is empty.</summary>
+    private bool IsConclusive(List<PeerAnswer> answers, HostPort[] listed) => options.Scaling.RejoinVia is null
+        || answers.Exists(answer => answer.HasCluster)
+        || (listed.Length >= self.NodeCount - 1 && listed.All(at => answers.Exists(answer => answer.Address == at)));
+
+    /// <summary>The cluster that this node's settings describe exists, and does not accept it as that initial node.
+    /// </summary>
+    private bool IsFromOwnCluster(PeerAnswer answer) => answer is { HasCluster: true, Rejection: { } rejection }
+        && !IsForeign(answer) && !rejection.StartsWith(PeerAnswer.CertificateRejection, StringComparison.Ordinal);
 
     private bool IsForeign(PeerAnswer answer) => answer.Greeting.ClusterId != self.ClusterId;
 

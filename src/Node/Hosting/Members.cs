@@ -37,7 +37,7 @@ internal sealed class Members
     /// <summary>What greetings are judged by; before the first peer is talked to, and with each change.</summary>
     public void Note(MetaState state) => Volatile.Write(
         ref _records,
-        _recovered.NodesOf(state).Select(node => (node.Number, new PeerRecord(node.DiskId, IsRemoved: false)))
+        _recovered.NodesOf(state).Select(node => (node.Number, new PeerRecord(node.DiskId, node.IsReplaced)))
             .Concat(state.Removed.Values.Select(node => (node.Number, new PeerRecord("", true, node.IsLost))))
             .ToImmutableDictionary(pair => pair.Item1, pair => pair.Item2));
 

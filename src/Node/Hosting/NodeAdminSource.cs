@@ -65,6 +65,8 @@ public sealed class NodeAdminSource : IAdminSource
 
     public MajorityRecovery Recovery => _node.Recovery;
 
+    public DepartureStage Departure => _node.Departure.Stage;
+
     public string? ScalingWaitsBecause => _node.Autoscaler?.WaitsBecause;
 
     public Task<string?> StoreParametersAsync(IReadOnlyList<KeyValuePair<string, string>> pairs) =>

@@ -63,7 +63,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         };
         Transport = new TcpPeerTransport(peers, inbox, Feed, Logger, events);
         Transport.Guard = Guard = new ClusterGuard(options.Dir, identity, Transport, _recovered);
-        Search = new MemberSearch(options, identity, Transport, Guard, OnFatal);
+        Search = new MemberSearch(options, identity, Transport, Guard, OnFatal) { TryRejoin = TryRejoin };
         _members = new Members(identity, Transport, Search, _recovered, OnFatal);
         var reads = new ReadBoard(options.Loops, Clock);
         Space = new DiskSpaceWatch(options.Dir, options.Id, (long)options.DiskReserveMb << 20, Logger);
@@ -98,6 +98,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         Resp = new RespServer(server, events, environment.Loggers.CreateLogger<RespServer>());
         inbox.Relay = Resp.State.Options.Relay;
         LoadRecoveredState();
+        Departure = new NodeDeparture(Core, server, identity.Number);
         Backup = new ContinuousBackup(Core.Hosts, Core.Metadata, Logger);
         Recovery = new MajorityRecovery(Core.Hosts, Core.Metadata, () => Peers.Select(peer => peer.Node), RestartWith);
         _startedMs = Clock.MonotonicMicros / 1000;
@@ -131,6 +132,10 @@ public sealed class NodeRuntime : IAsyncDisposable
 
     internal MajorityRecovery Recovery { get; }
 
+    /// <summary>Not null if the node has asked for a restart, after which it must run with these options.</summary>
+    public NodeOptions? RejoinOptions { get; private set; }
+
+    internal NodeDeparture Departure { get; }
     internal ClusterGuard Guard { get; }
     internal NodeEnvironment Environment { get; }
     internal ILogger Logger { get; }
@@ -158,9 +163,9 @@ public sealed class NodeRuntime : IAsyncDisposable
     }
 
     /// <inheritdoc cref="NodeStartup.PrepareAsync"/>
-    public static Task<NodeRuntime> PrepareAsync(
+    public static async Task<NodeRuntime> PrepareAsync(
         NodeOptions options, NodeEnvironment environment, CancellationToken stop = default) =>
-        NodeStartup.PrepareAsync(options, environment, stop);
+        await NodeStartup.PrepareAsync(Rejoining.EffectiveOptions(options), environment, stop);
 
     /// <summary>Takes part in the cluster from here on.</summary>
     public void Run()
@@ -284,9 +289,22 @@ public sealed class NodeRuntime : IAsyncDisposable
         restart();
     }
 
+    private bool TryRejoin()
+    {
+        if (Options.Scaling.RejoinVia is null || Environment.Restart is not { } restart)
+            return false;
+        if (RejoinOptions is not null)
+            return true;
+        ControllerLog.RejoiningEmpty(Logger, Options.Dir);
+        RejoinOptions = Rejoining.AsNewNode(Options);
+        restart();
+        return true;
+    }
+
     private void OnMetadataChanged(MetaCommand? command)
     {
-        if (command is null or FoundCluster or ReportNode or AdmitNode or RemoveNode or RecoverCluster or SetScaling)
+        if (command is null or FoundCluster or ReportNode or AdmitNode or ReplaceNode or RemoveNode or RecoverCluster
+            or SetScaling)
             UpdatePeers();
     }
 }

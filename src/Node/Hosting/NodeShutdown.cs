@@ -5,14 +5,15 @@ namespace ShardStore.Node.Hosting;
 /// <summary>Stops the parts of a node, each before the parts that it uses.</summary>
 internal static class NodeShutdown
 {
-    /// <summary>Transfers the node's leaderships, answers the requests in progress and closes all files.</summary>
+    /// <summary>Turns unready, transfers the node's leaderships, answers its clients and closes all files.</summary>
     public static async Task RunAsync(NodeRuntime node)
     {
         var isKilled = node.Environment.Killed.IsCancellationRequested;
+        node.Departure.BeginStop();
         if (isKilled)
             await DisconnectAsync(node);
         else if (node.HasStarted)
-            await LastHandover.RunAsync(node.Loops, node.Clock, node.Logger);
+            await FinishServingAsync(node);
         if (node.HasStarted)
             await node.Core.Meta.Consensus.DisposeAsync();
         await node.Tasks.CancelAsync();
@@ -30,15 +31,26 @@ internal static class NodeShutdown
             await node.Tls.DisposeAsync();
         node.Loops.Dispose();
         node.Committer.Dispose();
-        if (node.HasStarted && !node.HasFailed && !isKilled)
+        if (node.HasStarted && !node.HasFailed && !isKilled && node.RejoinOptions is null)
             FinalCheckpoints.Begin(node.Core.Hosts.Groups, node.Log);
         CloseStores(node);
         node.Log.Dispose();
         node.Space.Dispose();
         if (!node.HasStarted)
             node.Directory.GiveBack();
+        else if (node.RejoinOptions is not null)
+            node.Directory.Erase();
         node.Directory.Dispose();
         node.Tasks.Dispose();
+    }
+
+    /// <summary>The metadata and the peers are still needed to forward the last requests. Requests that other nodes
+    /// have forwarded here need no such care, because those nodes repeat them with the same ticket.</summary>
+    private static async Task FinishServingAsync(NodeRuntime node)
+    {
+        await LastHandover.RunAsync(node.Loops, node.Clock, node.Logger);
+        await node.Tasks.StopAcceptingAsync();
+        await node.Resp.StopAsync();
     }
 
     /// <summary>Clients come first, because they would otherwise receive errors about the lost peers.</summary>

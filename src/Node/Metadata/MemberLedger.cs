@@ -5,11 +5,14 @@ namespace ShardStore.Node.Metadata;
 /// <summary>Applies the commands that change the cluster's members.</summary>
 internal static class MemberLedger
 {
+    /// <summary>Leaves room for a suffix within the 64 characters of a name.</summary>
+    private const int ReplacedNameMax = 53;
+
     public static MetaResult Report(MetaChange change, NodeRecord reported)
     {
-        if (change.State.Removed.ContainsKey(reported.Number))
-            return MetaResult.Refused($"{reported.Name} (node {reported.Number}) was removed from this cluster");
         var known = change.State.Nodes.GetValueOrDefault(reported.Number);
+        if (change.State.Removed.ContainsKey(reported.Number) || known is { IsReplaced: true })
+            return MetaResult.Refused($"{reported.Name} (node {reported.Number}) was removed from this cluster");
         if (known is { DiskId.Length: > 0 } && known.DiskId != reported.DiskId)
         {
             return MetaResult.Refused(
@@ -28,10 +31,11 @@ internal static class MemberLedger
         MaintenanceUntilMs = known?.MaintenanceUntilMs ?? 0,
     };
 
-    public static MetaResult Admit(MetaChange change, NodeRecord joining, string nonce)
+    public static MetaResult Admit(MetaChange change, NodeRecord joining, string nonce, int lost = 0)
     {
         var (state, name) = (change.State, joining.Name);
-        if (state.Nodes.Values.FirstOrDefault(node => node.Name == name) is { } known)
+        var known = state.Nodes.Values.FirstOrDefault(node => node.Name == name);
+        if (known is not null && known.Number != lost)
         {
             return known.EntryNonce == nonce
                 ? new MetaResult(true, "", known.Number)
@@ -43,6 +47,8 @@ internal static class MemberLedger
         var number = state.NextNode;
         if (number > ushort.MaxValue)
             return MetaResult.Refused($"all {ushort.MaxValue} node numbers are used; restore into a new cluster");
+        if (known is not null)
+            Retire(change, known);
         var hexId = BootstrapLayout.HexIdOf(state.Cluster!.ClusterId, name, number);
         var level = Math.Max(joining.Level, state.FinalizedLevel);
         change.Set(
@@ -93,6 +99,13 @@ internal static class MemberLedger
         return node.IsInMaintenance(change.NowMs)
             ? change.Record(new EventFields(EventTypes.MaintenanceEnded) { Node = node.Name })
             : MetaResult.Success;
+    }
+
+    private static void Retire(MetaChange change, NodeRecord lost)
+    {
+        var name = $"{lost.Name[..Math.Min(lost.Name.Length, ReplacedNameMax)]}-lost-{lost.Number}";
+        change.Set(lost with { Name = name, IsReplaced = true, Draining = true, MaintenanceUntilMs = 0 });
+        change.Record(new EventFields(EventTypes.DrainStarted) { Node = name });
     }
 
     private static MetaResult Unknown(int number) => MetaResult.Refused($"node {number} does not exist");

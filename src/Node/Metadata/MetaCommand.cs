@@ -20,6 +20,7 @@ namespace ShardStore.Node.Metadata;
 [JsonDerivedType(typeof(RecordEvent), "event")]
 [JsonDerivedType(typeof(ReportNode), "node")]
 [JsonDerivedType(typeof(AdmitNode), "admit")]
+[JsonDerivedType(typeof(ReplaceNode), "replace")]
 [JsonDerivedType(typeof(RemoveNode), "remove")]
 [JsonDerivedType(typeof(LoadModel), "load-model")]
 [JsonDerivedType(typeof(MoveModel), "move-model")]
@@ -145,6 +146,13 @@ public sealed record ReportNode(NodeRecord Node) : MetaCommand;
 /// number. <paramref name="Nonce"/>: drawn by the node for this one entry, so that asking again is no second entry,
 /// while a node that comes back with another disk is refused: it would have forgotten what it voted for.</summary>
 public sealed record AdmitNode(NodeRecord Node, string Nonce) : MetaCommand;
+
+/// <summary>Like <see cref="AdmitNode"/>, for a node whose name still belongs to the member with the number
+/// <paramref name="Lost"/>. That member is renamed and drained.</summary>
+public sealed record ReplaceNode(NodeRecord Node, string Nonce, int Lost) : MetaCommand
+{
+    public override Feature RequiredFeature() => Features.NodeReplacement;
+}
 
 /// <summary>Ends the membership of a node that holds nothing any more. Its number is never used again.</summary>
 public sealed record RemoveNode(int Node) : MetaCommand;

@@ -102,6 +102,7 @@ public sealed class MetaStateMachine : IGroupMachine
             RecordEvent entry => Change.Record(entry.Kind, entry.Text, entry.Data),
             ReportNode report => MemberLedger.Report(Change, report.Node),
             AdmitNode admit => MemberLedger.Admit(Change, admit.Node, admit.Nonce),
+            ReplaceNode replace => MemberLedger.Admit(Change, replace.Node, replace.Nonce, replace.Lost),
             RemoveNode remove => MemberLedger.Remove(Change, remove.Node),
             FinalizeUpgrade upgrade => UpgradeLedger.Finalize(Change, upgrade),
             RecoverCluster recover => RecoveryLedger.Apply(Change, recover),

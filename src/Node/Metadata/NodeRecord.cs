@@ -42,6 +42,11 @@ public sealed record NodeRecord(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsLost { get; init; }
 
+    /// <summary>The node has lost its data, and another one has taken its name. It is drained and then removed.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsReplaced { get; init; }
+
     public bool IsInMaintenance(long unixMs) => unixMs < MaintenanceUntilMs;
 
     /// <summary>Where other nodes reach the admin API.</summary>

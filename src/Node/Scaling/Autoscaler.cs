@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ShardStore.Balancer;
 using ShardStore.Balancer.Scaling;
 using ShardStore.Engine;
@@ -5,6 +6,7 @@ using ShardStore.Node.Balancing;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Events;
+using ShardStore.Node.Hosting;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
 
@@ -39,6 +41,9 @@ internal sealed class Autoscaler(IControllerSource source, IScaleProvider? provi
 
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
     private static readonly ControlRequest s_describe = new() { Id = 0, Kind = ControlKind.TellLevel };
+
+    /// <summary>The notice covers three failed readiness probes of the Kubernetes manifests.</summary>
+    private static readonly ControlRequest s_release = NodeDeparture.Request(notice: TimeSpan.FromSeconds(10));
 
     /// <summary>The last time at which the measured load could not be trusted. Null while another node is the
     /// controller.</summary>
@@ -87,6 +92,9 @@ internal sealed class Autoscaler(IControllerSource source, IScaleProvider? provi
         if (round.Scaling is { } outlook && policy.Scaling.Mode == ScalingMode.Recommend)
             await RecommendAsync(outlook, stop);
         var step = await NextAsync(view, round, stop);
+        if (RemovedBy(step, view) is { } leaver && Features.GracefulRemoval.IsEnabledAt(view.Level)
+            && NodeDeparture.HasClients(await source.AskAsync(leaver.Number, s_release, stop)))
+            step = new ScaleStep(WaitsBecause: $"{leaver.Name} has not disconnected its clients yet");
         _waitsBecause = step.WaitsBecause;
         if (step.Change is not { } change || !(await source.ProposeAsync(change, stop)).Ok)
             return false;
@@ -95,6 +103,12 @@ internal sealed class Autoscaler(IControllerSource source, IScaleProvider? provi
             await CallAsync(change.Record, policy.Scaling, stop);
         return true;
     }
+
+    private static NodeRecord? RemovedBy(ScaleStep step, MetaView view) =>
+        view.Scaling.Operation is { Stage: ScaleStage.Draining } drain
+        && step.Change?.Record.Operation?.Stage == ScaleStage.Stopping
+            ? view.Nodes.FirstOrDefault(node => node.Number == drain.Node)
+            : null;
 
     private async Task<ScaleStep> NextAsync(MetaView view, ControllerRound round, CancellationToken stop)
     {
@@ -162,6 +176,7 @@ internal sealed class Autoscaler(IControllerSource source, IScaleProvider? provi
         string? failure = null;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(TimeSpan.FromSeconds(rules.ProviderTimeoutSeconds));
+        var (began, watching) = (Stopwatch.GetTimestamp(), WatchCallAsync(view, limit));
         try
         {
             await provider!.ScaleAsync(
@@ -171,15 +186,50 @@ internal sealed class Autoscaler(IControllerSource source, IScaleProvider? provi
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            failure = $"{provider!.Name} did not finish within {rules.ProviderTimeoutSeconds:0} s";
+            var seconds = Math.Min(rules.ProviderTimeoutSeconds, Stopwatch.GetElapsedTime(began).TotalSeconds);
+            failure = $"{provider!.Name} did not finish within {seconds:0} s";
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
             failure = $"{provider!.Name} failed: {problem.Message}";
         }
+        finally
+        {
+            await limit.CancelAsync();
+        }
+        if (await watching)
+            return;
         // If another controller has continued meanwhile, the version has changed and this is refused.
         var steps = new ScaleSteps(view, rules, plan: null, new ScaleConditions(), source.Clock.WallMs);
         await source.ProposeAsync(steps.AfterCall(failure).Change!, stop);
+    }
+
+    /// <summary>Cancels a call that is no longer wanted, and then returns true. It also cancels one that would stop a
+    /// node that has joined meanwhile, which counts as a timeout.</summary>
+    private async Task<bool> WatchCallAsync(MetaView before, CancellationTokenSource call)
+    {
+        var token = call.Token;
+        while (!token.IsCancellationRequested)
+        {
+            try
+            {
+                await Polling.NextAsync(s_pause, token);
+                var view = await source.ViewAsync(token);
+                var isAbandoned = view.Scaling.Version != before.Scaling.Version
+                    || source.LatestRound is { Snapshot.Policy.Scaling.Mode: not ScalingMode.Automatic };
+                var hasNewMember = view.Nodes.Any(node => before.Nodes.All(known => known.Number != node.Number));
+                if (!isAbandoned && !(hasNewMember && before.Scaling.Operation!.Stage == ScaleStage.Stopping))
+                    continue;
+                await call.CancelAsync();
+                return isAbandoned;
+            }
+            catch (Exception unanswered) when (unanswered is TimeoutException or OperationCanceledException)
+            {
+                // The node's loop is busy, or the call has ended.
+                continue;
+            }
+        }
+        return false;
     }
 
     private async Task RecommendAsync(ScaleOutlook outlook, CancellationToken stop)

@@ -69,7 +69,11 @@ internal sealed class KubernetesApi(KubernetesOptions options)
         {
             AllowAutoRedirect = false,
             UseProxy = false,
-            SslOptions = { CertificateChainPolicy = trust },
+            SslOptions =
+            {
+                CertificateChainPolicy = trust,
+                RemoteCertificateValidationCallback = CertificateValidator.AcceptsServer,
+            },
         };
         return new HttpClient(handler) { Timeout = s_timeout, MaxResponseContentBufferSize = ResponseBytesMax };
     }

@@ -28,6 +28,9 @@ internal sealed class ScaleSteps(
     /// <summary>The pause after a drain that stalled, or that an operator stopped.</summary>
     private const long KeepMs = 3_600_000;
 
+    /// <summary>How long a provider that is stopping nodes may keep others from joining.</summary>
+    private const long ClosedMsMax = 30_000;
+
     private static readonly ScaleStep s_nothing = new();
 
     private readonly ScalingRecord _record = view.Scaling;
@@ -52,7 +55,7 @@ internal sealed class ScaleSteps(
         { Stage: ScaleStage.Draining } operation => WhileDraining(operation),
         { } operation => nowMs < _record.RetryAtMs ? s_nothing : Call(operation with
         {
-            ClosedUntilMs = nowMs + (long)(1000 * rules.ProviderTimeoutSeconds),
+            ClosedUntilMs = nowMs + Math.Min(ClosedMsMax, (long)(1000 * rules.ProviderTimeoutSeconds)),
         }),
         _ => WhileIdle(),
     };

@@ -12,7 +12,9 @@ internal sealed class ClientSocket(Wire wire, EventLoop loop, ILogger logger) : 
     private RespConnection _connection = null!;
     private bool _isWatched;
 
-    public (EndPoint? Remote, EndPoint? Local) EndPoints => (wire.Socket.RemoteEndPoint, wire.Socket.LocalEndPoint);
+    public (EndPoint? Remote, EndPoint? Local) EndPoints =>
+        (DualStack.Unmapped(wire.Socket.RemoteEndPoint), DualStack.Unmapped(wire.Socket.LocalEndPoint));
+
     public bool IsSecure => wire.IsSecure;
     public bool IsReadable { get; private set; }
     public bool IsHungUp { get; private set; }
@@ -57,8 +59,17 @@ internal sealed class ClientSocket(Wire wire, EventLoop loop, ILogger logger) : 
     {
         if (_isWatched)
             loop.Forget(wire.Socket);
-        wire.Dispose();
+        var session = _connection.Session;
+        if (_connection.IsStopped)
+        {
+            var idle = TimeSpan.FromMicroseconds(session.Server.NowMicros - session.LastUsedMicros);
+            session.Server.Connections.Linger(LingeringClose.RunAsync(wire.Detach(), idle));
+        }
+        else
+        {
+            wire.Dispose();
+        }
         if (failure is not null)
-            ServerLog.ConnectionFailed(logger, _connection.Session.Id, failure);
+            ServerLog.ConnectionFailed(logger, session.Id, failure);
     }
 }

@@ -44,6 +44,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
     private bool _hasFailed;
     private volatile bool _isThrottled;
     private volatile bool _isStopping;
+    private volatile bool _isInputCut;
     private volatile bool _isAborted;
     private volatile bool _isGone;
 
@@ -79,11 +80,21 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
 
     private bool IsBackedUp => !_isGone && _replies.Length > Session.HeldBytesMax;
 
-    /// <summary>Reads no more; ends when what was read is answered. Any thread.</summary>
+    /// <summary>The node has closed the connection, and the client has yet to receive the last replies.</summary>
+    public bool IsStopped => _isStopping && !_isAborted && !_isBroken;
+
+    /// <summary>Answers the requests that have arrived, and then closes the connection. Any thread.</summary>
     public void Stop()
     {
         _isStopping = true;
         Post();
+    }
+
+    /// <summary>The same, but answers only the requests that have already started. Any thread.</summary>
+    public void CutInput()
+    {
+        _isInputCut = true;
+        Stop();
     }
 
     /// <summary>Ends now; replies still out are dropped. Any thread.</summary>
@@ -218,7 +229,9 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         {
             _visitBytes = 0;
             Collect();
-            if (!_isStopping && !_isAborted)
+            if (_isStopping)
+                ReadLast();
+            else if (!_isAborted)
                 Read();
             if (_socket.IsHungUp || _isStopping)
                 Session.Blocked?.Interrupt(_socket.IsHungUp ? Interruption.Disconnected : Interruption.Stopping);
@@ -238,7 +251,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
             Evict();
         _pushes.UnsentBytes = _replies.Length;
         var isAnswered = _requests.IsEmpty && _replies.Length == 0;
-        if (_isAborted || _isBroken || (isAnswered && (_requests.IsInputOver || _isStopping || Session.IsClosing)))
+        if (_isAborted || _isBroken || (isAnswered && (_requests.IsInputOver || Session.IsClosing)))
             End(failure);
     }
 
@@ -273,6 +286,24 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
                 return;
             Parse(Loop.Buffer.AsSpan(0, _held.Rest.Length + count));
         }
+    }
+
+    /// <summary>Reads until the socket is empty once, and discards what arrives after that. A client that is blocked in
+    /// the middle of sending a pipeline would otherwise never read its replies.</summary>
+    private void ReadLast()
+    {
+        if (!_isInputCut && !_isAborted)
+            Read();
+        _requests.IsInputOver |= _isInputCut || !(_isPaused || _socket.IsReadable);
+        while (_requests.IsInputOver && _socket.IsReadable && _socket.Receive(Loop.Buffer, out _) is > 0 and var count)
+        {
+            if ((_visitBytes += count) <= VisitBytesMax)
+                continue;
+            Post();
+            break;
+        }
+        if (_visitBytes > 0 || _replies.Length > 0)
+            Session.LastUsedMicros = _server.NowMicros;
     }
 
     /// <summary>Whoever begins a TLS handshake on a plain port would wait without end: it may be half a line.</summary>

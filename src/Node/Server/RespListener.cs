@@ -14,7 +14,7 @@ internal sealed class RespListener(
 {
     private const long WarningPauseMs = 60_000;
 
-    private readonly Socket _socket = new(listen.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+    private readonly Socket _socket = DualStack.NewListener(listen);
     private readonly CancellationTokenSource _stop = new();
     private Task _accepting = Task.CompletedTask;
     private int _nextLoop;
@@ -57,6 +57,11 @@ internal sealed class RespListener(
 
     private void Take(Socket socket)
     {
+        if (server.Connections.IsRefusing())
+        {
+            socket.Dispose();
+            return;
+        }
         if (DescriptorLimit.IsInReserve(socket))
         {
             if (Environment.TickCount64 >= _nextWarningMs)
@@ -90,7 +95,7 @@ internal sealed class RespListener(
     {
         try
         {
-            return socket.RemoteEndPoint;
+            return DualStack.Unmapped(socket.RemoteEndPoint);
         }
         catch (SocketException)
         {

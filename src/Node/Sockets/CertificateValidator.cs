@@ -26,10 +26,22 @@ internal static class CertificateValidator
     {
         if (certificate is null)
             return "no certificate was presented";
-        return errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) ? ProblemOf(certificate, chain) : null;
+        return errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) && !ReachesTrustAnchor(chain)
+            ? ProblemOf(certificate, chain)
+            : null;
     }
 
-    public static string ProblemOf(X509Certificate certificate, X509Chain? chain)
+    /// <summary>Null if the certificate is valid under the chain's policy.</summary>
+    public static string? Verify(X509Certificate2 certificate, X509Chain chain) =>
+        chain.Build(certificate) || ReachesTrustAnchor(chain) ? null : ProblemOf(certificate, chain);
+
+    /// <summary>The validation callback of a client whose CA file may contain only an intermediate CA.</summary>
+    public static bool AcceptsServer(
+        object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
+        errors == SslPolicyErrors.None
+        || (errors == SslPolicyErrors.RemoteCertificateChainErrors && ReachesTrustAnchor(chain));
+
+    private static string ProblemOf(X509Certificate certificate, X509Chain? chain)
     {
         var states = chain?.ChainStatus ?? [];
         var shown = $"certificate \"{certificate.Subject}\"";
@@ -49,6 +61,25 @@ internal static class CertificateValidator
             .SelectMany(extension => extension.EnumerateDnsNames()).ToArray();
         return names.Any(name => own.Contains(name, StringComparer.OrdinalIgnoreCase)
             || (Uri.CheckHostName(name) != UriHostNameType.Unknown && certificate.MatchesHostname(name)));
+    }
+
+    /// <summary>.NET trusts only self-signed certificates, and reports a partial chain or an untrusted root for one
+    /// that leads to a trusted intermediate CA. It still checks every signature, period and usage below that CA.
+    /// </summary>
+    private static bool ReachesTrustAnchor(X509Chain? chain)
+    {
+        for (var depth = 0; depth < chain?.ChainElements.Count; depth++)
+        {
+            var element = chain.ChainElements[depth];
+            var isAnchor = depth > 0 && chain.ChainPolicy.CustomTrustStore
+                .Any(trusted => trusted.RawDataMemory.Span.SequenceEqual(element.Certificate.RawDataMemory.Span));
+            var tolerated = isAnchor ? X509ChainStatusFlags.PartialChain : X509ChainStatusFlags.NoError;
+            if (Has(element.ChainElementStatus, ~tolerated))
+                return false;
+            if (isAnchor)
+                return true;
+        }
+        return false;
     }
 
     private static bool Has(X509ChainStatus[] states, X509ChainStatusFlags flags) =>

@@ -22,9 +22,12 @@ internal sealed class Wire(Socket socket, TlsSession? tls = null) : IDisposable
     /// <summary>Whether a read that brought so much was the last for now.</summary>
     public bool IsEmptied(int count, int room) => count < room && tls?.IsEmptied != false;
 
-    public void Dispose()
+    /// <summary>Ends the TLS session, and leaves the socket to the caller.</summary>
+    public Socket Detach()
     {
         tls?.Dispose();
-        socket.Dispose();
+        return socket;
     }
+
+    public void Dispose() => Detach().Dispose();
 }

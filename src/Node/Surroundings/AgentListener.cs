@@ -28,7 +28,7 @@ internal sealed class AgentListener : IAsyncDisposable
     public AgentListener(IPEndPoint listen, AgentReading reading, ILogger logger)
     {
         (_reading, _logger) = (reading, logger);
-        _socket = new Socket(listen.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        _socket = DualStack.NewListener(listen);
         try
         {
             _socket.Bind(listen);

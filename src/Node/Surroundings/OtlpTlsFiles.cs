@@ -44,6 +44,7 @@ internal sealed class OtlpTlsFiles
                 DisableCertificateDownloads = true,
             };
             options.CertificateChainPolicy.CustomTrustStore.AddRange(_ca.Certificates());
+            options.RemoteCertificateValidationCallback = Sockets.CertificateValidator.AcceptsServer;
         }
         if (_certificate is not null)
         {

@@ -39,7 +39,7 @@ public static class AdminTrust
             ChainPolicy = CertificateValidator.PolicyOf(CertificateReader.ReadAuthorities("ca", path, ReadFile(path))),
         };
         chain.ChainPolicy.ExtraStore.AddRange(sent?.ChainPolicy.ExtraStore ?? []);
-        return chain.Build(certificate) ? null : CertificateValidator.ProblemOf(certificate, chain);
+        return CertificateValidator.Verify(certificate, chain);
     }
 
     private static byte[] ReadFile(string path)

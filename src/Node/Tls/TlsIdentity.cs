@@ -57,6 +57,7 @@ internal sealed class TlsIdentity(SslStreamCertificateContext certificate, X509C
         AllowTlsResume = false,
         EnabledSslProtocols = Protocols,
         CertificateChainPolicy = NewPolicy(),
+        RemoteCertificateValidationCallback = CertificateValidator.AcceptsServer,
     };
 
     /// <summary>Null when an authority of ours has signed the certificate, else why not.</summary>
@@ -65,7 +66,7 @@ internal sealed class TlsIdentity(SslStreamCertificateContext certificate, X509C
         using var chain = new X509Chain { ChainPolicy = NewPolicy() };
         foreach (var between in certificate.IntermediateCertificates)
             chain.ChainPolicy.ExtraStore.Add(between);
-        return chain.Build(Certificate) ? null : CertificateValidator.ProblemOf(Certificate, chain);
+        return CertificateValidator.Verify(Certificate, chain);
     }
 
     private X509ChainPolicy NewPolicy() => CertificateValidator.PolicyOf(authorities);

@@ -62,7 +62,7 @@ public sealed class TcpPeerTransport : IAsyncDisposable
     /// <summary>Binds and begins to accept. Throws SocketException when the address is taken.</summary>
     public void Start()
     {
-        _listener = new Socket(_options.Listen.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        _listener = DualStack.NewListener(_options.Listen);
         _listener.Bind(_options.Listen);
         _listener.Listen();
         ListenEndpoint = (IPEndPoint)_listener.LocalEndPoint!;
@@ -184,7 +184,7 @@ public sealed class TcpPeerTransport : IAsyncDisposable
             accepted.Dispose();
             return;
         }
-        var endpoint = accepted.RemoteEndPoint?.ToString() ?? "unknown";
+        var endpoint = DualStack.Unmapped(accepted.RemoteEndPoint)?.ToString() ?? "unknown";
         PeerSocket.Configure(accepted, _options);
         Track(ServeAsync(accepted, endpoint));
     }

@@ -20,7 +20,9 @@ public sealed class AutoscalerTests : IControllerSource
         """;
 
     private readonly TestCluster _cluster = new();
-    private readonly Autoscaler _scaler;
+    private readonly Lock _gate = new();
+    private Autoscaler _scaler;
+    private ulong _clients;
     private NodeUtilization? _second = new(2, 0) { CpuShare = 0.02f };
     private NodeRelease _release = NodeRelease.Own;
 
@@ -93,6 +95,49 @@ public sealed class AutoscalerTests : IControllerSource
     }
 
     [Fact]
+    public async Task A_drained_node_is_removed_only_after_it_has_disconnected_its_clients()
+    {
+        _clients = 1;
+        await DrainAsync();
+        await RunAsync(15);
+        Assert.Equal("n4 has not disconnected its clients yet", _scaler.WaitsBecause);
+
+        _clients = 0;
+        await RunAsync(5);
+        Assert.Equal([4], _cluster.State.Removed.Keys);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_provider_that_hangs_does_not_keep_nodes_from_joining(bool leavesAutomaticMode)
+    {
+        var provider = new HangingProvider();
+        _scaler = new Autoscaler(this, provider);
+        await DrainAsync();
+        for (var turns = 0; turns < 10 && _cluster.State.Removed.IsEmpty; turns++)
+            await RunAsync(5);
+        var call = _scaler.TurnAsync(CancellationToken.None);
+        Assert.True(provider.WasCalled);
+        var join = new AdmitNode(_cluster.State.Nodes[1] with { Name = "n5" }, "nonce");
+
+        lock (_gate)
+        {
+            Assert.False(_cluster.Apply(join).Ok);
+            if (leavesAutomaticMode)
+                _cluster.Apply(new SetPolicy("""{ "format": 1 }"""));
+            _cluster.Pass(leavesAutomaticMode ? 5 : 31, heard: [1, 2, 3]);
+            _cluster.Decide();
+            Assert.True(leavesAutomaticMode || _cluster.Apply(join).Ok);
+        }
+        await call.WaitAsync(TimeSpan.FromSeconds(90));
+
+        Assert.Equal(leavesAutomaticMode, _cluster.State.Cluster!.Scaling!.Problem is null);
+        Assert.True(!leavesAutomaticMode || await _scaler.TurnAsync(CancellationToken.None));
+        Assert.True(_cluster.Apply(join).Ok);
+    }
+
+    [Fact]
     public void The_scaling_rules_are_kept_from_nodes_of_release_1_2()
     {
         var usual = PolicyDocument.Write(BalancingPolicy.Default);
@@ -101,13 +146,30 @@ public sealed class AutoscalerTests : IControllerSource
         Assert.Throws<PolicyException>(() => PolicyCompatibility.For(CommandLevel.Release12, $"{{ {Automatic} }}"));
     }
 
-    Task<MetaView> IControllerSource.ViewAsync(CancellationToken cancellation) => Task.FromResult(_cluster.ViewOf(1));
+    Task<MetaView> IControllerSource.ViewAsync(CancellationToken cancellation)
+    {
+        lock (_gate)
+            return Task.FromResult(_cluster.ViewOf(1));
+    }
 
     Task<MetaResult> IControllerSource.ProposeAsync(MetaCommand command, CancellationToken cancellation) =>
         Task.FromResult(_cluster.Apply(command));
 
     Task<ControlReply> IControllerSource.AskAsync(int node, ControlRequest request, CancellationToken cancellation) =>
-        Task.FromResult(new ControlReply { Id = 0, Ok = true, Release = node == 2 ? _release : NodeRelease.Own });
+        Task.FromResult(request.Kind == ControlKind.ReleaseClients
+            ? new ControlReply { Id = 0, Ok = true, Index = _clients }
+            : new ControlReply { Id = 0, Ok = true, Release = node == 2 ? _release : NodeRelease.Own });
+
+    /// <summary>Runs until the fourth node is draining, and then takes its replicas away.</summary>
+    private async Task DrainAsync()
+    {
+        await RunAsync(45);
+        foreach (var shard in _cluster.State.Shards.Values.ToList())
+        {
+            var replicas = shard.Replicas.Select((replica, index) => replica with { Node = index + 1 });
+            _cluster.Replace(shard with { Replicas = [.. replicas], LeaderNode = 1 });
+        }
+    }
 
     private void Cause(string obstacle)
     {
@@ -140,5 +202,18 @@ public sealed class AutoscalerTests : IControllerSource
         }
 
         static NodeUtilization? Idle(int node) => new(node, 0) { CpuShare = 0.02f };
+    }
+
+    private sealed class HangingProvider : IScaleProvider
+    {
+        public string Name => "the provider";
+
+        public bool WasCalled { get; private set; }
+
+        public Task ScaleAsync(ScaleRequest request, Func<Task<bool>> isCurrent, CancellationToken stop)
+        {
+            WasCalled = true;
+            return new TaskCompletionSource().Task.WaitAsync(stop);
+        }
     }
 }

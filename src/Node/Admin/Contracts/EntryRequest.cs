@@ -20,4 +20,7 @@ public sealed record EntryRequest
 
     /// <summary>Drawn by the node for this entry; the same again is the same entry.</summary>
     public required string Nonce { get; init; }
+
+    /// <summary>If a member with this name is down, it has lost its data, and this node takes its place.</summary>
+    public bool? Replaces { get; init; }
 }

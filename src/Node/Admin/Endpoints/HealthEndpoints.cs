@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using ShardStore.Node.Admin.Metrics;
 using ShardStore.Node.Admin.Views;
+using ShardStore.Node.Hosting;
 
 namespace ShardStore.Node.Admin.Endpoints;
 
@@ -56,6 +57,13 @@ internal sealed class HealthEndpoints(AdminContext context)
             throw AdminProblem.BadQuery("scope", scope, "cluster or node");
         // Right after a start, a shard without a leader usually means that this node has not heard from it yet.
         var reasons = await ReasonsAsync(allowsLeaderless: scope == "node" && IsPastStart, http.RequestAborted);
+        reasons.AddRange(context.Source.Departure switch
+        {
+            DepartureStage.Stopping => ["this node is stopping"],
+            DepartureStage.Leaving => ["this node is being removed from the cluster"],
+            DepartureStage.Drained when scope == "node" => ["this node has been drained"],
+            _ => (string[])[],
+        });
         await TextAsync(http, reasons.Count == 0 ? 200 : 503, reasons.Count == 0 ? ["ready"] : reasons);
     }
 

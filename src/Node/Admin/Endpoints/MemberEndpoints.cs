@@ -1,6 +1,8 @@
 using Microsoft.AspNetCore.Http;
+using ShardStore.Engine;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Admin.Views;
+using ShardStore.Node.Hosting;
 using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin.Endpoints;
@@ -10,6 +12,11 @@ internal sealed class MemberEndpoints(AdminContext context)
 {
     private const int NameMax = 64;
     private const int NonceMax = 64;
+
+    /// <summary>Leaves time for the removal itself before `ctl` gives up.</summary>
+    private static readonly TimeSpan s_releaseTimeout = TimeSpan.FromSeconds(4);
+
+    private static readonly TimeSpan s_releasePause = TimeSpan.FromMilliseconds(20);
 
     public async Task EnterAsync(HttpContext http)
     {
@@ -22,8 +29,9 @@ internal sealed class MemberEndpoints(AdminContext context)
             PeerHost = asked.PeerHost,
         };
         var number = 0;
+        var lost = asked.Replaces == true ? FindReplaced(await context.ReadAsync(http.RequestAborted), asked) : null;
         var changed = await context.ChangeAsync(
-            new AdmitNode(record, asked.Nonce),
+            lost is null ? new AdmitNode(record, asked.Nonce) : new ReplaceNode(record, asked.Nonce, lost.Number),
             (result, view) => view.Nodes.Any(node => node.Number == (number = (int)result.Id)), http.RequestAborted);
         if (changed.View.Nodes.All(node => node.Number != number))
             throw AdminProblem.Later(
@@ -43,7 +51,13 @@ internal sealed class MemberEndpoints(AdminContext context)
         var reading = await context.ReadAsync(http.RequestAborted);
         var name = Path.Text(http, "name");
         var node = reading.Find(name) ?? throw AdminProblem.UnknownNode("node", name, reading.NodeNames);
-        await RequireMajorityWithoutAsync(reading, node, http.RequestAborted);
+        // The metadata itself refuses a node that holds replicas, and the last one.
+        if (reading.View.Nodes.Length > 1 && !reading.View.Shards.Any(shard => IsOn(shard, node)))
+        {
+            await RequireMajorityWithoutAsync(reading, node, http.RequestAborted);
+            if (Features.GracefulRemoval.IsEnabledAt(reading.View.Level) && reading.IsReachable(node.Number))
+                await ReleaseClientsAsync(node);
+        }
         // A drained controller gives up its leadership at about this time, which leaves the outcome unknown.
         var result = await context.Source.ProposeAsync(new RemoveNode(node.Number), http.RequestAborted);
         if (result is { IsFinal: false, WasNotProposed: false })
@@ -69,13 +83,10 @@ internal sealed class MemberEndpoints(AdminContext context)
         AdminContext.WriteAsync(http, ScalingViews.Of(reading, round), AdminJson.Default.ScalingView));
 
     /// <summary>A removed node is disconnected at once, so the other voters must be able to continue without it.
-    /// The metadata itself refuses a node that holds replicas, and the last one.</summary>
+    /// </summary>
     private async Task RequireMajorityWithoutAsync(
         ClusterReading reading, NodeRecord node, CancellationToken cancellation)
     {
-        if (reading.View.Nodes.Length == 1
-            || reading.View.Shards.Any(shard => shard.Replicas.Any(replica => replica.Node == node.Number)))
-            return;
         // The controller takes the vote of a drained node away in a moment where that is necessary.
         var view = (await context.SeenAsync(IsDispensable, cancellation)).View;
         if (!IsDispensable(view))
@@ -87,6 +98,43 @@ internal sealed class MemberEndpoints(AdminContext context)
         bool IsDispensable(MetaView now) => !now.Voters.Contains(node.Number)
             || now.Voters.Count(voter => voter != node.Number && !reading.IsDown(voter)) > now.Voters.Count / 2;
     }
+
+    /// <summary>Neither a slow client nor a node that hangs prevents the removal.</summary>
+    private async Task ReleaseClientsAsync(NodeRecord node)
+    {
+        using var limit = new CancellationTokenSource(s_releaseTimeout);
+        await RepeatAsync(NodeDeparture.Request(notice: TimeSpan.Zero))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        async Task RepeatAsync(Cluster.ControlRequest request)
+        {
+            while (NodeDeparture.HasClients(await context.Source.AskAsync(node.Number, request, limit.Token)))
+                await Task.Delay(s_releasePause, limit.Token);
+        }
+    }
+
+    /// <summary>The member whose place the joining node takes, if any. Its disk can never be used again afterward, so
+    /// it is not given up while it may be the only way to restore a shard's majority.</summary>
+    private static NodeRecord? FindReplaced(ClusterReading reading, EntryRequest asked)
+    {
+        if (!Features.NodeReplacement.IsEnabledAt(reading.View.Level) || reading.Find(asked.Name) is not { } lost
+            || lost.EntryNonce == asked.Nonce)
+            return null;
+        if (!reading.IsDown(lost.Number))
+            throw AdminProblem.Later($"{lost.Name} is already a member, and can be replaced only once it is down");
+        if (reading.View.Shards.FirstOrDefault(shard => IsOn(shard, lost) && !HasMajority(shard)) is { } broken)
+        {
+            throw AdminProblem.Later($"{lost.Name} cannot be replaced, because shard {broken.Id} has no majority "
+                + "without it; start the nodes that are down with their data, or run `shardstore ctl recover plan`");
+        }
+        return lost;
+
+        bool HasMajority(ShardRecord shard) => shard.Replicas.Count(replica => replica.IsVoter)
+            < 2 * shard.Replicas.Count(replica => replica.IsVoter && !reading.IsDown(replica.Node));
+    }
+
+    private static bool IsOn(ShardRecord shard, NodeRecord node) =>
+        shard.Replicas.Any(replica => replica.Node == node.Number);
 
     private static void Check(EntryRequest asked)
     {

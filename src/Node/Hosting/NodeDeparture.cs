@@ -1,0 +1,82 @@
+using ShardStore.Node.Cluster;
+using ShardStore.Node.Metadata;
+using ShardStore.Node.Server;
+
+namespace ShardStore.Node.Hosting;
+
+/// <summary>Why new clients should go to another node.</summary>
+public enum DepartureStage
+{
+    None,
+
+    /// <summary>A drain has moved all replicas off the node.</summary>
+    Drained,
+
+    /// <summary>The node is about to be removed from its cluster.</summary>
+    Leaving,
+
+    Stopping,
+}
+
+/// <summary>Answers and disconnects the clients of a node before it is removed. Afterward, no other node would accept
+/// their requests or return the replies.</summary>
+internal sealed class NodeDeparture
+{
+    /// <summary>A node whose removal is not requested again within this time serves clients again.</summary>
+    private const long LeaseMs = 15_000;
+
+    private readonly ServerState _server;
+    private long _sinceMs;
+    private long _untilMs;
+    private volatile Task? _closing;
+    private volatile bool _isDrained;
+    private volatile bool _isStopping;
+
+    /// <summary>Must be called before the node's loops start.</summary>
+    public NodeDeparture(NodeCore core, ServerState server, int self)
+    {
+        _server = server;
+        server.Connections.IsRefusing = () => _closing is not null && IsLeaving;
+        core.Control.Handle([ControlKind.ReleaseClients], (request, done) => done(Release(request)));
+        core.Meta.Machine.Changed += _ => _isDrained = IsDrained(core.Meta.State, self);
+        _isDrained = IsDrained(core.Meta.State, self);
+    }
+
+    /// <summary>Any thread.</summary>
+    public DepartureStage Stage => _isStopping ? DepartureStage.Stopping
+        : IsLeaving ? DepartureStage.Leaving
+        : _isDrained ? DepartureStage.Drained
+        : DepartureStage.None;
+
+    private bool IsLeaving => _server.NowMs < Volatile.Read(ref _untilMs);
+
+    /// <summary>The request that must be repeated until <see cref="HasClients"/> is false for its reply.</summary>
+    /// <param name="notice">For how long the node is unready before it closes the connections, if some of them may
+    /// have come through a load balancer.</param>
+    public static ControlRequest Request(TimeSpan notice) =>
+        new() { Id = 0, Kind = ControlKind.ReleaseClients, Index = (ulong)notice.TotalMilliseconds };
+
+    public static bool HasClients(ControlReply reply) => reply.IsUnanswered || reply.Index > 0;
+
+    public void BeginStop() => _isStopping = true;
+
+    private static bool IsDrained(MetaState state, int self) =>
+        state.Nodes.GetValueOrDefault(self) is { Draining: true }
+        && !state.Shards.Values.Any(shard => shard.Replicas.Any(replica => replica.Node == self));
+
+    private ControlReply Release(ControlRequest request)
+    {
+        var (connections, nowMs) = (_server.Connections, _server.NowMs);
+        if (!IsLeaving)
+            (_sinceMs, _closing) = (nowMs, null);
+        Volatile.Write(ref _untilMs, nowMs + LeaseMs);
+        // A connection that was being accepted may have been added after the others were closed.
+        var mustClose = _closing is null
+            ? (ulong)(nowMs - _sinceMs) >= request.Index || !connections.HasStandalone
+            : _closing.IsCompleted && connections.Count > 0;
+        if (mustClose)
+            _closing = connections.CloseAsync(_server.Options.DrainTime);
+        var isDone = _closing is { IsCompleted: true } && connections.Count == 0;
+        return new ControlReply { Id = request.Id, Ok = true, Index = isDone ? 0UL : 1UL };
+    }
+}
