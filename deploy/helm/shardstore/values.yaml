@@ -22,6 +22,10 @@ autoscaling:
   minNodes: 3
   maxNodes: 6
 
+# With Argo CD or `helm template`, a cluster-wide ValidatingAdmissionPolicy rejects a sync that would delete Pods.
+scaleGuard:
+  enabled: true
+
 zones:
   # Spreads Pods and replicas by the label topology.kubernetes.io/zone. This creates a ClusterRole that can get nodes.
   enabled: false
@@ -43,10 +47,12 @@ auth:
   # A Secret whose key users.acl has further users, in the format of a Redis ACL file.
   usersSecret: ""
 
-# The first Pod starts the continuous backup whenever it starts. Only `ctl backup stop` stops it.
+# Each Pod applies these values when it starts, and raises the alert backupNotRunning if it cannot. To end the backup,
+# clear `to` and then run `ctl backup stop`.
 backup:
   # s3://BUCKET/PREFIX, or a directory on one of the extraVolumes that all Pods share.
   to: ""
+  # A duration with a unit: s, min, h, d or w. Confirm a shorter one with `ctl backup start --retention TIME --yes`.
   retention: 7d
   # A Secret with variables such as AWS_REGION, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
   credentialsSecret: ""
