@@ -69,6 +69,16 @@ public sealed class FinalizationTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_finalization_waits_for_the_connection_to_a_node_that_has_just_restarted()
+    {
+        var attempts = 0;
+        _exceptions[3] = _ =>
+            ++attempts > 2 ? null : ControlPlane.Failure(0, "unreachable") with { IsUnanswered = true };
+        (await _bench.SendAsync(HttpMethod.Post, Finalize)).EnsureSuccessStatusCode().Dispose();
+        Assert.True((await StatusAsync()).IsFinalized);
+    }
+
+    [Fact]
     public async Task An_interrupted_finalization_enables_nothing_reports_no_rollback_and_can_be_repeated()
     {
         _exceptions[3] = request =>

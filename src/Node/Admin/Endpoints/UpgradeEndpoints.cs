@@ -12,7 +12,9 @@ namespace ShardStore.Node.Admin.Endpoints;
 internal sealed class UpgradeEndpoints(AdminContext context)
 {
     private const int RolloutPollsMax = 100;
+    private const int AsksMax = 25;
     private static readonly TimeSpan s_rolloutPause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_reconnectPause = TimeSpan.FromMilliseconds(100);
     private static readonly ControlRequest s_describe = new() { Id = 0, Kind = ControlKind.TellLevel };
 
     private static readonly ControlRequest s_prepare =
@@ -69,5 +71,19 @@ internal sealed class UpgradeEndpoints(AdminContext context)
     private Task<(NodeRecord Node, ControlReply Reply)[]> AskAllAsync(
         ClusterReading reading, ControlRequest request, CancellationToken cancellation) =>
         Task.WhenAll(reading.View.Nodes.Select(
-            async node => (node, await context.Source.AskAsync(node.Number, request, cancellation))));
+            async node => (node, await AskAsync(reading, node.Number, request, cancellation))));
+
+    /// <summary>An upgrade is finalized right after the last restart. That node is ready as soon as it reaches a
+    /// majority, which can be before this node has connected to it again.</summary>
+    private async Task<ControlReply> AskAsync(
+        ClusterReading reading, int node, ControlRequest request, CancellationToken cancellation)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var reply = await context.Source.AskAsync(node, request, cancellation);
+            if (reply is not { IsUnanswered: true, MayBeDone: false } || reading.IsDown(node) || attempt == AsksMax)
+                return reply;
+            await Task.Delay(s_reconnectPause, cancellation);
+        }
+    }
 }
