@@ -27,6 +27,8 @@ public sealed class SecureClientTests(ITestOutputHelper output)
     [
         "RedisClusterException: ", "ConnectionError: ", "TimeoutError: ", "ClusterDownError: ",
         "RedisConnectionException: ", "RedisTimeoutException: ", "Error: ", "Could not connect to Redis",
+        // redis-cli prints this line first if the node dies during its login.
+        "I/O error\nError: ",
     ];
 
     [LongToolFact(Python, RedisPy, NodePackages.Node, NodePackages.Npm, RedisCliLoad.Program)]

@@ -55,10 +55,10 @@ public sealed class DecisionFollowerTests
         await UntilVotersAsync(nodes, [1, 2, 3, 4, 6]);
         await nodes.StartAsync(5);
         await nodes.ChangeAsync(1, _ => new RecordEvent("test", "after the return"));
-        var (applied, returned) = (nodes.Leader.Core.Meta.Consensus.Applied, nodes[5].Core.Meta.Consensus);
+        await nodes.WaitAppliedAsync();
+        var returned = nodes[5].Core.Meta.Consensus;
         await OrderedNodes.UntilAsync(
-            () => returned.Applied >= applied && returned.Members.Voters.Count == 0,
-            () => $"n5 has applied {returned.Applied} of {applied} and lists {returned.Members.Voters.Count} voters");
+            () => returned.Members.Voters.Count == 0, () => $"n5 lists {returned.Members.Voters.Count} voters");
     }
 
     private static Task UntilVotersAsync(OrderedNodes nodes, int[] voters) => OrderedNodes.UntilAsync(

@@ -58,16 +58,34 @@ internal sealed class OrderedNodes : IAsyncDisposable
         await runtime!.DisposeAsync();
     }
 
-    public NodeRuntime Leader => Running.First(node => node.Core.Meta.IsLeader);
+    /// <summary>Waits through an election, which a busy machine can cause at any time.</summary>
+    public async Task<NodeRuntime> LeaderAsync()
+    {
+        NodeRuntime? leader = null;
+        await UntilAsync(
+            () => (leader = Running.FirstOrDefault(node => node.Core.Meta.IsLeader)) is not null,
+            () => $"no node leads the metadata group{Failures}");
+        return leader!;
+    }
 
     public Task WaitReadyAsync() => UntilAsync(
         () => Running.All(node => node.IsReady()) && Running.Any(node => node.Core.Meta.IsLeader),
         () => string.Join(", ", Running.Select(node => $"{node.Options.Id} ready: {node.IsReady()}")) + Failures);
 
+    /// <summary>Waits until all nodes have applied what any of them has applied so far.</summary>
+    public async Task WaitAppliedAsync()
+    {
+        var applied = await Task.WhenAll(Running.Select(node => ReadAsync(node, meta => meta.Consensus.Applied)));
+        await UntilAsync(
+            () => Running.All(node => node.Core.Meta.Consensus.Applied >= applied.Max()),
+            () => string.Join(", ", Running.Select(node => $"{node.Options.Id}: {node.Core.Meta.Consensus.Applied}")));
+    }
+
     /// <summary>What nodes would have ended with, a line each.</summary>
     public string Failures => string.Concat(_failures.Select(failure => $"\n{failure}"));
 
-    /// <summary>Makes many changes, a few at a time.</summary>
+    /// <summary>Makes many changes, a few at a time. A change whose outcome an election left unknown is repeated, so it
+    /// may be applied twice.</summary>
     public async Task ChangeAsync(int changes, Func<int, MetaCommand> command)
     {
         var next = -1;
@@ -75,7 +93,9 @@ internal sealed class OrderedNodes : IAsyncDisposable
         {
             for (int number; (number = Interlocked.Increment(ref next)) < changes;)
             {
-                var result = await ProposeAsync(command(number));
+                var (change, result) = (command(number), MetaResult.Success);
+                await Waiting.UntilAsync(
+                    async () => (result = await ProposeAsync(change)).IsFinal, s_patience, () => result.Error);
                 Assert.Equal(MetaResult.Success with { Id = result.Id }, result);
             }
         }));
@@ -105,19 +125,10 @@ internal sealed class OrderedNodes : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    /// <summary>Waits through an election, which a busy machine can cause at any time.</summary>
     private async Task<MetaResult> ProposeAsync(MetaCommand change)
     {
-        var result = MetaResult.NotProposed("no node leads the metadata group");
-        await Waiting.UntilAsync(
-            async () =>
-            {
-                if (Running.FirstOrDefault(node => node.Core.Meta.IsLeader)?.Core is { } leader)
-                    result = await leader.Hosts.First.CallAsync<MetaResult>(done => leader.Meta.Propose(change, done));
-                return !result.WasNotProposed;
-            },
-            s_patience, () => result.Error);
-        return result;
+        var leader = (await LeaderAsync()).Core;
+        return await leader.Hosts.First.CallAsync<MetaResult>(done => leader.Meta.Propose(change, done));
     }
 
     private async Task<NodeRuntime> OpenAsync(int node)

@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.IO.Hashing;
+using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
 using ShardStore.Tests;
@@ -48,7 +50,7 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
         var last = new SeriesKey(SeriesKind.Shard, ShardsOnRecord, LoadMetric.CpuMicrosPerSecond);
         foreach (var node in nodes.Running)
         {
-            Assert.Equal(steps, await OrderedNodes.ReadAsync(node, meta => meta.Machine.ReadHistory().Count(IsOurs)));
+            Assert.Equal(steps, await OrderedNodes.ReadAsync(node, CountBatches));
             // A node merges its history for 5 ms per tick, so a busy machine slows it down considerably.
             await Waiting.UntilAsync(
                 () => !node.Loads.IsCatchingUp, TimeSpan.FromMinutes(6), () => $"{node.Options.Id} lacks history");
@@ -66,7 +68,7 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
             () => nodes.Running.All(any => any.Core.Routing.Map.Shards.All(
                 shard => shard.Replicas.All(copy => copy.Node != node))),
             () => $"n{node} still holds copies; moves: "
-                + string.Join('\n', nodes.Leader.Core.Meta.State.Migrations.Values) + nodes.Failures);
+                + string.Join('\n', nodes[node].Core.Meta.State.Migrations.Values) + nodes.Failures);
         await nodes.EnsureAsync(new RemoveNode(node), state => state.Removed.ContainsKey(node));
         await nodes.StopAsync(node);
         await nodes.WaitReadyAsync();
@@ -80,6 +82,10 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
             },
             () => $"voters are {string.Join(", ", voters)}{nodes.Failures}");
     }
+
+    /// <summary>A batch that was proposed again after an election counts once.</summary>
+    private static int CountBatches(MetaGroup meta) =>
+        meta.Machine.ReadHistory().Where(IsOurs).Select(batch => XxHash128.HashToUInt128(batch)).Distinct().Count();
 
     /// <summary>The controller adds a batch each minute, of the few shards that really run.</summary>
     private static bool IsOurs(byte[] batch) => batch.Length > ShardsOnRecord * LoadMeasure.OfShards.Count;

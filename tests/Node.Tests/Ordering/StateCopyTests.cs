@@ -19,18 +19,16 @@ public sealed class StateCopyTests(ITestOutputHelper output)
     public async Task A_node_that_enters_late_and_a_voter_that_was_away_get_a_copy_and_then_every_change()
     {
         await using var nodes = await OrderedNodes.StartAsync(founders: 3, others: 1);
-        var away = nodes.Leader.Identity.Number == 3 ? 2 : 3;
+        var away = (await nodes.LeaderAsync()).Identity.Number == 3 ? 2 : 3;
         await nodes.StopAsync(away);
         await nodes.ChangeAsync(Many, _ => new RecordEvent(Before, s_large));
         await nodes.StartAsync(4);
         await nodes.StartAsync(away);
         await nodes.ChangeAsync(10, number => new RecordEvent(Last, $"{number}"));
-        var applied = await OrderedNodes.ReadAsync(nodes.Leader, meta => meta.Consensus.Applied);
-        await OrderedNodes.UntilAsync(
-            () => nodes.Running.All(node => node.Core.Meta.Consensus.Applied >= applied),
-            () => string.Join(", ", nodes.Running.Select(node => node.Core.Meta.Consensus.Applied)));
-        var expected = await EventsAsync(nodes.Leader);
-        Assert.Equal(10, expected.Count(line => line.Contains(Last, StringComparison.Ordinal)));
+        await nodes.WaitAppliedAsync();
+        var expected = await EventsAsync(nodes[1]);
+        Assert.Equal(10, await OrderedNodes.ReadAsync(nodes[1], meta => meta.State.Events.Values
+            .Where(entry => entry.Kind == Last).DistinctBy(entry => entry.Text).Count()));
         foreach (var node in nodes.Running)
             Safety.Equal(expected, await EventsAsync(node), "the events of a node");
         await DamageAsync(nodes[4]);
@@ -47,7 +45,8 @@ public sealed class StateCopyTests(ITestOutputHelper output)
     public async Task Changes_continue_when_the_majority_needs_a_voter_that_must_first_fetch_the_state()
     {
         await using var nodes = await OrderedNodes.StartAsync(founders: 3, others: 0);
-        int[] followers = [.. Enumerable.Range(1, 3).Where(node => node != nodes.Leader.Identity.Number)];
+        var leader = await nodes.LeaderAsync();
+        int[] followers = [.. Enumerable.Range(1, 3).Where(node => node != leader.Identity.Number)];
         await nodes.StopAsync(followers[0]);
         await nodes.ChangeAsync(Many, _ => new RecordEvent(Before, s_large));
         await nodes.StopAsync(followers[1]);
@@ -55,10 +54,8 @@ public sealed class StateCopyTests(ITestOutputHelper output)
         await nodes.StartAsync(followers[0]);
         await nodes.ChangeAsync(1, _ => new RecordEvent(Last, "with the returned voter"));
         output.WriteLine($"a change was committed {Environment.TickCount64 - began} ms after the voter was started");
-        var expected = await EventsAsync(nodes.Leader);
-        await OrderedNodes.UntilAsync(
-            () => nodes.Running.Select(node => node.Core.Meta.Consensus.Applied).Distinct().Count() == 1,
-            () => "the nodes have applied different numbers of changes");
+        await nodes.WaitAppliedAsync();
+        var expected = await EventsAsync(leader);
         Safety.Equal(expected, await EventsAsync(nodes[followers[0]]), "the events of the returned voter");
     }
 
