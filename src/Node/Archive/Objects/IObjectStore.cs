@@ -9,6 +9,9 @@ internal interface IObjectStore : IDisposable
 
     Task WriteAsync(string name, ArraySegment<byte> bytes, CancellationToken stop);
 
+    /// <summary>Writes an object that changes often, and whose earlier versions are of no use.</summary>
+    Task ReplaceAsync(string name, ArraySegment<byte> bytes, CancellationToken stop) => WriteAsync(name, bytes, stop);
+
     /// <summary>Returns false and changes nothing if the object exists.</summary>
     Task<bool> TryCreateAsync(string name, ArraySegment<byte> bytes, CancellationToken stop);
 

@@ -1,4 +1,7 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using System.Security.Cryptography;
 using Amazon.Runtime;
 using Amazon.Runtime.CredentialManagement;
 using Amazon.S3;
@@ -15,16 +18,23 @@ internal sealed class S3Store : IObjectStore
     /// <summary>Includes the SDK's retries and the transfer of the object.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
-    private readonly Lazy<AmazonS3Client> _client = new(Connect, LazyThreadSafetyMode.PublicationOnly);
+    private readonly Lazy<AmazonS3Client> _client;
+    private readonly ConcurrentDictionary<string, string> _versions = [];
     private readonly string _bucket;
     private readonly string _prefix;
+    private volatile bool _mayDeleteVersions = true;
 
-    public S3Store(string url)
+    public S3Store(string url, Func<AmazonS3Client>? connect = null)
     {
+        _client = new(connect ?? Connect, LazyThreadSafetyMode.PublicationOnly);
         if (url[Scheme.Length..].Split('/', StringSplitOptions.RemoveEmptyEntries) is not [var bucket, .. var folders])
             throw new RepositoryException($"'{url}' names no bucket; use s3://BUCKET/PREFIX");
         (_bucket, _prefix) = (bucket, string.Concat(folders.Select(folder => folder + '/')));
     }
+
+    /// <summary>These support neither Object Lock nor MD5.</summary>
+    private bool IsDirectoryBucket =>
+        _bucket.EndsWith("--x-s3", StringComparison.Ordinal) || _bucket.EndsWith("--xa-s3", StringComparison.Ordinal);
 
     public Task<byte[]?> ReadAsync(string name, CancellationToken stop) => RunAsync(
         "read", name,
@@ -48,26 +58,40 @@ internal sealed class S3Store : IObjectStore
     public Task WriteAsync(string name, ArraySegment<byte> bytes, CancellationToken stop) =>
         RunAsync("write", name, token => PutAsync(name, bytes, replaces: true, token), stop);
 
-    public Task<bool> TryCreateAsync(string name, ArraySegment<byte> bytes, CancellationToken stop) =>
-        RunAsync("write", name, token => PutAsync(name, bytes, replaces: false, token), stop);
+    /// <summary>A bucket with versioning would keep every version, and some servers limit their number.</summary>
+    public async Task ReplaceAsync(string name, ArraySegment<byte> bytes, CancellationToken stop)
+    {
+        var written = await RunAsync("write", name, token => PutAsync(name, bytes, replaces: true, token), stop);
+        _versions.TryRemove(name, out var previous);
+        // While versioning is suspended, every write has the version "null".
+        if (written?.VersionId is not { Length: > 0 } version || version == "null" || version == previous)
+            return;
+        _versions[name] = version;
+        if (previous is not null && _mayDeleteVersions)
+            _mayDeleteVersions = await RunAsync("delete", name, token => TryDeleteAsync(name, previous, token), stop);
+    }
 
+    public async Task<bool> TryCreateAsync(string name, ArraySegment<byte> bytes, CancellationToken stop) =>
+        await RunAsync("write", name, token => PutAsync(name, bytes, replaces: false, token), stop) is not null;
+
+    /// <summary>Stops early only if the listing is sorted, which that of a directory bucket is not.</summary>
     public async Task<List<string>> ListBeforeAsync(string limit, CancellationToken stop)
     {
         var folder = limit[..(limit.LastIndexOf('/') + 1)];
         var request = new ListObjectsV2Request { BucketName = _bucket, Prefix = _prefix + folder };
-        var names = new List<string>();
+        var (names, last, isSorted) = (new List<string>(), "", true);
         do
         {
             var page = await RunAsync("list", folder, token => _client.Value.ListObjectsV2Async(request, token), stop);
             foreach (var name in (page.S3Objects ?? []).Select(item => item.Key[_prefix.Length..]))
             {
-                if (string.CompareOrdinal(name, limit) >= 0)
-                    return names;
-                names.Add(name);
+                (isSorted, last) = (isSorted && string.CompareOrdinal(last, name) < 0, name);
+                if (string.CompareOrdinal(name, limit) < 0)
+                    names.Add(name);
             }
             request.ContinuationToken = page.IsTruncated == true ? page.NextContinuationToken : null;
         }
-        while (request.ContinuationToken is not null);
+        while (request.ContinuationToken is not null && !(isSorted && string.CompareOrdinal(last, limit) >= 0));
         return names;
     }
 
@@ -79,6 +103,10 @@ internal sealed class S3Store : IObjectStore
         if (_client.IsValueCreated)
             _client.Value.Dispose();
     }
+
+    /// <summary>A bucket with Object Lock rejects a write that has no checksum.</summary>
+    [SuppressMessage("Security", "CA5351", Justification = "S3 defines this checksum, and it protects nothing.")]
+    private static string Md5Of(ReadOnlySpan<byte> bytes) => Convert.ToBase64String(MD5.HashData(bytes));
 
     private static AmazonS3Client Connect()
     {
@@ -112,7 +140,9 @@ internal sealed class S3Store : IObjectStore
         static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is [_, ..] text ? text : null;
     }
 
-    private async Task<bool> PutAsync(string name, ArraySegment<byte> bytes, bool replaces, CancellationToken token)
+    /// <summary>Returns null if the object exists and must not be replaced.</summary>
+    private async Task<PutObjectResponse?> PutAsync(
+        string name, ArraySegment<byte> bytes, bool replaces, CancellationToken token)
     {
         var request = new PutObjectRequest
         {
@@ -121,15 +151,30 @@ internal sealed class S3Store : IObjectStore
             InputStream = new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count, writable: false),
             IfNoneMatch = replaces ? null : "*",
             UseChunkEncoding = false,
+            MD5Digest = IsDirectoryBucket ? null : Md5Of(bytes),
         };
         try
         {
-            await _client.Value.PutObjectAsync(request, token);
-            return true;
+            return await _client.Value.PutObjectAsync(request, token);
         }
         catch (AmazonS3Exception failure) when (!replaces && failure.StatusCode == HttpStatusCode.PreconditionFailed)
         {
-            return false;
+            return null;
+        }
+    }
+
+    /// <summary>Returns false if the bucket's policy or Object Lock forbids it.</summary>
+    private async Task<bool> TryDeleteAsync(string name, string version, CancellationToken token)
+    {
+        try
+        {
+            await _client.Value.DeleteObjectAsync(_bucket, _prefix + name, version, token);
+            return true;
+        }
+        catch (AmazonS3Exception failure)
+        {
+            return failure.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.InternalServerError
+                or HttpStatusCode.ServiceUnavailable;
         }
     }
 
