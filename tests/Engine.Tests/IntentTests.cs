@@ -43,6 +43,25 @@ public sealed class IntentTests
         Assert.Empty(_shard.Intents.All);
     }
 
+    [Theory]
+    [InlineData(2_000, true)]
+    [InlineData(2_001, false)]
+    public void A_replay_remembers_a_decision_that_was_deleted_shortly_before_its_end(long sinceMs, bool isKept)
+    {
+        Execute("set k 1");
+        Validate(StepKind.Prepare);
+        Call($"shardstore.commit {Id} {_nowMs}");
+        var replay = new LogReplay(_shard, _index) { DecisionsSinceMs = sinceMs };
+        var forget = new ArrayBufferWriter<byte>();
+        Assert.Equal([Id], replay.Decisions);
+
+        ShardStateMachine.Encode([Request($"shardstore.forget {Id} 0")], 2_000, forget);
+        replay.TryApply(forget.WrittenMemory);
+
+        Assert.Empty(_shard.Intents.All);
+        Assert.Equal(isKept, replay.Decisions.Contains(Id));
+    }
+
     [Fact]
     public void A_transaction_that_was_reported_as_aborted_cannot_prepare_later()
     {

@@ -9,8 +9,15 @@ public sealed class LogReplay(ShardStateMachine shard, ulong appliedIndex)
     private const int CopiedKeysPerStep = 256;
 
     private readonly EntryParts _parts = new();
+    private readonly HashSet<long> _recentDecisions = [];
 
     public ShardStateMachine Shard => shard;
+
+    /// <summary>A decision still counts if an entry from this time on has deleted it.</summary>
+    public long DecisionsSinceMs { get; init; } = long.MaxValue;
+
+    /// <summary>The transactions that this shard has decided to commit.</summary>
+    public IEnumerable<long> Decisions => _recentDecisions.Union(DecisionsAmong(shard.Intents.All));
 
     public ulong Index { get; private set; } = appliedIndex;
 
@@ -44,8 +51,11 @@ public sealed class LogReplay(ShardStateMachine shard, ulong appliedIndex)
         if (shard.Lifecycle.IsServing && EntryCodec.TimeOf(payload.Span) > untilMs)
             return false;
         Index++;
+        var intents = shard.Intents.All;
         if (!payload.IsEmpty && EntryCodec.KindOf(payload.Span) != ShardEntryKind.Marker)
             shard.Apply(Index, payload.Span, waiting: null);
+        if (shard.ClockMs >= DecisionsSinceMs)
+            _recentDecisions.UnionWith(DecisionsAmong(intents));
         return true;
     }
 
@@ -59,4 +69,7 @@ public sealed class LogReplay(ShardStateMachine shard, ulong appliedIndex)
         ShardStateMachine.Encode([step], shard.ClockMs, entry);
         TryApply(entry.WrittenMemory);
     }
+
+    private static IEnumerable<long> DecisionsAmong(Intent[] intents) =>
+        intents.Where(static intent => intent.IsDecision).Select(static intent => intent.Id);
 }
