@@ -115,6 +115,7 @@ internal static class Examples
             "shardstore ctl backup --to /backup/$(date +%F)     keep one generation per day",
             "shardstore ctl --admin http://10.0.0.1:8001 backup --to /backup/monday --rate 20 --json",
             "shardstore ctl backup start --to s3://bucket/prod --retention 14d --key-file /etc/shardstore/backup.key",
+            "shardstore ctl backup start --retention 2w         change the running backup",
             "shardstore ctl backup verify --from /backup/monday",
         ],
         ["restore"] =

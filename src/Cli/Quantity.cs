@@ -35,7 +35,8 @@ internal static class Quantity
         < 10 => Number(seconds) + " s",
         < 120 => seconds.ToString("0", CultureInfo.InvariantCulture) + " s",
         < 7200 => (seconds / 60).ToString("0", CultureInfo.InvariantCulture) + " min",
-        _ => Number(seconds / 3600) + " h",
+        < 172_800 => Number(seconds / 3600) + " h",
+        _ => Number(seconds / 86_400) + " d",
     };
 
     /// <summary>UTC, so that it can be compared with logs of all nodes.</summary>

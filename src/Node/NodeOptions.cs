@@ -139,6 +139,9 @@ public sealed record NodeOptions
 
     public IntegrationOptions Surroundings { get; init; } = new();
 
+    /// <summary>Null unless the node is to start a continuous backup.</summary>
+    public ContinuousBackupOptions? Backup { get; init; }
+
     public ScalingOptions Scaling { get; init; } = new();
 
     /// <summary>What of the above must agree with a cluster that exists.</summary>

@@ -17,7 +17,7 @@ internal static class BackupVerification
     {
         using var source = await from.OpenAsync(progress, stop);
         using var work = new WorkDirectory(Path.Combine(temporaryDirectory, "shardstore-verify"));
-        var windows = source is RepositorySource repository ? await repository.CheckAllAsync(stop) : [];
+        var windows = source is RepositorySource repository ? await repository.CheckAllAsync(work.Path, stop) : [];
         if (source.HasMetadata)
             source.ReadMetadata();
         var (shards, keys) = (await source.PrepareAsync(work.Path, stop), 0L);

@@ -43,13 +43,11 @@ internal static class BackupSourceSettings
     /// <summary>A bare number is rejected, because it could be an age, a year or a Unix time.</summary>
     internal static Parsed<long?>? ParseTime(string text, DateTimeOffset now)
     {
+        if (Units.ParseDuration(Regex.Replace(text.Trim(), @"^-|\s*ago$", "", RegexOptions.IgnoreCase)) is { } age)
+            return age <= AgeSecondsMax ? new(now.ToUnixTimeMilliseconds() - (long)(age * 1000)) : null;
         text = text.Trim().ToUpperInvariant();
         if (text == "LATEST")
             return new(null);
-        var ages = Regex.Split(Regex.Replace(text, @"^-|\s*AGO$", ""), @"(?<=[A-Z])\s*(?=\d)")
-            .Select(part => part is [.., >= 'A' and <= 'Z'] ? Units.Parse(part, "s") : null).ToArray();
-        if (!ages.Contains(null))
-            return ages.Sum() <= AgeSecondsMax ? new(now.ToUnixTimeMilliseconds() - (long)(ages.Sum()! * 1000)) : null;
         // The compact form becomes the extended one, and `date -Ins` writes a decimal comma.
         text = Regex.Replace(text, @"^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)", "$1-$2-$3T$4:$5:$6");
         text = text.Replace(',', '.').Replace(" UTC", "Z", StringComparison.Ordinal);

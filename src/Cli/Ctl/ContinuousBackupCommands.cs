@@ -1,10 +1,11 @@
 using System.CommandLine;
-using System.Diagnostics;
 using System.Text.Json;
 using ShardStore.Cli.Backup;
 using ShardStore.Cli.Settings;
+using ShardStore.Node;
 using ShardStore.Node.Admin;
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Archive;
 using Spectre.Console;
 
 namespace ShardStore.Cli.Ctl;
@@ -14,30 +15,41 @@ internal static class ContinuousBackupCommands
 {
     private const string Route = "backups/continuous";
 
+    /// <summary>The first snapshots of a large cluster take longer, which is no failure.</summary>
+    private const long StartWaitMs = 20_000;
+    private const long StopWaitMs = 45_000;
+
     private static readonly TimeSpan s_startTimeout = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan s_catchUpWait = TimeSpan.FromSeconds(20);
 
     private static readonly Setting<string> To = SettingKinds.Path("to",
-        "Repository: s3://BUCKET/PREFIX, or a directory that all nodes mount at the same path.");
-
-    private static readonly Setting<int> Retention = SettingKinds.Whole(
-        "retention", "s", ContinuousBackupRequest.DefaultRetentionSeconds,
-        (ContinuousBackupRequest.RetentionSecondsMin, ContinuousBackupRequest.RetentionSecondsMax),
-        "How long every time stays restorable, such as 12h or 30d.") with
+        "Repository: s3://BUCKET/PREFIX, or a directory that all nodes mount at the same path.") with
     {
-        DefaultWords = "7d",
+        DefaultWords = "unchanged; at first required",
     };
+
+    private static readonly Setting<int> Retention = ContinuousBackupSettings.Retention("retention");
 
     private static readonly Setting<string> KeyFile = SettingKinds.Path("key-file",
         "Encrypt the repository with the key in this file, which all nodes must have at the same path.") with
     {
-        DefaultWords = "no encryption",
+        DefaultWords = "unchanged; at first no encryption",
     };
 
+    private static readonly Setting<bool> NoEncryption = SettingKinds.Flag("no-encryption",
+        "Continue an encrypted backup without encryption, in another repository.");
+
+    private static readonly Setting<bool> ConfirmChange = SettingKinds.Flag("yes",
+        "Confirm a change that shortens the retention or ends the encryption.");
+
+    private static readonly Setting<bool> ConfirmStop = SettingKinds.Flag("yes",
+        "Stop even if the latest writes cannot be archived. The exit code is then still 1.");
+
     private static readonly CtlView View = new(
-        "status", "Show which times can be restored. The exit code is 1 if the backup has fallen behind.", Route, Draw)
+        "status", "Show which times can be restored. The exit code is 1 if the backup has fallen behind, or if the "
+        + "node's settings ask for a backup that does not run.", Route, Draw)
     {
-        Judge = (client, json) => Parse(client, json).IsBehind == true ? ExitCode.Failed : ExitCode.Done,
+        Judge = (client, json) => Parse(client, json) is { IsBehind: true } or { IsRunning: false, Problem: not null }
+            ? ExitCode.Failed : ExitCode.Done,
     };
 
     public static Command[] Build(Func<ParseResult, CtlSession> open)
@@ -54,37 +66,76 @@ internal static class ContinuousBackupCommands
     private static Command BuildStart(Func<ParseResult, CtlSession> open)
     {
         var command = new Command("start", "Start a continuous backup, or change the settings of the running one.");
-        var options = new SettingOptions(command, [To, Retention, KeyFile]);
+        var options = new SettingOptions(command, [To, Retention, KeyFile, NoEncryption, ConfirmChange]);
         command.SetAction(async (parsed, stop) =>
         {
-            var values = new SettingValues(options.Given(parsed), _ => null, file: null);
-            var to = values.Get(To);
-            var request = new ContinuousBackupRequest(
-                to.Contains("://", StringComparison.Ordinal) ? to : Path.GetFullPath(to), values.Get(Retention),
-                values.TryGet(KeyFile, out var key) ? Path.GetFullPath(key) : null);
+            var request = RequestOf(new SettingValues(options.Given(parsed), _ => null, file: null));
             using var session = open(parsed);
             using var client = new AdminClient(session.Client.Root, s_startTimeout);
+            request = Complete(request, Parse(client, await client.GetAsync(Route, stop)));
             await client.PutAsync(Route, request, AdminJson.Default.ContinuousBackupRequest, stop);
-            await CatchUpAsync(client, stop);
+            if ((await CatchUpAsync(client, StartWaitMs, stop)).View is { HasDiverged: true } diverged)
+                throw new BackupException(diverged.Problem!);
             return await session.ShowAsync(View with { Judge = null }, stop);
         });
         return command;
     }
 
+    private static ContinuousBackupRequest RequestOf(SettingValues values)
+    {
+        var keyFile = values.TryGet(KeyFile, out var key) ? Path.GetFullPath(key) : null;
+        if (keyFile is not null && values.Get(NoEncryption))
+            throw new UsageException(values.Refusal(KeyFile, $"cannot be combined with --{NoEncryption.Name}"));
+        return new(
+            values.TryGet(To, out var to) ? ContinuousBackupSettings.LocationOf(to) : null,
+            values.TryGet(Retention, out var seconds) ? seconds : null, keyFile)
+        {
+            IsEncrypted = values.Get(NoEncryption) ? false : null,
+            IsConfirmed = values.Get(ConfirmChange) ? true : null,
+        };
+    }
+
+    /// <summary>A node of release 1.3.0 would reset what is left out, and does not show the path of its key.</summary>
+    private static ContinuousBackupRequest Complete(ContinuousBackupRequest request, ContinuousBackupView running)
+    {
+        if (running is { IsEncrypted: true, KeyFile: null } && request is { KeyFile: null, IsEncrypted: null })
+            throw new UsageException("--key-file is missing; a node of release 1.3.0 would end the encryption");
+        return request with
+        {
+            Location = request.Location ?? running.Location ?? throw new UsageException(
+                "--to is missing; no backup is running, so specify a directory or s3://BUCKET/PREFIX"),
+            RetentionSeconds = request.RetentionSeconds ?? (int?)running.RetentionSeconds,
+        };
+    }
+
     private static Command BuildStop(Func<ParseResult, CtlSession> open)
     {
-        var command = new Command("stop", "Archive the latest writes, and stop. The repository stays restorable.");
+        var command = new Command("stop", "Archive the latest writes, and stop. The repository stays restorable. If "
+            + "they cannot be archived, the backup keeps running and the exit code is 1.");
+        var options = new SettingOptions(command, [ConfirmStop]);
         command.SetAction(async (parsed, stop) =>
         {
+            var isConfirmed = new SettingValues(options.Given(parsed), _ => null, file: null).Get(ConfirmStop);
             using var session = open(parsed);
-            var last = await CatchUpAsync(session.Client, stop);
+            var (last, isComplete) = await LongCommand.RunAsync(
+                parsed, session.AsJson, (_, token) => CatchUpAsync(session.Client, StopWaitMs, token), stop);
+            if (!isComplete && !isConfirmed)
+                throw new BackupException($"the backup keeps running, because {Lack(last)}. To stop anyway, add --yes");
             await session.Client.DeleteAsync(Route, stop);
+            if (!isComplete)
+                throw new BackupException($"the backup has stopped, but {Lack(last)}");
             var json = JsonSerializer.Serialize(
                 last with { IsRunning = false }, AdminJson.Default.ContinuousBackupView);
             return await session.ShowAsync(View with { Judge = null }, _ => Task.FromResult(json), _ => true, stop);
         });
         return command;
     }
+
+    private static string Lack(ContinuousBackupView backup) =>
+        (backup.Windows is [.., var newest]
+            ? $"the writes after {RestoreWindow.Format(newest.ToUnixMs)} are not archived"
+            : "no time is known to be restorable")
+        + (backup.Problem is { } problem ? $": {problem}" : "");
 
     private static Command BuildVerify(Func<ParseResult, CtlSession> open)
     {
@@ -109,15 +160,18 @@ internal static class ContinuousBackupCommands
     }
 
     /// <summary>Waits a limited time until the present is restorable.</summary>
-    private static async Task<ContinuousBackupView> CatchUpAsync(AdminClient client, CancellationToken stop)
+    private static async Task<(ContinuousBackupView View, bool IsComplete)> CatchUpAsync(
+        AdminClient client, long waitMs, CancellationToken stop)
     {
-        var (waited, wantedMs) = (Stopwatch.StartNew(), (long?)null);
+        long? wantedMs = null;
         while (true)
         {
             var view = Parse(client, await client.GetAsync(Route, stop));
             wantedMs ??= view.UnixMs;
-            if (view.Windows?.Any(window => window.ToUnixMs >= wantedMs) != false || waited.Elapsed > s_catchUpWait)
-                return view;
+            var isComplete = view.HasDiverged != true
+                && view.Windows?.Any(window => window.ToUnixMs >= wantedMs) != false;
+            if (isComplete || view.HasDiverged == true || view.UnixMs - wantedMs > waitMs)
+                return (view, isComplete);
             await Task.Delay(TimeSpan.FromMilliseconds(200), stop);
         }
     }
@@ -127,9 +181,11 @@ internal static class ContinuousBackupCommands
 
     private static void Draw(AdminClient client, string json, IAnsiConsole screen)
     {
-        if (Parse(client, json) is not { Windows: { } windows } backup)
+        var backup = Parse(client, json);
+        if (backup.Windows is not { } windows)
         {
-            screen.Say("No continuous backup is running. Start one with `ctl backup start --to REPOSITORY`.");
+            screen.Say(backup.Problem is { } reason ? $"No continuous backup is running: {reason}"
+                : "No continuous backup is running. Start one with `ctl backup start --to REPOSITORY`.");
             return;
         }
         var state = !backup.IsRunning ? "has stopped" : backup.IsBehind == true ? "has fallen behind" : "is running";

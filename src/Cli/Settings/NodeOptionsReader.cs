@@ -80,6 +80,7 @@ public static class NodeOptionsReader
             Tls = tls,
             Access = AccessSettings.Read(values, tls),
             Surroundings = SurroundingsSettings.Read(values),
+            Backup = ContinuousBackupSettings.Read(values),
             LogLevel = ServerSettings.ReadLogLevel(values),
             Parameters = ServerSettings.ReadParameters(values),
             Demands = Demands(values),

@@ -1,4 +1,5 @@
 using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Admin.Views;
 using ShardStore.Node.Archive;
 
 namespace ShardStore.Node.Admin;
@@ -8,14 +9,25 @@ internal static class BackupAlerts
 {
     private const long GapShownMs = 3_600_000;
 
+    public static IEnumerable<AlertView> Of(ClusterReading reading)
+    {
+        var alerts = reading.Backup is { } backup ? Of(backup, reading.UnixMs) : [];
+        return reading.ConfiguredBackupProblem is { } problem
+            ? alerts.Append(New("backupNotRunning", "error", problem)) : alerts;
+    }
+
     public static IEnumerable<AlertView> Of(ArchiveProgress backup, long nowMs)
     {
         var (location, ageMs) = (backup.Settings.Location, backup.AgeMs(nowMs));
-        if (ageMs > ContinuousBackup.AgeMsMax)
+        if (backup.HasDiverged)
+        {
+            yield return New("backupDiverged", "error", backup.Problem!);
+        }
+        else if (ageMs > ContinuousBackup.AgeMsMax)
         {
             var state = backup.Windows.Count == 0
                 ? $"no time is known to be restorable from {location}"
-                : $"the newest time that can be restored from {location} is {ageMs / 1000} s old";
+                : $"the newest time that can be restored from {location} is {Phrases.Duration(ageMs / 1000)} old";
             var text = backup.Problem is null ? state : $"{state}: {backup.Problem}";
             yield return New("backupBehind", "error", text) with
             {

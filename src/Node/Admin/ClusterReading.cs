@@ -44,6 +44,9 @@ internal sealed class ClusterReading
 
     public ArchiveProgress? Backup => _source.BackupProgress;
 
+    /// <inheritdoc cref="BackupStart.ProblemOf"/>
+    public string? ConfiguredBackupProblem => BackupStart.ProblemOf(_source);
+
     public string? ScalingProvider => _source.Options.Scaling.ProviderKind;
 
     public string? ScalingWaitsBecause => _source.ScalingWaitsBecause;

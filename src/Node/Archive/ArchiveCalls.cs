@@ -9,6 +9,9 @@ internal sealed class ArchiveCalls(MetadataAccess access)
     /// <summary>A node that hangs must not delay the backup of the shards that have a majority without it.</summary>
     private static readonly TimeSpan s_surveyWait = TimeSpan.FromSeconds(2);
 
+    /// <inheritdoc cref="ReplicaReport.Process"/>
+    public long Process { get; } = Random.Shared.NextInt64(1, long.MaxValue);
+
     public ControlCall<bool, ReplicaReport[]> Survey { get; } =
         new(access, ControlKind.ReportReplicas, () => ArchiveJson.Default);
 

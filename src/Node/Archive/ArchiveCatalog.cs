@@ -14,6 +14,9 @@ internal sealed record ArchiveCatalog(string ClusterId)
 
     public int Timeline { get; init; }
 
+    /// <inheritdoc cref="ArchiveManifest.Writer"/>
+    public long Writer { get; init; }
+
     public long OldestMs { get; init; }
 
     public VersionBound Versions { get; init; }
@@ -52,6 +55,7 @@ internal sealed record ArchiveCatalog(string ClusterId)
                 ?? new(manifest.Timeline, snapshot.Range, [snapshot.Base])
                 {
                     Index = snapshot.Base.Index,
+                    Anchor = snapshot.Base.Anchor,
                     ThroughMs = snapshot.Base.FromMs - ClusterClock.AgreementMs,
                 };
         }
@@ -67,6 +71,7 @@ internal sealed record ArchiveCatalog(string ClusterId)
         {
             Sequence = Sequence + 1,
             Timeline = manifest.Timeline,
+            Writer = manifest.Writer,
             Versions = Versions.Join(manifest.Versions),
             Shards = [.. earlier, .. shards.Values.OrderBy(shard => shard.Range.Id)],
             Metadata = manifest.Metadata is { } version ? [.. Metadata, version] : Metadata,

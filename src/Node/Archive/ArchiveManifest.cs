@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using ShardStore.Engine;
 using ShardStore.Node.Metadata;
 
@@ -8,6 +9,12 @@ namespace ShardStore.Node.Archive;
 /// <param name="Versions">Bounds the versions that the cluster had assigned.</param>
 internal sealed record ArchiveManifest(int Timeline, VersionBound Versions)
 {
+    /// <summary>Keeps another cluster's manifest from being accepted. Release 1.3.0 leaves it out.</summary>
+    public string? ClusterId { get; init; }
+
+    /// <summary>The process of the controller, as its replicas report it.</summary>
+    public long Writer { get; init; }
+
     public ArchivedSegment[] Segments { get; init; } = [];
 
     public ArchivedSnapshot[] Snapshots { get; init; } = [];
@@ -32,6 +39,13 @@ internal sealed record LogSpan(int Shard, ulong First, ulong Last)
 
     /// <summary>The shard's final time, if these entries include its seal.</summary>
     public long? SealedMs { get; init; }
+
+    /// <summary>In a segment, the anchor of the last entry. In an order, that of the entry before the first.</summary>
+    public LogAnchor? Anchor { get; init; }
+
+    /// <summary>Replaces the anchor in an order if there is none: no archived entry is later than this.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? ArchivedMs { get; init; }
 }
 
 /// <summary><paramref name="FollowsGap"/> means that the entries before the snapshot are no longer available.</summary>

@@ -17,6 +17,8 @@ internal sealed class ArchiveUpload(
     private readonly byte[] _header = new byte[ArchiveRecord.HeaderBytes];
     private UploadResult _result = new();
 
+    private long NowMs => hosts.First.Clock.WallMs;
+
     public async Task<UploadResult> RunAsync()
     {
         try
@@ -40,12 +42,26 @@ internal sealed class ArchiveUpload(
     {
         var replicas = (await ReplicaReport.CollectAsync(hosts).WaitAsync(stop)).ToDictionary(each => each.Shard);
         using var blob = new BlobWriter(repository, Repository.NewName(Repository.Log, order.Sequence));
-        var spans = new List<LogSpan>();
-        foreach (var wanted in order.Spans.Where(span => replicas.ContainsKey(span.Shard)))
-            spans.Add(await CopyAsync(wanted, replicas[wanted.Shard], blob));
+        var (spans, confirmed) = (new List<LogSpan>(), new List<int>());
+        foreach (var wanted in order.Spans)
+        {
+            // An entry that has not been applied may still be replaced.
+            if (replicas.GetValueOrDefault(wanted.Shard) is not { } replica || replica.Applied < wanted.First - 1
+                || LogAnchor.At(hosts.First.Log, wanted.Shard, wanted.First - 1) is not { } anchor)
+                continue;
+            if (wanted.Anchor?.Contradicts(anchor) ?? (anchor.TimeMs > wanted.ArchivedMs && anchor.TimeMs <= NowMs))
+            {
+                _result = _result with { Diverged = wanted.Shard };
+                return;
+            }
+            confirmed.Add(wanted.Shard);
+            if (wanted.First <= wanted.Last)
+                spans.Add(await CopyAsync(wanted, replica, blob));
+        }
         spans.RemoveAll(span => span.Last < span.First);
         if (spans.Count > 0)
             _result = _result with { Segment = new(await blob.FlushAsync(stop), order.Sequence, [.. spans]) };
+        _result = _result with { Confirmed = [.. confirmed] };
     }
 
     /// <summary>Copies only applied entries, because those are committed and never change.</summary>
@@ -61,7 +77,12 @@ internal sealed class ArchiveUpload(
             await new ArchiveRecord(wanted.Shard, next++, payload).WriteAsync(blob, _header, stop);
             bytes += ArchiveRecord.HeaderBytes + payload.Length;
         }
-        return wanted with { Last = next - 1, Bytes = bytes, SealedMs = isSealed ? replica.ClockMs : null };
+        return new LogSpan(wanted.Shard, wanted.First, next - 1)
+        {
+            Bytes = bytes,
+            SealedMs = isSealed ? replica.ClockMs : null,
+            Anchor = LogAnchor.At(hosts.First.Log, wanted.Shard, next - 1),
+        };
     }
 
     private async Task UploadAsync(SnapshotOrder wanted)
@@ -73,6 +94,7 @@ internal sealed class ArchiveUpload(
             _result = answer.Kind == BackupAnswerKind.NotNow ? _result with { Problem = answer.Reason } : _result;
             return;
         }
+        var anchor = LogAnchor.At(hosts.First.Log, wanted.Range.Id, source.State.AppliedIndex);
         using var blob = new BlobWriter(repository, Repository.NewName(Repository.Snapshots, order.Sequence));
         var chunk = new ArrayBufferWriter<byte>();
         for (var number = 0; number < source.ChunkCount; number++)
@@ -86,6 +108,7 @@ internal sealed class ArchiveUpload(
         {
             Snapshot = await blob.FlushAsync(stop),
             ContentHash = source.ContentHash,
+            Anchor = anchor,
         };
         var snapshot = new ArchivedSnapshot(wanted.Range, added, order.Sequence, wanted.FollowsGap);
         _result = _result with { Snapshots = [.. _result.Snapshots, snapshot] };

@@ -8,6 +8,13 @@ internal sealed record ArchivedShard(int Timeline, ShardRange Range, ShardBase[]
     /// <summary>The last archived entry.</summary>
     public ulong Index { get; init; }
 
+    /// <summary>The anchor at <see cref="Index"/>. It is null if release 1.3.0 has archived that entry.</summary>
+    public LogAnchor? Anchor { get; init; }
+
+    /// <summary>The nodes keep the later entries, in order to compare the anchor and to upload them.</summary>
+    public ulong ReleasedIndex =>
+        Anchor is { Checksum: not null } anchor ? anchor.WriteIndex - 1 : Anchor?.WriteIndex ?? Index;
+
     /// <summary>All entries up to this time are archived.</summary>
     public long ThroughMs { get; init; }
 
@@ -24,10 +31,8 @@ internal sealed record ArchivedShard(int Timeline, ShardRange Range, ShardBase[]
 
     public ulong LastIndex(ShardBase from) => from.End?.Index ?? Index;
 
-    public ShardBase? BaseAt(long timeMs) => BasesAt(timeMs).LastOrDefault();
-
-    public IEnumerable<ShardBase> BasesAt(long timeMs) =>
-        Bases.Where(each => each.FromMs <= timeMs && timeMs <= UntilMs(each));
+    public ShardBase? BaseAt(long timeMs) =>
+        Bases.LastOrDefault(each => each.FromMs <= timeMs && timeMs <= UntilMs(each));
 
     /// <summary>The base from which the last archived entry is reached most quickly.</summary>
     public ShardBase FinalBase() => Bases.Last(each => each.Index <= Index);
@@ -35,6 +40,7 @@ internal sealed record ArchivedShard(int Timeline, ShardRange Range, ShardBase[]
     public ArchivedShard With(LogSpan span, long sequence) => span.First != Index + 1 || IsReplaced ? this : this with
     {
         Index = span.Last,
+        Anchor = span.Anchor,
         LogBytes = LogBytes + span.Bytes,
         SealedMs = SealedMs ?? span.SealedMs,
         Bases = Array.ConvertAll(Bases, each => each is { FirstManifest: null, End: null } && each.Index < span.Last
@@ -47,7 +53,7 @@ internal sealed record ArchivedShard(int Timeline, ShardRange Range, ShardBase[]
         if (IsReplaced)
             return this;
         var before = snapshot.FollowsGap && added.Index > Index
-            ? EndedAt(ThroughMs) with { Index = added.Index } : this;
+            ? EndedAt(ThroughMs) with { Index = added.Index, Anchor = added.Anchor } : this;
         return before with { Bases = [.. before.Bases, added], LogBytes = 0 };
     }
 
@@ -67,6 +73,9 @@ internal sealed record ShardBase(ulong Index, long FromMs)
     public Blob? Snapshot { get; init; }
 
     public ulong ContentHash { get; init; }
+
+    /// <summary>Is set for a snapshot, unless release 1.3.0 has taken it.</summary>
+    public LogAnchor? Anchor { get; init; }
 
     public int[] Parents { get; init; } = [];
 

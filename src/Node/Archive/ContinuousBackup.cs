@@ -8,11 +8,16 @@ using ShardStore.Node.Replication;
 namespace ShardStore.Node.Archive;
 
 /// <summary>What the controller last reported about a continuous backup. <paramref name="Indexes"/> has the last
-/// archived entry of each shard.</summary>
+/// entry of each shard that the backup no longer needs.</summary>
 public sealed record ArchiveProgress(
     BackupSettings Settings, IReadOnlyList<RestoreWindow> Windows, IReadOnlyDictionary<int, ulong> Indexes)
 {
     public string? Problem { get; init; }
+
+    /// <inheritdoc cref="ArchiveCoordinator.HasDiverged"/>
+    public bool HasDiverged { get; init; }
+
+    public bool IsBehind(long nowMs) => HasDiverged || AgeMs(nowMs) > ContinuousBackup.AgeMsMax;
 
     /// <summary>Counts from the start of the backup until a time is restorable.</summary>
     public long AgeMs(long nowMs) =>
@@ -39,7 +44,9 @@ public sealed partial class ContinuousBackup : IAsyncDisposable
     {
         (_access, _calls, _logger) = (access, new ArchiveCalls(access), logger);
         _uploaders = [.. Enum.GetValues<UploadKind>().Select(_ => new ArchiveUploader(hosts))];
-        _calls.Survey.Serve(_ => ReplicaReport.CollectAsync(hosts));
+        _calls.Survey.Serve(async _ => Array.ConvertAll(
+            await ReplicaReport.CollectAsync(hosts),
+            report => report with { Process = _calls.Process, WallMs = access.Host.Clock.WallMs }));
         _calls.Upload.Serve(order => _uploaders[(int)order.Kind].PollAsync(order));
         _calls.Announce.Serve(progress => access.Host.AskAsync(() => TryAdopt(progress)));
         access.Meta.Machine.Changed += _ => FollowSettings();
@@ -49,6 +56,12 @@ public sealed partial class ContinuousBackup : IAsyncDisposable
     /// <summary>Null while there is no continuous backup.</summary>
     public ArchiveProgress? Progress => _progress;
 
+    /// <summary>Why this node has not been able to start the backup that its settings ask for, or null.</summary>
+    internal string? StartFailure { get; set; }
+
+    /// <summary>The backup that this node's settings ask for has run since the node started.</summary>
+    internal bool HasStartedAsConfigured { get; set; }
+
     public async ValueTask DisposeAsync()
     {
         foreach (var uploader in _uploaders)
@@ -57,10 +70,10 @@ public sealed partial class ContinuousBackup : IAsyncDisposable
 
     /// <summary>Creates the repository if necessary, and checks that each of the nodes can use it.</summary>
     /// <exception cref="RepositoryException">One of them cannot.</exception>
-    internal async Task PrepareAsync(BackupSettings settings, IEnumerable<int> nodes, CancellationToken stop)
+    internal async Task PrepareAsync(
+        Repository repository, BackupSettings settings, IEnumerable<int> nodes, CancellationToken stop)
     {
         var probe = new UploadOrder(settings, _access.Routing.Map.ClusterId, Sequence: 0, TimeMs: 0);
-        using var repository = Repository.Open(settings.Location, settings.KeyFile);
         await repository.InitializeAsync(probe.ClusterId, stop);
         var results = await Task.WhenAll(nodes.Select(node => _calls.UploadAsync(probe with { Node = node }, stop)));
         if (Array.Find(results, result => result.Problem is not null) is { } failed)
@@ -81,7 +94,7 @@ public sealed partial class ContinuousBackup : IAsyncDisposable
             }
             catch (RepositoryException failure)
             {
-                Announce(cluster, catalog: null, failure.Message);
+                Announce(cluster, coordinator: null, failure.Message);
                 await Task.Delay(s_roundPeriod, stop);
             }
             finally
@@ -109,28 +122,33 @@ public sealed partial class ContinuousBackup : IAsyncDisposable
             try
             {
                 var (problem, hasMore) = await coordinator.RunRoundAsync();
-                Announce(cluster, coordinator.Catalog, problem);
+                Announce(cluster, coordinator, problem);
                 if (hasMore)
                     continue;
             }
             // A short outage must not discard the snapshots that are being uploaded.
             catch (RepositoryException failure) when (coordinator.Catalog is not null)
             {
-                Announce(cluster, coordinator.Catalog, failure.Message);
+                Announce(cluster, coordinator, failure.Message);
             }
             await pause;
         }
     }
 
-    private void Announce(ClusterRecord cluster, ArchiveCatalog? catalog, string? problem)
+    private void Announce(ClusterRecord cluster, ArchiveCoordinator? coordinator, string? problem)
     {
         if (_progress is not { } known || known.Settings != cluster.Backup)
             return;
-        if (problem is not null && known.Problem is null)
+        var (catalog, hasDiverged) = (coordinator?.Catalog, coordinator?.HasDiverged == true);
+        if (problem is not null && (known.Problem is null || hasDiverged != known.HasDiverged))
             LogProblem(_logger, problem);
-        var indexes = catalog?.ShardsOf(cluster.Recoveries).ToDictionary(each => each.Key, each => each.Value.Index);
-        _calls.AnnounceToAll(
-            new(known.Settings, catalog?.Windows() ?? known.Windows, indexes ?? known.Indexes) { Problem = problem });
+        var indexes = catalog?.ShardsOf(cluster.Recoveries)
+            .ToDictionary(each => each.Key, each => each.Value.ReleasedIndex);
+        _calls.AnnounceToAll(new(known.Settings, catalog?.Windows() ?? known.Windows, indexes ?? known.Indexes)
+        {
+            Problem = problem,
+            HasDiverged = hasDiverged,
+        });
     }
 
     private void FollowSettings()

@@ -25,6 +25,8 @@ internal sealed class Repository(string location, IObjectStore objects, ObjectCo
     /// <summary>A reader has to apply at most this many manifests to the stored catalog.</summary>
     private const int ManifestsPerCatalog = 64;
 
+    private string? _clusterId;
+
     public string Location => location;
 
     public IObjectStore Objects => objects;
@@ -64,7 +66,7 @@ internal sealed class Repository(string location, IObjectStore objects, ObjectCo
         {
             await TryCreateAsync(CatalogName, new ArchiveCatalog(clusterId), ArchiveJson.Default.ArchiveCatalog, stop);
             var catalog = await ReadAsync(CatalogName, ArchiveJson.Default.ArchiveCatalog, stop);
-            await TryCreateAsync(HeadName, HeadOf(catalog), ArchiveJson.Default.RepositoryHead, stop);
+            await TryCreateAsync(HeadName, HeadOf(catalog, null), ArchiveJson.Default.RepositoryHead, stop);
         }
         await CheckAsync(clusterId, stop);
     }
@@ -80,16 +82,23 @@ internal sealed class Repository(string location, IObjectStore objects, ObjectCo
         }
     }
 
+    /// <summary>Returns null if the repository has not been created.</summary>
+    public async Task<RepositoryHead?> TryReadHeadAsync(CancellationToken stop) =>
+        await TryReadAsync(HeadName, stop) is { } json
+            ? Parse(HeadName, json, ArchiveJson.Default.RepositoryHead) : null;
+
     /// <summary>If the newest manifests cannot be read, returns the catalog before them together with the
     /// reason.</summary>
     public async Task<(ArchiveCatalog Catalog, RepositoryException? Failure)> LoadAsync(CancellationToken stop)
     {
         var catalog = await ReadAsync(CatalogName, ArchiveJson.Default.ArchiveCatalog, stop);
+        _clusterId = catalog.ClusterId;
         try
         {
-            while (await TryReadAsync(NameOf(Manifests, catalog.Sequence + 1), stop) is { } json)
-                catalog = catalog.With(Parse(Manifests, json, ArchiveJson.Default.ArchiveManifest));
+            while (await TryReadManifestAsync(catalog.Sequence + 1, stop) is { } manifest)
+                catalog = catalog.With(manifest);
             var head = await ReadAsync(HeadName, ArchiveJson.Default.RepositoryHead, stop);
+            CheckOwner(HeadName, head.ClusterId);
             while (catalog.Sequence < head.Sequence)
                 catalog = catalog.With(await ReadManifestAsync(catalog.Sequence + 1, stop));
             return (catalog, null);
@@ -100,20 +109,22 @@ internal sealed class Repository(string location, IObjectStore objects, ObjectCo
         }
     }
 
-    public Task<ArchiveManifest> ReadManifestAsync(long sequence, CancellationToken stop) =>
-        ReadAsync(NameOf(Manifests, sequence), ArchiveJson.Default.ArchiveManifest, stop);
+    /// <summary>The catalog must have been loaded.</summary>
+    public async Task<ArchiveManifest> ReadManifestAsync(long sequence, CancellationToken stop) =>
+        await TryReadManifestAsync(sequence, stop) ?? throw Problem(NameOf(Manifests, sequence), "is missing");
 
     /// <summary>Returns the new catalog, or null if the repository already has a manifest with that number.</summary>
     public async Task<ArchiveCatalog?> TryAppendAsync(
-        ArchiveCatalog catalog, ArchiveManifest manifest, CancellationToken stop)
+        ArchiveCatalog catalog, ArchiveManifest manifest, RepositoryNotes? notes, CancellationToken stop)
     {
+        manifest = manifest with { ClusterId = catalog.ClusterId };
         var next = catalog.With(manifest);
         var json = ArchiveJson.Default;
         if (!await TryCreateAsync(NameOf(Manifests, next.Sequence), manifest, json.ArchiveManifest, stop))
             return null;
         if (next.Sequence % ManifestsPerCatalog == 0 || manifest.OldestMs is not null)
             await WriteAsync(CatalogName, JsonSerializer.SerializeToUtf8Bytes(next, json.ArchiveCatalog), stop);
-        await WriteAsync(HeadName, JsonSerializer.SerializeToUtf8Bytes(HeadOf(next), json.RepositoryHead), stop);
+        await objects.ReplaceAsync(HeadName, Encode(HeadName, HeadOf(next, notes), json.RepositoryHead), stop);
         return next;
     }
 
@@ -136,13 +147,34 @@ internal sealed class Repository(string location, IObjectStore objects, ObjectCo
 
     public void Dispose() => objects.Dispose();
 
-    private static RepositoryHead HeadOf(ArchiveCatalog catalog) => new(catalog.ClusterId, catalog.Sequence);
+    private static RepositoryHead HeadOf(ArchiveCatalog catalog, RepositoryNotes? notes) =>
+        new(catalog.ClusterId, catalog.Sequence, notes);
 
-    private Task<bool> TryCreateAsync<T>(string name, T value, JsonTypeInfo<T> type, CancellationToken stop)
+    private Task<bool> TryCreateAsync<T>(string name, T value, JsonTypeInfo<T> type, CancellationToken stop) =>
+        objects.TryCreateAsync(name, Encode(name, value, type), stop);
+
+    private ArraySegment<byte> Encode<T>(string name, T value, JsonTypeInfo<T> type)
     {
         var content = JsonSerializer.SerializeToUtf8Bytes(value, type);
         var buffer = new byte[ObjectCodec.EncodedBytesMax(content.Length)];
-        return objects.TryCreateAsync(name, new(buffer, 0, codec.Encode(name, content, buffer)), stop);
+        return new(buffer, 0, codec.Encode(name, content, buffer));
+    }
+
+    private async Task<ArchiveManifest?> TryReadManifestAsync(long sequence, CancellationToken stop)
+    {
+        var name = NameOf(Manifests, sequence);
+        if (await TryReadAsync(name, stop) is not { } json)
+            return null;
+        var manifest = Parse(name, json, ArchiveJson.Default.ArchiveManifest);
+        CheckOwner(name, manifest.ClusterId);
+        return manifest;
+    }
+
+    /// <summary>Several clusters may share a key. All other objects have random names, which only these list.</summary>
+    private void CheckOwner(string name, string? clusterId)
+    {
+        if (clusterId is not null && clusterId != _clusterId)
+            throw Problem(name, $"belongs to cluster {clusterId}, but the catalog belongs to cluster {_clusterId}");
     }
 
     private async Task<byte[]?> TryReadAsync(string name, CancellationToken stop)
@@ -170,4 +202,10 @@ internal sealed class Repository(string location, IObjectStore objects, ObjectCo
     }
 }
 
-internal sealed record RepositoryHead(string ClusterId, long Sequence);
+/// <summary>Release 1.3.0 writes no notes.</summary>
+internal sealed record RepositoryHead(string ClusterId, long Sequence, RepositoryNotes? Notes);
+
+/// <summary>What must outlive the settings in the cluster's metadata.</summary>
+/// <param name="RetentionMs">Applies again when a stopped backup is resumed.</param>
+/// <param name="LostDisks">The data directories of the nodes that a recovery has declared lost.</param>
+internal sealed record RepositoryNotes(long RetentionMs, string[] LostDisks);

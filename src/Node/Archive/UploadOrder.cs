@@ -12,6 +12,7 @@ internal sealed record UploadOrder(BackupSettings Settings, string ClusterId, lo
 
     public int Node { get; init; }
 
+    /// <summary>For an empty span, the node only compares the anchor.</summary>
     public LogSpan[] Spans { get; init; } = [];
 
     public SnapshotOrder[] Snapshots { get; init; } = [];
@@ -37,6 +38,12 @@ internal sealed record UploadResult
     public ArchivedSegment? Segment { get; init; }
 
     public ArchivedSnapshot[] Snapshots { get; init; } = [];
+
+    /// <summary>The shards whose logs continue the archived entries. Release 1.3.0 leaves this out.</summary>
+    public int[]? Confirmed { get; init; }
+
+    /// <summary>A shard whose log contradicts the archived entries.</summary>
+    public int? Diverged { get; init; }
 
     public string? Problem { get; init; }
 }

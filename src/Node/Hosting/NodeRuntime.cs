@@ -148,6 +148,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     internal NodeTasks Tasks { get; }
     internal SurroundingsPart? Surroundings { get; set; }
 
+    internal IAdminSource? AdminSource { get; set; }
     internal Autoscaler? Autoscaler { get; set; }
     internal bool HasStarted { get; private set; }
     internal bool HasFailed => Volatile.Read(ref _fatal) != 0;

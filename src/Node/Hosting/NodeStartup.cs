@@ -37,7 +37,7 @@ internal static class NodeStartup
             await SettingsInForce.CheckAsync(options, node.Core.Meta.State, stop);
             PortBinding.Bind("peer-listen", options.PeerListen, node.Transport.Start);
             node.Resp.Listen();
-            var source = new NodeAdminSource(node);
+            var source = node.AdminSource = new NodeAdminSource(node);
             node.Admin = await PortBinding.BindAsync(
                 "admin-listen", options.AdminListen,
                 () => AdminServer.StartAsync(source, node.Logger, options.Tls.Admin ? node.Tls : null, stop));

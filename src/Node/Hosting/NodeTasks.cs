@@ -1,4 +1,6 @@
 using System.Net;
+using ShardStore.Node.Admin;
+using ShardStore.Node.Archive;
 using ShardStore.Node.Sockets;
 using ShardStore.Node.Telemetry;
 
@@ -12,6 +14,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
     private const long MapWaitMicrosMax = 5_000_000;
 
     private readonly CancellationTokenSource _stopping = new();
+    private RepositoryFence? _repository;
     private Task _serving = Task.CompletedTask;
     private Task _archiving = Task.CompletedTask;
     private Task _scaling = Task.CompletedTask;
@@ -24,16 +27,24 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
     public Task PeerListener { get; private set; } = Task.CompletedTask;
 
     private bool CanServe => node.IsReady() && node.Resp.State.Users.IsCurrent && node.Search.HasSearched
-        && node.Fence.HasAsked;
+        && node.Fence.HasAsked && !_repository!.IsPending;
 
     public void Start()
     {
         var stop = _stopping.Token;
         Controller = BackgroundLoop.StopNodeOnFailureAsync(ControlAsync(stop), node.OnFatal, stop);
+        _repository = new RepositoryFence(node.Backup, node.Clock, node.Directory.Identity!.DiskId);
         _serving = BackgroundLoop.StopNodeOnFailureAsync(ServeClientsAsync(stop), node.OnFatal, stop);
         PeerListener = BackgroundLoop.StopNodeOnFailureAsync(node.Transport.Accepting, node.OnFatal, stop);
-        _archiving = BackgroundLoop.RestartOnFailureAsync(
-            "continuous backup", () => node.Backup.RunAsync(stop), node.Logger, stop);
+        _archiving = Task.WhenAll(
+            BackgroundLoop.RestartOnFailureAsync(
+                "continuous backup", () => node.Backup.RunAsync(stop), node.Logger, stop),
+            BackgroundLoop.RestartOnFailureAsync(
+                "the start of the continuous backup",
+                () => BackupStart.RunConfiguredAsync(node.AdminSource!, () => CanServe, stop), node.Logger, stop),
+            BackgroundLoop.RestartOnFailureAsync(
+                "the check of the backup repository", () => _repository.RunAsync(node.Fence.OnRejected, stop),
+                node.Logger, stop));
         _scaling = BackgroundLoop.RestartOnFailureAsync(
             "automatic scaling", () => node.Autoscaler!.RunAsync(stop), node.Logger, stop);
         _fencing = BackgroundLoop.RestartOnFailureAsync(

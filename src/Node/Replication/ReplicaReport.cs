@@ -21,6 +21,12 @@ internal sealed record ReplicaReport(int Shard, ulong Replica, ulong Term, ulong
 
     public long Bytes { get; init; }
 
+    /// <summary>A random number that changes when the node restarts. Release 1.3.0 reports 0.</summary>
+    public long Process { get; init; }
+
+    /// <summary>The node's time when it reported. Release 1.3.0 reports 0.</summary>
+    public long WallMs { get; init; }
+
     public int Node => ReplicaHost.NodeOf(new ReplicaId(Replica));
 
     /// <summary>Must be called on the group's loop.</summary>

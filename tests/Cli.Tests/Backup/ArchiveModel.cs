@@ -12,6 +12,12 @@ internal sealed class ArchiveModel(int seed, bool losesLogs)
     private static readonly BackupSettings s_settings = new("/model", RetentionMs: 120_000, null, 0);
 
     private readonly Random _random = new(seed);
+
+    /// <summary>Even seeds model release 1.3.0, whose nodes compare no anchors.</summary>
+    private readonly long _process = seed % 2;
+
+    /// <summary>In a third of the histories, the clocks differ by twice the usual limit.</summary>
+    private readonly int _lagMs = seed % 3 == 0 ? 2_000 : 0;
     private readonly List<ShardRange> _map = [new(1, 0, 8191), new(2, 8192, 16383)];
     private readonly Dictionary<int, ulong> _first = [];
     private readonly List<(UploadOrder Order, UploadResult Result)> _running = [];
@@ -19,6 +25,9 @@ internal sealed class ArchiveModel(int seed, bool losesLogs)
     private ReshardRecord? _reshard;
 
     public long NowMs { get; private set; } = 1_000_000;
+
+    /// <summary>The newest time that a round can promise.</summary>
+    public long CompleteMs => NowMs - 2_000 - _lagMs;
 
     public ArchiveCatalog Catalog { get; private set; } = new("model") { Metadata = [new(0, "", "metadata/0")] };
 
@@ -43,7 +52,10 @@ internal sealed class ArchiveModel(int seed, bool losesLogs)
             _running.Clear();
         }
         var reports = _map.Concat(_reshard?.Parents ?? []).Where(_ => !Happens(10)).Select(ReportOf);
-        var survey = new ArchiveSurvey(NowMs, 0, [.. _map], _reshard, reports.ToLookup(report => report.Shard));
+        var survey = new ArchiveSurvey(NowMs, 0, [.. _map], _reshard, reports.ToLookup(report => report.Shard))
+        {
+            LagMs = _lagMs,
+        };
         var orders = _planner.Plan(Catalog, survey, [.. _running.Select(each => each.Order)]);
         Write();
         _running.AddRange(orders.Select(order => (order, Happens(5) ? new() : Upload(order, isPartial: Happens(5)))));
@@ -62,7 +74,7 @@ internal sealed class ArchiveModel(int seed, bool losesLogs)
     {
         foreach (var log in _map.Where(range => _random.Next(1 + (range.Id % 3 * 8)) == 0)
             .Select(range => Logs[range.Id]))
-            log.Add(Math.Max(log[^1], NowMs + _random.Next(-1_999, 2_000)));
+            log.Add(Math.Max(log[^1], NowMs + _random.Next(-1_999 - _lagMs, 2_000)));
     }
 
     private void Reshard(bool mayStart)
@@ -96,21 +108,32 @@ internal sealed class ArchiveModel(int seed, bool losesLogs)
             IsLeader = true,
             IsSealed = Children.ContainsKey(range.Id),
             Voters = [replica],
+            Process = _process,
         };
     }
 
     private UploadResult Upload(UploadOrder order, bool isPartial)
     {
-        var spans = order.Spans.Select(span => isPartial ? span with { Last = span.First } : span).Select(span =>
+        var spans = order.Spans.Where(span => span.First <= span.Last)
+            .Select(span => isPartial ? span with { Last = span.First } : span).Select(span =>
             Children.ContainsKey(span.Shard) && span.Last == (ulong)Logs[span.Shard].Count
                 ? span with { SealedMs = Logs[span.Shard][^1] } : span);
         var snapshots = order.Snapshots.Select(wanted =>
         {
             var log = Logs[wanted.Range.Id];
             log.Add(log[^1]);
-            var added = new ShardBase((ulong)log.Count, Math.Max(log[^1], order.TimeMs)) { Snapshot = new("s", 1, 1) };
+            var added = new ShardBase((ulong)log.Count, Math.Max(log[^1], order.TimeMs))
+            {
+                Snapshot = new("s", 1, 1),
+                Anchor = _process == 0 ? null : new(1, 0, null),
+            };
             return new ArchivedSnapshot(wanted.Range, added, order.Sequence, wanted.FollowsGap);
         });
-        return new() { Segment = new(new Blob("l", 1, 1), order.Sequence, [.. spans]), Snapshots = [.. snapshots] };
+        return new()
+        {
+            Segment = new(new Blob("l", 1, 1), order.Sequence, [.. spans]),
+            Snapshots = [.. snapshots],
+            Confirmed = _process == 0 ? null : [.. order.Spans.Select(span => span.Shard)],
+        };
     }
 }

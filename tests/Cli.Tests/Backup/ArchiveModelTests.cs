@@ -26,13 +26,15 @@ public sealed class ArchiveModelTests
                 foreach (var (fromMs, toMs) in catalog.Windows())
                     Array.ForEach([fromMs, (fromMs + toMs) / 2, toMs], timeMs => Check(model, catalog, timeMs));
             }
-            Assert.Equal(model.NowMs - 2_000, model.Catalog.Windows()[^1].ToUnixMs);
+            foreach (var recipe in ShardRecipe.BetweenSnapshots(model.Catalog.ShardsOf(0)))
+                Assert.True(ReachedIndex(model, model.Catalog, recipe) >= recipe.LastIndex, $"{recipe} has no log");
+            Assert.Equal(model.CompleteMs, model.Catalog.Windows()[^1].ToUnixMs);
             Assert.InRange(model.NowMs - model.Catalog.OldestMs, 120_000, 240_000);
         });
 
     private static void Check(ArchiveModel model, ArchiveCatalog catalog, long timeMs)
     {
-        var recipes = ShardRecipe.For(catalog, timeMs, startsEarlier: timeMs % 2 == 0);
+        var recipes = ShardRecipe.For(catalog, timeMs);
         Assert.Equal(
             recipes.Select(recipe => recipe.Shard.Range.FirstSlot).Append(16384),
             recipes.Select(recipe => recipe.Shard.Range.LastSlot + 1).Prepend(0));
@@ -43,14 +45,17 @@ public sealed class ArchiveModelTests
             var (log, index) = (model.Logs[recipe.Id], recipe.Base.Index);
             var needed = (ulong)log.Count(ms => ms <= recipe.UntilMs);
             Assert.True(index <= needed && (needed == 0 || log[(int)needed - 1] <= timeMs), $"{recipe} is too late");
-            var kept = model.Manifests.Take((int)catalog.Sequence).SelectMany(manifest => manifest.Segments)
-                .Where(segment => segment.Sequence >= recipe.Base.FirstManifest);
-            foreach (var span in kept.SelectMany(segment => segment.Spans).Where(span => span.Shard == recipe.Id))
-                index = span.First <= index + 1 ? Math.Max(index, span.Last) : index;
+            index = ReachedIndex(model, catalog, recipe);
             // Markers, seals and openings repeat the previous time, and only a parent needs them.
             Assert.True(
                 index >= needed || (recipe.UntilMs == timeMs && log[(int)needed - 1] == log[(int)index - 1]),
                 $"shard {recipe.Id} has {index} of {needed} entries at {timeMs}");
         }
     }
+
+    private static ulong ReachedIndex(ArchiveModel model, ArchiveCatalog catalog, ShardRecipe recipe) => model.Manifests
+        .Take((int)catalog.Sequence).SelectMany(manifest => manifest.Segments)
+        .Where(segment => segment.Sequence >= recipe.Base.FirstManifest)
+        .SelectMany(segment => segment.Spans).Where(span => span.Shard == recipe.Id)
+        .Aggregate(recipe.Base.Index, (index, span) => span.First <= index + 1 ? Math.Max(index, span.Last) : index);
 }

@@ -39,8 +39,8 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
     private async Task RecoveryAsync()
     {
         const string backup = "backups/continuous";
-        var request = new ContinuousBackupRequest("/backup/continuous");
-        var settings = new BackupSettings(request.Location, request.RetentionSeconds * 1000L, null, cluster.WallMs);
+        var request = new ContinuousBackupRequest("/backup/continuous", RetentionSeconds: 604_800);
+        var settings = new BackupSettings(request.Location!, 604_800_000, null, cluster.WallMs);
         api.Declare(
             Put, backup, request,
             ContinuousBackupView.Of(new(settings, [], new Dictionary<int, ulong>()), cluster.WallMs));

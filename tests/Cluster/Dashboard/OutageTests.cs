@@ -21,7 +21,8 @@ public sealed class OutageTests
         ["/shards/3", @"\tleader\tin sync", "Requests/s in the next"],
         ["/balancing", @"Controller\s+n\d", "short of"],
         ["/workload", "Hot keys", "Slow log"],
-        ["/backups", @"Shards with a record\s+6 of 6", @"Newest restorable time\s+\d.* ago"],
+        ["/backups", @"Shards with a record\s+6 of 6", @"Newest restorable time\s+\d.* ago", @"Retention\s+7 d",
+            @"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\s"],
         ["/events", "Bootstrapped cluster"],
         ["/runbook", "A node is down", "A disk is full"],
         // On a busy machine, the nodes may raise alerts about stalls and CPU.
@@ -63,7 +64,7 @@ public sealed class OutageTests
     {
         await using var cluster = await LiveCluster.StartAsync(s_shape);
         await using var page = await BrowserPage.OpenAsync(cluster.AdminPorts[0], "/backups");
-        await page.WaitTextAsync("No node remembers a backup.");
+        await page.WaitTextAsync("No single backup has been taken since the nodes started.");
         await Ctl.RunAsync(cluster.AdminPorts[0], "backup", "--to", Path.Combine(cluster.Folder, "backup"));
         await page.WaitTextAsync("No continuous backup is running.");
         await Ctl.RunAsync(cluster.AdminPorts[0], "backup", "start", "--to", Path.Combine(cluster.Folder, "archive"));

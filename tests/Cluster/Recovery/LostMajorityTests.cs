@@ -81,6 +81,13 @@ public sealed class LostMajorityTests(ITestOutputHelper output)
         await api.AwaitBackupAsync();
         var verified = await Ctl.RunAsync(cluster.AdminPorts[0], "backup", "verify", "--from", repository);
         Assert.Contains($"intact: {client.Call("DBSIZE")[1..]} keys in 6 shards", verified);
+
+        // The lost nodes return together, and only the repository knows of the recovery.
+        await cluster.KillAsync(0);
+        Array.ForEach([1, 2], cluster.Start);
+        foreach (var (code, errors) in await Task.WhenAll(
+            cluster.WaitEndAsync(1, LiveCluster.ReadyTimeout), cluster.WaitEndAsync(2, LiveCluster.ReadyTimeout)))
+            Assert.True(code == 1 && errors.Contains("declared lost", StringComparison.Ordinal), errors);
     }
 
     /// <summary>Shard N is on the nodes N to N + 2, so the shards have between none and three survivors.</summary>

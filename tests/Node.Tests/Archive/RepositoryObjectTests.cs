@@ -60,10 +60,32 @@ public sealed class RepositoryObjectTests : IDisposable
         var (empty, _) = await repository.LoadAsync(default);
 
         var results = await Task.WhenAll(Enumerable.Range(1, 8).Select(
-            version => repository.TryAppendAsync(empty, new(0, new VersionBound((ulong)version, 0)), default)));
+            version => repository.TryAppendAsync(empty, new(0, new VersionBound((ulong)version, 0)), null, default)));
 
         var winner = Assert.Single(results.OfType<ArchiveCatalog>());
         Assert.Equal(winner.Versions, (await repository.LoadAsync(default)).Catalog.Versions);
+    }
+
+    [Theory]
+    [InlineData("manifests/000000000001")]
+    [InlineData("head")]
+    [InlineData("catalog")]
+    public async Task An_object_of_another_cluster_with_the_same_key_is_rejected(string name)
+    {
+        var key = Path.Combine(_folder, "key");
+        await File.WriteAllTextAsync(key, new string('k', 44));
+        foreach (var cluster in new[] { "ours", "theirs" })
+        {
+            using var written = Repository.Open(Path.Combine(_folder, cluster), key);
+            await written.InitializeAsync(cluster, default);
+            await written.TryAppendAsync(new(cluster), new(0, default), null, default);
+        }
+        using var repository = Repository.Open(Path.Combine(_folder, "ours"), key);
+        Assert.Null((await repository.LoadAsync(default)).Failure);
+
+        File.Copy(Path.Combine(_folder, "theirs", name), Path.Combine(_folder, "ours", name), overwrite: true);
+
+        Assert.Contains("belongs to cluster theirs", (await repository.LoadAsync(default)).Failure?.Message);
     }
 
     [Fact]

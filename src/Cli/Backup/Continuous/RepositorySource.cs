@@ -13,7 +13,6 @@ internal sealed class RepositorySource(
     private const int WindowsShown = 5;
 
     private RepositoryException? _failure;
-    private bool _isVerifying;
 
     public string ClusterId => catalog.ClusterId;
 
@@ -53,12 +52,13 @@ internal sealed class RepositorySource(
 
     public async Task<IReadOnlyList<SourceShard>> PrepareAsync(string directory, CancellationToken stop)
     {
-        var wanted = ShardRecipe.For(catalog, timeMs, startsEarlier: _isVerifying);
+        var wanted = ShardRecipe.For(catalog, timeMs);
         ShardRecipe[] all = [.. wanted.SelectMany(recipe => recipe.WithAncestors()).DistinctBy(recipe => recipe.Id)];
         var log = new LogDownload(repository, directory, progress);
         await log.RunAsync(catalog, all, stop);
         progress.Begin("rebuilding the shards", log.Bytes + all.Sum(recipe => recipe.Base.Snapshot?.Bytes ?? 0));
-        var (rebuild, sizes) = (new ShardRebuild(repository, log, directory, progress), new Dictionary<int, long>());
+        var rebuild = new ShardRebuild(repository, log, directory, progress) { TimeMs = timeMs };
+        var sizes = new Dictionary<int, long>();
         foreach (var recipe in all)
         {
             sizes[recipe.Id] = await rebuild.BuildAsync(recipe, stop);
@@ -68,11 +68,12 @@ internal sealed class RepositorySource(
             recipe.Shard.Range, sizes[recipe.Id], () => Task.FromResult(rebuild.Open(recipe.Id))))];
     }
 
-    /// <summary>Reads every object that any restorable time needs, and returns those times. From then on, the shards
-    /// are rebuilt so that the log is compared with their snapshots.</summary>
-    public async Task<RestoreWindow[]> CheckAllAsync(CancellationToken stop)
+    /// <summary>Reads every object that any restorable time needs, checks that they form one history, and returns
+    /// those times.</summary>
+    public async Task<RestoreWindow[]> CheckAllAsync(string directory, CancellationToken stop)
     {
-        _isVerifying = _failure is null ? true : throw _failure;
+        if (_failure is not null)
+            throw _failure;
         progress.Begin("checking the objects", totalBytes: 0);
         await ReadAsync(catalog.BaseObjects());
         var first = catalog.FirstManifest;
@@ -81,6 +82,7 @@ internal sealed class RepositorySource(
             await ReadAsync(manifests.SelectMany(manifest => manifest.Segments)
                 .Where(segment => segment.Sequence >= first).SelectMany(segment => segment.Blob.Names()));
         }
+        await new HistoryCheck(repository, catalog, progress).RunAsync(directory, stop);
         return catalog.Windows();
 
         Task ReadAsync(IEnumerable<string> names) => Parallel.ForEachAsync(

@@ -10,6 +10,12 @@ internal sealed class ShardRebuild(Repository repository, LogDownload log, strin
 {
     private readonly HashSet<long> _committed = [];
 
+    /// <summary>The time that is restored.</summary>
+    public long TimeMs { get; init; } = long.MaxValue;
+
+    /// <summary>Receives the version of entry 0 for each snapshot that is opened.</summary>
+    public Dictionary<Blob, ulong> VersionBases { get; init; } = [];
+
     /// <summary>The parents must have been built. Returns the size of the shard.</summary>
     public async Task<long> BuildAsync(ShardRecipe recipe, CancellationToken stop)
     {
@@ -19,12 +25,14 @@ internal sealed class ShardRebuild(Repository repository, LogDownload log, strin
         using var store = recipe.Base.Snapshot is null
             ? UnpackedShard.Engine.Create(PathOf(recipe.Id)) : UnpackedShard.Engine.Open(PathOf(recipe.Id), out state);
         var shard = new ShardStateMachine(store, state?.ClockMs ?? 0, startsClosed: state is null);
-        var replay = new LogReplay(shard, recipe.Base.Index);
+        var replay = new LogReplay(shard, recipe.Base.Index) { DecisionsSinceMs = TimeMs - ShardRecipe.SkewMsMax };
         var hashes = recipe.Shard.Bases.Where(each => each.Snapshot is not null).ToLookup(each => each.Index);
         if (state is null)
             Inherit(recipe, replay);
         else
             Check(recipe.Base, store.ComputeContentHash());
+        if (recipe.Base.Snapshot is { } opened)
+            VersionBases[opened] = shard.VersionAt(0);
         foreach (var entry in log.EntriesOf(recipe.Id))
         {
             stop.ThrowIfCancellationRequested();
@@ -34,7 +42,7 @@ internal sealed class ShardRebuild(Repository repository, LogDownload log, strin
             foreach (var passed in hashes[replay.Index])
                 Check(passed, store.ContentHash);
         }
-        _committed.UnionWith(shard.Intents.All.Where(intent => intent.IsDecision).Select(intent => intent.Id));
+        _committed.UnionWith(replay.Decisions);
         if (replay.Index != state?.AppliedIndex)
             store.WriteCheckpoint(new CheckpointState(replay.Index, AppliedTerm: 0, [], shard.ClockMs));
         return store.LiveBytes;
@@ -43,14 +51,14 @@ internal sealed class ShardRebuild(Repository repository, LogDownload log, strin
         {
             if (hash != expected.ContentHash)
             {
-                throw new BackupException($"{repository.Location}: shard {recipe.Id} has the content hash {hash:x16} "
-                    + $"at entry {expected.Index}, but the cluster had {expected.ContentHash:x16}");
+                throw HistoryCheck.Failure(repository, recipe.Id, $"has the content hash {hash:x16} at entry "
+                    + $"{expected.Index}, but the cluster had {expected.ContentHash:x16}");
             }
         }
     }
 
     /// <summary>All shards must have been built. The logs up to any time contain the causes of each step of a
-    /// transaction, so a prepared one is committed exactly if its home shard holds the decision.</summary>
+    /// transaction, so a prepared one is committed exactly if its home shard has decided so.</summary>
     public UnpackedShard Open(int id)
     {
         var unpacked = UnpackedShard.Open(PathOf(id));

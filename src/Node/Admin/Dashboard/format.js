@@ -31,7 +31,8 @@ export const bytes = orDash(value => {
 export const span = orDash(ms => {
   const seconds = ms / 1000;
   if (seconds < 120) return `${seconds < 10 ? digits(seconds) : Math.round(seconds)} s`;
-  return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${digits(seconds / 3600)} h`;
+  if (seconds < 7200) return `${Math.round(seconds / 60)} min`;
+  return seconds < 172_800 ? `${digits(seconds / 3600)} h` : `${digits(seconds / 86_400)} d`;
 });
 
 /** A probability is never rounded to impossible or certain.

@@ -13,7 +13,9 @@ internal static class Phrases
     {
         < 10 => seconds.ToString("0.#", CultureInfo.InvariantCulture) + " s",
         < 300 => seconds.ToString("0", CultureInfo.InvariantCulture) + " s",
-        _ => (seconds / 60).ToString("0", CultureInfo.InvariantCulture) + " min",
+        < 7200 => (seconds / 60).ToString("0", CultureInfo.InvariantCulture) + " min",
+        < 172_800 => (seconds / 3600).ToString("0.#", CultureInfo.InvariantCulture) + " h",
+        _ => (seconds / 86_400).ToString("0.#", CultureInfo.InvariantCulture) + " d",
     };
 
     public static string Bytes(double bytes) => bytes switch

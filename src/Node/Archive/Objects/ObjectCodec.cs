@@ -7,7 +7,7 @@ using ShardStore.Storage.Segments;
 namespace ShardStore.Node.Archive.Objects;
 
 /// <summary>Compresses, checks and optionally encrypts the objects of a repository. The checksum and the authentication
-/// tag cover the object's name, so no object can stand in for another. Each object has its own AES-256-GCM key, which
+/// tag cover the object's name, so no object can be renamed. Each object has its own AES-256-GCM key, which
 /// is derived from the repository's key and a random salt.
 /// <code>crc:4 "SSAR" version:1 flags:1 content-length:4 [key-id:8 salt:16 tag:16] payload</code></summary>
 internal sealed class ObjectCodec(byte[]? key)

@@ -1,6 +1,6 @@
 import { read } from '../api.js';
 import { element, show, table } from '../elements.js';
-import { bytes, moment, span } from '../format.js';
+import { bytes, clock, moment, span } from '../format.js';
 import { byClusterSize } from '../panels.js';
 import { colored, facts, missingNote, nodeLink, note, shardLink, withCode } from '../text.js';
 
@@ -12,27 +12,35 @@ export default () => ({
   panels: [
     { id: 'continuous', title: 'Continuous backup', everyMs: byClusterSize, refresh: showContinuous },
     { id: 'instructions', title: 'Back up and restore', refresh: showInstructions },
-    { id: 'backups', title: 'Shards sent to a backup client', everyMs: byClusterSize, refresh: showBackups },
+    { id: 'backups', title: 'Single backups', everyMs: byClusterSize, refresh: showBackups },
   ],
 });
 
 async function showContinuous() {
   /** @type {Api.ContinuousBackupView} */
   const backup = await read('backups/continuous');
+  const problem = backup.problem ? element('p', { class: 'problem' }, ...withCode(backup.problem)) : null;
   if (!backup.windows) {
-    show('continuous', element('p', {}, 'No continuous backup is running.'));
+    show('continuous', problem, element('p', {}, 'No continuous backup is running.'));
     return;
   }
   const newest = backup.windows.length === 0 ? 'none' : `${span(1000 * (backup.ageSeconds ?? 0))} ago`;
-  const periods = backup.windows.map(({ fromUnixMs, toUnixMs }) =>
-    `${new Date(fromUnixMs).toISOString()} to ${new Date(toUnixMs).toISOString()}`);
-  show('continuous', backup.problem ? element('p', { class: 'problem' }, backup.problem) : null,
+  show('continuous', problem,
     facts([
       ['Newest restorable time', colored(backup.isBehind ? 'error' : '', newest)],
       ['Retention', span(1000 * (backup.retentionSeconds ?? 0))], ['Encrypted', backup.isEncrypted ? 'yes' : 'no'],
     ]),
-    element('pre', {}, [backup.location, ...periods].join('\n')));
+    element('pre', {}, backup.location),
+    backup.windows.length === 0 ? null : table([['Restorable from (UTC)'], ['To'], ['Length', 'number']],
+      backup.windows, (/** @type {Api.RestoreWindow} */ period) => period.fromUnixMs,
+      // Rounding inward keeps both ends restorable.
+      (/** @type {Api.RestoreWindow} */ { fromUnixMs, toUnixMs }) => [
+        dateAndTime(Math.min(fromUnixMs + 999, toUnixMs)), dateAndTime(toUnixMs), span(toUnixMs - fromUnixMs)]));
 }
+
+/** A form that `ctl restore --at` accepts.
+ * @param {number} unixMs */
+const dateAndTime = unixMs => `${new Date(unixMs).toISOString().slice(0, 10)} ${clock(unixMs)}`;
 
 /** @param {import('../panels.js').State} state */
 function showInstructions({ cluster }) {
@@ -50,7 +58,9 @@ async function showBackups({ cluster }) {
   const { shards, missingNodes } = await read('backups');
   /** @param {Api.ShardBackupView} sent */
   const age = sent => `${span(Math.max(0, cluster.unixMs - sent.unixMs))} ago`;
-  const content = shards.length === 0 ? [element('p', {}, 'No node remembers a backup.')] : [
+  const content = shards.length === 0 ? [
+    element('p', {}, 'No single backup has been taken since the nodes started.'),
+  ] : [
     facts([
       ['Shards with a record',
         colored(shards.length < cluster.shardCount ? 'warning' : '', `${shards.length} of ${cluster.shardCount}`)],

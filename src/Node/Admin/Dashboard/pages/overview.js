@@ -52,7 +52,7 @@ function showTotals({ cluster, nodes }) {
 
 /** @param {Api.ClusterView} cluster */
 function backupAge({ backupAgeSeconds, problems = [] }) {
-  const isBehind = problems.some(problem => problem.kind === 'backupBehind');
+  const isBehind = problems.some(({ kind }) => kind === 'backupBehind' || kind === 'backupDiverged');
   return backupAgeSeconds == null ? link('/backups', 'not running')
     : colored(isBehind ? 'problem' : '', span(1000 * backupAgeSeconds));
 }
