@@ -42,6 +42,7 @@ public sealed class RollbackTests(ITestOutputHelper output)
         IPEndPoint[] standalone = [.. cluster.StandalonePorts.Select(port => new IPEndPoint(IPAddress.Loopback, port))];
         transactions.Start(standalone);
         await load.AdvanceAsync();
+        var backup = release == "1.2.0" ? null : await StartBackupAsync(cluster, api);
 
         await SwitchAsync(cluster, load, program: null, 0, 1);
         (await FinalizeAsync(cluster)).AssertRefused(1, $"n3 runs release {release}", $"n4 runs release {release}");
@@ -76,6 +77,12 @@ public sealed class RollbackTests(ITestOutputHelper output)
         await MoveAsync(cluster, api, shard: 5);
         await load.AdvanceAsync();
         await load.VerifyAsync();
+        if (backup is not null)
+        {
+            await api.AwaitBackupAsync();
+            var verified = await CtlAsync(cluster, ["backup", "verify", "--temp", cluster.Folder, "--from", .. backup]);
+            Assert.Single(verified.Split("restorable from")[1..]);
+        }
         if (crossesShards)
             await transactions.CheckAsync(standalone[0]);
         var corrupt = (await api.EventsAsync()).Where(entry => entry.Kind == EventKinds.Corruption);
@@ -102,6 +109,17 @@ public sealed class RollbackTests(ITestOutputHelper output)
         mixed.StartProgram(1, previous);
         await mixed.WaitReadyAsync();
         Assert.Contains($"n2 runs release {release}", await CtlAsync(mixed, "upgrade", "status"));
+    }
+
+    /// <summary>Returns the repository and the option for its key.</summary>
+    private static async Task<string[]> StartBackupAsync(LiveCluster cluster, AdminApi api)
+    {
+        var key = Path.Combine(cluster.Folder, "key");
+        await File.WriteAllTextAsync(key, new string('k', 44));
+        string[] words = [Path.Combine(cluster.Folder, "repository"), "--key-file", key];
+        await CtlAsync(cluster, ["backup", "start", "--to", .. words]);
+        await api.AwaitBackupAsync();
+        return words;
     }
 
     private static async Task<string> BuildAsync(string release)
