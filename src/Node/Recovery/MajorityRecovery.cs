@@ -58,6 +58,9 @@ public sealed class MajorityRecovery
             return ([], false);
         // A split that the metadata has lost began after its last surviving change.
         var sinceMs = plan.Shards.Select(shard => shard.LastMs).Append(plan.Metadata?.LastMs ?? long.MaxValue).Min();
+        // A node of an earlier release knows neither that field nor this request.
+        if (plan.Continuing.Any(replica => replica.NamedShards is null))
+            return ([], true);
         var answers = await Task.WhenAll(plan.Continuing.GroupBy(replica => replica.State.Node).Select(node =>
             _traces.AskAsync(node.Key, new([.. node.Select(replica => replica.State.Shard)], sinceMs), stop)));
         var traces = answers.SelectMany(answer => answer.Value?.Traces ?? []);
