@@ -35,35 +35,37 @@ public sealed class MetaGroup(
             ProposeThere(command, done);
     }
 
-    public MetaView View(ShardMap map) => new()
+    public MetaView View(ShardMap map) => View(map, State);
+
+    public MetaView View(ShardMap map, MetaState state) => new()
     {
         IsLeader = IsLeader,
         LeaderNode = LeaderNode,
         Voters = consensus.Members.Voters,
         Map = map,
-        Nodes = [.. State.Nodes.Values],
-        Shards = [.. State.Shards.Values],
-        Migrations = [.. State.Migrations.Values.Where(
-            (migration, at) => !migration.IsOver || at >= State.Migrations.Count - EndedShown)],
-        RecordedMigrations = [.. State.Migrations.Values],
-        Reshards = State.Reshards,
-        FoundingShards = State.FoundingShards,
-        SplitsByDefault = State.Cluster?.SplitsByDefault ?? false,
-        ReplicaCount = State.ReplicaCount,
-        InitialNodes = State.Cluster?.FoundingNodes ?? 0,
-        Removed = State.Removed,
-        Scaling = State.Cluster?.Scaling ?? ScalingRecord.Empty,
-        Level = State.Level,
-        FinalizedLevel = State.FinalizedLevel,
-        HasAllInitialNodes = State.HasAllInitialNodes,
-        Events = [.. State.Events.Values],
-        Parameters = State.Cluster?.Parameters ?? [],
-        Policy = State.Policy,
-        Policies = [.. State.Policies.Values],
-        Learning = State.Learning,
-        Models = State.Models,
-        Recommendations = [.. State.Recommendations.Values],
-        ModelBytes = State.ModelBytes,
+        Nodes = [.. state.Nodes.Values],
+        Shards = [.. state.Shards.Values],
+        Migrations = [.. state.Migrations.Values.Where(
+            (migration, at) => !migration.IsOver || at >= state.Migrations.Count - EndedShown)],
+        RecordedMigrations = [.. state.Migrations.Values],
+        Reshards = state.Reshards,
+        FoundingShards = state.FoundingShards,
+        SplitsByDefault = state.Cluster?.SplitsByDefault ?? false,
+        ReplicaCount = state.ReplicaCount,
+        InitialNodes = state.Cluster?.FoundingNodes ?? 0,
+        Removed = state.Removed,
+        Scaling = state.Cluster?.Scaling ?? ScalingRecord.Empty,
+        Level = state.Level,
+        FinalizedLevel = state.FinalizedLevel,
+        HasAllInitialNodes = state.HasAllInitialNodes,
+        Events = [.. state.Events.Values],
+        Parameters = state.Cluster?.Parameters ?? [],
+        Policy = state.Policy,
+        Policies = [.. state.Policies.Values],
+        Learning = state.Learning,
+        Models = state.Models,
+        Recommendations = [.. state.Recommendations.Values],
+        ModelBytes = state.ModelBytes,
     };
 
     private void ProposeThere(MetaCommand command, Action<MetaResult> done)

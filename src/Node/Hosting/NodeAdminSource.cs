@@ -31,6 +31,7 @@ public sealed class NodeAdminSource : IAdminSource
 
     private readonly NodeRuntime _node;
     private readonly ShardBackups _backups;
+    private readonly UnconfirmedMetadata _unconfirmed;
     private long _leaderChanges;
 
     public NodeAdminSource(NodeRuntime node)
@@ -38,6 +39,7 @@ public sealed class NodeAdminSource : IAdminSource
         _node = node;
         _backups = new ShardBackups(node.Core.Hosts);
         StartedMs = node.Clock.MonotonicMicros / 1000;
+        _unconfirmed = new UnconfirmedMetadata(node, StartedMs);
         foreach (var host in node.Core.Hosts.All)
             host.LeadershipChanged += _ => Interlocked.Increment(ref _leaderChanges);
     }
@@ -76,8 +78,15 @@ public sealed class NodeAdminSource : IAdminSource
 
     public bool IsReachable(int node) => _node.Core.Routing.IsReachable(node);
 
-    public Task<MetaView> ViewAsync(CancellationToken cancellation) =>
-        _node.Loops.AskFirstAsync(() => _node.Core.Meta.View(_node.Core.Routing.Map), AskTimeout, cancellation);
+    public async Task<MetaView> ViewAsync(CancellationToken cancellation)
+    {
+        var meta = _node.Core.Meta;
+        var (view, isUnconfirmed) = await _node.Loops.AskFirstAsync(
+            () => (meta.View(_node.Core.Routing.Map), _unconfirmed.IsNeeded), AskTimeout, cancellation);
+        return isUnconfirmed && await _unconfirmed.State.WaitAsync(cancellation) is { } state
+            ? await _node.Loops.AskFirstAsync(() => meta.View(state.ToShardMap(), state), AskTimeout, cancellation)
+            : view;
+    }
 
     public async Task<NodeFigures> FiguresAsync(CancellationToken cancellation)
     {

@@ -23,6 +23,14 @@ internal sealed class SurvivorSurvey(ReplicaHosts hosts, MetaGroup meta)
         return new SurvivorReport(hosts.First.Options.Node, layout, [replica with { LastMs = clockMs }, .. shards]);
     }
 
+    /// <summary>The metadata as it is after all entries of this node's log, or null if it is corrupt.</summary>
+    public async Task<MetaState?> PreviewAsync()
+    {
+        var preview = await hosts.First.AskAsync(() => hosts.First.Group(BootstrapLayout.MetaGroup)!.IsBroken
+            ? null : PreparePreview([.. meta.Consensus.ReadPending()]));
+        return preview?.Invoke().State;
+    }
+
     private static SurvivingReplica Describe(ReplicaGroup group)
     {
         group.Raft.TryGetTerm(group.Raft.LastIndex, out var term);
@@ -53,13 +61,23 @@ internal sealed class SurvivorSurvey(ReplicaHosts hosts, MetaGroup meta)
     {
         var group = hosts.First.Group(BootstrapLayout.MetaGroup)!;
         var replica = meta.Consensus is DotNextConsensus ? AsOrdered(Describe(group)) : Describe(group);
-        var (pending, copy) = (meta.Consensus.ReadPending().ToArray(), new MetadataCopy());
+        var pending = meta.Consensus.ReadPending().ToArray();
         var (layout, clockMs) = (ClusterLayout.Of(meta.State), meta.Machine.ClockMs);
         if (pending.Length == 0 || group.IsBroken)
             return (replica, group.IsBroken ? null : () => (layout, clockMs));
+        var preview = PreparePreview(pending);
+        return (replica, () => LayoutOf(preview()));
+
+        static (ClusterLayout?, long) LayoutOf((MetaState State, long ClockMs) found) =>
+            (ClusterLayout.Of(found.State), found.ClockMs);
+    }
+
+    private Func<(MetaState State, long ClockMs)> PreparePreview(ReadOnlyMemory<byte>[] pending)
+    {
+        var (copy, clockMs) = (new MetadataCopy(), meta.Machine.ClockMs);
         for (var cursor = 0UL; (cursor = meta.Machine.Store.Scan(cursor, int.MaxValue, copy)) != 0;)
             continue;
-        return (replica, () => Preview(copy, clockMs, pending));
+        return () => Preview(copy, clockMs, pending);
     }
 
     /// <summary>With DotNext, each node's own log is local, and only the positions of commands can be
@@ -77,7 +95,7 @@ internal sealed class SurvivorSurvey(ReplicaHosts hosts, MetaGroup meta)
         },
     };
 
-    private (ClusterLayout?, long) Preview(MetadataCopy copy, long clockMs, ReadOnlyMemory<byte>[] pending)
+    private (MetaState, long) Preview(MetadataCopy copy, long clockMs, ReadOnlyMemory<byte>[] pending)
     {
         var (stores, directory) = (hosts.First.Stores, $"preview-{Guid.NewGuid():N}");
         try
@@ -87,7 +105,7 @@ internal sealed class SurvivorSurvey(ReplicaHosts hosts, MetaGroup meta)
             var machine = new MetaStateMachine(store, clockMs);
             foreach (var command in pending)
                 machine.Apply(index: 1, command.Span, waiting: null);
-            return (ClusterLayout.Of(machine.State), machine.ClockMs);
+            return (machine.State, machine.ClockMs);
         }
         finally
         {

@@ -27,6 +27,9 @@ internal sealed class InitialNodes(ControlPlaneKind plane, bool usesFile) : IAsy
     /// </summary>
     public string Host { get; set; } = "127.0.0.1";
 
+    /// <summary>Stopping a node has the effect of killing it.</summary>
+    public bool StopsAbruptly { get; init; }
+
     public NodeRuntime this[int node] => _running[node];
 
     public static Task UntilAsync(Func<bool> isSo, string what) => Waiting.UntilAsync(isSo, s_patience, () => what);
@@ -41,6 +44,7 @@ internal sealed class InitialNodes(ControlPlaneKind plane, bool usesFile) : IAsy
             _running[node] = await NodeRuntime.StartAsync(OptionsOf(node, disk), new NodeEnvironment
             {
                 Loggers = NullLoggerFactory.Instance,
+                Killed = new CancellationToken(canceled: StopsAbruptly),
                 OnFatal = (reason, _) => Exits[node] = reason,
             });
         }

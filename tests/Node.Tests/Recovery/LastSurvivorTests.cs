@@ -20,7 +20,8 @@ public sealed class LastSurvivorTests
     public async Task It_names_the_missing_nodes_after_a_restart_and_keeps_them_out_after_the_recovery(
         ControlPlaneKind plane)
     {
-        await using var nodes = new InitialNodes(plane, usesFile: false);
+        // A node that is killed has not recorded how much of its log is committed.
+        await using var nodes = new InitialNodes(plane, usesFile: false) { StopsAbruptly = true };
         await nodes.StartAsync(Disk, 1, 2, 3);
         await nodes.UntilJoinedAsync(1, 2, 3);
         await nodes.ExpectAsync(1, "set k v", "OK");
