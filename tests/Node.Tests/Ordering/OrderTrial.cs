@@ -5,6 +5,7 @@ using DotNext.Net.Cluster.Consensus.Raft;
 using ShardStore.Node.Ordering;
 using ShardStore.Node.Replication;
 using ShardStore.Node.Transport;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Node.Tests.Ordering;
 
@@ -14,7 +15,7 @@ internal sealed class OrderTrial : IAsyncDisposable
 {
     private const int ElectionMs = 300;
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
-    private readonly string _folder = Directory.CreateTempSubdirectory("shardstore-order-").FullName;
+    private readonly string _folder = LiveCluster.NewFolder(onDisk: false);
     private readonly ConcurrentDictionary<(int From, int To), Channel<byte[]>> _lines = new();
     private readonly ConcurrentDictionary<(int From, int To), bool> _cut = new();
     private readonly ConcurrentDictionary<int, Member> _members = new();

@@ -6,6 +6,7 @@ using ShardStore.Node.Cluster;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Metadata;
 using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Node.Tests.Ordering;
 
@@ -14,7 +15,7 @@ internal sealed class OrderedNodes : IAsyncDisposable
 {
     private const int UnderWay = 64;
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(90);
-    private readonly string _folder = Directory.CreateTempSubdirectory("shardstore-ordered-").FullName;
+    private readonly string _folder = LiveCluster.NewFolder(onDisk: false);
     private readonly int[] _ports;
     private readonly int _founders;
     private readonly ControlPlaneKind _kind;
