@@ -125,7 +125,12 @@ internal sealed class RecoveryPlan
         var node = Layout.Nodes.Concat(Enumerable.Reverse(Layout.Removed)).FirstOrDefault(each => each.Name == name)
             ?? throw new RecoveryException($"--lost '{name}': is not a node; nodes are "
                 + string.Join(", ", Layout.Nodes.Select(each => each.Name)));
-        return reports.All(report => report.Node != node.Number) ? node : throw RecoveryException.Running(name);
+        var answers = reports.Any(report => report.Node == node.Number);
+        // An empty node may take the name as soon as the first step of the recovery has freed it.
+        if ((answers || node.DiskId.Length == 0)
+            && Array.FindLast(Layout.Removed, each => each.IsLost && each.Name == name) is { } predecessor)
+            return predecessor;
+        return answers ? throw RecoveryException.Running(name) : node;
     }
 
     /// <summary>A group that can elect a leader by itself must never be forced, because it would then exist

@@ -93,6 +93,8 @@ public sealed class DepartureTests
                 var open = 0;
                 do
                 {
+                    // The test needs requests in flight, not throughput.
+                    Waiting.LastAsync(TimeSpan.FromMilliseconds(2)).GetAwaiter().GetResult();
                     for (; open < depth && !_isOver; open++)
                         connection.Socket.Send(RespClient.Encode($"incr k{client}"), SocketFlags.None, out _);
                 }
