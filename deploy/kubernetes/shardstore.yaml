@@ -120,7 +120,9 @@ spec:
               # A pod whose volume is empty rejoins through any of the first five, and replaces the node that it was before.
               {
                 echo "$INITIAL_HOSTS" | tr , '\n'
-                for ordinal in 3 4; do echo "${INITIAL_HOSTS%%,*}" | sed -n "s/^\([^.]*\)-0\./\1-$ordinal./p"; done
+                for ordinal in 3 4; do
+                  echo "${INITIAL_HOSTS%%,*}" | sed -n "s/^\([^.]*\)-0\./\1-$ordinal./p"
+                done
               } | sed 's/$/:8001/' >/tmp/members
               export SHARDSTORE_REJOIN_VIA=file:/tmp/members
               # The first three pods bootstrap the cluster, and later ones join it.
