@@ -11,6 +11,9 @@ internal readonly record struct BloomHeader(long Count, int LayerCount, int Opti
     private const int WideHashes = 4;
     private const int NonScaling = 8;
 
+    /// <summary>It is 0 for a filter that does not scale.</summary>
+    public int EffectiveExpansion => (Options & NonScaling) == 0 ? Expansion : 0;
+
     public static BloomHeader Of(BloomFilter filter) => new(
         filter.Sum(static layer => layer.Count), filter.LayerCount,
         ExactSize | WideHashes | (filter.Expansion == 0 ? NonScaling : 0),
@@ -25,7 +28,7 @@ internal readonly record struct BloomHeader(long Count, int LayerCount, int Opti
         var layers = MemoryMarshal.Cast<byte, BloomLayer>(chunk[EncodedBytes..]);
         if (!header.Describes(layers))
             return false;
-        filter.Expansion = (header.Options & NonScaling) == 0 ? header.Expansion : 0;
+        filter.Expansion = header.EffectiveExpansion;
         foreach (var layer in layers)
             filter.Append(layer);
         return true;

@@ -82,6 +82,9 @@ public static class Features
 
     public static Feature Json { get; } = new(CommandLevel.Release13, "Keys may hold JSON documents.");
 
+    public static Feature NewerDumps { get; } = new(
+        CommandLevel.Release14, "RESTORE accepts the JSON documents of Redis 8.8, and keys with module metadata.");
+
     public static Feature BloomFilters { get; } = new(CommandLevel.Release13, "Keys may hold Bloom filters.");
 
     public static Feature NewerCommands { get; } = new(

@@ -90,6 +90,7 @@ internal static class DumpCommands
         if (error is not null)
             throw new CommandException(error);
         var reader = DumpFormat.Open(arguments[3], context.ValueBytesMax, context);
+        SkipMetadata(context, ref reader);
         RdbReader.Require(reader.Rest.Length >= 2);
         if ((RdbType)reader.ReadByte() is var encoding and not RdbType.String)
             RestoreCollection(context, arguments[1], encoding, reader, expireAtMs);
@@ -100,6 +101,16 @@ internal static class DumpCommands
         if (exists || !context.Keys.IsExpired(expireAtMs))
             context.NotifyGeneric(context.Keys.IsExpired(expireAtMs) ? "del"u8 : "restore"u8, arguments[1]);
         context.Reply.WriteOk();
+    }
+
+    /// <summary>Does what Redis does if it lacks the module.</summary>
+    private static void SkipMetadata(ShardContext context, ref RdbReader reader)
+    {
+        if (reader.Rest is not [KeyMetadata.Opcode, ..] || !Features.NewerDumps.IsEnabledAt(context.Level))
+            return;
+        reader.ReadByte();
+        if (KeyMetadata.Skip(ref reader) is { } name)
+            throw new CommandException($"{RdbReader.BadFormat}: the key has metadata that requires the module {name}");
     }
 
     private static void RestoreString(ShardContext context, ReadOnlySpan<byte> key, RdbReader reader, long expireAtMs)
@@ -119,7 +130,7 @@ internal static class DumpCommands
             throw new CommandException("ERR Bad data format: only strings can be restored here");
         var isModule = encoding == RdbType.Module && Features.Json.IsEnabledAt(context.Level);
         var collection = context.Create(
-            key, (isModule ? RdbModules.TypeOf(reader.Rest) : null) ?? RdbValueParser.TypeOf(encoding));
+            key, (isModule ? RdbModules.TypeOf(reader.Rest, context.Level) : null) ?? RdbValueParser.TypeOf(encoding));
         try
         {
             if (isModule)

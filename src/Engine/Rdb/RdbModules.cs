@@ -1,10 +1,12 @@
+using System.Runtime.InteropServices;
 using ShardStore.Resp;
 using static ShardStore.Engine.RdbReader;
 
 namespace ShardStore.Engine;
 
 /// <summary>The RDB form of the types that are modules in Redis. A value is the ID of its type, followed by tagged
-/// numbers and strings and an end tag. RedisJSON and valkey-json both store a document as one string.</summary>
+/// numbers and strings and an end tag. RedisJSON and valkey-json both store a document as one string, which is
+/// its text, or since Redis 8.8 its <see cref="CborJson">binary form</see>.</summary>
 public static class RdbModules
 {
     private const string Alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
@@ -15,27 +17,69 @@ public static class RdbModules
     private const byte StringTag = 5;
 
     private static readonly ulong s_json = IdOf(KeyType.Json, encoding: 3);
+    private static readonly ulong s_binaryJson = IdOf(KeyType.Json, encoding: 4);
     private static readonly ulong s_bloom = IdOf(KeyType.BloomFilter, encoding: 4);
 
     /// <summary>An ID consists of nine characters of six bits each, and the version of the encoding.</summary>
     public static string NameOf(ulong id) =>
         string.Concat(Enumerable.Range(1, 9).Select(place => Alphabet[(int)(id >> (64 - (6 * place))) & 63]));
 
-    /// <summary>Returns null for other modules and for other versions of the encodings.</summary>
-    public static KeyType? TypeOf(ReadOnlySpan<byte> value) =>
-        new RdbReader(value).ReadLength() is var id && id == s_json ? KeyType.Json
-        : id == s_bloom ? KeyType.BloomFilter : null;
+    public static int EncodingOf(ulong id) => (int)(id & ((1 << EncodingBits) - 1));
+
+    /// <summary>Returns null for other modules, and for the encodings that the level does not have.</summary>
+    public static KeyType? TypeOf(ReadOnlySpan<byte> value, int level = CommandLevel.Current) =>
+        new RdbReader(value).ReadLength() is var id && id == s_bloom ? KeyType.BloomFilter
+        : id == s_json || (id == s_binaryJson && Features.NewerDumps.IsEnabledAt(level)) ? KeyType.Json : null;
+
+    /// <summary>Converts a binary document to the encoding that earlier releases can also restore. Returns null for
+    /// any other value.</summary>
+    public static byte[]? ToTextEncoding(ReadOnlySpan<byte> value, int stringBytesMax)
+    {
+        var reader = new RdbReader(value, stringBytesMax);
+        if (reader.ReadLength() != s_binaryJson)
+            return null;
+        var converted = new RdbWriter();
+        converted.WriteLength(s_json);
+        converted.WriteByte(StringTag);
+        converted.WriteString(CborJson.ToText(Expect(ref reader, StringTag).ReadString(), budget: null));
+        converted.WriteByte(EndTag);
+        return converted.Written.ToArray();
+    }
+
+    /// <summary>Skips the tagged numbers and strings of any module, and their end tag.</summary>
+    public static void SkipValues(ref RdbReader reader)
+    {
+        while (reader.ReadLength() is not EndTag and var tag)
+        {
+            Require(tag <= StringTag);
+            if (tag <= UnsignedTag)
+                reader.ReadLength();
+            else
+                _ = tag == StringTag ? reader.ReadString() : reader.ReadRaw(tag == DoubleTag ? 8UL : 4);
+        }
+    }
 
     /// <summary>Returns a document as ShardStore would store it, or throws a <see cref="CommandException"/>.</summary>
     public static ReadOnlySpan<byte> Normalize(ReadOnlySpan<byte> json) =>
         JsonParser.Parse(json, new TextBuffer(), out _).Span;
 
+    /// <summary>Takes the header from <see cref="RdbVisitor.OnFilter"/>, and returns what a filter keeps of it.
+    /// </summary>
+    public static (long Count, int Expansion) DescribeFilter(ReadOnlySpan<byte> header, out ReadOnlySpan<byte> layers)
+    {
+        var start = MemoryMarshal.Read<BloomHeader>(header);
+        layers = header[^(start.LayerCount * BloomLayer.EncodedBytes)..];
+        return (start.Count, start.EffectiveExpansion);
+    }
+
     public static void Read(ref RdbReader reader, RdbVisitor visitor)
     {
         var id = reader.ReadLength();
-        Require(id == s_json || id == s_bloom);
+        Require(id == s_json || id == s_binaryJson || id == s_bloom);
         if (id == s_json)
             visitor.OnJson(Expect(ref reader, StringTag).ReadString());
+        else if (id == s_binaryJson)
+            visitor.OnJson(CborJson.ToText(Expect(ref reader, StringTag).ReadString(), reader.Budget));
         else
             ReadFilter(ref reader, visitor);
         Expect(ref reader, EndTag);

@@ -13,6 +13,8 @@ public ref struct RdbReader(ReadOnlySpan<byte> bytes, int stringBytesMax = 0, Re
 
     public ReadOnlySpan<byte> Rest { get; private set; } = bytes;
 
+    internal readonly WorkBudget? Budget => context?.Keys.Budget;
+
     public static void Require([DoesNotReturnIf(false)] bool condition) =>
         CommandException.ThrowIf(!condition, BadFormat);
 
