@@ -17,6 +17,9 @@ internal static class ExportVerb
     private static readonly Setting<bool> DropFieldTtls = SettingKinds.Flag("drop-field-ttls",
         "Leave out the TTLs of hash fields, so that Valkey before 9.0 and Redis before 7.4 can load the file.");
 
+    private static readonly Setting<bool> SkipUnsupported = SettingKinds.Flag("skip-unsupported",
+        "Exit with code 0 even if Bloom filters had to be left out.");
+
     private static readonly Setting<RdbFormat> Format = SettingKinds.Choice("format", RdbFormat.Redis,
         "Server that will load the file. It matters for the TTLs of hash fields and for Bloom filters.");
 
@@ -24,7 +27,7 @@ internal static class ExportVerb
     {
         var verb = new Command("export", "Write the keys and functions of a running cluster to an RDB file for Redis "
             + "or Valkey. All shards are captured at the same instant.");
-        var options = new SettingOptions(verb, [To, CtlVerb.Admin, Format, DropFieldTtls]);
+        var options = new SettingOptions(verb, [To, CtlVerb.Admin, Format, DropFieldTtls, SkipUnsupported]);
         verb.SetAction((parsed, stop) => LongCommand.RunAsync(parsed, asJson: false, (progress, token) =>
             RunAsync(new SettingValues(options.Given(parsed), environment, file: null), progress, token), stop));
         return verb;
@@ -51,7 +54,9 @@ internal static class ExportVerb
                     : "Redis 7.4 or later, because of field TTLs (for Valkey, use --format valkey)"));
             if (export.NeedsModules)
                 progress.Say("the file contains JSON documents or Bloom filters, so the server needs those modules");
-            return ExitCode.Done;
+            return export.FiltersLeftOut == 0 || values.Get(SkipUnsupported) ? ExitCode.Done
+                : throw new BackupException($"{path}: was written without {export.FiltersLeftOut} of the Bloom "
+                    + "filters; use --skip-unsupported to accept that");
         }
         finally
         {

@@ -24,7 +24,7 @@ internal static class ImportVerb
         "Keep applying the server's changes until interrupted.");
 
     private static readonly Setting<bool> Verify = Flag("verify",
-        "Compare every value and TTL at the end. Nobody may write to the source or the cluster meanwhile.");
+        "Compare every value, TTL and function at the end. Nobody may write to the source or the cluster meanwhile.");
 
     private static readonly Setting<bool> DryRun = Flag("dry-run", "Only report what can and cannot be imported.");
 
@@ -76,10 +76,13 @@ internal static class ImportVerb
         }
         if (values.Get(Follow) && values.Get(Verify))
             throw new UsageException("--verify cannot be combined with --follow; verify once the writers have stopped");
+        ulong? named = uint.TryParse(url?.AbsolutePath.Trim('/'), out var number) ? number : null;
+        ulong? given = values.TryGet(Database, out var option) ? (ulong)option : null;
+        if (named is not null && given is not null && named != given)
+            throw new UsageException(values.Refusal(Database, $"the URL names database {named}; give only one"));
         return new ImportOptions
         {
-            Database = uint.TryParse(url?.AbsolutePath.Trim('/'), out var named) ? named
-                : values.TryGet(Database, out var given) ? (ulong)given : null,
+            Database = named ?? given,
             Merge = values.Get(Merge),
             SkipUnsupported = values.Get(SkipUnsupported),
             DryRun = values.Get(DryRun),

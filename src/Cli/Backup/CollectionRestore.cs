@@ -1,6 +1,5 @@
 using ShardStore.Client;
 using ShardStore.Engine;
-using ShardStore.Resp;
 using ShardStore.Storage;
 
 namespace ShardStore.Cli.Backup;
@@ -43,35 +42,27 @@ internal sealed class CollectionRestore(
         });
     }
 
-    private static bool AreEqual(RespReply left, RespReply right) => left.Kind == right.Kind
-        && left.Integer == right.Integer && left.Bytes.Span.SequenceEqual(right.Bytes.Span)
-        && left.Items.Length == right.Items.Length
-        && left.Items.ToArray().Zip(right.Items.ToArray(), AreEqual).All(isEqual => isEqual);
-
     private static bool IsGone(StoredCollection source, long nowMs) => source.IsExpired(nowMs)
         || (source.Type == KeyType.Hash && (source with { NowMs = nowMs }).Read("HLEN", source.Key).Integer == 0);
 
     private async ValueTask RestoreAsync(StoredCollection source, CancellationToken stop)
     {
         passed(source.Bytes);
-        if (IsGone(source, target.NowMs))
-        {
+        var isGone = IsGone(source, target.NowMs);
+        var isWritten = !isGone && !(rules.KeepsExisting && await target.ExistsAsync(source.Key, stop))
+            && (rules.IsDryRun || await TryWriteAsync(source, stop));
+        if (isWritten)
+            tally.OnWritten(source.Bytes);
+        else if (isGone)
             tally.OnExpired();
-            return;
-        }
-        if ((rules.KeepsExisting && await target.ExistsAsync(source.Key, stop))
-            || (!rules.IsDryRun && !await TryWriteAsync(source, stop)))
-        {
+        else
             tally.OnKept();
+        if (rules.IsDryRun)
             return;
-        }
-        tally.OnWritten(source.Bytes);
-        if (rules.IsDryRun || (rules.IsLive && !rules.ComparesValues))
-            return;
-        if (await IsThereAsync(source, stop))
-            tally.OnReadBack();
-        else if (!IsGone(source, target.LatestMs))
-            throw BackupException.NotReadBack(source.Key.Span);
+        if (!isWritten && rules.IsLive && !RebuildCommands.IsSmall(source with { NowMs = 1 }))
+            await StagedKey.DiscardAsync(target, source.Key, stop);
+        if (isWritten ? !rules.IsLive || rules.ComparesValues : !isGone && rules.ComparesKept)
+            await ReadBackAsync(source, stop);
     }
 
     private async Task<bool> TryWriteAsync(StoredCollection source, CancellationToken stop)
@@ -96,25 +87,20 @@ internal sealed class CollectionRestore(
         }
     }
 
-    private async Task<bool> IsThereAsync(StoredCollection source, CancellationToken stop)
+    private async Task ReadBackAsync(StoredCollection source, CancellationToken stop)
     {
-        var isThere = await AnswersAsync(["PEXPIRETIME", source.Key], source.Read("PEXPIRETIME", source.Key));
-        foreach (var (command, reply, items) in rules.ComparesValues ? source.Pages() : [])
-            isThere &= await (source.Type == KeyType.Hash ? HasFieldsAsync(items) : AnswersAsync(command, reply));
-        return isThere;
-
-        async Task<bool> AnswersAsync(KvBytes[] command, RespReply expected) =>
-            AreEqual(expected, await target.ExecuteAsync(source.Key, command, RawCommandKind.Read, stop));
-
-        // Fields may expire at any moment, so the pages of the two hashes need not be the same.
-        async Task<bool> HasFieldsAsync(RespReply[] page)
+        var comparison = new CollectionComparison(source, target, stop);
+        try
         {
-            if (source.ExpiryTimes(page) is not [_, ..] fields)
-                return true;
-            var values = await target.ExecuteAsync(
-                source.Key, ["HMGET", source.Key, .. fields.Select(each => each.Field)], RawCommandKind.Read, stop);
-            return Enumerable.Range(0, fields.Length).All(i => AreEqual(page[(2 * i) + 1], values.Items.Span[i])
-                || (fields[i].ExpireAtMs > 0 && fields[i].ExpireAtMs <= target.LatestMs));
+            if (await comparison.HasSameExpiryAsync()
+                && (!rules.ComparesValues || await comparison.HasSameValueAsync()))
+                tally.OnReadBack();
+            else if (!IsGone(source, target.LatestMs))
+                throw BackupException.NotReadBack(source.Key.Span);
+        }
+        catch (ClientException failure) when (failure.ErrorCode is not null && IsGone(source, target.LatestMs))
+        {
+            // Some reads of streams and filters fail instead of returning nothing when the key has expired.
         }
     }
 }

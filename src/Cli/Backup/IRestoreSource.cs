@@ -21,5 +21,5 @@ internal interface IRestoreSource : IDisposable
     Task<IReadOnlyList<SourceShard>> PrepareAsync(string directory, CancellationToken stop);
 }
 
-/// <summary>A shard that can be opened once.</summary>
+/// <summary>A shard that can be opened again only after <see cref="UnpackedShard.Close"/>.</summary>
 internal sealed record SourceShard(ShardRange Range, long Bytes, Func<Task<UnpackedShard>> OpenAsync);

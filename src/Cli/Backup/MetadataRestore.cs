@@ -12,6 +12,7 @@ internal sealed class MetadataRestore
     private readonly WorkProgress _progress;
     private readonly BackupMetadata? _metadata;
     private readonly bool _hasFile;
+    private string? _functionsProblem;
 
     /// <exception cref="BackupException">The backup lacks something that was requested.</exception>
     public MetadataRestore(RestoreOptions options, IRestoreSource source, WorkProgress progress)
@@ -36,17 +37,22 @@ internal sealed class MetadataRestore
 
     public int SettingsRestored { get; private set; }
 
-    /// <summary>Runs before the keys are written, so that a missing permission or a policy that does not fit the
-    /// cluster is reported at once.</summary>
-    public async Task BeginAsync(CancellationToken stop)
+    /// <summary>Reports a missing permission, and changes nothing.</summary>
+    public async Task CheckAsync(CancellationToken stop)
     {
         if (_options.WithUsers)
             await PostUsersAsync(new Dictionary<string, string>(), stop);
         if (_options.WithSettings)
             await PostSettingsAsync(new Dictionary<string, string>(), stop);
+    }
+
+    /// <summary>Runs before the keys are written, so that a function or a policy that does not fit the cluster is
+    /// reported at once.</summary>
+    public async Task BeginAsync(RestoreTarget cluster, CancellationToken stop)
+    {
         // The functions of a cluster that is in use may be newer.
         if (_options.Match is null)
-            await RestoreFunctionsAsync(stop);
+            await RestoreFunctionsAsync(cluster, stop);
         if (_options.WithPolicy && !RestoresPolicy)
             _progress.Say("the balancing policy is unchanged, because none had been set at that time");
         if (!RestoresPolicy)
@@ -83,6 +89,16 @@ internal sealed class MetadataRestore
         return result.Restored;
     }
 
+    /// <summary>Fails a restore that has had to leave out the functions.</summary>
+    public void RequireFunctions()
+    {
+        if (_functionsProblem is not null && _options.Match is null)
+        {
+            throw new BackupException($"the keys {(_options.IsDryRun ? "can be" : "were")} restored, but not any "
+                + $"functions of this backup: {_functionsProblem}");
+        }
+    }
+
     /// <summary>Runs after the keys, because maxmemory could otherwise evict them before they are read back.</summary>
     private async Task RestoreSettingsAsync(CancellationToken stop)
     {
@@ -114,13 +130,13 @@ internal sealed class MetadataRestore
         }
         catch (Exception failure) when (failure is BackupException or IOException or UnauthorizedAccessException)
         {
-            _progress.Say($"any functions in this backup are not restored: {failure.Message}");
+            _functionsProblem = failure.Message;
             return null;
         }
     }
 
     /// <summary>Sends one library at a time, because the size of a metadata change is limited.</summary>
-    private async Task RestoreFunctionsAsync(CancellationToken stop)
+    private async Task RestoreFunctionsAsync(RestoreTarget cluster, CancellationToken stop)
     {
         if (_metadata?.Libraries is not { Count: > 0 } libraries)
             return;
@@ -129,11 +145,13 @@ internal sealed class MetadataRestore
         {
             foreach (var library in libraries)
                 await client.PostAsync("functions", new([library]), AdminJson.Default.FunctionsView, stop);
+            if (_options.Verify)
+                await LibraryComparison.RequireAsync(cluster, libraries.Select(Convert.FromBase64String), stop);
             _progress.Say($"restored {libraries.Count} function libraries");
         }
         catch (AdminProblemException problem) when (BackupMetadata.IsUnsupported(problem))
         {
-            _progress.Say($"functions were not restored, because {_options.Admin} runs a release before 1.2.0");
+            _functionsProblem = $"{_options.Admin} runs a release before 1.2.0";
         }
     }
 

@@ -33,6 +33,9 @@ internal sealed record RestoreOptions
     public bool IsDryRun { get; init; }
 
     public bool Resumes { get; init; }
+
+    /// <summary>The option --at as it was typed, because an age means another time in each run.</summary>
+    public string? AtText { get; init; }
 }
 
 /// <summary>Which keys of a shard are written, and how.</summary>
@@ -41,6 +44,9 @@ internal sealed record KeyRules(byte[]? Pattern, bool KeepsExisting, bool Compar
     /// <summary>Other clients may use the keys, so each must appear at once, and may be gone again when it is
     /// read.</summary>
     public bool IsLive => Pattern is not null || KeepsExisting;
+
+    /// <summary>The existing keys are those that an earlier run has written, so they must match the backup.</summary>
+    public bool ComparesKept { get; init; }
 
     public bool Selects(ReadOnlySpan<byte> key) => Pattern is null || Glob.IsMatch(Pattern, key);
 }

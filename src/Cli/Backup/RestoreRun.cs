@@ -1,12 +1,13 @@
 using System.Text;
 using ShardStore.Engine;
+using ShardStore.Node.Archive;
 using ShardStore.Storage;
 
 namespace ShardStore.Cli.Backup;
 
 /// <summary>Writes the keys of a backup into a cluster, which may have any other number of nodes and shards: the keys
-/// go in as a client's. All files are checked before the first byte is written; then shard by shard is unpacked,
-/// written and read back.</summary>
+/// go in as a client's. The backup and the cluster are checked before the first byte is written; then shard by shard
+/// is unpacked, written and read back.</summary>
 internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
 {
     private readonly RestoreTally _tally = new();
@@ -17,12 +18,13 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
         options.Match is null ? null : Encoding.UTF8.GetBytes(options.Match),
         KeepsExisting: options.Match is not null && !options.Merge, options.Verify, options.IsDryRun);
 
+    private int[] _databases = [];
+
     public async Task<RestoreReport> RunAsync(CancellationToken stop)
     {
         var resumed = options.Resumes ? _journal.Resume() : null;
-        var from = options.From with { AtMs = resumed?.AtMs ?? options.From.AtMs };
-        using var source = await from.OpenAsync(progress, stop);
-        var metadata = options.IsDryRun ? null : new MetadataRestore(options, source, progress);
+        using var source = await OpenAsync(resumed, stop);
+        var metadata = new MetadataRestore(options, source, progress);
         var intoCluster = await BackupRun.ClusterIdAsync(options.Admin, stop);
         if (resumed is not null && resumed.IntoClusterId != intoCluster)
             throw new BackupException($"--resume: the unfinished restore was into another cluster than {intoCluster}");
@@ -30,16 +32,32 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
         await using var target = new TargetDatabases(first);
         if (resumed is null && options.Match is null)
             await CheckEmptyAsync(target, stop);
+        await metadata.CheckAsync(stop);
         using var work = new WorkDirectory(_journal.Prefix);
         var shards = await source.PrepareAsync(work.Path, stop);
-        if (metadata is not null)
-            await metadata.BeginAsync(stop);
-        var start = resumed ?? new RestorePosition(intoCluster, source.Time.ToUnixTimeMilliseconds(), ShardsDone: 0);
+        _databases = await new RestoreCheck(target, _rules, progress).RunAsync(shards, stop);
+        if (!options.IsDryRun)
+            await metadata.BeginAsync(first, stop);
+        var start = resumed ?? _journal.Begin(intoCluster, source.Time.ToUnixTimeMilliseconds());
         await WriteAsync(source, shards, target, start, stop);
-        var users = metadata is null ? 0 : await metadata.FinishAsync(stop);
+        var users = options.IsDryRun ? 0 : await metadata.FinishAsync(stop);
+        metadata.RequireFunctions();
         if (!options.IsDryRun)
             _journal.Delete();
         return ReportOf(source, shards.Count, intoCluster, metadata, users);
+    }
+
+    private async Task<IRestoreSource> OpenAsync(RestorePosition? resumed, CancellationToken stop)
+    {
+        if (resumed is null)
+            return await options.From.OpenAsync(progress, stop);
+        var from = options.From with { AtMs = Repository.IsAt(options.From.Path) ? resumed.AtMs : null };
+        var source = await from.OpenAsync(progress, stop);
+        if (source.Time.ToUnixTimeMilliseconds() == resumed.AtMs)
+            return source;
+        source.Dispose();
+        throw new BackupException($"--resume: the backup of {RestoreWindow.Format(resumed.AtMs)} in {from.Path} has "
+            + "been replaced; delete the keys that were restored from it, and start again without --resume");
     }
 
     private async Task WriteAsync(
@@ -59,8 +77,9 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
                 var floor = source.Versions.Join(new VersionBound(own, 0)).FloorAt(target.First.NowMs);
                 await _versions.RaiseAsync(shard.Range, floor, stop);
             }
-            // A finished shard is only checked for missing keys, because the cluster may have been flushed since.
-            var rules = place < start.ShardsDone ? _rules with { KeepsExisting = true } : _rules;
+            // The missing keys of a finished shard are written, because the cluster may have been flushed since.
+            var rules = place >= start.ShardsDone ? _rules
+                : _rules with { KeepsExisting = true, ComparesKept = options.Verify && options.Match is null };
             await RestoreAsync(target, shard, unpacked.Store, rules, stop);
         }
     }
@@ -83,7 +102,7 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
         var (written, expired) = (_tally.Written, _tally.Expired);
         // What the checkpoint takes beside the users' bytes passes too, so that the end is at 100 %.
         var userBytes = Math.Max(1, store.LiveBytes);
-        foreach (var database in Enumerable.Range(0, Databases.CountMax).Where(n => store.CountOf(n).Keys > 0))
+        foreach (var database in _databases.Where(number => store.CountOf(number).Keys > 0))
         {
             var restore = new ShardRestore(await target.OpenAsync((ulong)database, stop), _tally, rules,
                 bytes => progress.Add((long)(bytes / (double)userBytes * shard.Bytes)));
@@ -97,7 +116,7 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
     }
 
     private RestoreReport ReportOf(
-        IRestoreSource source, int shards, string intoCluster, MetadataRestore? metadata, int usersRestored) => new()
+        IRestoreSource source, int shards, string intoCluster, MetadataRestore metadata, int usersRestored) => new()
         {
             Directory = options.From.Path,
             FromClusterId = source.ClusterId,
@@ -109,8 +128,8 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
             KeysReadBack = _tally.ReadBack,
             ValuesCompared = options.Verify && !options.IsDryRun,
             UsersRestored = usersRestored,
-            PolicyRestored = metadata?.RestoresPolicy ?? false,
-            SettingsRestored = metadata?.SettingsRestored ?? 0,
+            PolicyRestored = metadata.RestoresPolicy && !options.IsDryRun,
+            SettingsRestored = metadata.SettingsRestored,
             KeysKept = _tally.Kept,
             VersionsIncrease = _versions.IsPossible,
             IsDryRun = options.IsDryRun,

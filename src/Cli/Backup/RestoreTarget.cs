@@ -111,7 +111,7 @@ internal sealed class RestoreTarget : IAsyncDisposable
     public async Task WriteAsync(StoredRecord record, CancellationToken stop)
     {
         var end = record.ExpireAtMs.ToString(CultureInfo.InvariantCulture);
-        if (record.Value.Length <= PartBytes)
+        if (!NeedsParts(record))
         {
             KvBytes[] arguments = record.ExpireAtMs == 0
                 ? [record.Key, record.Value]
@@ -131,7 +131,7 @@ internal sealed class RestoreTarget : IAsyncDisposable
     /// <summary>Writes a value so that it appears at once. Returns false if the key exists and is kept.</summary>
     public async Task<bool> PublishAsync(StoredRecord record, bool replaces, CancellationToken stop)
     {
-        if (record.Value.Length > PartBytes)
+        if (NeedsParts(record))
         {
             return await StagedKey.WriteAsync(
                 this, record.Key, replaces,
@@ -162,6 +162,8 @@ internal sealed class RestoreTarget : IAsyncDisposable
         var command = new RawCommand { Name = $"{words[0]}", Arguments = words[1..], Kind = kind };
         return _client.ExecuteAsync(command with { KeyIndex = Array.IndexOf(words, key, 1) - 1 }, null, stop);
     }
+
+    public static bool NeedsParts(StoredRecord record) => record.Value.Length > PartBytes;
 
     public static string Show(StoredRecord record) => RespErrorText.Show(record.Key);
 

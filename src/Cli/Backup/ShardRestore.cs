@@ -44,12 +44,22 @@ internal sealed class ShardRestore(RestoreTarget target, RestoreTally tally, Key
         passed(record.Bytes);
         if (!rules.Selects(record.Key))
             return;
-        if (record.IsExpired(target.NowMs))
-            tally.OnExpired();
-        else if (await TryWriteAsync(record, stop))
+        var isExpired = record.IsExpired(target.NowMs);
+        if (!isExpired && await TryWriteAsync(record, stop))
+        {
             tally.OnWritten(record.Bytes);
+            return;
+        }
+        if (isExpired)
+            tally.OnExpired();
         else
             tally.OnKept();
+        if (rules.IsDryRun)
+            return;
+        if (rules.IsLive && RestoreTarget.NeedsParts(record))
+            await StagedKey.DiscardAsync(target, record.Key, stop);
+        if (rules.ComparesKept && !await IsThereAsync(record, stop))
+            throw BackupException.NotReadBack(record.Key);
     }
 
     private async Task<bool> TryWriteAsync(StoredRecord record, CancellationToken stop)

@@ -9,26 +9,44 @@ namespace ShardStore.Cli.Backup;
 /// cluster never see a part of it.</summary>
 internal static class StagedKey
 {
+    /// <summary>An interrupted program has little time to exit.</summary>
+    private static readonly TimeSpan s_cleanupTimeout = TimeSpan.FromSeconds(1);
+
     /// <summary>Returns false if the key exists and is kept.</summary>
     public static async Task<bool> WriteAsync(
         RestoreTarget target, KvBytes key, bool replaces, Func<KvBytes, Task> build, CancellationToken stop)
     {
         var staged = NameFor(key.Span);
-        await build(staged);
-        // The value may have expired meanwhile.
-        if (!await target.ExistsAsync(staged, stop))
-            return true;
-        KvBytes[] rename = [replaces ? "RENAME" : "RENAMENX", staged, key];
-        var reply = await target.ExecuteAsync(staged, rename, RawCommandKind.Write, stop);
-        if (replaces || reply.Integer == 1)
-            return true;
+        var isPublished = false;
+        try
+        {
+            await build(staged);
+            // The value may have expired meanwhile.
+            if (!await target.ExistsAsync(staged, stop))
+                return isPublished = true;
+            KvBytes[] rename = [replaces ? "RENAME" : "RENAMENX", staged, key];
+            var reply = await target.ExecuteAsync(staged, rename, RawCommandKind.Write, stop);
+            return isPublished = replaces || reply.Integer == 1;
+        }
+        finally
+        {
+            // If this fails too, the run that skips or writes the key next removes the partial value.
+            using var timeout = new CancellationTokenSource(s_cleanupTimeout);
+            if (!isPublished)
+                await DiscardAsync(target, key, timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Deletes what an interrupted restore may have left of a key that is not written after all.</summary>
+    public static async Task DiscardAsync(RestoreTarget target, KvBytes key, CancellationToken stop)
+    {
+        var staged = NameFor(key.Span);
         await target.ExecuteAsync(staged, ["DEL", staged], RawCommandKind.Write, stop);
-        return false;
     }
 
     /// <summary>The name depends only on the key, so a repeated restore replaces what an interrupted one has
     /// left.</summary>
-    private static KvBytes NameFor(ReadOnlySpan<byte> key)
+    public static KvBytes NameFor(ReadOnlySpan<byte> key)
     {
         var (slot, tag) = (HashSlot.Of(key), 0);
         while (HashSlot.Of(Encoding.ASCII.GetBytes($"{tag}")) != slot)

@@ -13,22 +13,77 @@ internal sealed record StoredCollection(ShardStateMachine Shard, KvBytes Key, Ke
     public const int PageBytes = 256 << 10;
 
     private const int PageElementsMax = 2048;
+    private const int PendingPerPage = 512;
+
+    /// <summary>A hash lists up to this many fields in the order of their creation.</summary>
+    private const int OrderedFieldsMax = 512;
 
     public required long NowMs { get; init; }
 
     public int Database { get; init; }
 
+    public KvBytes[] StreamReportCommand => ["XINFO", "STREAM", Key, "FULL", "COUNT", "1"];
+
+    /// <summary>Takes a reply of XPENDING, and the time at which it was read.</summary>
+    public static PendingEntry[] PendingIn(RespReply page, long nowMs) =>
+    [
+        .. page.Items.ToArray().Select(entry => entry.Items.ToArray()).Select(entry => entry[2].Integer < 0
+            ? new PendingEntry(StreamId.Parse(entry[0].Bytes.Span), null, 0, entry[3].Integer)
+            : new(StreamId.Parse(entry[0].Bytes.Span), entry[1].Bytes, nowMs - entry[2].Integer, entry[3].Integer)),
+    ];
+
     public bool IsExpired(long nowMs) => ExpireAtMs != 0 && ExpireAtMs <= nowMs;
 
     public RespReply Read(params KvBytes[] words) => Parse(Execute(words));
 
-    /// <summary>Reads all elements, and returns each page with the command that has read it.</summary>
+    /// <summary>Reads all elements, and returns each page with the command that has read it. The pages of a hash have
+    /// only their items.</summary>
     public IEnumerable<(KvBytes[] Command, RespReply Reply, RespReply[] Items)> Pages() => Type switch
     {
         KeyType.Json => Document(),
         KeyType.BloomFilter => FilterChunks(),
+        KeyType.Hash when OrderedFields() is { } names => OrderedPages(names),
         _ => ElementPages(),
     };
+
+    /// <summary>Returns the field names of a hash that keeps their order, and null for a larger hash.</summary>
+    public RespReply[]? OrderedFields() =>
+        Read("HLEN", Key).Integer <= OrderedFieldsMax && Execute(["HKEYS", Key]) is { Span: [(byte)'*', ..] } names
+            ? Parse(names).Items.ToArray() : null;
+
+    /// <summary>Reads the pending entries of a group. Each page begins with the last entry of the one before.</summary>
+    public IEnumerable<(KvBytes[] Command, PendingEntry[] Entries)> PendingPages(KvBytes group)
+    {
+        // An idle time reveals the time of a delivery only if that is in the past.
+        var later = this with { NowMs = ExpireAtMs == 0 ? long.MaxValue / 2 : ExpireAtMs - 1 };
+        for (var from = "-"; ;)
+        {
+            KvBytes[] command = ["XPENDING", Key, group, from, "+", $"{PendingPerPage}"];
+            var page = later.Read(command);
+            yield return (command, PendingIn(page, later.NowMs));
+            if (page.Items.Length < PendingPerPage)
+                yield break;
+            from = page.Items.Span[^1].Items.Span[0].Text;
+        }
+    }
+
+    /// <summary>HSCAN keeps the order only as long as the values are short.</summary>
+    private IEnumerable<(KvBytes[], RespReply, RespReply[])> OrderedPages(RespReply[] names)
+    {
+        var (items, bytes) = (new List<RespReply>(), 0);
+        foreach (var name in names)
+        {
+            var value = Read("HGET", Key, name.Bytes);
+            if (items.Count > 0 && bytes + name.Bytes.Length + value.Bytes.Length > PageBytes)
+            {
+                yield return ([], default, [.. items]);
+                (items, bytes) = ([], 0);
+            }
+            items.AddRange(name, value);
+            bytes += name.Bytes.Length + value.Bytes.Length;
+        }
+        yield return ([], default, [.. items]);
+    }
 
     private IEnumerable<(KvBytes[], RespReply, RespReply[])> Document()
     {

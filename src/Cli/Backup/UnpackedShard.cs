@@ -19,8 +19,12 @@ internal sealed class UnpackedShard : IDisposable
 
     public CheckpointState State { get; }
 
+    /// <summary>The directory cannot be unpacked from a file again.</summary>
+    private bool IsOnlyCopy { get; init; }
+
     /// <summary>Opens a checkpoint that is already in the directory.</summary>
-    public static UnpackedShard Open(string directory) => new(directory, Engine.Open(directory, out var state), state!);
+    public static UnpackedShard Open(string directory) =>
+        new(directory, Engine.Open(directory, out var state), state!) { IsOnlyCopy = true };
 
     /// <summary>Receives the file's chunks like a replica that is being seeded, and proves the content by its hash.
     /// </summary>
@@ -50,6 +54,14 @@ internal sealed class UnpackedShard : IDisposable
                 Engine.Delete(directory);
             }
         }
+    }
+
+    /// <summary>Replaces <see cref="Dispose"/> for a shard that will be opened again.</summary>
+    public void Close()
+    {
+        Store.Dispose();
+        if (!IsOnlyCopy)
+            Engine.Delete(_directory);
     }
 
     public void Dispose()

@@ -20,10 +20,10 @@ internal static class RestoreCommand
     };
 
     private static readonly Setting<bool> DryRun = SettingKinds.Flag("dry-run",
-        "Count the keys that would be written, and change nothing.");
+        "Check the backup and the cluster, count the keys that would be written, and change nothing.");
 
     private static readonly Setting<bool> Resume = SettingKinds.Flag("resume",
-        "Continue an interrupted restore, at the time that it had chosen.");
+        "Continue an interrupted restore, at the time that it had chosen. Another --at is refused.");
 
     private static readonly Setting<bool> WithSettings = SettingKinds.Flag("with-settings",
         "Also restore the settings that CONFIG SET has stored in the cluster, such as maxmemory.");
@@ -35,7 +35,8 @@ internal static class RestoreCommand
     };
 
     private static readonly Setting<bool> Verify = SettingKinds.Flag("verify",
-        "Compare every value and TTL after writing. Without this, only the presence of each key is checked.");
+        "Compare every value, TTL, consumer group and function after writing. Without this, only the presence of each "
+        + "key is checked.");
 
     private static readonly Setting<bool> WithUsers = SettingKinds.Flag("with-users",
         "Also restore the users. They replace users of the same name, including the default user and its password.");
@@ -67,6 +68,7 @@ internal static class RestoreCommand
                 Match = values.TryGet(Match, out var pattern) ? pattern : null,
                 IsDryRun = values.Get(DryRun),
                 Resumes = values.Get(Resume),
+                AtText = options.Given(parsed).GetValueOrDefault("at")?.Trim(),
                 WithSettings = values.Get(WithSettings),
                 Merge = values.Get(Merge),
                 Verify = values.Get(Verify),

@@ -109,6 +109,8 @@ internal sealed class ChangeApplier(
             _known.Forget(record.Key);
             if (record.Obstacle() is not { } obstacle)
             {
+                if (record.Loss is { } loss)
+                    run.Skip(loss);
                 // A replica hides an expired key, although writes to it may still arrive from its master.
                 if (!record.Value.IsEmpty || !server.IsReplica)
                     _known.Set(record.Key, record.ReadExpiry());

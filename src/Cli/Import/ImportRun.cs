@@ -30,6 +30,7 @@ internal sealed record ImportRun(
     private readonly ConcurrentDictionary<string, bool> _reported = [];
     private long _compared;
     private long _different;
+    private long _leftOut;
 
     /// <summary>For what does not belong to a database.</summary>
     public ImportTarget Target { get; } = new(Databases.First);
@@ -68,8 +69,9 @@ internal sealed record ImportRun(
         await State.SaveAsync(source, position: null);
         if (!Options.Verify)
             return;
-        foreach (var batch in Batches(file, "verifying", from: 0))
-            await CompareAsync(batch, expiryToleranceMs: 0, stop);
+        foreach (var batch in Batches(file, "verifying"))
+            await CompareAsync(batch, server: null, stop);
+        await CompareAsync(new ImportedLibraries(file.Libraries), stop);
         ReportComparison();
     }
 
@@ -79,10 +81,11 @@ internal sealed record ImportRun(
             throw new BackupException($"the cluster contains keys; import into an empty one, or {alternative}");
     }
 
-    /// <summary>Reads whole files and reports what cannot be imported.</summary>
+    /// <summary>Reads whole files and reports what cannot be imported, or what the cluster would reject.</summary>
     public async Task CheckAsync(IReadOnlyList<RdbFile> files, CancellationToken stop)
     {
         var (keys, obstacles) = (0L, new SortedDictionary<string, (long Count, string Example)>());
+        var (check, losses) = (new TargetCheck(Target.Cluster, stop), new SortedSet<string>());
         foreach (var record in files.SelectMany(file => file.Records()))
         {
             stop.ThrowIfCancellationRequested();
@@ -91,9 +94,14 @@ internal sealed record ImportRun(
             if (record.IsFilter() && record.Obstacle() is not null)
                 Progress.Say($"cannot import the filter {record.Name}; add its items to a new filter instead");
             if (ObstacleOf(record) is { } obstacle)
+            {
                 obstacles[obstacle] = (obstacles.GetValueOrDefault(obstacle).Count + 1, record.Name);
-            else
-                keys++;
+                continue;
+            }
+            keys++;
+            check.Add(record);
+            if (record.Loss is { } loss)
+                losses.Add(loss);
         }
         // All masters of a Redis Cluster usually have the same libraries.
         var found = new ImportedLibraries(
@@ -102,6 +110,7 @@ internal sealed record ImportRun(
         [
             .. obstacles.Select(each => $"{Keys(each.Value.Count)} {each.Key}, such as {each.Value.Example}"),
             .. files.SelectMany(file => file.Modules).Distinct().Select(name => $"the state of the module {name}"),
+            .. losses,
             .. found.Problems,
         ];
         var libraries = found.Loadable.Count;
@@ -114,8 +123,7 @@ internal sealed record ImportRun(
                 $"nothing was written, because of {problems[0]}; use --skip-unsupported to import the rest");
         }
         var importable = files.SelectMany(file => file.Records()).Where(record => ObstacleOf(record) is null);
-        if (Options.DryRun)
-            await TargetCheck.RunAsync(Target.Cluster, importable, found.Loadable, stop);
+        await check.RunAsync(importable, found.Loadable, deletesFirst: Options.Restart && !Options.DryRun);
     }
 
     /// <summary>Writes a file that has been checked.</summary>
@@ -126,24 +134,36 @@ internal sealed record ImportRun(
         if (position.CopiedBytes > 0)
             Progress.Say($"resuming {file.Name} after {Quantity.Bytes(position.CopiedBytes)}");
         var (written, expired) = (0L, 0L);
-        foreach (var batch in Batches(file, "copying", position.CopiedBytes))
+        foreach (var batch in Batches(file, "copying"))
         {
+            // The cluster may have been flushed since an earlier run has copied these keys.
+            var wasCopied = file.Position <= position.CopiedBytes;
             expired += batch.RemoveAll(record => !record.ExistsAt(Target.Cluster.NowMs));
             foreach (var database in batch.GroupBy(record => record.Database))
-                await (await TargetOfAsync(database.Key, stop)).WriteAsync(database, stop);
-            written += batch.Count;
-            await State.SaveAsync(source, position with { CopiedBytes = file.Position });
+            {
+                var target = await TargetOfAsync(database.Key, stop);
+                var records = wasCopied ? await target.FindMissingAsync(database, stop) : [.. database];
+                await target.WriteAsync(records, stop);
+                written += records.Count;
+            }
+            if (!wasCopied)
+                await State.SaveAsync(source, position with { CopiedBytes = file.Position });
         }
         Progress.Say($"copied {Keys(written)} from {file.Name}; {expired} had expired");
     }
 
-    public async Task CompareAsync(List<RdbRecord> records, long expiryToleranceMs, CancellationToken stop)
+    public Task CompareAsync(ImportedLibraries libraries, CancellationToken stop) =>
+        LibraryComparison.RequireAsync(Target.Cluster, libraries.Loadable.Select(library => library.Source), stop);
+
+    /// <summary>The server is null for the records of a file.</summary>
+    public async Task CompareAsync(List<RdbRecord> records, SourceServer? server, CancellationToken stop)
     {
+        _leftOut += records.RemoveAll(record => server is not null && record.Obstacle() is not null);
         _compared += records.Count;
         foreach (var database in records.GroupBy(record => record.Database))
         {
             var target = await TargetOfAsync(database.Key, stop);
-            var different = await target.FindDifferentAsync(database, expiryToleranceMs, stop);
+            var different = await target.FindDifferentAsync(database, server, stop);
             _different += different.Length;
             _differentNames.AddRange(different.Take(ExamplesMax - _differentNames.Count)
                 .Select(record => database.Key == 0 ? record.Name : $"{record.Name} in database {database.Key}"));
@@ -166,7 +186,8 @@ internal sealed record ImportRun(
             throw new BackupException($"{_different} of {_compared} keys differ, such as "
                 + $"{string.Join(", ", _differentNames)}; is a client still writing to the source or to the cluster?");
         }
-        Progress.Say($"verified {Keys(_compared)}: values and TTLs are equal");
+        Progress.Say($"verified {Keys(_compared)}: values and TTLs are equal"
+            + (_leftOut > 0 ? $"; the source also has {Keys(_leftOut)} that cannot be imported" : ""));
     }
 
     private static string Keys(long count) => count == 1 ? "1 key" : $"{count} keys";
@@ -174,13 +195,13 @@ internal sealed record ImportRun(
     private string? ObstacleOf(RdbRecord record) =>
         _excluded.Contains(record.Database) ? DescribeExcluded(record.Database) : record.Obstacle();
 
-    private IEnumerable<List<RdbRecord>> Batches(RdbFile file, string doing, long from)
+    private IEnumerable<List<RdbRecord>> Batches(RdbFile file, string doing)
     {
-        Progress.Begin(doing, file.Length - from);
-        List<RdbRecord> batch = [];
+        Progress.Begin(doing, file.Length);
+        var (batch, from) = (new List<RdbRecord>(), 0L);
         foreach (var record in file.Records())
         {
-            if (file.Position > from && ObstacleOf(record) is null)
+            if (ObstacleOf(record) is null)
                 batch.Add(record);
             if (batch.Count < BatchKeysMax && file.Position - from < BatchBytesMax)
                 continue;

@@ -61,20 +61,32 @@ internal sealed class ImportTarget(RestoreTarget cluster)
         yield return [.. page];
     }
 
-    /// <summary>Returns the records that differ from the cluster's. Keys that expire meanwhile count as absent.
-    /// </summary>
-    public async Task<RdbRecord[]> FindDifferentAsync(
-        IEnumerable<RdbRecord> records, long expiryToleranceMs, CancellationToken stop)
+    public async Task<List<RdbRecord>> FindMissingAsync(IEnumerable<RdbRecord> records, CancellationToken stop)
     {
-        var different = new ConcurrentQueue<RdbRecord>();
+        var missing = new ConcurrentQueue<RdbRecord>();
+        await ForEachAsync(records, async (record, token) =>
+        {
+            if (await ExpiryOfAsync(record.Key, token) is null)
+                missing.Enqueue(record);
+        }, stop);
+        return [.. missing];
+    }
+
+    /// <summary>Returns the records that differ from the cluster's. Keys that expire meanwhile count as absent. The
+    /// server is null for the records of a file.</summary>
+    public async Task<RdbRecord[]> FindDifferentAsync(
+        IEnumerable<RdbRecord> records, SourceServer? server, CancellationToken stop)
+    {
+        var (different, expiryToleranceMs) = (new ConcurrentQueue<RdbRecord>(), server?.ExpiryToleranceMs ?? 0);
         await ForEachAsync(records, async (expected, token) =>
         {
             var key = expected.Key;
             var expiry = await cluster.ExecuteAsync(key, ["PEXPIRETIME", key], RawCommandKind.Read, token);
             var dump = await cluster.ExecuteAsync(key, ["DUMP", key], RawCommandKind.Read, token);
             var (actual, nowMs) = (RdbRecord.OfDump(key, dump, expiry.Integer), cluster.LatestMs);
-            var digest = ValueDigest.Of(expected, nowMs);
-            if (digest != ValueDigest.Of(actual, nowMs)
+            var parts = ValueDigest.PartsOf(expected, isReplicated: server is not null);
+            var digest = ValueDigest.Of(expected, nowMs, parts);
+            if (digest != ValueDigest.Of(actual, nowMs, parts)
                 || (digest != 0 && Math.Abs(expected.ExpireAtMs - actual.ExpireAtMs) > expiryToleranceMs))
                 different.Enqueue(expected);
         }, stop);
@@ -86,6 +98,7 @@ internal sealed class ImportTarget(RestoreTarget cluster)
 
     private async ValueTask WriteAsync(RdbRecord record, CancellationToken stop)
     {
+        record = record.WithTextJson();
         var commands = !record.ExistsAt(cluster.NowMs) ? [["DEL", record.Key]]
             : !FitsIntoRestore(record) ? ValueCommands.Of(record)
             : [["RESTORE", record.Key, $"{record.ExpireAtMs}", record.ToDump(), "REPLACE", "ABSTTL"]];

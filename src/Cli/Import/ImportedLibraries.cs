@@ -1,3 +1,4 @@
+using ShardStore.Cli.Backup;
 using ShardStore.Engine;
 using ShardStore.Resp;
 
@@ -29,14 +30,5 @@ internal sealed class ImportedLibraries
     public List<string> Problems { get; } = [];
 
     /// <summary>Takes the reply of FUNCTION DUMP, which may be larger than FUNCTION RESTORE allows.</summary>
-    public static ImportedLibraries OfDump(RespReply dump)
-    {
-        List<byte[]> sources = [];
-        for (var reader = DumpFormat.Open(dump.Bytes.Span, RdbRecord.StringBytesMax); !reader.Rest.IsEmpty;)
-        {
-            reader.ReadByte();
-            sources.Add(reader.ReadString().ToArray());
-        }
-        return new ImportedLibraries(sources);
-    }
+    public static ImportedLibraries OfDump(RespReply dump) => new(LibraryComparison.SourcesIn(dump));
 }

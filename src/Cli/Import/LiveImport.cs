@@ -48,6 +48,7 @@ internal sealed class LiveImport(ImportRun run, IEnumerable<SourceServer> server
                 if (await run.ImportsAsync(database, stop))
                     await CompareAsync(source.Server, database, stop);
             }
+            await run.CompareAsync(await source.Server.FetchLibrariesAsync(stop), stop);
         }
         run.ReportComparison();
     }
@@ -97,9 +98,8 @@ internal sealed class LiveImport(ImportRun run, IEnumerable<SourceServer> server
         async Task ComparePageAsync(KvBytes[] page)
         {
             var keys = Array.FindAll(page, key => seen.Add(ValueDigest.Hash(key.Span)));
-            var records = (await server.FetchAsync(database, keys, stop)).Select(fetched => fetched.Record)
-                .Where(record => record.Obstacle() is null).ToList();
-            await run.CompareAsync(records, server.ExpiryToleranceMs, stop);
+            var records = (await server.FetchAsync(database, keys, stop)).Select(fetched => fetched.Record).ToList();
+            await run.CompareAsync(records, server, stop);
             run.Progress.Add(records.Sum(record => (long)record.Value.Length));
         }
     }

@@ -26,6 +26,7 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
     private int _database;
 
     public long KeyCount { get; private set; }
+    public long FiltersLeftOut { get; private set; }
     public bool NeedsModules { get; private set; }
 
     public bool HasFieldTtls { get; private set; }
@@ -99,9 +100,11 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
         var problem = format == RdbFormat.Valkey ? "valkey-bloom uses other hash functions"
             : collection.Read("BF.INFO", collection.Key, "SIZE").Items.Span[0].Integer > FilterBytesMax
                 ? $"it is larger than {FilterBytesMax >> 20} MiB; copy it with BF.SCANDUMP" : null;
-        if (problem is not null)
-            progress.Say($"cannot export the filter '{Resp.RespErrorText.Show(collection.Key.Span)}': {problem}");
-        return problem is null;
+        if (problem is null)
+            return true;
+        progress.Say($"cannot export the filter '{Resp.RespErrorText.Show(collection.Key.Span)}': {problem}");
+        FiltersLeftOut++;
+        return false;
     }
 
     private void Write(int database, RdbRecord record)

@@ -9,6 +9,8 @@ namespace ShardStore.Cli.Import;
 /// <summary>The items of an RDB file other than keys, with Redis's numbers.</summary>
 internal enum RdbOpcode : byte
 {
+    /// <summary>Redis uses this number for <see cref="KeyMetadata"/>.</summary>
+    ValkeySlotImport = 243,
     SlotSizes = 244,
     Function = 245,
     ModuleState = 247,
@@ -32,6 +34,10 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
 
     private static readonly RdbVisitor s_skip = new();
 
+    private readonly bool[] _isBeingMigrated = new bool[HashSlot.Count];
+    private bool _hasMigration;
+    private bool _isValkey;
+    private string? _requiredMetadata;
     private ReadOnlyMemory<byte> _window;
     private ulong _database;
     private long _expireAtMs;
@@ -90,6 +96,7 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
     {
         var tailBytes = ReadVersion() < FirstVersionWithChecksum ? 1 : 1 + sizeof(ulong);
         (file.Position, _window, _database, _expireAtMs) = (HeaderBytes, default, 0, 0);
+        (_hasMigration, _requiredMetadata) = (false, null);
         Libraries.Clear();
         while (_window.Span is not [(byte)RdbOpcode.End, ..])
         {
@@ -102,18 +109,10 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
 
     public void Dispose() => file.Dispose();
 
-    /// <summary>A module writes a sequence of tagged numbers and strings.</summary>
     private static ulong SkipModule(ref RdbReader reader)
     {
         var id = reader.ReadLength();
-        while (reader.ReadLength() is > 0 and var tag)
-        {
-            RdbReader.Require(tag <= 5);
-            if (tag is 1 or 2)
-                reader.ReadLength();
-            else
-                _ = tag == 5 ? reader.ReadString() : reader.ReadRaw(tag == 3 ? 4UL : 8);
-        }
+        RdbModules.SkipValues(ref reader);
         return id;
     }
 
@@ -122,7 +121,8 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
         Span<byte> header = stackalloc byte[HeaderBytes];
         file.Position = 0;
         header = header[..file.ReadAtLeast(header, HeaderBytes, throwOnEndOfStream: false)];
-        var digits = header.StartsWith("REDIS"u8) ? header[5..] : header.StartsWith("VALKEY"u8) ? header[6..] : [];
+        _isValkey = header.StartsWith("VALKEY"u8);
+        var digits = header.StartsWith("REDIS"u8) ? header[5..] : _isValkey ? header[6..] : [];
         return header.Length == HeaderBytes && int.TryParse(digits, out var version) ? version
             : throw Invalid(header is [0x1F, 0x8B, ..] ? "the file is compressed; unpack it with gunzip first"
                 : "this is not an RDB file, which begins with REDIS or VALKEY and a version");
@@ -168,15 +168,39 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
         else
             new RdbValueParser(type, s_skip).Read(ref reader);
         var value = _window[^left..^reader.Rest.Length];
-        var record = new RdbRecord(key, type, value, _expireAtMs) { Database = _database };
-        _expireAtMs = 0;
+        var record = new RdbRecord(key, type, value, _expireAtMs)
+        {
+            Database = _database,
+            RequiredMetadata = _requiredMetadata,
+            IsBeingMigrated = _hasMigration && _isBeingMigrated[HashSlot.Of(key)],
+        };
+        (_expireAtMs, _requiredMetadata) = (0, null);
         return record;
+    }
+
+    /// <summary>The name of a migration into this server, and its ranges of slots. The file has the keys that had
+    /// arrived so far.</summary>
+    private void ReadSlotImport(ref RdbReader reader)
+    {
+        reader.ReadString();
+        for (var ranges = reader.ReadLength(); ranges > 0; ranges--)
+        {
+            var (first, last) = (reader.ReadLength(), reader.ReadLength());
+            RdbReader.Require(first <= last && last < HashSlot.Count);
+            _isBeingMigrated.AsSpan((int)first..((int)last + 1)).Fill(_hasMigration = true);
+        }
     }
 
     private bool TryReadOpcode(RdbOpcode opcode, ref RdbReader reader)
     {
         switch (opcode)
         {
+            case RdbOpcode.ValkeySlotImport when _isValkey:
+                ReadSlotImport(ref reader);
+                break;
+            case (RdbOpcode)KeyMetadata.Opcode:
+                _requiredMetadata = KeyMetadata.Skip(ref reader);
+                break;
             case RdbOpcode.Database:
                 _database = reader.ReadLength();
                 break;

@@ -15,6 +15,15 @@ internal sealed record RdbRecord(KvBytes Key, RdbType Type, ReadOnlyMemory<byte>
 
     public ulong Database { get; init; }
 
+    /// <summary>The class of metadata that a module has attached to the key and does not allow ignoring.</summary>
+    public string? RequiredMetadata { get; init; }
+
+    /// <summary>The source was still receiving the key's slot from another node, which has the valid data.</summary>
+    public bool IsBeingMigrated { get; init; }
+
+    /// <summary>Describes what is lost if the key is imported, or returns null.</summary>
+    public string? Loss => RequiredMetadata is null ? null : $"the key metadata of the module {RequiredMetadata}";
+
     public string Name => $"'{RespErrorText.Show(Key.Span)}'";
 
     /// <summary>The record must have no <see cref="Obstacle"/>.</summary>
@@ -22,9 +31,26 @@ internal sealed record RdbRecord(KvBytes Key, RdbType Type, ReadOnlyMemory<byte>
         (Type == RdbType.Module ? RdbModules.TypeOf(Value.Span) : null) ?? RdbValueParser.TypeOf(Type);
 
     /// <summary>Takes the reply of DUMP.</summary>
-    public static RdbRecord OfDump(KvBytes key, RespReply dump, long expireAtMs) =>
-        dump.Bytes.Length <= DumpFormat.TailBytes ? new(key, default, default, 0)
-            : new(key, (RdbType)dump.Bytes.Span[0], dump.Bytes[1..^DumpFormat.TailBytes], Math.Max(0, expireAtMs));
+    public static RdbRecord OfDump(KvBytes key, RespReply dump, long expireAtMs)
+    {
+        if (dump.Bytes.Length <= DumpFormat.TailBytes)
+            return new(key, default, default, 0);
+        var payload = dump.Bytes[..^DumpFormat.TailBytes];
+        var reader = new RdbReader(payload.Span, StringBytesMax);
+        var (type, metadata) = (reader.ReadByte(), (string?)null);
+        if (type == KeyMetadata.Opcode)
+            (metadata, type) = (KeyMetadata.Skip(ref reader), reader.ReadByte());
+        return new(key, (RdbType)type, payload[^reader.Rest.Length..], Math.Max(0, expireAtMs))
+        {
+            RequiredMetadata = metadata,
+        };
+    }
+
+    /// <summary>Binary JSON becomes text, whose size is known, and which a cluster accepts during an upgrade too.
+    /// </summary>
+    public RdbRecord WithTextJson() =>
+        Type == RdbType.Module && !Value.IsEmpty && RdbModules.ToTextEncoding(Value.Span, StringBytesMax) is { } text
+            ? this with { Value = text } : this;
 
     /// <summary>Like Redis when it loads a file, this ignores a collection without elements.</summary>
     public bool ExistsAt(long nowMs) => !Value.IsEmpty && (Type == RdbType.String || Value.Span is not [0])
@@ -59,7 +85,8 @@ internal sealed record RdbRecord(KvBytes Key, RdbType Type, ReadOnlyMemory<byte>
 
     /// <summary>Completes "keys ..." with the reason why this one cannot be imported, or returns null.</summary>
     public string? Obstacle() =>
-        Type == RdbType.Module && ModuleObstacle() is { } obstacle ? obstacle
+        IsBeingMigrated ? "in slots that the source was still receiving from another node"
+        : Type == RdbType.Module && ModuleObstacle() is { } obstacle ? obstacle
         : !Enum.IsDefined(Type) ? $"of the unknown RDB type {(byte)Type}"
         : Key.Length > ShardCommands.KeyBytesMax ? $"with names of more than {ShardCommands.KeyBytesMax} bytes"
         : Type == RdbType.String && Value.Length > StringBytesMax && Size().TotalBytes > StringBytesMax
@@ -79,7 +106,11 @@ internal sealed record RdbRecord(KvBytes Key, RdbType Type, ReadOnlyMemory<byte>
     private string? ModuleObstacle()
     {
         if (RdbModules.TypeOf(Value.Span) is not { } type)
-            return $"of the module type {ModuleName()}";
+        {
+            return ModuleName() != KeyType.Json.Name ? $"of the module type {ModuleName()}"
+                : $"with JSON in encoding {RdbModules.EncodingOf(new RdbReader(Value.Span).ReadLength())} instead of 3 "
+                    + "or 4 (copy them with JSON.GET and JSON.SET)";
+        }
         try
         {
             Size();

@@ -98,6 +98,12 @@ internal sealed class SourceServer(NodeAddress address, SourceAccess access) : I
         return [.. replies.Select(WordsIn)];
     }
 
+    /// <summary>A server before Redis 7.0 does not know the command, and has no functions.</summary>
+    public async Task<ImportedLibraries> FetchLibrariesAsync(CancellationToken stop) =>
+        await PipelineAsync([["FUNCTION", "DUMP"]], stop) is var replies
+        && replies[0].IsError && replies[0].Text.StartsWith("ERR unknown", StringComparison.Ordinal)
+            ? new ImportedLibraries([]) : ImportedLibraries.OfDump(Checked(replies)[0]);
+
     public async Task<IEnumerable<ulong>> FindUsedAsync(CancellationToken stop) =>
         TargetDatabases.ListedIn(Checked(await PipelineAsync([["INFO", "keyspace"]], stop))[0].Text);
 

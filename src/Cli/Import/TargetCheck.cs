@@ -1,52 +1,40 @@
 using ShardStore.Cli.Backup;
 using ShardStore.Client;
 using ShardStore.Engine;
-using ShardStore.Resp;
 
 namespace ShardStore.Cli.Import;
 
-/// <summary>Finds out for a dry run whether the cluster would accept the import. It changes nothing.</summary>
-internal static class TargetCheck
+/// <summary>Finds out whether the cluster would accept an import. It changes nothing.</summary>
+internal sealed class TargetCheck(RestoreTarget cluster, CancellationToken stop)
 {
-    public static async Task RunAsync(RestoreTarget cluster, IEnumerable<RdbRecord> records,
-        IReadOnlyList<FunctionLibrary> libraries, CancellationToken stop)
-    {
-        if (records.FirstOrDefault() is { Key: var key })
-        {
-            KvBytes[] restore = ["RESTORE", key, "-1", "", "REPLACE"];
-            await ProbeAsync("RESTORE", cluster.ExecuteAsync(key, restore, RawCommandKind.Write, stop));
-        }
-        await CheckRoomAsync(cluster, records, stop);
-        await CheckFunctionsAsync(cluster, libraries, stop);
-    }
+    private readonly TargetProbe _probe = new(cluster, stop);
+    private readonly Dictionary<KeyType, KvBytes> _examples = [];
 
-    /// <summary>Counts only keys and contents, and assumes an even distribution, so it never overestimates.</summary>
-    private static async Task CheckRoomAsync(
-        RestoreTarget cluster, IEnumerable<RdbRecord> records, CancellationToken stop)
-    {
-        var report = (await AskIfPermittedAsync(cluster, ["INFO", "memory"], stop))?.Text.Split("\r\n") ?? [];
-        var limit = report.Select(line => line.Split(':')).FirstOrDefault(field => field[0] == "maxmemory");
-        if (!report.Contains("maxmemory_policy:noeviction") || !long.TryParse(limit?[1], out var bytesMax)
-            || bytesMax == 0)
-            return;
-        var replicas = (await cluster.ExecuteAnywhereAsync(["CLUSTER", "SLOTS"], stop)).Items.ToArray()
-            .Select(range => range.Items.Length - 2).DefaultIfEmpty(1).Min();
-        var bytes = records.Where(record => record.ExistsAt(cluster.NowMs))
-            .Sum(record => record.Key.Length + record.Size().TotalBytes) * replicas / cluster.NodeCount;
-        if (bytes > bytesMax)
-        {
-            throw new BackupException($"the data needs at least {Quantity.Bytes(bytes)} on each node, but maxmemory is "
-                + $"{Quantity.Bytes(bytesMax)}; raise it, or add nodes");
-        }
-    }
+    /// <summary>Notes a key that will be imported.</summary>
+    public void Add(RdbRecord record) => _examples.TryAdd(record.KeyType, record.Key);
 
-    private static async Task CheckFunctionsAsync(
-        RestoreTarget cluster, IReadOnlyList<FunctionLibrary> libraries, CancellationToken stop)
+    /// <param name="records">The keys that will be imported. They are read only if the cluster has a limit.</param>
+    /// <param name="libraries">The functions that will be loaded.</param>
+    /// <param name="deletesFirst">The cluster may be full now, but will be emptied.</param>
+    public async Task RunAsync(
+        IEnumerable<RdbRecord> records, IReadOnlyList<FunctionLibrary> libraries, bool deletesFirst)
     {
+        if (_examples.Count > 0 && !deletesFirst)
+            await _probe.RequireRestoreAsync(_examples.Values.First());
+        foreach (var (type, key) in _examples)
+            await _probe.RequireTypeAsync(type, key);
+        await _probe.RequireRoomAsync(() => records.Where(record => record.ExistsAt(cluster.NowMs))
+            .Sum(record => record.Key.Length + record.Size().TotalBytes));
         if (libraries.Count == 0)
             return;
-        await ProbeAsync("FUNCTION LOAD", cluster.ExecuteAnywhereAsync(["FUNCTION", "LOAD", ""], stop));
-        if (await AskIfPermittedAsync(cluster, ["FUNCTION", "DUMP"], stop) is not { } dump)
+        if (!deletesFirst)
+            await _probe.RequireWriteAsync("FUNCTION LOAD", key: null, "FUNCTION", "LOAD", "");
+        await CheckFunctionNamesAsync(libraries);
+    }
+
+    private async Task CheckFunctionNamesAsync(IReadOnlyList<FunctionLibrary> libraries)
+    {
+        if (await _probe.AskIfPermittedAsync("FUNCTION", "DUMP") is not { } dump)
             return;
         var names = libraries.SelectMany(library => library.Functions).Select(function => function.Name).ToHashSet();
         foreach (var kept in ImportedLibraries.OfDump(dump).Loadable.ExceptBy(libraries.Select(NameOf), NameOf))
@@ -59,34 +47,5 @@ internal static class TargetCheck
         }
 
         static string NameOf(FunctionLibrary library) => library.Name;
-    }
-
-    /// <summary>Returns null if the user lacks the permission, which the import itself does not need.</summary>
-    private static async Task<RespReply?> AskIfPermittedAsync(
-        RestoreTarget cluster, KvBytes[] command, CancellationToken stop)
-    {
-        try
-        {
-            return await cluster.ExecuteAnywhereAsync(command, stop);
-        }
-        catch (ClientException refused) when (refused.ErrorCode == "NOPERM")
-        {
-            return null;
-        }
-    }
-
-    /// <summary>The call is an invalid write. It gets the code ERR only if it has passed the checks of permissions and
-    /// memory.</summary>
-    private static async Task ProbeAsync(string name, ValueTask<RespReply> call)
-    {
-        try
-        {
-            await call;
-        }
-        catch (ClientException refused) when (refused.ErrorCode is not null)
-        {
-            if (refused.ErrorCode != "ERR")
-                throw new BackupException($"the cluster would reject {name}: {refused.Message}", refused);
-        }
     }
 }

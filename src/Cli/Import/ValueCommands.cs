@@ -15,7 +15,7 @@ internal sealed class ValueCommands(KvBytes key, KeyType type) : RdbVisitor
     private readonly List<KvBytes[]> _commands = [["DEL", key]];
     private readonly List<KvBytes[]> _fieldExpiries = [];
     private readonly List<KvBytes> _elements = [];
-    private (KvBytes Group, KvBytes Consumer) _owner;
+    private readonly List<(StreamId, KvBytes[])> _entries = [];
     private int _elementBytes;
     private long _filterCursor = 1;
 
@@ -23,9 +23,10 @@ internal sealed class ValueCommands(KvBytes key, KeyType type) : RdbVisitor
     {
         var builder = record.Visit(new ValueCommands(record.Key, record.KeyType));
         builder.EndCommand();
-        var commands = builder._commands.Concat(builder._fieldExpiries);
-        return CommandScripts.Together(record.Key,
-            record.ExpireAtMs == 0 ? commands : commands.Append(["PEXPIREAT", record.Key, $"{record.ExpireAtMs}"]));
+        var commands = record.KeyType == KeyType.Stream
+            ? new StreamRebuild(record.Key, record.Visit(new StreamState())).Commands(builder._entries)
+            : CommandScripts.Together(record.Key, builder._commands.Concat(builder._fieldExpiries));
+        return record.ExpireAtMs == 0 ? commands : commands.Append(["PEXPIREAT", record.Key, $"{record.ExpireAtMs}"]);
     }
 
     public override void OnString(ReadOnlySpan<byte> value)
@@ -65,33 +66,8 @@ internal sealed class ValueCommands(KvBytes key, KeyType type) : RdbVisitor
     public override void OnEntry(StreamId id, ArgumentList fields, bool isDeleted)
     {
         if (!isDeleted)
-            _commands.Add(["XADD", key, Text(id), .. ReplicatedCommand.WordsOf(fields)]);
+            _entries.Add((id, [.. ReplicatedCommand.WordsOf(fields)]));
     }
-
-    public override void OnCounters(StreamId lastId, StreamId maxDeletedId, long addedCount) => _commands.Add(
-        ["XSETID", key, Text(lastId), "ENTRIESADDED", $"{addedCount}", "MAXDELETEDID", Text(maxDeletedId)]);
-
-    public override void OnGroup(ReadOnlySpan<byte> name, StreamId lastDeliveredId, long? readCount)
-    {
-        _owner.Group = name.ToArray();
-        _commands.Add(
-            ["XGROUP", "CREATE", key, _owner.Group, Text(lastDeliveredId), "ENTRIESREAD", $"{readCount ?? -1}"]);
-    }
-
-    public override void OnConsumer(ReadOnlySpan<byte> name, long seenMs)
-    {
-        _owner.Consumer = name.ToArray();
-        if (!name.IsEmpty || seenMs != 0)
-            _commands.Add(["XGROUP", "CREATECONSUMER", key, _owner.Group, _owner.Consumer]);
-    }
-
-    public override void OnPending(StreamId id, long deliveredMs, long deliveryCount) => _commands.Add(
-        _owner.Consumer.Length == 0 && deliveredMs == 0
-            ? ["XNACK", key, _owner.Group, "FAIL", "IDS", "1", Text(id), "RETRYCOUNT", $"{deliveryCount}", "FORCE"]
-            : ["XCLAIM", key, _owner.Group, _owner.Consumer, "0", Text(id), "TIME", $"{deliveredMs}", "RETRYCOUNT",
-                $"{deliveryCount}", "FORCE", "JUSTID"]);
-
-    private static string Text(StreamId id) => $"{id.Ms}-{id.Sequence}";
 
     private void Add(params ReadOnlySpan<KvBytes> words)
     {

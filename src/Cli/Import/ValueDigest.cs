@@ -1,29 +1,70 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using ShardStore.Cli.Backup;
 using ShardStore.Engine;
 using ShardStore.Resp;
 
 namespace ShardStore.Cli.Import;
 
-/// <summary>A hash of a value's content that does not depend on its encoding. It leaves out the times and read counts
-/// of consumer groups, which Redis does not replicate exactly. It is 0 for a key that does not exist.</summary>
-internal sealed class ValueDigest(KeyType type, long nowMs) : RdbVisitor
+/// <summary>What two values must agree in, beyond their elements.</summary>
+[Flags]
+internal enum DigestParts
+{
+    None = 0,
+
+    /// <summary>The counters of a stream, which the RDB format has since Redis 7.0.</summary>
+    Counters = 1,
+
+    /// <summary>What Redis does not replicate exactly: consumers, deliveries, read counts, the order of JSON members,
+    /// and the parameters that it derives for a Bloom filter.</summary>
+    Unreplicated = 2,
+
+    /// <summary>The times at which the consumers were last seen.</summary>
+    SeenTimes = 4,
+}
+
+/// <summary>A hash of a value's content that does not depend on its encoding. It is 0 for a key that does not exist.
+/// </summary>
+internal sealed class ValueDigest(KeyType type, long nowMs, DigestParts parts) : RdbVisitor
 {
     private ulong _sum;
     private long _listIndex;
     private ulong _group;
     private ulong _consumer;
+    private bool _isReleased;
 
-    public static ulong Of(RdbRecord record, long nowMs) =>
-        record.ExistsAt(nowMs) ? record.Visit(new ValueDigest(record.KeyType, nowMs))._sum : 0;
+    private bool IsExact => parts.HasFlag(DigestParts.Unreplicated);
+
+    public static ulong Of(RdbRecord record, long nowMs, DigestParts parts) =>
+        record.ExistsAt(nowMs) ? record.Visit(new ValueDigest(record.KeyType, nowMs, parts))._sum : 0;
+
+    /// <summary>Returns the parts that an import keeps of a value.</summary>
+    public static DigestParts PartsOf(RdbRecord source, bool isReplicated)
+    {
+        var parts = source.Type == RdbType.Stream ? DigestParts.None : DigestParts.Counters;
+        return isReplicated ? parts : parts | DigestParts.Unreplicated
+            | (source.KeyType == KeyType.Stream && source.Visit(new StreamState()).FitsIntoDump
+                ? DigestParts.SeenTimes : DigestParts.None);
+    }
 
     public override void OnString(ReadOnlySpan<byte> value) => Add(Hash(value));
 
     public override void OnJson(ReadOnlySpan<byte> text)
     {
+        if (IsExact)
+        {
+            Add(Hash(RdbModules.Normalize(text)));
+            return;
+        }
         var reader = new Utf8JsonReader(RdbModules.Normalize(text), new() { MaxDepth = JsonLimits.DepthMax });
         reader.Read();
         AddJson(ref reader, path: 0);
+    }
+
+    public override void OnFilter(ReadOnlySpan<byte> header)
+    {
+        var (count, expansion) = RdbModules.DescribeFilter(header, out var layers);
+        Add((ulong)count, (ulong)expansion, IsExact ? Hash(layers) : 0);
     }
 
     public override void OnFilterBits(int layer, ReadOnlySpan<byte> bits) => Add((ulong)layer, Hash(bits));
@@ -46,16 +87,28 @@ internal sealed class ValueDigest(KeyType type, long nowMs) : RdbVisitor
             Add(id.Ms, id.Sequence, (ulong)i, Hash(fields[i]));
     }
 
-    public override void OnCounters(StreamId lastId, StreamId maxDeletedId, long addedCount) =>
+    public override void OnCounters(StreamId lastId, StreamId maxDeletedId, long addedCount)
+    {
         Add(lastId.Ms, lastId.Sequence);
+        if (parts.HasFlag(DigestParts.Counters))
+            Add(maxDeletedId.Ms, maxDeletedId.Sequence, (ulong)addedCount);
+    }
 
-    public override void OnGroup(ReadOnlySpan<byte> name, StreamId lastDeliveredId, long? readCount) =>
-        Add(_group = Hash(name), lastDeliveredId.Ms, lastDeliveredId.Sequence);
+    public override void OnGroup(ReadOnlySpan<byte> name, StreamId lastDeliveredId, long? readCount) => Add(
+        _group = Hash(name), lastDeliveredId.Ms, lastDeliveredId.Sequence,
+        IsExact && parts.HasFlag(DigestParts.Counters) ? (ulong)(readCount ?? -1) : 0);
 
-    public override void OnConsumer(ReadOnlySpan<byte> name, long seenMs) => _consumer = Hash(name);
+    /// <summary>An empty name with the time 0 is not a consumer, but stands for the released entries.</summary>
+    public override void OnConsumer(ReadOnlySpan<byte> name, long seenMs)
+    {
+        (_consumer, _isReleased) = (Hash(name), name.IsEmpty && seenMs == 0);
+        if (IsExact && !_isReleased)
+            Add(_group, _consumer, parts.HasFlag(DigestParts.SeenTimes) ? (ulong)seenMs : 0);
+    }
 
-    public override void OnPending(StreamId id, long deliveredMs, long deliveryCount) =>
-        Add(_group, _consumer, id.Ms, id.Sequence);
+    public override void OnPending(StreamId id, long deliveredMs, long deliveryCount) => Add(
+        _group, _consumer, id.Ms, id.Sequence, IsExact ? (ulong)deliveryCount : 0,
+        IsExact && !_isReleased ? (ulong)deliveredMs : 0);
 
     public static ulong Hash(ReadOnlySpan<byte> bytes) => DumpFormat.Checksum(bytes, ulong.MaxValue);
 
@@ -75,9 +128,9 @@ internal sealed class ValueDigest(KeyType type, long nowMs) : RdbVisitor
     }
 
     /// <summary>A CRC is linear, so it is mixed before the sum. Otherwise, swapped values could cancel out.</summary>
-    private void Add(params ReadOnlySpan<ulong> parts)
+    private void Add(params ReadOnlySpan<ulong> numbers)
     {
-        var hash = (Hash(MemoryMarshal.AsBytes(parts)) + (ulong)type + 1) * 0x9E3779B97F4A7C15;
+        var hash = (Hash(MemoryMarshal.AsBytes(numbers)) + (ulong)type + 1) * 0x9E3779B97F4A7C15;
         _sum += hash ^ (hash >> 29);
     }
 }

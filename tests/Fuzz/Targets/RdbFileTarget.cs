@@ -12,6 +12,9 @@ internal sealed class RdbFileTarget : IFuzzTarget
     [
         .. Directory.GetFiles(AppContext.BaseDirectory, "*.rdb").Order().Select(File.ReadAllBytes),
         [.. "REDIS0003"u8, 9, 1, (byte)'h', 8, 1, 1, (byte)'f', 1, 1, (byte)'v', 0, 0xFF, 7, 0, 1, 2, 3, 0, 0xFF],
+        [.. "VALKEY080"u8, 243, 1, (byte)'j', 1, 0, 9, 0, 1, (byte)'k', 1, (byte)'v', 0xFF, .. new byte[8]],
+        [.. "REDIS0014"u8, .. RestoreTarget.Metadata, 7, 1, (byte)'k', .. RestoreTarget.BinaryJson, 0xFF,
+            .. new byte[8]],
     ];
 
     /// <summary>A checksum of 0 is not verified.</summary>
@@ -24,8 +27,8 @@ internal sealed class RdbFileTarget : IFuzzTarget
         var commands = 0;
         foreach (var record in file.Records().Where(record => record.Obstacle() is null))
         {
-            commands += ValueCommands.Of(record).Count();
-            _ = ValueDigest.Of(record, nowMs: 0);
+            commands += ValueCommands.Of(record.WithTextJson()).Count();
+            _ = ValueDigest.Of(record, nowMs: 0, ValueDigest.PartsOf(record, isReplicated: commands % 2 == 0));
         }
         return commands > 0;
     }

@@ -37,6 +37,13 @@ internal sealed class RestoreTarget : IFuzzTarget
         ["none"] = [],
     };
 
+    /// <summary>One class of key metadata that may be ignored, with a number and a string.</summary>
+    public static byte[] Metadata => [243, 1, 1, 2, 3, 4, 2, 5, 5, 1, (byte)'x', 0];
+
+    /// <summary>The module value {"a":[-2,1.5,null,"é",[0.5,1.0]],"b":[1,2]} as Redis 8.8 encodes it.</summary>
+    public static byte[] BinaryJson => Convert.FromHexString(
+        "8145E25238DF912C04051A" + "A261618521F93E00F662C3A9D854440038003C6162D840420102" + "00");
+
     public string Name => "restore";
 
     /// <summary>Our own dumps of the same values use the plain encodings.</summary>
@@ -44,21 +51,10 @@ internal sealed class RestoreTarget : IFuzzTarget
     [
         .. s_dumps.Select(Convert.FromBase64String).SelectMany(dump => new[] { dump, DumpAfter("restore k 0", dump) }),
         DumpAfter("json.set k $ [1,{\"a\":2.5}]"), DumpAfter("bf.insert k capacity 1 items a b"),
+        Sealed([.. Metadata, 7, .. BinaryJson, 14, 0, .. new byte[sizeof(ulong)]]),
     ];
 
-    public void Seal(byte[] input)
-    {
-        if (input.Length < sizeof(ulong))
-            return;
-        ulong crc = 0;
-        foreach (var part in input.AsSpan(..^sizeof(ulong)))
-        {
-            crc ^= part;
-            for (var bit = 0; bit < 8; bit++)
-                crc = (crc >> 1) ^ ((crc & 1) * 0x95AC9329AC4BC9B5);
-        }
-        BinaryPrimitives.WriteUInt64LittleEndian(input.AsSpan(^sizeof(ulong)), crc);
-    }
+    public void Seal(byte[] input) => Sealed(input);
 
     public bool Read(byte[] input)
     {
@@ -71,6 +67,21 @@ internal sealed class RestoreTarget : IFuzzTarget
     }
 
     public bool IsRefusal(Exception error) => false;
+
+    private static byte[] Sealed(byte[] input)
+    {
+        if (input.Length < sizeof(ulong))
+            return input;
+        ulong crc = 0;
+        foreach (var part in input.AsSpan(..^sizeof(ulong)))
+        {
+            crc ^= part;
+            for (var bit = 0; bit < 8; bit++)
+                crc = (crc >> 1) ^ ((crc & 1) * 0x95AC9329AC4BC9B5);
+        }
+        BinaryPrimitives.WriteUInt64LittleEndian(input.AsSpan(^sizeof(ulong)), crc);
+        return input;
+    }
 
     private static byte[] DumpAfter(string line, byte[]? dump = null)
     {

@@ -1,0 +1,81 @@
+using ShardStore.Client;
+using ShardStore.Engine;
+using ShardStore.Resp;
+
+namespace ShardStore.Cli.Backup;
+
+/// <summary>Finds out whether the cluster would accept the writes of a restore or an import. It changes nothing.
+/// </summary>
+internal sealed class TargetProbe(RestoreTarget cluster, CancellationToken stop)
+{
+    /// <summary>The command must be an invalid write. It gets the code ERR only if it has passed the checks of
+    /// permissions, memory and disk space.</summary>
+    public async Task RequireWriteAsync(string name, KvBytes? key, params KvBytes[] command)
+    {
+        if (await RefusalOfAsync(key, command) is { ErrorCode: not "ERR" } refused)
+            throw new BackupException($"the cluster would reject {name}: {refused.Message}", refused);
+    }
+
+    public Task RequireRestoreAsync(KvBytes key) =>
+        RequireWriteAsync("RESTORE", key, "RESTORE", key, "-1", "", "REPLACE");
+
+    /// <summary>Older releases lack some types, and so does a cluster whose upgrade is not finalized.</summary>
+    public async Task RequireTypeAsync(KeyType type, KvBytes key)
+    {
+        if (type is not (KeyType.Json or KeyType.BloomFilter))
+            return;
+        KvBytes[] invalid = type == KeyType.Json ? ["JSON.SET", key, "$", ""] : ["BF.LOADCHUNK", key, "", ""];
+        if (await RefusalOfAsync(key, invalid) is { ErrorCode: "ERR" } refused
+            && (refused.Message.Contains("unknown command", StringComparison.Ordinal)
+                || refused.Message.Contains("ctl upgrade finalize", StringComparison.Ordinal)))
+        {
+            throw new BackupException($"the cluster cannot store keys of the type {type.Name}, such as "
+                + $"'{RespErrorText.Show(key.Span)}': {refused.Message}", refused);
+        }
+    }
+
+    /// <summary>This assumes an even distribution, so it does not overestimate what a node needs.</summary>
+    /// <param name="measure">Returns the size of the keys and values. It is called only if there is a limit.</param>
+    public async Task RequireRoomAsync(Func<long> measure)
+    {
+        var report = (await AskIfPermittedAsync("INFO", "memory"))?.Text.Split("\r\n") ?? [];
+        var limit = report.Select(line => line.Split(':')).FirstOrDefault(field => field[0] == "maxmemory");
+        if (!report.Contains("maxmemory_policy:noeviction") || !long.TryParse(limit?[1], out var bytesMax)
+            || bytesMax == 0)
+            return;
+        var replicas = (await cluster.ExecuteAnywhereAsync(["CLUSTER", "SLOTS"], stop)).Items.ToArray()
+            .Select(range => range.Items.Length - 2).DefaultIfEmpty(1).Min();
+        if (measure() * replicas / cluster.NodeCount is var bytes && bytes > bytesMax)
+        {
+            throw new BackupException($"the data needs at least {Quantity.Bytes(bytes)} on each node, but maxmemory is "
+                + $"{Quantity.Bytes(bytesMax)}; raise it, or add nodes");
+        }
+    }
+
+    /// <summary>Returns null if the user lacks the permission, which the writes themselves do not need.</summary>
+    public async Task<RespReply?> AskIfPermittedAsync(params KvBytes[] command)
+    {
+        try
+        {
+            return await cluster.ExecuteAnywhereAsync(command, stop);
+        }
+        catch (ClientException refused) when (refused.ErrorCode == "NOPERM")
+        {
+            return null;
+        }
+    }
+
+    private async Task<ClientException?> RefusalOfAsync(KvBytes? key, KvBytes[] command)
+    {
+        try
+        {
+            await (key is null ? cluster.ExecuteAnywhereAsync(command, stop)
+                : cluster.ExecuteAsync(key.Value, command, RawCommandKind.Write, stop));
+            return null;
+        }
+        catch (ClientException refused) when (refused.ErrorCode is not null)
+        {
+            return refused;
+        }
+    }
+}
