@@ -78,11 +78,7 @@ public sealed class RollbackTests(ITestOutputHelper output)
         await load.AdvanceAsync();
         await load.VerifyAsync();
         if (backup is not null)
-        {
-            await api.AwaitBackupAsync();
-            var verified = await CtlAsync(cluster, ["backup", "verify", "--temp", cluster.Folder, "--from", .. backup]);
-            Assert.Single(verified.Split("restorable from")[1..]);
-        }
+            await VerifyBackupAsync(cluster, api, backup);
         if (crossesShards)
             await transactions.CheckAsync(standalone[0]);
         var corrupt = (await api.EventsAsync()).Where(entry => entry.Kind == EventKinds.Corruption);
@@ -120,6 +116,13 @@ public sealed class RollbackTests(ITestOutputHelper output)
         await CtlAsync(cluster, ["backup", "start", "--to", .. words]);
         await api.AwaitBackupAsync();
         return words;
+    }
+
+    private static async Task VerifyBackupAsync(LiveCluster cluster, AdminApi api, string[] backup)
+    {
+        await api.AwaitBackupAsync();
+        var verified = await CtlAsync(cluster, ["backup", "verify", "--temp", cluster.Folder, "--from", .. backup]);
+        Assert.Single(verified.Split("restorable from")[1..]);
     }
 
     private static async Task<string> BuildAsync(string release)
