@@ -89,18 +89,24 @@ internal sealed class CollectionRestore(
 
     private async Task ReadBackAsync(StoredCollection source, CancellationToken stop)
     {
+        if (await IsThereAsync(source, stop))
+            tally.OnReadBack();
+        else if (!IsGone(source, target.LatestMs))
+            throw BackupException.NotReadBack(source.Key.Span);
+    }
+
+    private async Task<bool> IsThereAsync(StoredCollection source, CancellationToken stop)
+    {
         var comparison = new CollectionComparison(source, target, stop);
         try
         {
-            if (await comparison.HasSameExpiryAsync()
-                && (!rules.ComparesValues || await comparison.HasSameValueAsync()))
-                tally.OnReadBack();
-            else if (!IsGone(source, target.LatestMs))
-                throw BackupException.NotReadBack(source.Key.Span);
+            return await comparison.HasSameExpiryAsync()
+                && (!rules.ComparesValues || await comparison.HasSameValueAsync());
         }
+        // Some reads of streams and filters fail instead of returning nothing when the key has expired.
         catch (ClientException failure) when (failure.ErrorCode is not null && IsGone(source, target.LatestMs))
         {
-            // Some reads of streams and filters fail instead of returning nothing when the key has expired.
+            return false;
         }
     }
 }
