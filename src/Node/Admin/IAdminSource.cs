@@ -50,7 +50,7 @@ public interface IAdminSource : IControllerSource
 
     MajorityRecovery Recovery { get; }
 
-    Hosting.DepartureStage Departure => Hosting.DepartureStage.None;
+    DepartureStage Departure => DepartureStage.None;
 
     /// <summary>Only the controller counts more than one.</summary>
     RoundFailures RoundFailures => RoundFailures.None;

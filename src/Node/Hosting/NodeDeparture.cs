@@ -4,20 +4,6 @@ using ShardStore.Node.Server;
 
 namespace ShardStore.Node.Hosting;
 
-/// <summary>Why new clients should go to another node.</summary>
-public enum DepartureStage
-{
-    None,
-
-    /// <summary>A drain has moved all replicas off the node.</summary>
-    Drained,
-
-    /// <summary>The node is about to be removed from its cluster.</summary>
-    Leaving,
-
-    Stopping,
-}
-
 /// <summary>Answers and disconnects the clients of a node before it is removed. Afterward, no other node would accept
 /// their requests or return the replies.</summary>
 internal sealed class NodeDeparture
@@ -49,14 +35,6 @@ internal sealed class NodeDeparture
         : DepartureStage.None;
 
     private bool IsLeaving => _server.NowMs < Volatile.Read(ref _untilMs);
-
-    /// <summary>The request that must be repeated until <see cref="HasClients"/> is false for its reply.</summary>
-    /// <param name="notice">For how long the node is unready before it closes the connections, if some of them may
-    /// have come through a load balancer.</param>
-    public static ControlRequest Request(TimeSpan notice) =>
-        new() { Id = 0, Kind = ControlKind.ReleaseClients, Index = (ulong)notice.TotalMilliseconds };
-
-    public static bool HasClients(ControlReply reply) => reply.IsUnanswered || reply.Index > 0;
 
     public void BeginStop() => _isStopping = true;
 

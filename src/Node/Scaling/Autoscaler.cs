@@ -6,7 +6,6 @@ using ShardStore.Node.Balancing;
 using ShardStore.Node.Clocks;
 using ShardStore.Node.Cluster;
 using ShardStore.Node.Events;
-using ShardStore.Node.Hosting;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
 
@@ -43,7 +42,7 @@ internal sealed class Autoscaler(IControllerSource source, IScaleProvider? provi
     private static readonly ControlRequest s_describe = new() { Id = 0, Kind = ControlKind.TellLevel };
 
     /// <summary>The notice covers three failed readiness probes of the Kubernetes manifests.</summary>
-    private static readonly ControlRequest s_release = NodeDeparture.Request(notice: TimeSpan.FromSeconds(10));
+    private static readonly ControlRequest s_release = ClientRelease.Request(notice: TimeSpan.FromSeconds(10));
 
     /// <summary>The last time at which the measured load could not be trusted. Null while another node is the
     /// controller.</summary>
@@ -93,7 +92,7 @@ internal sealed class Autoscaler(IControllerSource source, IScaleProvider? provi
             await RecommendAsync(outlook, stop);
         var step = await NextAsync(view, round, stop);
         if (RemovedBy(step, view) is { } leaver && Features.GracefulRemoval.IsEnabledAt(view.Level)
-            && NodeDeparture.HasClients(await source.AskAsync(leaver.Number, s_release, stop)))
+            && ClientRelease.HasClients(await source.AskAsync(leaver.Number, s_release, stop)))
             step = new ScaleStep(WaitsBecause: $"{leaver.Name} has not disconnected its clients yet");
         _waitsBecause = step.WaitsBecause;
         if (step.Change is not { } change || !(await source.ProposeAsync(change, stop)).Ok)

@@ -19,7 +19,7 @@ internal sealed class AgentReading(IAdminSource source, OwnOutlook outlook)
             var reading = new ClusterReading(source, await source.ViewAsync(stop));
             if (WhyDown(reading, figures) is { } reason)
                 return new AgentAnswer(reason, IsDraining: false, AgentWeight.FullPercent);
-            if (source.Departure != Hosting.DepartureStage.None || (reading.Find(reading.SelfNode) is { } self
+            if (source.Departure != Cluster.DepartureStage.None || (reading.Find(reading.SelfNode) is { } self
                 && (self.Draining || self.IsInMaintenance(reading.UnixMs))))
                 return new AgentAnswer(WhyDown: null, IsDraining: true, AgentWeight.FullPercent);
             var ahead = await outlook.ReadAsync(reading, stop);

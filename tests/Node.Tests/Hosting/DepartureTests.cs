@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using ShardStore.Node.Hosting;
+using ShardStore.Node.Cluster;
 using ShardStore.Tests;
 using ShardStore.Tests.Redis;
 

@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using ShardStore.Node.Admin.Metrics;
 using ShardStore.Node.Admin.Views;
-using ShardStore.Node.Hosting;
+using ShardStore.Node.Cluster;
 
 namespace ShardStore.Node.Admin.Endpoints;
 

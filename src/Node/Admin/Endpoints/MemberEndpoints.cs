@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http;
 using ShardStore.Engine;
 using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Admin.Views;
-using ShardStore.Node.Hosting;
+using ShardStore.Node.Cluster;
 using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Admin.Endpoints;
@@ -103,12 +103,12 @@ internal sealed class MemberEndpoints(AdminContext context)
     private async Task ReleaseClientsAsync(NodeRecord node)
     {
         using var limit = new CancellationTokenSource(s_releaseTimeout);
-        await RepeatAsync(NodeDeparture.Request(notice: TimeSpan.Zero))
+        await RepeatAsync(ClientRelease.Request(notice: TimeSpan.Zero))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        async Task RepeatAsync(Cluster.ControlRequest request)
+        async Task RepeatAsync(ControlRequest request)
         {
-            while (NodeDeparture.HasClients(await context.Source.AskAsync(node.Number, request, limit.Token)))
+            while (ClientRelease.HasClients(await context.Source.AskAsync(node.Number, request, limit.Token)))
                 await Task.Delay(s_releasePause, limit.Token);
         }
     }
