@@ -7,6 +7,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using ShardStore.Cli.Backup;
 using ShardStore.Client;
+using ShardStore.Node.Sockets;
 using ShardStore.Resp;
 
 namespace ShardStore.Cli.Import;
@@ -54,6 +55,7 @@ internal sealed class SourceConnection(NodeAddress address, Stream stream) : IDi
                 {
                     TargetHost = address.Host,
                     CertificateChainPolicy = access.Trust,
+                    RemoteCertificateValidationCallback = CertificateValidator.AcceptsServer,
                     ClientCertificateContext = access.Certificate,
                 };
                 await secure.AuthenticateAsClientAsync(options, stop).WaitAsync(s_connectTimeout, stop);
