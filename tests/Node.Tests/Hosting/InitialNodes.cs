@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Hosting;
@@ -15,7 +16,7 @@ internal sealed class InitialNodes(ControlPlaneKind plane, bool usesFile) : IAsy
     private const int PortsPerNode = 4;
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(90);
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("shardstore-initial-").FullName;
+    private readonly string _folder = LiveCluster.NewFolder(onDisk: false);
     private readonly int[] _ports = [.. Ports.Free(4 * PortsPerNode).Order()];
     private readonly ConcurrentDictionary<int, NodeRuntime> _running = [];
     private readonly HttpClient _http = new();
