@@ -10,7 +10,7 @@ public sealed class UsageTests
     [InlineData("a verb that does not exist", "serve", "'serve'", "node, dev")]
     [InlineData("no verb", "", "expected one of node, dev")]
     [InlineData("an unknown option", "node --colour red", "'--colour'", "--listen")]
-    [InlineData("an option without value", "node --id", "'--id'")]
+    [InlineData("an option without value", "node --id", "--id <name> is missing its value")]
     [InlineData("a number that is none", "node --id n1 --dir d --shards many", "--shards 'many'", "from 1 to 4096")]
     [InlineData("a number out of range", "dev --nodes 33", "--nodes '33'", "from 1 to 32")]
     [InlineData("a missing option", "node --dir d", "--id is missing", "letters")]
