@@ -54,10 +54,11 @@ internal static partial class ControllerLog
     public static partial void RoundFailed(ILogger logger, Exception failure);
 
     [LoggerMessage(EventId = 4007,
-        Message =
-            "An event loop iteration took {TurnMs} ms ({CpuMs} ms of CPU), of which {PartMs} ms were spent on: {Part}")]
+        Message = "An event loop iteration took {TurnMs} ms ({CpuMs} ms of CPU, {PausedMs} ms of garbage collection, "
+            + "{CompilingMs} ms of compiling), of which {PartMs} ms were spent on: {Part}")]
     public static partial void TurnSlow(
-        ILogger logger, LogLevel level, long turnMs, long cpuMs, long partMs, string part);
+        ILogger logger, LogLevel level, long turnMs, long cpuMs, long pausedMs, long compilingMs, long partMs,
+        string part);
 
     [LoggerMessage(EventId = 4009, Level = LogLevel.Warning,
         Message = "{Directory}: {Free} bytes free, less than the reserve of {Reserve}; rejecting writes")]

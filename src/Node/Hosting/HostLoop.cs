@@ -20,6 +20,7 @@ public sealed class HostLoop : ILoopWork, IDisposable
 
     private readonly ReplicaHost _host;
     private long _cpuReadMicros;
+    private TurnCost _spent;
 
     internal HostLoop(ReplicaHost host, EventLoop events)
     {
@@ -35,9 +36,8 @@ public sealed class HostLoop : ILoopWork, IDisposable
     /// thread waited for a core.</summary>
     public long TurnMicros => Events.AwakeMicros;
 
-    /// <summary>On the loop, after a turn that took too long: the host's watch and the CPU time since the last look in
-    /// microseconds.</summary>
-    public event Action<TurnWatch, long>? SlowTurn;
+    /// <summary>Raised on the loop after a turn that took too long.</summary>
+    public event Action<TurnWatch, TurnCost>? SlowTurn;
 
     internal EventLoop Events { get; }
 
@@ -79,10 +79,10 @@ public sealed class HostLoop : ILoopWork, IDisposable
         if (!isSlow && _host.NowMicros - _cpuReadMicros < CpuPeriodMicros)
             return;
         _cpuReadMicros = _host.NowMicros;
-        var cpuMicros = ThreadCpu.Micros();
+        var spent = TurnCost.OfThisThread();
         if (isSlow)
-            SlowTurn?.Invoke(_host.Watch, cpuMicros - CpuMicros);
-        CpuMicros = cpuMicros;
+            SlowTurn?.Invoke(_host.Watch, spent.Since(_spent));
+        (_spent, CpuMicros) = (spent, spent.CpuMicros);
     }
 }
 

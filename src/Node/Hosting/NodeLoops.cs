@@ -18,9 +18,8 @@ public sealed class NodeLoops : IDisposable
     /// <summary>Time that the turns of all loops took so far. Unit: microseconds.</summary>
     public long TurnMicros => _loops.Sum(loop => loop.Thread.TurnMicros);
 
-    /// <summary>On a loop, after a turn that took too long: the host's watch and the turn's CPU time in microseconds.
-    /// </summary>
-    public event Action<TurnWatch, long> SlowTurn
+    /// <inheritdoc cref="HostLoop.SlowTurn"/>
+    public event Action<TurnWatch, TurnCost> SlowTurn
     {
         add
         {

@@ -20,9 +20,9 @@ internal sealed class NodeWiring(NodeRuntime node, ILogger logger, Func<bool> is
     {
         ConnectHistory(Core.Hosts.First);
         ConnectGuard(node.Guard);
-        node.Loops.SlowTurn += (watch, cpuMicros) => ControllerLog.TurnSlow(
-            logger, isWarm() ? LogLevel.Warning : LogLevel.Debug, watch.LastMicros / 1000, cpuMicros / 1000,
-            watch.SlowestPartMicros / 1000, watch.SlowestPart);
+        node.Loops.SlowTurn += (watch, cost) => ControllerLog.TurnSlow(
+            logger, isWarm() ? LogLevel.Warning : LogLevel.Debug, watch.LastMicros / 1000, cost.CpuMicros / 1000,
+            cost.PausedMicros / 1000, cost.CompilingMicros / 1000, watch.SlowestPartMicros / 1000, watch.SlowestPart);
         foreach (var loop in Core.Loops)
             Connect(loop);
     }

@@ -6,7 +6,6 @@ using ShardStore.Node.Cluster;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Metadata;
 using ShardStore.Tests;
-using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Node.Tests.Ordering;
 
@@ -15,7 +14,7 @@ internal sealed class OrderedNodes : IAsyncDisposable
 {
     private const int UnderWay = 64;
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(90);
-    private readonly string _folder = LiveCluster.NewFolder(onDisk: false);
+    private readonly string _folder = Directory.CreateTempSubdirectory("shardstore-ordered-").FullName;
     private readonly int[] _ports;
     private readonly int _founders;
     private readonly ControlPlaneKind _kind;
@@ -27,7 +26,9 @@ internal sealed class OrderedNodes : IAsyncDisposable
 
     public IEnumerable<NodeRuntime> Running => _running.Values;
 
-    /// <summary>Of all nodes, from their first turn on.</summary>
+    /// <summary>Of all nodes, from their first turn on. Garbage collections do not count, because they work on the heap
+    /// of all nodes and earlier tests. Neither does compiling, because only the published program is precompiled.
+    /// </summary>
     public ConcurrentQueue<(long CpuMicros, string Where)> SlowTurns { get; } = new();
 
     /// <summary>By number, which for those that enter is the order in which they do.</summary>
@@ -136,7 +137,8 @@ internal sealed class OrderedNodes : IAsyncDisposable
     {
         var runtime = await PrepareAsync(node);
         Assert.Equal(node, runtime.Identity.Number);
-        runtime.Loops.SlowTurn += (watch, micros) => SlowTurns.Enqueue((micros, $"on n{node}, {watch.SlowestPart}"));
+        runtime.Loops.SlowTurn += (watch, cost) => SlowTurns.Enqueue((
+            cost.CpuMicros - cost.PausedMicros - cost.CompilingMicros, $"on n{node}, {watch.SlowestPart}, {cost}"));
         runtime.Run();
         return runtime;
     }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Hashing;
 using ShardStore.Node.Cluster;
+using ShardStore.Node.Hosting;
 using ShardStore.Node.Metadata;
 using ShardStore.Node.Telemetry;
 using ShardStore.Tests;
@@ -31,6 +32,8 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
         ControlPlaneKind kind, int days)
     {
         var steps = days * 86_400 / StepSeconds;
+        // Otherwise, the result would depend on whether an earlier test has loaded the JSON serializers.
+        CodeWarmUp.Run();
         await using var nodes = await OrderedNodes.StartAsync(Nodes, others: 1, kind);
         var began = Environment.TickCount64;
         await nodes.ChangeAsync(steps, step => new AppendHistory(BatchOf(steps - step)));
