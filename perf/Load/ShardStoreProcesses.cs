@@ -2,8 +2,8 @@ using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json;
 using ShardStore.Cli.Bench;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Load;
 

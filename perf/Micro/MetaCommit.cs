@@ -8,8 +8,8 @@ using BenchmarkDotNet.Toolchains.InProcess.Emit;
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Balancer;
 using ShardStore.Node;
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Metadata;
 
 namespace ShardStore.Micro;
 

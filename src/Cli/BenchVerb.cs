@@ -4,7 +4,7 @@ using ShardStore.Cli.Access;
 using ShardStore.Cli.Bench;
 using ShardStore.Cli.Settings;
 using ShardStore.Node;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Network.Tls;
 using static ShardStore.Cli.Settings.SettingKinds;
 
 namespace ShardStore.Cli;

@@ -3,7 +3,7 @@ using System.Net;
 using ShardStore.Cli.Certs;
 using ShardStore.Cli.Settings;
 using ShardStore.Node;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Network.Tls;
 using static ShardStore.Cli.Settings.SettingKinds;
 
 namespace ShardStore.Cli;

@@ -6,7 +6,7 @@ using ShardStore.Cli.Certs;
 using ShardStore.Cli.Ctl;
 using ShardStore.Client;
 using ShardStore.Node;
-using ShardStore.Node.Admin;
+using ShardStore.Node.Interfaces.Admin;
 
 namespace ShardStore.Cli;
 

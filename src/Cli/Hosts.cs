@@ -4,8 +4,8 @@ using ShardStore.Cli.Demo.Scaling;
 using ShardStore.Cli.Dev;
 using ShardStore.Node;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Server;
-using ShardStore.Node.Surroundings;
+using ShardStore.Node.Interfaces.Integrations;
+using ShardStore.Node.Interfaces.Server;
 using ShardStore.Storage;
 
 namespace ShardStore.Cli;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using ShardStore.Node;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Cli.Tests;
 

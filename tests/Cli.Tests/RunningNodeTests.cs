@@ -1,6 +1,6 @@
 using ShardStore.Cli.Tests;
-using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Hosting;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Tests.Nodes;
 

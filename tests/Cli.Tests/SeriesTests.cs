@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
 using ShardStore.Cli.Bench;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Tests.Admin;
 using ShardStore.Cli.Tests.Evaluate;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Tests.Admin;
 
 namespace ShardStore.Cli.Tests;
 

@@ -1,6 +1,6 @@
 using ShardStore.Balancer;
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Metadata;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
 

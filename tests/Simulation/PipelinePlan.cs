@@ -1,4 +1,4 @@
-using ShardStore.Node.Requests;
+using ShardStore.Node.Shards.Requests;
 using ShardStore.Simulation.Checks;
 using ShardStore.Simulation.Clients;
 using ShardStore.Simulation.Nodes;

@@ -1,7 +1,7 @@
 using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Replication;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Simulation.Checks;
 using ShardStore.Simulation.Clients;
 using ShardStore.Simulation.Faults;

@@ -13,11 +13,17 @@ public class LayerTests
     /// <summary>A folder may use only those after it. The files directly in src/Node come last.</summary>
     private static readonly string[] Order =
     [
-        "Hosting", "Surroundings", "Admin", "Server", "Users",
-        "Archive", "Recovery", "Scaling", "Balancing", "Migration", "Ordering", "Scrubbing",
-        "Transactions", "Forwarding", "Eviction", "Cluster", "Metadata", "Events", "Backup", "Serving", "Replication",
-        "Requests", "Channels", "Telemetry", "Routing", "Transport", "Tls", "Sockets", "Clocks",
+        "Hosting",
+        .. Layer("Interfaces", "Integrations", "Admin", "Server", "Users"),
+        .. Layer("Control", "Archive", "Recovery", "Scaling", "Balancing", "Migration", "Consensus", "Scrubbing"),
+        .. Layer("Coordination", "Transactions", "Forwarding", "Eviction", "Cluster"),
+        .. Layer("ClusterState", "Metadata", "Events"),
+        .. Layer("Shards", "Backup", "Serving", "Replication", "Requests", "Channels", "Telemetry", "Routing"),
+        .. Layer("Network", "Transport", "Tls", "Sockets", "Clocks"),
     ];
+
+    private static readonly Dictionary<string, string> FoldersByName =
+        Order.ToDictionary(folder => folder.Split('.')[^1]);
 
     private static readonly SourceFile[] Files = [.. SourceTree.Files.Where(file => file.IsIn("src/Node"))];
 
@@ -51,10 +57,12 @@ public class LayerTests
         select $"{file.Path} uses {used}");
 
     [Theory]
-    [InlineData("using ShardStore.Node.Admin.Views;", "Admin")]
-    [InlineData("using static ShardStore.Node.Server.Commands.ServerCommand;", "Server")]
+    [InlineData("using ShardStore.Node.Interfaces.Admin.Views;", "Interfaces.Admin")]
+    [InlineData("using static ShardStore.Node.Interfaces.Server.Commands.ServerCommand;", "Interfaces.Server")]
     [InlineData("class A { Hosting.NodeCore _core; }", "Hosting")]
-    [InlineData("class A { object _table = Server.Commands.AllCommands.Table; }", "Server")]
+    [InlineData("class A { object _table = Server.Commands.AllCommands.Table; }", "Interfaces.Server")]
+    [InlineData("class A { Server.ServerState _state; }", "Interfaces.Server")]
+    [InlineData("class A { Interfaces.Server.ServerState _state; }", "Interfaces.Server")]
     [InlineData("class A { object _users = session.Server.Users; }", null)]
     public void Imports_and_qualified_names_are_both_found(string code, string? folder) => Assert.Equal(
         folder, FoldersNamedIn(Microsoft.CodeAnalysis.CSharp.CSharpSyntaxTree.ParseText(code).GetRoot())
@@ -65,19 +73,27 @@ public class LayerTests
     {
         var page = File.ReadAllText(Path.Combine(SourceTree.Root, "docs", "architecture.md"));
         var diagram = page[page.IndexOf("## Layers of a node", StringComparison.Ordinal)..].Split("```")[1];
-        Assert.Equal(Order, Regex.Matches(diagram, @"\b[A-Z]\w+/").Select(match => match.Value.TrimEnd('/')));
+        Assert.Equal(Order, diagram.Split('\n').Select(line => Regex.Matches(line, @"\b[A-Z]\w+(?=/)"))
+            .SelectMany(names => names.Count > 1
+                ? Layer(names[0].Value, [.. names.Skip(1).Select(name => name.Value)])
+                : names.Select(name => name.Value)));
     }
 
-    private static string FolderOf(SourceFile file) => file.Path.Split('/') is [_, _, var folder, _, ..] ? folder : "";
+    private static IEnumerable<string> Layer(string layer, params string[] folders) =>
+        folders.Select(folder => $"{layer}.{folder}");
+
+    private static string FolderOf(SourceFile file) => string.Join('.', file.Path.Split('/')[2..^1].Take(2));
 
     private static int RankOf(string folder) => folder == "" ? Order.Length : Array.IndexOf(Order, folder);
 
+    /// <summary>Within a layer, a name may leave out the layer.</summary>
     private static IEnumerable<string> FoldersNamedIn(SyntaxNode root) =>
         from node in root.DescendantNodes()
         where node is QualifiedNameSyntax or MemberAccessExpressionSyntax
         let name = node.ToString()
         let parts = Regex.Replace(name, @"^(global::)?(ShardStore\.)?Node\.", "").Split('.', '<')
-        where Order.Contains(parts[0])
-            && (name.StartsWith(Node + ".", StringComparison.Ordinal) || TypesByFolder[parts[0]].Contains(parts[^1]))
-        select parts[0];
+        let folder = FoldersByName.GetValueOrDefault(parts[0]) ?? string.Join('.', parts.Take(2))
+        where Order.Contains(folder)
+            && (name.StartsWith(Node + ".", StringComparison.Ordinal) || TypesByFolder[folder].Contains(parts[^1]))
+        select folder;
 }

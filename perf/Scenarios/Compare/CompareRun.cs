@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ShardStore.Balancer;
 using ShardStore.Cli.Demo;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 
 namespace ShardStore.Scenarios.Compare;

@@ -1,4 +1,4 @@
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Scenarios.Compare;

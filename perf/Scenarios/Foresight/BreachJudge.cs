@@ -1,5 +1,5 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Scenarios.Foresight;
 

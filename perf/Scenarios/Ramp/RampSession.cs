@@ -1,6 +1,6 @@
 using ShardStore.Balancer;
 using ShardStore.Cli.Demo;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Scenarios.Compare;
 using ShardStore.Scenarios.Foresight;
 using static System.FormattableString;

@@ -1,5 +1,5 @@
 using ShardStore.Node;
-using ShardStore.Node.Admin;
+using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Resp;
 
 namespace ShardStore.Cli.Access;

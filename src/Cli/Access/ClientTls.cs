@@ -1,7 +1,7 @@
 using System.Net.Security;
 using ShardStore.Cli.Settings;
 using ShardStore.Node;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Network.Tls;
 
 namespace ShardStore.Cli.Access;
 

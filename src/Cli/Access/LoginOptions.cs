@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using ShardStore.Node.Admin;
+using ShardStore.Node.Interfaces.Admin;
 
 namespace ShardStore.Cli.Access;
 

@@ -1,4 +1,4 @@
-using ShardStore.Node.Backup;
+using ShardStore.Node.Shards.Backup;
 
 namespace ShardStore.Cli.Backup;
 

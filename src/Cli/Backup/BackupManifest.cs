@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using ShardStore.Node.Backup;
-using ShardStore.Node.Routing;
+using ShardStore.Node.Shards.Backup;
+using ShardStore.Node.Shards.Routing;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Cli.Backup;

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using ShardStore.Node.Backup;
+using ShardStore.Node.Shards.Backup;
 using ShardStore.Storage;
 
 namespace ShardStore.Cli.Backup;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Storage;
 
 namespace ShardStore.Cli.Backup;

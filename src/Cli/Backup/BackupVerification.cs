@@ -1,5 +1,5 @@
 using ShardStore.Cli.Backup.Continuous;
-using ShardStore.Node.Archive;
+using ShardStore.Node.Control.Archive;
 
 namespace ShardStore.Cli.Backup;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Backup;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Shards.Backup;
 
 namespace ShardStore.Cli.Backup;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Cli.Backup;
 

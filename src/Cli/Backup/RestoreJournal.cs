@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using ShardStore.Node.Archive;
+using ShardStore.Node.Control.Archive;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Cli.Backup;

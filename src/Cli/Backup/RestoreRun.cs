@@ -1,6 +1,6 @@
 using System.Text;
 using ShardStore.Engine;
-using ShardStore.Node.Archive;
+using ShardStore.Node.Control.Archive;
 using ShardStore.Storage;
 
 namespace ShardStore.Cli.Backup;

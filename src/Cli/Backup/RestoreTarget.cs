@@ -2,8 +2,8 @@ using System.Diagnostics;
 using System.Globalization;
 using ShardStore.Cli.Access;
 using ShardStore.Client;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Resp;
 
 namespace ShardStore.Cli.Backup;

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Admin.Endpoints;
-using ShardStore.Node.Backup;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Endpoints;
+using ShardStore.Node.Shards.Backup;
 using ShardStore.Storage;
 
 namespace ShardStore.Cli.Backup;

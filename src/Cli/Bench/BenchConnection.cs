@@ -3,8 +3,8 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using ShardStore.Cli.Access;
 using ShardStore.Client;
-using ShardStore.Node.Sockets;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Network.Sockets;
+using ShardStore.Node.Network.Tls;
 using ShardStore.Resp;
 
 namespace ShardStore.Cli.Bench;

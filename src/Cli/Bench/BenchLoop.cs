@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using ShardStore.Node.Sockets;
+using ShardStore.Node.Network.Sockets;
 
 namespace ShardStore.Cli.Bench;
 

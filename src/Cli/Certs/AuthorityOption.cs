@@ -1,5 +1,5 @@
 using System.CommandLine;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Network.Tls;
 
 namespace ShardStore.Cli.Certs;
 

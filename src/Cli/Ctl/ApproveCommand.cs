@@ -1,5 +1,5 @@
 using System.CommandLine;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using Spectre.Console;
 
 namespace ShardStore.Cli.Ctl;

@@ -1,6 +1,6 @@
 using ShardStore.Cli.Settings;
 using ShardStore.Node;
-using ShardStore.Node.Routing;
+using ShardStore.Node.Shards.Routing;
 
 namespace ShardStore.Cli.Ctl;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using Spectre.Console;
 
 namespace ShardStore.Cli.Ctl;

@@ -3,9 +3,9 @@ using System.Text.Json;
 using ShardStore.Cli.Backup;
 using ShardStore.Cli.Settings;
 using ShardStore.Node;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Archive;
+using ShardStore.Node.Control.Archive;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using Spectre.Console;
 
 namespace ShardStore.Cli.Ctl;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ShardStore.Node.Admin;
+using ShardStore.Node.Interfaces.Admin;
 using Spectre.Console;
 
 namespace ShardStore.Cli.Ctl;

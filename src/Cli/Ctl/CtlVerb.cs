@@ -1,6 +1,6 @@
 using System.CommandLine;
 using ShardStore.Cli.Settings;
-using ShardStore.Node.Admin;
+using ShardStore.Node.Interfaces.Admin;
 using static ShardStore.Cli.Settings.SettingKinds;
 
 namespace ShardStore.Cli.Ctl;

@@ -1,4 +1,4 @@
-using ShardStore.Node.Admin;
+using ShardStore.Node.Interfaces.Admin;
 using Spectre.Console;
 
 namespace ShardStore.Cli.Ctl;

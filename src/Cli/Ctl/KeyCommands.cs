@@ -1,8 +1,8 @@
 using System.CommandLine;
 using ShardStore.Cli.Settings;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Shards.Telemetry;
 using Spectre.Console;
 using static ShardStore.Cli.Ctl.Screen;
 

@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Cli.Settings;
 using ShardStore.Node;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Cli.Ctl;
 

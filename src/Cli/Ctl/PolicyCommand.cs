@@ -3,8 +3,8 @@ using System.Text.Json;
 using ShardStore.Cli.Files;
 using ShardStore.Cli.Settings;
 using ShardStore.Node;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using Spectre.Console;
 
 namespace ShardStore.Cli.Ctl;

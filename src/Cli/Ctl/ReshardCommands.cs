@@ -1,9 +1,9 @@
 using System.CommandLine;
 using ShardStore.Cli.Settings;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Routing;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Shards.Routing;
 
 namespace ShardStore.Cli.Ctl;
 

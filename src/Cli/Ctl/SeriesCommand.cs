@@ -1,9 +1,9 @@
 using System.CommandLine;
 using ShardStore.Cli.Settings;
 using ShardStore.Node;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Cli.Ctl;
 

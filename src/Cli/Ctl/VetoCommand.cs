@@ -1,7 +1,7 @@
 using System.CommandLine;
 using ShardStore.Cli.Settings;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Cli.Ctl;
 

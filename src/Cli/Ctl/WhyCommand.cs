@@ -1,6 +1,6 @@
 using System.CommandLine;
 using ShardStore.Cli.Settings;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using Spectre.Console;
 
 namespace ShardStore.Cli.Ctl;

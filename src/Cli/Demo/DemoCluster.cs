@@ -3,10 +3,10 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 using ShardStore.Balancer;
 using ShardStore.Cli.Dev;
-using ShardStore.Node.Balancing;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Cli.Demo;

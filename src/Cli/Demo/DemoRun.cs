@@ -1,6 +1,6 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Clocks;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Network.Clocks;
 
 namespace ShardStore.Cli.Demo;
 

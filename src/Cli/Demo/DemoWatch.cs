@@ -1,6 +1,6 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Cli.Demo;
 

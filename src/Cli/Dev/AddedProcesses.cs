@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ShardStore.Node;
+using ShardStore.Node.Control.Scaling;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Scaling;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Cli.Dev;

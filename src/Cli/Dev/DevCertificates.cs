@@ -1,6 +1,6 @@
 using System.Net;
 using ShardStore.Node;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Network.Tls;
 
 namespace ShardStore.Cli.Dev;
 

@@ -1,11 +1,11 @@
 using Microsoft.Extensions.Logging;
 using ShardStore.Node;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Server;
-using ShardStore.Node.Telemetry;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Interfaces.Server;
+using ShardStore.Node.Network.Tls;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Cli.Dev;

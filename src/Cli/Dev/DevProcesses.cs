@@ -3,8 +3,8 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using ShardStore.Cli.Settings;
 using ShardStore.Node;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Server;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Server;
 
 namespace ShardStore.Cli.Dev;
 

@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Net;
 using ShardStore.Node;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Users;
+using ShardStore.Node.Interfaces.Users;
 
 namespace ShardStore.Cli.Dev;
 

@@ -7,8 +7,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using ShardStore.Node;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Scaling;
+using ShardStore.Node.Control.Scaling;
+using ShardStore.Node.Interfaces.Admin;
 
 namespace ShardStore.Cli.Dev;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using ShardStore.Balancer.Evaluation;
 using ShardStore.Balancer.Forecasting;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Cli.Evaluate;
 

@@ -7,7 +7,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using ShardStore.Cli.Backup;
 using ShardStore.Client;
-using ShardStore.Node.Sockets;
+using ShardStore.Node.Network.Sockets;
 using ShardStore.Resp;
 
 namespace ShardStore.Cli.Import;

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using ShardStore.Cli.Access;
 using ShardStore.Cli.Settings;
 using ShardStore.Node;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Network.Tls;
 
 namespace ShardStore.Cli.Import;
 

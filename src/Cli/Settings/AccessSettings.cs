@@ -1,7 +1,7 @@
 using System.Net;
 using ShardStore.Node;
-using ShardStore.Node.Tls;
-using ShardStore.Node.Users;
+using ShardStore.Node.Interfaces.Users;
+using ShardStore.Node.Network.Tls;
 using static ShardStore.Cli.Settings.SettingKinds;
 
 namespace ShardStore.Cli.Settings;

@@ -1,5 +1,5 @@
 using ShardStore.Node;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Cli.Settings;
 

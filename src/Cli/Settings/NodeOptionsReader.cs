@@ -1,8 +1,8 @@
 using System.Net;
 using ShardStore.Node;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Telemetry;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Network.Tls;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Cli.Settings;
 

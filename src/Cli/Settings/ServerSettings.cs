@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
-using ShardStore.Node.Requests;
-using ShardStore.Node.Server;
+using ShardStore.Node.Interfaces.Server;
+using ShardStore.Node.Shards.Requests;
 
 namespace ShardStore.Cli.Settings;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using ShardStore.Node;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Network.Tls;
 using static ShardStore.Cli.Settings.SettingKinds;
 
 namespace ShardStore.Cli.Settings;

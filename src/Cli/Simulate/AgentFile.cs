@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Balancer.Learning;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
 
 namespace ShardStore.Cli.Simulate;
 

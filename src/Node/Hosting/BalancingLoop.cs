@@ -1,11 +1,11 @@
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Clocks;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Events;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Transactions;
+using ShardStore.Node.ClusterState.Events;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Transactions;
+using ShardStore.Node.Network.Clocks;
 
 namespace ShardStore.Node.Hosting;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using ShardStore.Node.Server;
+using ShardStore.Node.Interfaces.Server;
 
 namespace ShardStore.Node.Hosting;
 

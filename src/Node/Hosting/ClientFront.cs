@@ -1,13 +1,13 @@
 using Microsoft.Extensions.Logging;
 using ShardStore.Engine;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Channels;
-using ShardStore.Node.Replication;
-using ShardStore.Node.Server;
-using ShardStore.Node.Server.Commands;
-using ShardStore.Node.Server.Scripting;
-using ShardStore.Node.Transactions;
-using ShardStore.Node.Users;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Coordination.Transactions;
+using ShardStore.Node.Interfaces.Server;
+using ShardStore.Node.Interfaces.Server.Commands;
+using ShardStore.Node.Interfaces.Server.Scripting;
+using ShardStore.Node.Interfaces.Users;
+using ShardStore.Node.Shards.Channels;
+using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Hosting;
 

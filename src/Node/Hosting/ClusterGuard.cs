@@ -1,7 +1,7 @@
-using ShardStore.Node.Admin;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Ordering;
-using ShardStore.Node.Transport;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Consensus;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Network.Transport;
 
 namespace ShardStore.Node.Hosting;
 

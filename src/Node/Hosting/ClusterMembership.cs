@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.Logging;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Transport;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Network.Transport;
 using ShardStore.Storage.Identity;
 
 namespace ShardStore.Node.Hosting;

@@ -2,10 +2,10 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using ShardStore.Balancer;
 using ShardStore.Engine;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Replication;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Storage;
 
 namespace ShardStore.Node.Hosting;
@@ -71,7 +71,7 @@ internal static class CodeWarmUp
         var id = ReshardLedger.Start(change, RoundTrip(start)).Id;
         var children = change.State.Reshards.Records[id].Children;
         var history = new SlotHistory(seasonMs: 1);
-        history.Add(unixMs: 0, new float[Routing.ShardMap.SlotCount]);
+        history.Add(unixMs: 0, new float[Shards.Routing.ShardMap.SlotCount]);
         var request = new ControlRequest { Id = 0, Kind = ControlKind.LoadByHour, Ranges = [.. children] };
         var loads = new float[children.Length * SlotHistory.Hours];
         SlotLoadQuery.Add(SlotLoadQuery.Answer(RoundTrip(request, ControlJson.Default.ControlRequest), history), loads);

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
 
 namespace ShardStore.Node.Hosting;
 

@@ -1,10 +1,10 @@
 using Microsoft.Extensions.Logging;
 using ShardStore.Engine;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Clocks;
-using ShardStore.Node.Replication;
-using ShardStore.Node.Server;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Interfaces.Server;
+using ShardStore.Node.Network.Clocks;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Hosting;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
-using ShardStore.Node.Clocks;
-using ShardStore.Node.Replication;
+using ShardStore.Node.Network.Clocks;
+using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Hosting;
 

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
-using ShardStore.Node.Replication;
-using ShardStore.Node.Sockets;
+using ShardStore.Node.Network.Sockets;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
 using ShardStore.Storage;
 using ShardStore.Storage.Files;

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using ShardStore.Node.Clocks;
+using ShardStore.Node.Network.Clocks;
 
 namespace ShardStore.Node.Hosting;
 

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
-using ShardStore.Node.Clocks;
-using ShardStore.Node.Replication;
-using ShardStore.Node.Sockets;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Network.Clocks;
+using ShardStore.Node.Network.Sockets;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Storage.Log;
 
 namespace ShardStore.Node.Hosting;

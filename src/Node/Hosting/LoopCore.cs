@@ -1,10 +1,10 @@
 using ShardStore.Engine;
-using ShardStore.Node.Backup;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Replication;
-using ShardStore.Node.Scrubbing;
-using ShardStore.Node.Serving;
-using ShardStore.Node.Transactions;
+using ShardStore.Node.Control.Scrubbing;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Transactions;
+using ShardStore.Node.Shards.Backup;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Node.Shards.Serving;
 using ShardStore.Raft;
 
 namespace ShardStore.Node.Hosting;

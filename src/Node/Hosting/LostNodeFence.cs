@@ -1,6 +1,6 @@
 using System.Text;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Transport;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Network.Transport;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Node.Hosting;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Transport;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Network.Transport;
 
 namespace ShardStore.Node.Hosting;
 

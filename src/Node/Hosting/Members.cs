@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Transport;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Network.Transport;
 
 namespace ShardStore.Node.Hosting;
 

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Logging;
-using ShardStore.Node.Admin.Views;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Events;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Events;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Interfaces.Admin.Views;
 
 namespace ShardStore.Node.Hosting;
 

@@ -1,18 +1,18 @@
 using System.Collections.Immutable;
-using ShardStore.Node.Backup;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Eviction;
-using ShardStore.Node.Forwarding;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Migration;
-using ShardStore.Node.Ordering;
-using ShardStore.Node.Replication;
-using ShardStore.Node.Requests;
-using ShardStore.Node.Scrubbing;
-using ShardStore.Node.Serving;
-using ShardStore.Node.Telemetry;
-using ShardStore.Node.Transactions;
-using ShardStore.Node.Transport;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Consensus;
+using ShardStore.Node.Control.Migration;
+using ShardStore.Node.Control.Scrubbing;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Eviction;
+using ShardStore.Node.Coordination.Forwarding;
+using ShardStore.Node.Coordination.Transactions;
+using ShardStore.Node.Network.Transport;
+using ShardStore.Node.Shards.Backup;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Node.Shards.Requests;
+using ShardStore.Node.Shards.Serving;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Hosting;
 

@@ -1,6 +1,6 @@
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Server;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Interfaces.Server;
 
 namespace ShardStore.Node.Hosting;
 

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Hosting;
 
@@ -9,7 +9,7 @@ public sealed record NodeEnvironment
     public required ILoggerFactory Loggers { get; init; }
 
     /// <summary>Controls <see cref="Loggers"/>; null if clients may not change the level.</summary>
-    public Server.LogLevelSwitch? LogLevel { get; init; }
+    public Interfaces.Server.LogLevelSwitch? LogLevel { get; init; }
 
     /// <summary>Set where several nodes share this process, to tell their work apart.</summary>
     public SharedProcess? Shared { get; init; }

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using ShardStore.Node.Replication;
-using ShardStore.Node.Sockets;
+using ShardStore.Node.Network.Sockets;
+using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Hosting;
 

@@ -1,25 +1,25 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using ShardStore.Balancer;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Archive;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Channels;
-using ShardStore.Node.Clocks;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Migration;
-using ShardStore.Node.Ordering;
-using ShardStore.Node.Recovery;
-using ShardStore.Node.Replication;
-using ShardStore.Node.Requests;
-using ShardStore.Node.Scaling;
-using ShardStore.Node.Server;
-using ShardStore.Node.Sockets;
-using ShardStore.Node.Surroundings;
-using ShardStore.Node.Telemetry;
-using ShardStore.Node.Tls;
-using ShardStore.Node.Transport;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Archive;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Control.Consensus;
+using ShardStore.Node.Control.Migration;
+using ShardStore.Node.Control.Recovery;
+using ShardStore.Node.Control.Scaling;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Integrations;
+using ShardStore.Node.Interfaces.Server;
+using ShardStore.Node.Network.Clocks;
+using ShardStore.Node.Network.Sockets;
+using ShardStore.Node.Network.Tls;
+using ShardStore.Node.Network.Transport;
+using ShardStore.Node.Shards.Channels;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Node.Shards.Requests;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Storage.Identity;
 using ShardStore.Storage.Log;
 
@@ -146,7 +146,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     internal MemberSearch Search { get; }
     internal StallLookout Stalls { get; }
     internal NodeTasks Tasks { get; }
-    internal SurroundingsPart? Surroundings { get; set; }
+    internal NodeIntegrations? Integrations { get; set; }
 
     internal IAdminSource? AdminSource { get; set; }
     internal Autoscaler? Autoscaler { get; set; }

@@ -1,4 +1,4 @@
-using ShardStore.Node.Replication;
+using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Hosting;
 
@@ -18,8 +18,8 @@ internal static class NodeShutdown
             await node.Core.Meta.Consensus.DisposeAsync();
         await node.Tasks.CancelAsync();
         await node.Backup.DisposeAsync();
-        if (node.Surroundings is not null)
-            await node.Surroundings.DisposeAsync();
+        if (node.Integrations is not null)
+            await node.Integrations.DisposeAsync();
         if (node.Admin is not null)
             await node.Admin.DisposeAsync();
         await node.Resp.DisposeAsync();

@@ -1,12 +1,12 @@
-using ShardStore.Node.Admin;
-using ShardStore.Node.Clocks;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Ordering;
-using ShardStore.Node.Recovery;
-using ShardStore.Node.Scaling;
-using ShardStore.Node.Sockets;
-using ShardStore.Node.Surroundings;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Control.Consensus;
+using ShardStore.Node.Control.Recovery;
+using ShardStore.Node.Control.Scaling;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Integrations;
+using ShardStore.Node.Network.Clocks;
+using ShardStore.Node.Network.Sockets;
+using ShardStore.Node.Network.Tls;
 using ShardStore.Storage;
 using ShardStore.Storage.Identity;
 
@@ -41,7 +41,7 @@ internal static class NodeStartup
             node.Admin = await PortBinding.BindAsync(
                 "admin-listen", options.AdminListen,
                 () => AdminServer.StartAsync(source, node.Logger, options.Tls.Admin ? node.Tls : null, stop));
-            node.Surroundings = new SurroundingsPart(options, node.Admin, node.Logger);
+            node.Integrations = new NodeIntegrations(options, node.Admin, node.Logger);
             node.Autoscaler = new Autoscaler(source, ScaleProviders.Of(options.Scaling));
             return node;
         }

@@ -1,8 +1,8 @@
 using System.Net;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Archive;
-using ShardStore.Node.Sockets;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Control.Archive;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Network.Sockets;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Hosting;
 

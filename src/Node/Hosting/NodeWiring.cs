@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Replication;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
 
 namespace ShardStore.Node.Hosting;

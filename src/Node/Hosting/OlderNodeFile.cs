@@ -1,4 +1,4 @@
-using ShardStore.Node.Transport;
+using ShardStore.Node.Network.Transport;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Node.Hosting;

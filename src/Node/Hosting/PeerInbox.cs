@@ -1,8 +1,8 @@
-using ShardStore.Node.Channels;
-using ShardStore.Node.Clocks;
-using ShardStore.Node.Replication;
-using ShardStore.Node.Telemetry;
-using ShardStore.Node.Transport;
+using ShardStore.Node.Network.Clocks;
+using ShardStore.Node.Network.Transport;
+using ShardStore.Node.Shards.Channels;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Hosting;
 

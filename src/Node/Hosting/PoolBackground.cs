@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
-using ShardStore.Node.Replication;
-using ShardStore.Node.Requests;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Node.Shards.Requests;
 using ShardStore.Storage;
 
 namespace ShardStore.Node.Hosting;

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Transport;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Network.Transport;
 
 namespace ShardStore.Node.Hosting;
 

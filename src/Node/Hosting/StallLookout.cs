@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
-using ShardStore.Node.Clocks;
-using ShardStore.Node.Events;
+using ShardStore.Node.ClusterState.Events;
+using ShardStore.Node.Network.Clocks;
 
 namespace ShardStore.Node.Hosting;
 

@@ -1,5 +1,5 @@
-using ShardStore.Node.Clocks;
-using ShardStore.Node.Events;
+using ShardStore.Node.ClusterState.Events;
+using ShardStore.Node.Network.Clocks;
 
 namespace ShardStore.Node.Hosting;
 

@@ -1,5 +1,5 @@
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Recovery;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Recovery;
 
 namespace ShardStore.Node.Hosting;
 

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using ShardStore.Node.Clocks;
-using ShardStore.Node.Telemetry;
-using ShardStore.Node.Transport;
+using ShardStore.Node.Network.Clocks;
+using ShardStore.Node.Network.Transport;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Hosting;
 

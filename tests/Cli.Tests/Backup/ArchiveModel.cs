@@ -1,7 +1,7 @@
 using ShardStore.Engine;
-using ShardStore.Node.Archive;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Replication;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Archive;
+using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Cli.Tests.Backup;
 

@@ -1,5 +1,5 @@
 using ShardStore.Cli.Backup.Continuous;
-using ShardStore.Node.Archive;
+using ShardStore.Node.Control.Archive;
 using ShardStore.Tests;
 
 namespace ShardStore.Cli.Tests.Backup;

@@ -1,12 +1,12 @@
 using System.Net;
 using System.Text.Json;
 using ShardStore.Cli.Backup;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Backup;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Server.Commands;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Interfaces.Server.Commands;
+using ShardStore.Node.Interfaces.Users;
+using ShardStore.Node.Shards.Backup;
 using ShardStore.Node.Tests.Admin;
-using ShardStore.Node.Users;
 
 namespace ShardStore.Cli.Tests.Backup;
 

@@ -1,5 +1,5 @@
 using ShardStore.Cli.Backup;
-using ShardStore.Node.Backup;
+using ShardStore.Node.Shards.Backup;
 using ShardStore.Storage;
 
 namespace ShardStore.Cli.Tests.Backup;

@@ -1,5 +1,5 @@
 using ShardStore.Cli.Demo;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
 
 namespace ShardStore.Cli.Tests.Demo;
 

@@ -1,6 +1,6 @@
 using ShardStore.Cli.Bench;
 using ShardStore.Cli.Demo;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Cli.Tests.Demo;
 

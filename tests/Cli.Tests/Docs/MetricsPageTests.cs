@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using ShardStore.Node.Events;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Events;
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Tests;
 
@@ -44,7 +44,7 @@ public sealed class MetricsPageTests
     }
 
     private static IEnumerable<string> Declared() => Directory
-        .EnumerateFiles(Path.Combine(DocPages.Root, "src", "Node", "Admin"), "*.cs", SearchOption.AllDirectories)
+        .EnumerateFiles(Path.Combine(DocPages.Root, "src/Node/Interfaces/Admin"), "*.cs", SearchOption.AllDirectories)
         .Select(File.ReadAllText)
         .SelectMany(source => Regex.Matches(source, @"\.(?:Counter|Gauge|Summary|Histogram)\(\s*""(\w+)"""))
         .Select(match => "shardstore_" + match.Groups[1].Value).Order(StringComparer.Ordinal);

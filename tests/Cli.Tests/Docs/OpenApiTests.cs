@@ -1,9 +1,9 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ShardStore.Node.Server.Commands;
+using ShardStore.Node.Interfaces.Server.Commands;
+using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Tests.Admin;
-using ShardStore.Node.Users;
 
 namespace ShardStore.Cli.Tests.Docs;
 
@@ -22,7 +22,7 @@ public sealed class OpenApiTests
         await using var bench = await AdminBench.StartAsync(new TestSource(cluster, 1)
         {
             Users = UserDirectory.Alone(AllCommands.Table, ApiRecorder.Password),
-            Conflict = Node.Admin.ClusterConflict.WithOlder("n1 at 10.0.0.1:7101"),
+            Conflict = Node.Interfaces.Admin.ClusterConflict.WithOlder("n1 at 10.0.0.1:7101"),
         });
         var recorder = new ApiRecorder(bench);
         await new ApiWalkthrough(cluster, recorder).RunAsync();

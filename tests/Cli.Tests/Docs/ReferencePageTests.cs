@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using ShardStore.Balancer;
 using ShardStore.Cli.Settings;
-using ShardStore.Node.Server.Commands;
+using ShardStore.Node.Interfaces.Server.Commands;
 using ShardStore.Node.Tests.Admin;
 
 namespace ShardStore.Cli.Tests.Docs;

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using System.Text.RegularExpressions;
 using ShardStore.Engine;
-using ShardStore.Node.Server.Commands;
+using ShardStore.Node.Interfaces.Server.Commands;
 using ShardStore.Resp;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;

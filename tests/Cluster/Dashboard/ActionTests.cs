@@ -62,6 +62,6 @@ public sealed class ActionTests
         await page.WaitTextAsync($"Failed: {to} already leads shard 1, so there is nothing to move");
     }
 
-    private static async Task<Node.Admin.Contracts.NodeView> NodeAsync(AdminApi api) =>
+    private static async Task<Node.Interfaces.Admin.Contracts.NodeView> NodeAsync(AdminApi api) =>
         (await api.NodesAsync()).Single(node => node.Name == "n3");
 }

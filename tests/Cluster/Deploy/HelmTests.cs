@@ -1,7 +1,7 @@
 using System.Net.Http.Json;
 using System.Text;
 using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 
 namespace ShardStore.Cluster.Tests.Deploy;

@@ -2,8 +2,8 @@ using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node;
-using ShardStore.Node.Scaling;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Control.Scaling;
+using ShardStore.Node.Network.Tls;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 

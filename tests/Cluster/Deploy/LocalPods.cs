@@ -16,7 +16,7 @@ internal sealed class LocalPods(JsonNode container) : IAsyncDisposable
 
     public void CreateSecrets()
     {
-        var certificates = Node.Tls.CertificateFolder.Open($"{_folder}/secrets", TimeSpan.FromDays(2));
+        var certificates = Node.Network.Tls.CertificateFolder.Open($"{_folder}/secrets", TimeSpan.FromDays(2));
         certificates.Issue("tls", [.. Enumerable.Range(0, 4).Select(HostOf)]);
         File.WriteAllText(certificates.At("password"), "for-operators");
         File.WriteAllText(certificates.At("metrics-password"), MetricsPassword);

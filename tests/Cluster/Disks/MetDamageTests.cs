@@ -1,6 +1,6 @@
 using System.Text;
 using ShardStore.Client;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 using ShardStore.Tests.Load;
 using ShardStore.Tests.Nodes;

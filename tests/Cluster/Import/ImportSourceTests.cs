@@ -1,6 +1,6 @@
 using System.Text;
 using ShardStore.Cluster.Tests.Standalone;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Network.Tls;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 using ShardStore.Tests.Redis;

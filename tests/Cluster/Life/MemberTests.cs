@@ -113,7 +113,7 @@ public sealed class MemberTests(ITestOutputHelper output)
     }
 
     private static Task WaitAsync(
-        AdminApi api, EnteredNode added, Func<Node.Admin.Contracts.NodeView, bool> isSo, TimeSpan patience)
+        AdminApi api, EnteredNode added, Func<Node.Interfaces.Admin.Contracts.NodeView, bool> isSo, TimeSpan patience)
     {
         var seen = "";
         return Waiting.UntilAsync(

@@ -138,7 +138,7 @@ public sealed class LoadedCluster : IAsyncLifetime
         [.. Directory.GetDirectories(Path.Combine(Cluster.DirOf(node), "shards")).Select(Path.GetFileName)!
             .Where(name => !name!.StartsWith("g00000-", StringComparison.Ordinal)).Order()!];
 
-    private string? Untidy(IEnumerable<Node.Admin.Contracts.ShardView> shards, int node)
+    private string? Untidy(IEnumerable<Node.Interfaces.Admin.Contracts.ShardView> shards, int node)
     {
         var wanted = shards.SelectMany(shard => shard.Replicas
                 .Where(replica => replica.Node == $"n{node + 1}")

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using ShardStore.Cluster.Tests.Life;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 using ShardStore.Tests.Load;
 using ShardStore.Tests.Nodes;

@@ -1,5 +1,5 @@
 using ShardStore.Cluster.Tests.Standalone;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 
 namespace ShardStore.Cluster.Tests.Placement;

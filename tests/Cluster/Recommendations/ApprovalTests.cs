@@ -1,6 +1,6 @@
 using System.Text.Json;
 using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;

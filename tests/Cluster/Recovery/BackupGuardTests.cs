@@ -1,6 +1,6 @@
 using System.Formats.Tar;
 using System.IO.Compression;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Resp;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;

@@ -1,5 +1,5 @@
 using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Archive;
+using ShardStore.Node.Control.Archive;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
@@ -107,7 +107,7 @@ public sealed class PointInTimeTests(ITestOutputHelper output)
     }
 
     /// <summary>Notes a time at which the children serve, but have no snapshots yet.</summary>
-    private async Task ReshardAsync(AdminApi api, Node.Admin.Contracts.ReshardRequest request)
+    private async Task ReshardAsync(AdminApi api, Node.Interfaces.Admin.Contracts.ReshardRequest request)
     {
         long? switchedMs = null;
         await api.ReshardAsync(

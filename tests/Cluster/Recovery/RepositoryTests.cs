@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using ShardStore.Cli.Backup;
-using ShardStore.Node.Archive;
+using ShardStore.Node.Control.Archive;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 using ShardStore.Tests.Redis;

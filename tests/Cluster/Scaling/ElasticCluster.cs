@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using ShardStore.Cli.Demo.Scaling;
 using ShardStore.Cli.Dev;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Scaling;
+using ShardStore.Node.Control.Scaling;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 

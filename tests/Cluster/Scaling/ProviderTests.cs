@@ -1,6 +1,6 @@
 using System.Text.Json;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Scaling;
+using ShardStore.Node.Control.Scaling;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 

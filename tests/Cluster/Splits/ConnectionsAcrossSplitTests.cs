@@ -1,5 +1,5 @@
 using System.Text;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Resp;
 using ShardStore.Tests.Nodes;
 

@@ -119,7 +119,7 @@ public sealed class SplitTests(ITestOutputHelper output)
         await FillAsync(cluster, keys: 1_000_000, valueBytes: 1_000, slotEnd: 8192);
         await using var load = await StartLoadAsync(cluster, new LoadShape { Shards = 4, WorkersAShard = 1 });
 
-        Node.Admin.Contracts.ReshardRequest[] steps = [new("split", [1]), new("merge", [3, 4])];
+        Node.Interfaces.Admin.Contracts.ReshardRequest[] steps = [new("split", [1]), new("merge", [3, 4])];
         foreach (var step in steps)
         {
             // The checkpoints of the previous step must not raise the baseline.

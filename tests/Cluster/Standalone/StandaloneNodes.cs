@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests.Nodes;
 using ShardStore.Tests.Redis;
 

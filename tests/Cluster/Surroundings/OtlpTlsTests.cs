@@ -6,9 +6,9 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
-using ShardStore.Node.Admin.Metrics;
-using ShardStore.Node.Surroundings;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Interfaces.Admin.Metrics;
+using ShardStore.Node.Interfaces.Integrations;
+using ShardStore.Node.Network.Tls;
 
 namespace ShardStore.Cluster.Tests.Surroundings;
 

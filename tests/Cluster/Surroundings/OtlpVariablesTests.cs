@@ -1,6 +1,6 @@
 using OpenTelemetry.Exporter;
 using ShardStore.Node;
-using ShardStore.Node.Surroundings;
+using ShardStore.Node.Interfaces.Integrations;
 
 namespace ShardStore.Cluster.Tests.Surroundings;
 

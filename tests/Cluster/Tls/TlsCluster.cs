@@ -1,8 +1,8 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using ShardStore.Client;
-using ShardStore.Node.Sockets;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Network.Sockets;
+using ShardStore.Node.Network.Tls;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 

@@ -1,6 +1,6 @@
 using ShardStore.Client;
 using ShardStore.Cluster.Tests.Clients;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Network.Tls;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 

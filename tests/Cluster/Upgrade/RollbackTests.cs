@@ -1,8 +1,8 @@
 using System.Net;
 using System.Security.Cryptography;
 using ShardStore.Cluster.Tests.Docker;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Events;
+using ShardStore.Node.ClusterState.Events;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 using ShardStore.Tests.Load;
 using ShardStore.Tests.Nodes;

@@ -1,5 +1,5 @@
 using ShardStore.Cluster.Tests.Support;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 using Xunit.Abstractions;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 

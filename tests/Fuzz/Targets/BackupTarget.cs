@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using ShardStore.Cli.Backup;
-using ShardStore.Node.Backup;
+using ShardStore.Node.Shards.Backup;
 using ShardStore.Storage;
 using ShardStore.Storage.Files;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using ShardStore.Balancer;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
 
 namespace ShardStore.Fuzz.Targets;
 

@@ -1,7 +1,7 @@
-using ShardStore.Node.Forwarding;
-using ShardStore.Node.Requests;
-using ShardStore.Node.Routing;
-using ShardStore.Node.Transport;
+using ShardStore.Node.Coordination.Forwarding;
+using ShardStore.Node.Network.Transport;
+using ShardStore.Node.Shards.Requests;
+using ShardStore.Node.Shards.Routing;
 using ShardStore.Resp;
 
 namespace ShardStore.Fuzz.Targets;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using ShardStore.Node.Replication;
-using ShardStore.Node.Telemetry;
-using ShardStore.Node.Transport;
+using ShardStore.Node.Network.Transport;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Raft;
 using ShardStore.Storage;
 using ShardStore.Storage.Files;

@@ -1,4 +1,4 @@
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Fuzz.Targets;
 

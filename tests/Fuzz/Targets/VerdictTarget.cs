@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using ShardStore.Node.Transport;
+using ShardStore.Node.Network.Transport;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Fuzz.Targets;

@@ -1,6 +1,6 @@
-using ShardStore.Node.Admin;
-using ShardStore.Node.Archive;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Archive;
+using ShardStore.Node.Interfaces.Admin;
 
 namespace ShardStore.Node.Tests.Admin;
 

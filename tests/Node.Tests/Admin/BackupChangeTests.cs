@@ -1,7 +1,7 @@
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Archive;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Archive;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Node.Tests.Admin;
 

@@ -1,4 +1,4 @@
-using ShardStore.Node.Admin;
+using ShardStore.Node.Interfaces.Admin;
 
 namespace ShardStore.Node.Tests.Admin;
 

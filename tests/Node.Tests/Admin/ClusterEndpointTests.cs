@@ -1,5 +1,5 @@
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Node.Tests.Admin;
 

@@ -1,5 +1,5 @@
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Server.Commands;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Interfaces.Server.Commands;
 
 namespace ShardStore.Node.Tests.Admin;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Tests.Admin;
 

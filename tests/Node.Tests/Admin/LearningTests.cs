@@ -1,10 +1,10 @@
 using System.Text;
 using ShardStore.Balancer;
 using ShardStore.Engine;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Storage;
 using ShardStore.Tests;
 

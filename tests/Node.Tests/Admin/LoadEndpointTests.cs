@@ -1,8 +1,8 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Admin.Views;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Views;
 using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Admin;

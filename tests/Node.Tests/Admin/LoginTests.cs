@@ -1,6 +1,6 @@
-using ShardStore.Node.Admin;
-using ShardStore.Node.Surroundings;
-using ShardStore.Node.Users;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Integrations;
+using ShardStore.Node.Interfaces.Users;
 
 namespace ShardStore.Node.Tests.Admin;
 

@@ -1,6 +1,6 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Admin.Overloads;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Interfaces.Admin.Overloads;
 using ShardStore.Node.Tests.Recommendations;
 
 namespace ShardStore.Node.Tests.Admin;

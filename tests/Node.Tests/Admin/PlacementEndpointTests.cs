@@ -1,10 +1,10 @@
 using ShardStore.Balancer;
 using ShardStore.Engine;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Events;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Transport;
+using ShardStore.Node.ClusterState.Events;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Network.Transport;
 
 namespace ShardStore.Node.Tests.Admin;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Http.Json;
 using ShardStore.Engine;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Node.Tests.Admin;
 

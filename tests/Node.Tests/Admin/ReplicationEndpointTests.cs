@@ -1,6 +1,6 @@
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Node.Tests.Admin;
 

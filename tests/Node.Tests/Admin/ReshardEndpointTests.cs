@@ -1,8 +1,8 @@
 using ShardStore.Balancer;
 using ShardStore.Engine;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Node.Tests.Admin;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Tests.Admin;
 

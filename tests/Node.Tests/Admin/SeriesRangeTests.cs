@@ -1,6 +1,6 @@
-using ShardStore.Node.Admin.Views;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Interfaces.Admin.Views;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Tests.Admin;
 

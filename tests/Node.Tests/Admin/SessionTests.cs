@@ -1,9 +1,9 @@
 using System.Net.Http.Headers;
 using Microsoft.Extensions.Logging.Abstractions;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Access;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Access;
+using ShardStore.Node.Network.Tls;
 using ShardStore.Node.Tests.Tls;
-using ShardStore.Node.Tls;
 
 namespace ShardStore.Node.Tests.Admin;
 

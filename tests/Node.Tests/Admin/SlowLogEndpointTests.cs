@@ -1,6 +1,6 @@
 using System.Text.Json;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Server;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Interfaces.Server;
 
 namespace ShardStore.Node.Tests.Admin;
 

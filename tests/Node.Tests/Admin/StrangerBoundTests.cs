@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
-using ShardStore.Node.Admin.Access;
+using ShardStore.Node.Interfaces.Admin.Access;
 
 namespace ShardStore.Node.Tests.Admin;
 

@@ -2,11 +2,11 @@ using System.Net;
 using System.Text.Json;
 using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Clocks;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Network.Clocks;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Storage;
 using ShardStore.Tests.Fakes;
 
@@ -87,7 +87,7 @@ internal sealed class TestCluster : IClock
     public void Hear(int node, float cpuShare = 0.25f)
     {
         var demands = State.Shards.Values.Where(shard => shard.LeaderNode == node)
-            .Select(shard => new ShardStore.Node.Telemetry.ShardDemand(shard.Id, 100 * shard.Id, 10)
+            .Select(shard => new ShardStore.Node.Shards.Telemetry.ShardDemand(shard.Id, 100 * shard.Id, 10)
             {
                 BytesInPerSecond = 1_000,
                 BytesOutPerSecond = 20_000,

@@ -1,8 +1,8 @@
 using System.Text;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Server.Commands;
-using ShardStore.Node.Users;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Interfaces.Server.Commands;
+using ShardStore.Node.Interfaces.Users;
 
 namespace ShardStore.Node.Tests.Admin;
 

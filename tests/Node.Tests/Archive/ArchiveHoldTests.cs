@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Replication;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Log;
 

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Text;
 using ShardStore.Engine;
-using ShardStore.Node.Archive;
-using ShardStore.Node.Archive.Objects;
+using ShardStore.Node.Control.Archive;
+using ShardStore.Node.Control.Archive.Objects;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Node.Tests.Archive;

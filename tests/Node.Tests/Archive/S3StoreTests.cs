@@ -2,7 +2,7 @@ using System.Net;
 using System.Reflection;
 using Amazon.Runtime;
 using Amazon.S3;
-using ShardStore.Node.Archive.Objects;
+using ShardStore.Node.Control.Archive.Objects;
 
 namespace ShardStore.Node.Tests.Archive;
 

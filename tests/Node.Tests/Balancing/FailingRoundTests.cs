@@ -1,9 +1,9 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Balancer;
-using ShardStore.Node.Balancing;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Metadata;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Node.Tests.Hosting;
 using ShardStore.Tests;

@@ -1,8 +1,8 @@
 using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Tests;
 
@@ -159,7 +159,7 @@ public class FirstMinutesTests
             var demands = led.Select(shard =>
             {
                 var asked = ops * (1 + (_noise * ((2 * _random.NextDouble()) - 1)));
-                return new ShardStore.Node.Telemetry.ShardDemand(shard, (float)asked, 0)
+                return new ShardStore.Node.Shards.Telemetry.ShardDemand(shard, (float)asked, 0)
                 {
                     CpuMicrosPerSecond = (float)(asked * CoresPerOp * 1e6),
                 };

@@ -1,6 +1,6 @@
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Tests.Balancing;
 

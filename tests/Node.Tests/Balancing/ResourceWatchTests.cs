@@ -1,7 +1,7 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Node.Tests.Admin;
 
 namespace ShardStore.Node.Tests.Balancing;

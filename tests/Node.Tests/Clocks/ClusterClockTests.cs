@@ -1,4 +1,4 @@
-using ShardStore.Node.Clocks;
+using ShardStore.Node.Network.Clocks;
 
 namespace ShardStore.Node.Tests.Clocks;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using ShardStore.Node.Clocks;
+using ShardStore.Node.Network.Clocks;
 
 namespace ShardStore.Node.Tests.Clocks;
 

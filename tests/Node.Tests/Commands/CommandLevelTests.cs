@@ -1,4 +1,4 @@
-using ShardStore.Node.Routing;
+using ShardStore.Node.Shards.Routing;
 using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Commands;

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Net;
-using ShardStore.Node.Channels;
-using ShardStore.Node.Requests;
-using ShardStore.Node.Routing;
-using ShardStore.Node.Server;
+using ShardStore.Node.Interfaces.Server;
+using ShardStore.Node.Shards.Channels;
+using ShardStore.Node.Shards.Requests;
+using ShardStore.Node.Shards.Routing;
 using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Commands;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using ShardStore.Engine;
-using ShardStore.Node.Channels;
-using ShardStore.Node.Requests;
+using ShardStore.Node.Shards.Channels;
+using ShardStore.Node.Shards.Requests;
 using ShardStore.Tests.Fakes;
 
 namespace ShardStore.Node.Tests.Commands;

@@ -113,7 +113,7 @@ public sealed class TransactionTests
         await using var cluster = LocalCluster.Start(shardCount: 2);
         using var client = await cluster.ConnectAsync();
         var map = cluster.Map;
-        cluster.Map = new Node.Routing.ShardMap(
+        cluster.Map = new Node.Shards.Routing.ShardMap(
             4, map.ClusterId, map.Nodes, [map.Shards[0], map.Shards[1] with { LeaderNode = 2 }]);
         Script.Run(client, "multi -> +OK\nset foo 1 -> -MOVED 12182 127.0.0.1:7002");
         Script.Run(client, "exec -> -EXECABORT Transaction discarded because of previous errors.");

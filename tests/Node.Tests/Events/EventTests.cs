@@ -1,13 +1,13 @@
 using System.Text.Json;
 using ShardStore.Balancer;
 using ShardStore.Engine;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Admin.Overloads;
-using ShardStore.Node.Admin.Views;
-using ShardStore.Node.Events;
+using ShardStore.Node.ClusterState.Events;
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Overloads;
+using ShardStore.Node.Interfaces.Admin.Views;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Node.Tests.Recommendations;
 

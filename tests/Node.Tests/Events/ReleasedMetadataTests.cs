@@ -1,8 +1,8 @@
 using System.Text;
-using ShardStore.Node.Admin.Overloads;
-using ShardStore.Node.Events;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.ClusterState.Events;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Interfaces.Admin.Overloads;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Tests.Fakes;
 
 namespace ShardStore.Node.Tests.Events;

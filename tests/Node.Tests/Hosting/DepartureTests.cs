@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Tests;
 using ShardStore.Tests.Redis;
 

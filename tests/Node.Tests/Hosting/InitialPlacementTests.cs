@@ -1,5 +1,5 @@
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Metadata;
 
 namespace ShardStore.Node.Tests.Hosting;
 

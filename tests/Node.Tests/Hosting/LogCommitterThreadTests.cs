@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Replication;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Storage;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Log;

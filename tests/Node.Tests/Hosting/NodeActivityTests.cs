@@ -1,5 +1,5 @@
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Tests.Hosting;
 

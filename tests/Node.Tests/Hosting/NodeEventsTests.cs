@@ -1,4 +1,4 @@
-using ShardStore.Node.Cluster;
+using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Tests.Admin;
 

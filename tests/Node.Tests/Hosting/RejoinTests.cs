@@ -1,5 +1,5 @@
 using System.Net.Http.Json;
-using ShardStore.Node.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Hosting;

@@ -1,8 +1,8 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Node.Hosting;
+using ShardStore.Node.Network.Transport;
 using ShardStore.Node.Tests.Transport;
-using ShardStore.Node.Transport;
 using ShardStore.Tests;
 using static ShardStore.Node.Tests.Hosting.InitialNodes;
 

@@ -1,4 +1,4 @@
-using ShardStore.Node.Events;
+using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Tests.Clocks;
 

@@ -1,5 +1,5 @@
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Replication;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Tests.Loops;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Replication;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Resp;
 using ShardStore.Tests;

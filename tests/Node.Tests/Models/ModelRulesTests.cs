@@ -1,4 +1,4 @@
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Tests.Admin;
 
 namespace ShardStore.Node.Tests.Models;

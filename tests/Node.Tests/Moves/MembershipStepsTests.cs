@@ -1,7 +1,7 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Migration;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Migration;
+using ShardStore.Node.Coordination.Cluster;
 
 namespace ShardStore.Node.Tests.Moves;
 

@@ -1,5 +1,5 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
 
 namespace ShardStore.Node.Tests.Moves;
 

@@ -1,5 +1,5 @@
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Migration;
+using ShardStore.Node.Control.Migration;
+using ShardStore.Node.Coordination.Cluster;
 
 namespace ShardStore.Node.Tests.Moves;
 

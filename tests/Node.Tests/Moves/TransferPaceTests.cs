@@ -1,4 +1,4 @@
-using ShardStore.Node.Replication;
+using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Tests.Moves;
 

@@ -1,6 +1,6 @@
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Ordering;
-using ShardStore.Node.Transport;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Consensus;
+using ShardStore.Node.Network.Transport;
 using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Ordering;

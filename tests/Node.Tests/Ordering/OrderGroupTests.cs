@@ -1,4 +1,4 @@
-using ShardStore.Node.Ordering;
+using ShardStore.Node.Control.Consensus;
 using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Ordering;

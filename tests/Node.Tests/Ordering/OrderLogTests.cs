@@ -1,8 +1,8 @@
 using DotNext.IO.Log;
 using DotNext.Net.Cluster.Consensus.Raft;
 using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
-using ShardStore.Node.Ordering;
-using ShardStore.Node.Replication;
+using ShardStore.Node.Control.Consensus;
+using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Tests.Ordering;
 

@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Threading.Channels;
 using DotNext.Net.Cluster.Consensus.Raft;
-using ShardStore.Node.Ordering;
-using ShardStore.Node.Replication;
-using ShardStore.Node.Transport;
+using ShardStore.Node.Control.Consensus;
+using ShardStore.Node.Network.Transport;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Node.Tests.Ordering;

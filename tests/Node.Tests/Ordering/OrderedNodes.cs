@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Balancer;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Metadata;
 using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Ordering;

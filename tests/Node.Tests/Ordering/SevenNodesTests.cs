@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.IO.Hashing;
-using ShardStore.Node.Cluster;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Tests;
 using Xunit.Abstractions;
 

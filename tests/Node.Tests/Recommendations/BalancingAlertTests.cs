@@ -1,7 +1,7 @@
 using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Tests.Admin;
 using static ShardStore.Node.Tests.Recommendations.Rows;
 

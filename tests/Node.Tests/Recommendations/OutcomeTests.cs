@@ -1,5 +1,5 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Tests.Admin;
 using static ShardStore.Node.Tests.Recommendations.Rows;
 

@@ -1,8 +1,8 @@
 using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Engine;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Tests.Admin;
 
 namespace ShardStore.Node.Tests.Recommendations;

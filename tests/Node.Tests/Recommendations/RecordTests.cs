@@ -1,6 +1,6 @@
 using System.Text;
 using ShardStore.Balancer;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Storage;
 using static ShardStore.Node.Tests.Recommendations.Rows;

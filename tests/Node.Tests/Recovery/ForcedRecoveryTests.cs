@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Text;
 using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Recovery;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Recovery;
-using ShardStore.Node.Replication;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
 using ShardStore.Storage;
 using ShardStore.Storage.Files;

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text.Json;
 using Microsoft.Extensions.Logging.Abstractions;
-using ShardStore.Node.Admin.Contracts;
 using ShardStore.Node.Hosting;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Tests.Hosting;
 using ShardStore.Tests;
 using static ShardStore.Node.Tests.Hosting.InitialNodes;

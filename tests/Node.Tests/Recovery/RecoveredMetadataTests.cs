@@ -1,8 +1,8 @@
 using ShardStore.Balancer;
 using ShardStore.Engine;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Views;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Views;
 using ShardStore.Node.Tests.Admin;
 
 namespace ShardStore.Node.Tests.Recovery;

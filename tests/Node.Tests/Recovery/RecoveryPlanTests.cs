@@ -1,8 +1,8 @@
 using ShardStore.Balancer;
 using ShardStore.Engine;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Recovery;
-using ShardStore.Node.Replication;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Recovery;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Tests.Admin;
 
 namespace ShardStore.Node.Tests.Recovery;

@@ -1,12 +1,12 @@
 using ShardStore.Balancer;
 using ShardStore.Engine;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Clocks;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Events;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Scaling;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.ClusterState.Events;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Control.Scaling;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Network.Clocks;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Node.Tests.Admin;
 using Xunit;
 

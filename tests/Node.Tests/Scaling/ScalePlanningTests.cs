@@ -1,7 +1,7 @@
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Balancer.Scaling;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Tests;
 

@@ -1,6 +1,6 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Scaling;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Scaling;
 using ShardStore.Tests;
 using Xunit;
 

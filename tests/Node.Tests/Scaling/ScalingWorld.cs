@@ -1,9 +1,9 @@
 using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Balancer.Scaling;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Scaling;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Control.Scaling;
 using ShardStore.Node.Tests.Admin;
 using Xunit;
 

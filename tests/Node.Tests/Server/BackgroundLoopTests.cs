@@ -1,7 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Sockets;
+using ShardStore.Node.Network.Sockets;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Tests.Redis;
 

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
-using ShardStore.Node.Requests;
-using ShardStore.Node.Routing;
-using ShardStore.Node.Server.Blocking;
+using ShardStore.Node.Interfaces.Server.Blocking;
+using ShardStore.Node.Shards.Requests;
+using ShardStore.Node.Shards.Routing;
 using ShardStore.Node.Tests.Commands;
 using ShardStore.Node.Tests.Ordering;
 using ShardStore.Resp;

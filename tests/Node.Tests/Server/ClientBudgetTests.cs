@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
-using ShardStore.Node.Server;
+using ShardStore.Node.Interfaces.Server;
 using ShardStore.Node.Tests.Commands;
 using ShardStore.Tests;
 using ShardStore.Tests.Redis;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using ShardStore.Node.Network.Sockets;
 using ShardStore.Node.Tests.Commands;
 using ShardStore.Tests.Redis;
 
@@ -67,7 +68,7 @@ public sealed class ClosingTests
         Assert.True(server.Poll(s_patience, SelectMode.SelectRead));
         var sent = server.Send(new byte[1 << 20], SocketFlags.None, out _);
 
-        var closing = Sockets.LingeringClose.RunAsync(server, idle: TimeSpan.FromHours(1));
+        var closing = LingeringClose.RunAsync(server, idle: TimeSpan.FromHours(1));
 
         using var received = new MemoryStream();
         await using (var stream = new NetworkStream(client, ownsSocket: true))
@@ -85,7 +86,7 @@ public sealed class ClosingTests
         var server = await listener.AcceptSocketAsync();
         server.Blocking = false;
 
-        Assert.True(Sockets.LingeringClose.RunAsync(server, idle: TimeSpan.FromSeconds(1)).IsCompletedSuccessfully);
+        Assert.True(LingeringClose.RunAsync(server, idle: TimeSpan.FromSeconds(1)).IsCompletedSuccessfully);
         Assert.Equal("closed", client.Read());
     }
 }

@@ -1,6 +1,6 @@
 using System.Text;
 using ShardStore.Engine;
-using ShardStore.Node.Server.Scripting;
+using ShardStore.Node.Interfaces.Server.Scripting;
 
 namespace ShardStore.Node.Tests.Server;
 

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
-using ShardStore.Node.Requests;
-using ShardStore.Node.Server;
+using ShardStore.Node.Interfaces.Server;
+using ShardStore.Node.Shards.Requests;
 using ShardStore.Node.Tests.Commands;
 using ShardStore.Storage;
 using ShardStore.Tests;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using ShardStore.Node.Sockets;
+using ShardStore.Node.Network.Sockets;
 
 namespace ShardStore.Node.Tests.Server;
 

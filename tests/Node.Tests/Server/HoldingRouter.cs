@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ShardStore.Node.Requests;
+using ShardStore.Node.Shards.Requests;
 
 namespace ShardStore.Node.Tests.Server;
 

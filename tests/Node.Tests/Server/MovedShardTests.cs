@@ -1,4 +1,4 @@
-using ShardStore.Node.Requests;
+using ShardStore.Node.Shards.Requests;
 using ShardStore.Node.Tests.Commands;
 using ShardStore.Tests.Redis;
 

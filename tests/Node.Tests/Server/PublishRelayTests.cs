@@ -1,6 +1,6 @@
 using System.Text;
-using ShardStore.Node.Channels;
-using ShardStore.Node.Transport;
+using ShardStore.Node.Network.Transport;
+using ShardStore.Node.Shards.Channels;
 using ShardStore.Raft;
 
 namespace ShardStore.Node.Tests.Server;

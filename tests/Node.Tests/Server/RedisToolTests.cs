@@ -24,7 +24,7 @@ public sealed class RedisToolTests(ITestOutputHelper output)
     {
         await using var cluster = LocalCluster.Start(shardCount: 3);
         var map = cluster.Map;
-        cluster.Map = new Node.Routing.ShardMap(5, "test",
+        cluster.Map = new Node.Shards.Routing.ShardMap(5, "test",
             [map.Nodes[0] with { Port = cluster.Port }],
             [.. map.Shards.Select(shard => shard with { Replicas = [shard.Replicas[0]] })]);
         var text = await RunAsync("redis-cli", cluster, "--cluster", "check", $"127.0.0.1:{cluster.Port}");

@@ -1,5 +1,5 @@
-using ShardStore.Node.Requests;
-using ShardStore.Node.Server;
+using ShardStore.Node.Interfaces.Server;
+using ShardStore.Node.Shards.Requests;
 using ShardStore.Node.Tests.Commands;
 using ShardStore.Resp;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ShardStore.Node.Routing;
+using ShardStore.Node.Shards.Routing;
 using ShardStore.Node.Tests.Commands;
 
 namespace ShardStore.Node.Tests.Server;

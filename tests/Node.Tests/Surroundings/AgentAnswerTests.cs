@@ -1,5 +1,5 @@
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Surroundings;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Interfaces.Integrations;
 
 namespace ShardStore.Node.Tests.Surroundings;
 

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Surroundings;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Integrations;
 using ShardStore.Node.Tests.Admin;
 
 namespace ShardStore.Node.Tests.Surroundings;

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using ShardStore.Node.Surroundings;
+using ShardStore.Node.Interfaces.Integrations;
 
 namespace ShardStore.Node.Tests.Surroundings;
 

@@ -1,5 +1,5 @@
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Metrics;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Metrics;
 using ShardStore.Node.Tests.Admin;
 
 namespace ShardStore.Node.Tests.Surroundings;

@@ -1,7 +1,7 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Surroundings;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Integrations;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Node.Tests.Recommendations;
 using static ShardStore.Node.Tests.Recommendations.Rows;

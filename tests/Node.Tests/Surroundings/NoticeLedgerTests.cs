@@ -1,6 +1,6 @@
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Events;
-using ShardStore.Node.Surroundings;
+using ShardStore.Node.ClusterState.Events;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Interfaces.Integrations;
 
 namespace ShardStore.Node.Tests.Surroundings;
 

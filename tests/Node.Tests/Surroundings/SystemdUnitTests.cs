@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
-using ShardStore.Node.Surroundings;
+using ShardStore.Node.Interfaces.Integrations;
 
 namespace ShardStore.Node.Tests.Surroundings;
 

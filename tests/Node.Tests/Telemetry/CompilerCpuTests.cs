@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Linq.Expressions;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Tests.Telemetry;
 

@@ -1,6 +1,6 @@
 using ShardStore.Balancer.Forecasting;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Node.Tests.Admin;
 using Xunit;
 

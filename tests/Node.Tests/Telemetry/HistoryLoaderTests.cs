@@ -1,8 +1,8 @@
 using System.Text.Json;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Clocks;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Network.Clocks;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Tests.Fakes;
 
 namespace ShardStore.Node.Tests.Telemetry;

@@ -1,6 +1,6 @@
 using System.Text;
 using ShardStore.Engine;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Tests.Telemetry;
 

@@ -1,4 +1,4 @@
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Shards.Telemetry;
 using Xunit;
 
 namespace ShardStore.Node.Tests.Telemetry;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Tests;
 using ShardStore.Tests.Fakes;
 using Xunit.Abstractions;

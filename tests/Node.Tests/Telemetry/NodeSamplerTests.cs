@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Server;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Interfaces.Server;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Tests.Telemetry;
 

@@ -1,7 +1,7 @@
 using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Node.Tests.Admin;
 using Xunit;
 
@@ -51,7 +51,7 @@ public class PresentLoadTests
         for (var node = 1; node <= TestCluster.Nodes; node++)
         {
             var demands = _cluster.State.Shards.Values.Where(shard => shard.LeaderNode == node)
-                .Select(shard => new ShardStore.Node.Telemetry.ShardDemand(shard.Id, (float)opsPerShard, 0)
+                .Select(shard => new ShardStore.Node.Shards.Telemetry.ShardDemand(shard.Id, (float)opsPerShard, 0)
                 {
                     CpuMicrosPerSecond = (float)(opsPerShard * CoresPerOp * 1e6),
                 }).ToArray();

@@ -1,4 +1,4 @@
-using ShardStore.Node.Tls;
+using ShardStore.Node.Network.Tls;
 
 namespace ShardStore.Node.Tests.Tls;
 

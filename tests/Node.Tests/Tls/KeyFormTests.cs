@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Network.Tls;
 
 namespace ShardStore.Node.Tests.Tls;
 

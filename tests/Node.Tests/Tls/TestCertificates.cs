@@ -2,8 +2,8 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using ShardStore.Node.Sockets;
-using ShardStore.Node.Tls;
+using ShardStore.Node.Network.Sockets;
+using ShardStore.Node.Network.Tls;
 
 namespace ShardStore.Node.Tests.Tls;
 

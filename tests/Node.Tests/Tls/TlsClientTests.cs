@@ -3,7 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
-using ShardStore.Node.Sockets;
+using ShardStore.Node.Network.Sockets;
 using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Tls;

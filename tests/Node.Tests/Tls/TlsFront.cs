@@ -2,13 +2,13 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using ShardStore.Node.Channels;
-using ShardStore.Node.Requests;
-using ShardStore.Node.Routing;
-using ShardStore.Node.Server;
+using ShardStore.Node.Interfaces.Server;
+using ShardStore.Node.Network.Tls;
+using ShardStore.Node.Shards.Channels;
+using ShardStore.Node.Shards.Requests;
+using ShardStore.Node.Shards.Routing;
 using ShardStore.Node.Tests.Commands;
 using ShardStore.Node.Tests.Transport;
-using ShardStore.Node.Tls;
 
 namespace ShardStore.Node.Tests.Tls;
 

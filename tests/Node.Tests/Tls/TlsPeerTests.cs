@@ -2,9 +2,9 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
+using ShardStore.Node.Network.Tls;
+using ShardStore.Node.Network.Transport;
 using ShardStore.Node.Tests.Transport;
-using ShardStore.Node.Tls;
-using ShardStore.Node.Transport;
 using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Tls;

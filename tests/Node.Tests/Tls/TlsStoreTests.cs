@@ -1,5 +1,5 @@
+using ShardStore.Node.Network.Tls;
 using ShardStore.Node.Tests.Transport;
-using ShardStore.Node.Tls;
 using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Tls;

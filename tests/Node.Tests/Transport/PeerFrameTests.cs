@@ -1,4 +1,4 @@
-using ShardStore.Node.Transport;
+using ShardStore.Node.Network.Transport;
 using ShardStore.Raft;
 using Xunit;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using ShardStore.Node.Transport;
+using ShardStore.Node.Network.Transport;
 using ShardStore.Storage.Files;
 using Xunit;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using ShardStore.Node.Transport;
+using ShardStore.Node.Network.Transport;
 
 namespace ShardStore.Node.Tests.Transport;
 

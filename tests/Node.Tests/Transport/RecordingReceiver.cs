@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ShardStore.Node.Transport;
+using ShardStore.Node.Network.Transport;
 using Xunit;
 
 namespace ShardStore.Node.Tests.Transport;

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
-using ShardStore.Node.Sockets;
-using ShardStore.Node.Transport;
+using ShardStore.Node.Network.Sockets;
+using ShardStore.Node.Network.Transport;
 using Xunit;
 using Xunit.Abstractions;
 

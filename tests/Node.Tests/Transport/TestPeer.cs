@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.Extensions.Logging;
-using ShardStore.Node.Transport;
+using ShardStore.Node.Network.Transport;
 using Xunit;
 
 namespace ShardStore.Node.Tests.Transport;

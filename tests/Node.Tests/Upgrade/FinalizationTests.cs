@@ -1,12 +1,12 @@
 using System.Text.Json;
 using ShardStore.Engine;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Requests;
-using ShardStore.Node.Routing;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Network.Transport;
+using ShardStore.Node.Shards.Requests;
+using ShardStore.Node.Shards.Routing;
 using ShardStore.Node.Tests.Admin;
-using ShardStore.Node.Transport;
 using ShardStore.Resp;
 using ShardStore.Tests.Fakes;
 

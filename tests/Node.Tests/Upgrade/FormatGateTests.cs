@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using ShardStore.Engine;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
 
 namespace ShardStore.Node.Tests.Upgrade;
 

@@ -2,9 +2,9 @@ using System.Reflection;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using ShardStore.Engine;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Events;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Events;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Raft;
 using ShardStore.Storage;
 

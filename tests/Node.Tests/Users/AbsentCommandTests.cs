@@ -1,7 +1,7 @@
 using System.Text;
-using ShardStore.Node.Server.Commands;
+using ShardStore.Node.Interfaces.Server.Commands;
+using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Tests.Commands;
-using ShardStore.Node.Users;
 
 namespace ShardStore.Node.Tests.Users;
 

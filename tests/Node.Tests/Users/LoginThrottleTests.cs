@@ -1,5 +1,5 @@
-using ShardStore.Node.Server.Commands;
-using ShardStore.Node.Users;
+using ShardStore.Node.Interfaces.Server.Commands;
+using ShardStore.Node.Interfaces.Users;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Tests.Users;

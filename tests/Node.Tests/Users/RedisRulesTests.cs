@@ -1,5 +1,5 @@
 using ShardStore.Engine;
-using ShardStore.Node.Server.Commands;
+using ShardStore.Node.Interfaces.Server.Commands;
 using ShardStore.Node.Tests.Commands;
 using ShardStore.Tests;
 using ShardStore.Tests.Redis;

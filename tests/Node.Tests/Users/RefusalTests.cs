@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
+using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Tests.Commands;
-using ShardStore.Node.Users;
 using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Users;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Server.Commands;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Interfaces.Server.Commands;
+using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Tests.Admin;
-using ShardStore.Node.Users;
 
 namespace ShardStore.Node.Tests.Users;
 

@@ -1,6 +1,6 @@
 using ShardStore.Engine;
-using ShardStore.Node.Server.Commands;
-using ShardStore.Node.Users;
+using ShardStore.Node.Interfaces.Server.Commands;
+using ShardStore.Node.Interfaces.Users;
 using ShardStore.Resp;
 using ShardStore.Tests;
 

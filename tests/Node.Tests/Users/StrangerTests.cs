@@ -1,4 +1,4 @@
-using ShardStore.Node.Server;
+using ShardStore.Node.Interfaces.Server;
 using ShardStore.Node.Tests.Commands;
 
 namespace ShardStore.Node.Tests.Users;

@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Microsoft.Extensions.Logging;
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Server.Commands;
+using ShardStore.Node.Interfaces.Server.Commands;
+using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Node.Tests.Transport;
-using ShardStore.Node.Users;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 using ShardStore.Tests.Redis;
@@ -29,7 +29,7 @@ public sealed class UserFileSyncTests : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await StopAsync();
-        Node.Admin.AdminLogin.PasswordFile = null;
+        Node.Interfaces.Admin.AdminLogin.PasswordFile = null;
         _folder.Delete(recursive: true);
         _failures.Dispose();
     }

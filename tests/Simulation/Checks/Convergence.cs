@@ -1,5 +1,5 @@
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Metadata;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
 using ShardStore.Storage;

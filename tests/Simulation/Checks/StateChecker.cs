@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using ShardStore.Engine;
-using ShardStore.Node.Replication;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;

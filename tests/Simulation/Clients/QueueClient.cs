@@ -1,4 +1,4 @@
-using ShardStore.Node.Server;
+using ShardStore.Node.Interfaces.Server;
 using ShardStore.Resp;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
-using ShardStore.Node.Replication;
-using ShardStore.Node.Routing;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Node.Shards.Routing;
 using ShardStore.Resp;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;

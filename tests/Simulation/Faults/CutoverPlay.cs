@@ -1,4 +1,4 @@
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Simulation.Clients;
 using ShardStore.Simulation.Nodes;
 

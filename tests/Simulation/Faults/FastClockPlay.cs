@@ -1,4 +1,4 @@
-using ShardStore.Node.Clocks;
+using ShardStore.Node.Network.Clocks;
 using ShardStore.Simulation.Clients;
 using ShardStore.Simulation.Nodes;
 

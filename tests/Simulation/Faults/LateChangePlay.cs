@@ -1,6 +1,6 @@
-using ShardStore.Node.Cluster;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Metadata;
 using ShardStore.Simulation.Nodes;
 
 namespace ShardStore.Simulation.Faults;

@@ -1,4 +1,4 @@
-using ShardStore.Node.Replication;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
 using ShardStore.Simulation.Clients;
 using ShardStore.Simulation.Nodes;

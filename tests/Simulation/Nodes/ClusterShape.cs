@@ -1,6 +1,6 @@
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Replication;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
 using ShardStore.Storage.Log;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using ShardStore.Node.Replication;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Simulation.World;
 
 namespace ShardStore.Simulation.Nodes;

@@ -1,4 +1,4 @@
-using ShardStore.Node.Replication;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Simulation.World;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Log;

@@ -1,5 +1,5 @@
-using ShardStore.Node.Replication;
-using ShardStore.Node.Sockets;
+using ShardStore.Node.Network.Sockets;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Simulation.World;
 using ShardStore.Storage.Log;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using ShardStore.Node.Server;
-using ShardStore.Node.Sockets;
+using ShardStore.Node.Interfaces.Server;
+using ShardStore.Node.Network.Sockets;
 using ShardStore.Simulation.World;
 
 namespace ShardStore.Simulation.Nodes;

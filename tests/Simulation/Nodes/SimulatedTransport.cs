@@ -1,6 +1,6 @@
 using System.Buffers;
-using ShardStore.Node.Telemetry;
-using ShardStore.Node.Transport;
+using ShardStore.Node.Network.Transport;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Raft;
 using ShardStore.Simulation.World;
 

@@ -1,5 +1,5 @@
 using ShardStore.Engine;
-using ShardStore.Node.Replication;
+using ShardStore.Node.Shards.Replication;
 using Xunit;
 
 namespace ShardStore.Simulation.Tests;

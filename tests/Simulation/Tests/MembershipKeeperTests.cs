@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Raft;
 using ShardStore.Simulation.Nodes;
 using Xunit;

@@ -1,4 +1,4 @@
-using ShardStore.Node.Requests;
+using ShardStore.Node.Shards.Requests;
 using Xunit;
 
 namespace ShardStore.Simulation.Tests;

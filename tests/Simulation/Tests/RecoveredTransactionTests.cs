@@ -1,9 +1,9 @@
 using System.Text;
 using ShardStore.Engine;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Recovery;
-using ShardStore.Node.Replication;
-using ShardStore.Node.Transactions;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Recovery;
+using ShardStore.Node.Coordination.Transactions;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Simulation.Clients;
 using Xunit;
 

@@ -1,5 +1,5 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Simulation.Nodes;
 using Xunit;
 
@@ -28,7 +28,7 @@ public sealed class ReplicaReturnTests
         Assert.NotEqual(old, Replica!.Raft.Self);
     }
 
-    private Node.Replication.ReplicaGroup? Replica => _calm.Cluster.Node(Target).Group(CalmCluster.Shard);
+    private Node.Shards.Replication.ReplicaGroup? Replica => _calm.Cluster.Node(Target).Group(CalmCluster.Shard);
 
     private SimulatedNode MetaLeader => _calm.Cluster.Nodes.First(node => node.Core!.Meta.IsLeader);
 

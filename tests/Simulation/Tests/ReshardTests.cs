@@ -1,7 +1,7 @@
 using System.Text;
 using ShardStore.Balancer;
-using ShardStore.Node.Cluster;
-using ShardStore.Node.Metadata;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Simulation.Clients;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Storage;

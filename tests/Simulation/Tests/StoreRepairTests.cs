@@ -1,6 +1,6 @@
 using ShardStore.Balancer;
-using ShardStore.Node.Metadata;
-using ShardStore.Node.Replication;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Storage;

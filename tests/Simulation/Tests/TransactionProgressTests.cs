@@ -1,5 +1,5 @@
 using ShardStore.Engine;
-using ShardStore.Node.Transactions;
+using ShardStore.Node.Coordination.Transactions;
 using ShardStore.Resp;
 using ShardStore.Simulation.Clients;
 using Xunit;

@@ -4,8 +4,8 @@ using ShardStore.Cli.Demo;
 using ShardStore.Cli.Dev;
 using ShardStore.Node;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Server;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Interfaces.Server;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Tests.Nodes;
 

@@ -1,6 +1,6 @@
 using ShardStore.Engine;
-using ShardStore.Node.Archive;
-using ShardStore.Node.Clocks;
+using ShardStore.Node.Control.Archive;
+using ShardStore.Node.Network.Clocks;
 
 namespace ShardStore.Cli.Backup.Continuous;
 

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using ShardStore.Node.Archive;
+using ShardStore.Node.Control.Archive;
 
 namespace ShardStore.Cli.Backup.Continuous;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using ShardStore.Engine;
-using ShardStore.Node.Archive;
-using ShardStore.Node.Archive.Objects;
+using ShardStore.Node.Control.Archive;
+using ShardStore.Node.Control.Archive.Objects;
 
 namespace ShardStore.Cli.Backup.Continuous;
 

@@ -1,5 +1,5 @@
 using ShardStore.Engine;
-using ShardStore.Node.Archive;
+using ShardStore.Node.Control.Archive;
 using ShardStore.Storage;
 
 namespace ShardStore.Cli.Backup.Continuous;

@@ -1,5 +1,5 @@
-using ShardStore.Node.Archive;
-using ShardStore.Node.Clocks;
+using ShardStore.Node.Control.Archive;
+using ShardStore.Node.Network.Clocks;
 
 namespace ShardStore.Cli.Backup.Continuous;
 

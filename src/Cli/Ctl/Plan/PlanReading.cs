@@ -2,11 +2,11 @@ using System.Collections.Immutable;
 using ShardStore.Balancer;
 using ShardStore.Balancer.Capacity;
 using ShardStore.Engine;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Balancing;
-using ShardStore.Node.Routing;
-using ShardStore.Node.Telemetry;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Shards.Routing;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Cli.Ctl.Plan;
 

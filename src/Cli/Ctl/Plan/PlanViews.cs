@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using ShardStore.Balancer.Capacity;
 using ShardStore.Balancer.Simulation;
-using ShardStore.Node.Admin;
+using ShardStore.Node.Interfaces.Admin;
 using Spectre.Console;
 
 namespace ShardStore.Cli.Ctl.Plan;

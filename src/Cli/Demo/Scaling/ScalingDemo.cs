@@ -2,9 +2,9 @@ using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using ShardStore.Balancer;
 using ShardStore.Cli.Dev;
-using ShardStore.Node.Admin;
-using ShardStore.Node.Admin.Contracts;
-using ShardStore.Node.Clocks;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Network.Clocks;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Cli.Demo.Scaling;

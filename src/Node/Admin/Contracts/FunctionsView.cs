@@ -1,5 +1,0 @@
-namespace ShardStore.Node.Admin.Contracts;
-
-/// <summary>GET and POST /api/v1/functions.</summary>
-/// <param name="Libraries">The source code of each function library, in Base64.</param>
-public sealed record FunctionsView(IReadOnlyList<string> Libraries);

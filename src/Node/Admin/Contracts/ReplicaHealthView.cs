@@ -1,4 +1,0 @@
-namespace ShardStore.Node.Admin.Contracts;
-
-/// <summary>GET /api/v1/shards/{shard}/replicas. The state is inSync, behind, unreachable or unknown.</summary>
-public sealed record ReplicaHealthView(string Node, bool IsVoter, string State, long LagEntries);

@@ -1,5 +1,0 @@
-namespace ShardStore.Node.Admin.Contracts;
-
-/// <summary>GET /api/v1/runbook: what some alerts mean and what to do. Commands are enclosed in backticks.</summary>
-public sealed record RunbookEntryView(
-    IReadOnlyList<string> Kinds, string Title, string Meaning, IReadOnlyList<string> Steps);

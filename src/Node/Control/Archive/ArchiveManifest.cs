@@ -1,0 +1,75 @@
+using System.Text.Json.Serialization;
+using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Metadata;
+
+namespace ShardStore.Node.Control.Archive;
+
+/// <summary>What one round has added to a repository.</summary>
+/// <param name="Timeline">Increases with each forced recovery, after which the shards' logs have new contents.</param>
+/// <param name="Versions">Bounds the versions that the cluster had assigned.</param>
+internal sealed record ArchiveManifest(int Timeline, VersionBound Versions)
+{
+    /// <summary>Keeps another cluster's manifest from being accepted. Release 1.3.0 leaves it out.</summary>
+    public string? ClusterId { get; init; }
+
+    /// <summary>The process of the controller, as its replicas report it.</summary>
+    public long Writer { get; init; }
+
+    public ArchivedSegment[] Segments { get; init; } = [];
+
+    public ArchivedSnapshot[] Snapshots { get; init; } = [];
+
+    public Watermark[] Watermarks { get; init; } = [];
+
+    public Succession[] Successions { get; init; } = [];
+
+    public MetadataVersion? Metadata { get; init; }
+
+    /// <summary>If this is set, earlier times are no longer restorable.</summary>
+    public long? OldestMs { get; init; }
+}
+
+/// <summary>Log entries of several shards. <paramref name="Sequence"/> is the number in the blob's name.</summary>
+internal sealed record ArchivedSegment(Blob Blob, long Sequence, LogSpan[] Spans);
+
+/// <summary>Consecutive entries of one shard.</summary>
+internal sealed record LogSpan(int Shard, ulong First, ulong Last)
+{
+    public long Bytes { get; init; }
+
+    /// <summary>The shard's final time, if these entries include its seal.</summary>
+    public long? SealedMs { get; init; }
+
+    /// <summary>In a segment, the anchor of the last entry. In an order, that of the entry before the first.</summary>
+    public LogAnchor? Anchor { get; init; }
+
+    /// <summary>Replaces the anchor in an order if there is none: no archived entry is later than this.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? ArchivedMs { get; init; }
+}
+
+/// <summary><paramref name="FollowsGap"/> means that the entries before the snapshot are no longer available.</summary>
+internal sealed record ArchivedSnapshot(ShardRange Range, ShardBase Base, long Sequence, bool FollowsGap);
+
+/// <summary>The repository has all entries of these shards up to this time.</summary>
+internal sealed record Watermark(long TimeMs, int[] Shards);
+
+/// <summary>A split or merge whose parents are archived up to their seals.</summary>
+internal sealed record Succession(int[] Parents, ShardRange[] Children);
+
+/// <summary>Names the object with the <see cref="ArchivedMetadata"/> from this time on.</summary>
+internal sealed record MetadataVersion(long FromMs, string Revision, string Name);
+
+/// <summary>The part of the cluster metadata that a restore can carry into another cluster.</summary>
+internal sealed record ArchivedMetadata(
+    Dictionary<string, string> Users, string? Policy, byte[][] Libraries, Dictionary<string, string> Settings)
+{
+    public static string RevisionOf(MetaState state) => string.Join(
+        '.', state.Cluster!.Recoveries, state.Users?.Version, state.Policy?.Version, state.Scripts.Version,
+        state.Cluster.ParametersVersion);
+
+    public static ArchivedMetadata Of(MetaState state) => new(
+        state.Users?.Rules.ToDictionary() ?? [], state.Policy?.Json,
+        [.. state.Scripts.Libraries.Values.Select(library => library.Source)],
+        state.Cluster!.Parameters?.ToDictionary() ?? []);
+}

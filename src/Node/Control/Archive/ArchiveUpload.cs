@@ -1,0 +1,116 @@
+using System.Buffers;
+using ShardStore.Engine;
+using ShardStore.Node.Shards.Backup;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Storage;
+
+namespace ShardStore.Node.Control.Archive;
+
+/// <summary>Carries out one <see cref="UploadOrder"/>, in the background and directly from the node's log and
+/// checkpoints.</summary>
+internal sealed class ArchiveUpload(
+    ReplicaHosts hosts, Repository repository, UploadOrder order, CancellationToken stop)
+{
+    /// <summary>A backlog is uploaded in several orders, so that a failure loses little work.</summary>
+    private const long SegmentBytes = 512L << 20;
+
+    private readonly byte[] _header = new byte[ArchiveRecord.HeaderBytes];
+    private UploadResult _result = new();
+
+    private long NowMs => hosts.First.Clock.WallMs;
+
+    public async Task<UploadResult> RunAsync()
+    {
+        try
+        {
+            await repository.CheckAsync(order.ClusterId, stop);
+            if (order.Kind == UploadKind.Probe)
+                await repository.InitializeAsync(order.ClusterId, stop);
+            if (order.Kind == UploadKind.Entries)
+                await UploadEntriesAsync();
+            foreach (var snapshot in order.Snapshots)
+                await UploadAsync(snapshot);
+            return _result;
+        }
+        catch (Exception failure) when (failure is IOException or StorageCorruptException or TimeoutException)
+        {
+            return _result with { Problem = failure.Message };
+        }
+    }
+
+    private async Task UploadEntriesAsync()
+    {
+        var replicas = (await ReplicaReport.CollectAsync(hosts).WaitAsync(stop)).ToDictionary(each => each.Shard);
+        using var blob = new BlobWriter(repository, Repository.NewName(Repository.Log, order.Sequence));
+        var (spans, confirmed) = (new List<LogSpan>(), new List<int>());
+        foreach (var wanted in order.Spans)
+        {
+            // An entry that has not been applied may still be replaced.
+            if (replicas.GetValueOrDefault(wanted.Shard) is not { } replica || replica.Applied < wanted.First - 1
+                || LogAnchor.At(hosts.First.Log, wanted.Shard, wanted.First - 1) is not { } anchor)
+                continue;
+            if (wanted.Anchor?.Contradicts(anchor) ?? (anchor.TimeMs > wanted.ArchivedMs && anchor.TimeMs <= NowMs))
+            {
+                _result = _result with { Diverged = wanted.Shard };
+                return;
+            }
+            confirmed.Add(wanted.Shard);
+            if (wanted.First <= wanted.Last)
+                spans.Add(await CopyAsync(wanted, replica, blob));
+        }
+        spans.RemoveAll(span => span.Last < span.First);
+        if (spans.Count > 0)
+            _result = _result with { Segment = new(await blob.FlushAsync(stop), order.Sequence, [.. spans]) };
+        _result = _result with { Confirmed = [.. confirmed] };
+    }
+
+    /// <summary>Copies only applied entries, because those are committed and never change.</summary>
+    private async Task<LogSpan> CopyAsync(LogSpan wanted, ReplicaReport replica, BlobWriter blob)
+    {
+        var (next, last, bytes) = (wanted.First, Math.Min(wanted.Last, replica.Applied), 0L);
+        var isSealed = false;
+        foreach (var payload in RaftLogAdapter.Payloads(hosts.First.Log, (ulong)wanted.Shard, after: next - 1))
+        {
+            if (next > last || bytes > SegmentBytes / order.Spans.Length)
+                break;
+            isSealed |= EntryCodec.KindOf(payload.Span) == ShardEntryKind.Seal;
+            await new ArchiveRecord(wanted.Shard, next++, payload).WriteAsync(blob, _header, stop);
+            bytes += ArchiveRecord.HeaderBytes + payload.Length;
+        }
+        return new LogSpan(wanted.Shard, wanted.First, next - 1)
+        {
+            Bytes = bytes,
+            SealedMs = isSealed ? replica.ClockMs : null,
+            Anchor = LogAnchor.At(hosts.First.Log, wanted.Shard, next - 1),
+        };
+    }
+
+    private async Task UploadAsync(SnapshotOrder wanted)
+    {
+        var answer = await new ShardBackups(hosts).OpenAsync(wanted.Range.Id, KnownContent.None, stop);
+        using var source = answer.Source;
+        if (source is null)
+        {
+            _result = answer.Kind == BackupAnswerKind.NotNow ? _result with { Problem = answer.Reason } : _result;
+            return;
+        }
+        var anchor = LogAnchor.At(hosts.First.Log, wanted.Range.Id, source.State.AppliedIndex);
+        using var blob = new BlobWriter(repository, Repository.NewName(Repository.Snapshots, order.Sequence));
+        var chunk = new ArrayBufferWriter<byte>();
+        for (var number = 0; number < source.ChunkCount; number++)
+        {
+            chunk.ResetWrittenCount();
+            source.ReadChunk(number, chunk);
+            var record = new ArchiveRecord(wanted.Range.Id, (ulong)number, chunk.WrittenMemory);
+            await record.WriteAsync(blob, _header, stop);
+        }
+        var added = new ShardBase(source.State.AppliedIndex, Math.Max(source.State.ClockMs, order.TimeMs))
+        {
+            Snapshot = await blob.FlushAsync(stop),
+            ContentHash = source.ContentHash,
+            Anchor = anchor,
+        };
+        var snapshot = new ArchivedSnapshot(wanted.Range, added, order.Sequence, wanted.FollowsGap);
+        _result = _result with { Snapshots = [.. _result.Snapshots, snapshot] };
+    }
+}

@@ -1,0 +1,34 @@
+namespace ShardStore.Node.Control.Archive;
+
+/// <summary>Decides when a controller that has loaded the catalog may append to it. A cluster that runs on copies of
+/// the disks has the same id, and must not take the repository from the original. Unless the last writer is a node of
+/// this cluster, the controller therefore waits until that writer has stopped. Deterministic.</summary>
+internal sealed class WriterTurn
+{
+    /// <summary>More than two rounds.</summary>
+    public const long QuietMs = 10_000;
+
+    /// <summary>A former controller of this cluster can still finish the round that it has begun.</summary>
+    private const int ForeignChangesMin = 2;
+
+    private (long Sequence, long SinceMs)? _seen;
+    private int _changes;
+
+    public bool HasRival => _changes >= ForeignChangesMin;
+
+    public bool TryTake(ArchiveCatalog catalog, ArchiveSurvey survey, long ownProcess)
+    {
+        if (_seen?.Sequence != catalog.Sequence)
+        {
+            _changes += _seen is null ? 0 : 1;
+            _seen = (catalog.Sequence, survey.TimeMs);
+        }
+        var isOurs = catalog.Writer == ownProcess || (catalog.Writer != 0
+            && survey.Replicas.SelectMany(all => all).Any(replica => replica.Process == catalog.Writer));
+        if (!isOurs && catalog.Timeline == survey.Timeline
+            && survey.TimeMs - Math.Min(catalog.Versions.AtMs, _seen.Value.SinceMs) < QuietMs)
+            return false;
+        (_seen, _changes) = (null, 0);
+        return true;
+    }
+}

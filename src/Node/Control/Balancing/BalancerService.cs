@@ -1,0 +1,197 @@
+using System.Collections.Immutable;
+using ShardStore.Balancer;
+using ShardStore.Balancer.Forecasting;
+using ShardStore.Balancer.Scaling;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Shards.Telemetry;
+
+namespace ShardStore.Node.Control.Balancing;
+
+/// <summary>The controller: on the meta leader, gathers the cluster's load, forecasts it, asks the planner, and
+/// starts what is due. Other nodes forecast and learn along, so that the next controller goes on with the same records
+/// of who forecasts well and of what demand costs. One round at a time; the planner and the forecasters run here, off
+/// the loop.</summary>
+public sealed class BalancerService(
+    LoadKeeper loads, DemandSeries series, ModelsInForce models, SnapshotBuilder snapshots,
+    ClusterTelemetry telemetry)
+{
+    private const int Steps = 30;
+    private const long SampleAgeMsMax = 3_000;
+
+    /// <summary>What the nodes use beside their shards lately is the median of so many seconds: for up to three of them
+    /// a shard that changes hands still burns where it was and counts where it is.</summary>
+    private const int LatelySeconds = 7;
+
+    private readonly CostModelFit _costs = new();
+    private readonly LoadCalibration _calibration = new(LatelySeconds);
+    private readonly DemandCalibration _demand = new();
+    private readonly EarlyForecasts _early = new(loads);
+    private readonly PolicyInForce _policy = new();
+    private readonly LearningInForce _learning = new(telemetry, loads);
+    private readonly RecommendationKeeper _recommendations = new(loads);
+    private readonly ScalePlanning _scaling = new(loads);
+    private ControllerRound? _latest;
+    private volatile RoundFailures _failures = RoundFailures.None;
+
+    /// <summary>What applies while no policy has been set.</summary>
+    public BalancingPolicy DefaultPolicy { get; set; } = BalancingPolicy.Default;
+
+    public ShardLayouts Layouts { get; } = new(loads);
+
+    /// <summary>Any thread may replace these.</summary>
+    public ImmutableArray<JointUse> JointUses { get; set; } = [];
+
+    /// <summary>By shard id. Any thread may replace these.</summary>
+    public IReadOnlyDictionary<int, EntryNode>? EntryNodes { get; set; }
+
+    /// <summary>The last round of this node as controller, or null.</summary>
+    public ControllerRound? Latest => Volatile.Read(ref _latest);
+
+    /// <summary>Set by the loop that runs the rounds. Any thread may read it.</summary>
+    public RoundFailures Failures { get => _failures; set => _failures = value; }
+
+    /// <summary>Each second on the meta leader: adds the newest samples to the history.</summary>
+    public void AddSamples(MetaView view, long nowMonotonicMs, long unixMs)
+    {
+        loads.AddSamples(telemetry, nowMonotonicMs, unixMs, SampleAgeMsMax);
+        var second = Observe(view, nowMonotonicMs);
+        _policy.Read(view, DefaultPolicy);
+        _learning.Observe(view, second with { Policy = _policy.Policy }, nowMonotonicMs, unixMs);
+    }
+
+    /// <summary>Each second on every node, since every one hears the load of all: learns what demand costs, so that the
+    /// next controller need not start again. Returns what it measured.</summary>
+    public ClusterSnapshot Observe(MetaView view, long nowMonotonicMs)
+    {
+        loads.Origins = view.Reshards.Origins;
+        if (!view.Map.Retired.IsEmpty)
+            telemetry.ForgetShards(view.Map.Retired.ContainsKey);
+        foreach (var node in telemetry.Nodes().Select(known => known.Utilization.Node).Where(view.Removed.ContainsKey))
+            telemetry.Forget(node);
+        foreach (var sample in CostSamples.Of(view, telemetry))
+            _costs.Add(sample);
+        var second = snapshots.OfSecond(view, _costs.Solve(), nowMonotonicMs);
+        _calibration.Observe(second);
+        _scaling.NoteSecond();
+        return second;
+    }
+
+    /// <summary>Forecasts and decides anew.</summary>
+    public ControllerRound Decide(MetaView view, long nowMonotonicMs, long unixMs)
+    {
+        var views = Read(view);
+        var known = models.Forecast(views, Steps);
+        var round = _early.Complete(known, [.. view.Map.Shards.Select(shard => shard.Id)], Steps, unixMs);
+        var policy = _learning.Tune(view, _policy.Policy);
+        var snapshot = _demand.Refine(Measure(view, round, policy, nowMonotonicMs, unixMs), nowMonotonicMs);
+        _learning.Learn(view, snapshot, unixMs);
+        snapshot = Layouts.Complete(snapshot, view, unixMs);
+        var decision = Planner.Decide(snapshot, unixMs, seed: (ulong)view.Map.Epoch);
+        var latest = new ControllerRound(unixMs, snapshot, decision, round)
+        {
+            Models = models.Report,
+        };
+        latest = latest with
+        {
+            Scaling = _scaling.Plan(view, latest, views, () => TotalDemand.Forecast(views, known, models.Acting)),
+        };
+        Volatile.Write(ref _latest, latest);
+        return latest;
+    }
+
+    /// <summary>What the round calls for, as commands for the meta group: a change of the model, numbers for new rows,
+    /// the rows whose time has come, and what came of those that have ended.</summary>
+    public IEnumerable<MetaCommand> Due(MetaView view, ControllerRound round)
+    {
+        if (models.Due() is { } move)
+            yield return move;
+        if (_learning.TakeUnsaved() is { } learning)
+            yield return learning;
+        foreach (var command in _recommendations.Due(view, round).Concat(ReshardStarts.Due(view, round, Layouts)))
+            yield return command;
+    }
+
+    /// <summary>Between two rounds: starts the drains and placement moves that have become possible. It plans with the
+    /// present placement and the forecasts of the last round, and learns nothing. Before the first round it starts
+    /// nothing.</summary>
+    public IEnumerable<MetaCommand> Continue(MetaView view, long nowMonotonicMs, long unixMs)
+    {
+        if (Latest is not { } last)
+            return [];
+        _policy.Read(view, DefaultPolicy);
+        var policy = _learning.Tune(view, _policy.Policy);
+        var snapshot = Measure(view, last.Forecasts, policy, nowMonotonicMs, unixMs) with
+        {
+            Corrections = last.Snapshot.Corrections,
+        };
+        var decision = last.Decision with
+        {
+            Recommendations = [.. Planner.Continue(snapshot, unixMs, seed: (ulong)view.Map.Epoch)],
+        };
+        return RecommendationKeeper.Starts(view, last with { AtMs = unixMs, Snapshot = snapshot, Decision = decision });
+    }
+
+    /// <summary>Where another node is the controller: forecasts and measures as the controller does.</summary>
+    public ForecastRound Follow(MetaView view, long nowMonotonicMs, long unixMs)
+    {
+        var round = models.Forecast(Read(view), Steps);
+        _scaling.Follow(
+            view, _policy.Policy.Scaling.Mode,
+            () => Measure(view, round, _learning.Tune(view, _policy.Policy), nowMonotonicMs, unixMs), unixMs);
+        // Tune has loaded the tuning agent. A new controller must load it again, with the latest learned state.
+        _learning.StepDown();
+        return round;
+    }
+
+    /// <summary>No longer the controller: what was decided here is no longer true.</summary>
+    public void StepDown()
+    {
+        _learning.StepDown();
+        (JointUses, EntryNodes, Failures) = ([], null, RoundFailures.None);
+        Volatile.Write(ref _latest, null);
+        _recommendations.Forget();
+        _scaling.Forget();
+    }
+
+    private ClusterSnapshot Measure(
+        MetaView view, ForecastRound round, BalancingPolicy policy, long nowMonotonicMs, long unixMs)
+    {
+        var forecasts = round.Series.ToDictionary(
+            shard => (int)shard.Id.Value, shard => shard.Forecast with { AgeSeconds = AgeOf(shard, unixMs) });
+        var (snapshot, entries) = (snapshots.Build(view, forecasts, policy, nowMonotonicMs, unixMs), EntryNodes);
+        return _calibration.Refine(snapshot with
+        {
+            Shards = [.. snapshot.Shards.Select(shard =>
+                entries?.TryGetValue(shard.Id.Value, out var entry) == true ? shard with { Entry = entry } : shard)],
+            Costs = _costs.Solve(),
+            JointUses = JointUses,
+            Resharding = [.. (view.Reshards.Active?.Shards ?? []).Select(id => new ShardId(id))],
+            VetoedShards = RecommendationKeeper.VetoedShards(view, unixMs),
+            Kept = RecommendationKeeper.Kept(view, unixMs),
+        });
+    }
+
+    /// <summary>Time since the last step that the forecast knows.</summary>
+    private static double AgeOf(SeriesForecast shard, long unixMs) => Math.Max(0, unixMs - shard.StartUnixMs) / 1000.0;
+
+    private SeriesView[] Read(MetaView view)
+    {
+        _policy.Read(view, DefaultPolicy);
+        var shards = view.Map.Shards.Select(shard => shard.Id).Order();
+        models.Read(view);
+        return [.. series.Read(shards).Select(_policy.WithUsage)];
+    }
+}
+
+/// <summary>What the controller saw and decided last; immutable, for the API and for people.</summary>
+public sealed record ControllerRound(
+    long AtMs, ClusterSnapshot Snapshot, Decision Decision, ForecastRound Forecasts)
+{
+    public required ModelReport Models { get; init; }
+
+    /// <summary>Null if scaling is off.</summary>
+    public ScaleOutlook? Scaling { get; init; }
+
+    public QuantileForecast? ForecastOf(int shard) =>
+        Forecasts.Series.FirstOrDefault(series => series.Id.Value == shard)?.Forecast;
+}

@@ -1,0 +1,115 @@
+using System.Collections.Immutable;
+using ShardStore.Balancer;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Shards.Telemetry;
+
+namespace ShardStore.Node.Control.Balancing;
+
+/// <summary>The load history of the whole cluster as this node knows it. The controller adds samples; what it
+/// replicates through the meta group is merged here on every node, so that a new controller starts with the past.
+/// Any thread.</summary>
+public sealed class LoadKeeper(int stepSeconds)
+{
+    private readonly Lock _lock = new();
+    private readonly LoadRollups _rollups = new(stepSeconds);
+
+    public int StepSeconds { get; } = stepSeconds;
+
+    /// <summary>The length of a forecast season, normally a day.</summary>
+    public long SeasonMs { get; init; } = 86_400_000;
+
+    /// <summary>The shards that inherit the history of others.</summary>
+    public ImmutableSortedDictionary<int, ShardOrigin> Origins
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = ReshardState.Empty.Origins;
+
+    /// <summary>The history of a snapshot is being merged: it has a gap that nobody should forecast from.</summary>
+    public bool IsCatchingUp { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Steps of the forecasts that are kept.</summary>
+    public int StepsKept => _rollups.Levels.First(level => level.WidthSeconds == StepSeconds).BucketsMax;
+
+    /// <summary>Everything the cluster said of itself within the last seconds.</summary>
+    public void AddSamples(ClusterTelemetry telemetry, long nowMonotonicMs, long unixMs, long ageMsMax)
+    {
+        lock (_lock)
+        {
+            foreach (var node in telemetry.Nodes())
+            {
+                if (node.AgeMs(nowMonotonicMs) <= ageMsMax)
+                    _rollups.Add(node.Utilization, unixMs);
+            }
+            foreach (var demand in telemetry.Demands())
+            {
+                if (demand.AgeMs(nowMonotonicMs) <= Shards.Telemetry.DemandDeltas.RefreshSeconds * 3_000)
+                    _rollups.Add(demand.Demand, unixMs);
+            }
+        }
+    }
+
+    public IReadOnlyList<byte[]> TakeBatches(long unixMs)
+    {
+        lock (_lock)
+            return _rollups.TakeBatches(unixMs);
+    }
+
+    public bool TryMerge(ReadOnlySpan<byte> batch, out string? error, bool isImport = false)
+    {
+        lock (_lock)
+            return _rollups.TryMerge(batch, out error, isImport);
+    }
+
+    /// <summary>A node's smoothed CPU utilization in the last seconds, oldest first.</summary>
+    public ImmutableArray<double> RecentCpu(int node)
+    {
+        var key = new SeriesKey(SeriesKind.Node, node, LoadMetric.CpuShare);
+        var seconds = Series(key, 1, CpuSmoothing.Seconds).Values.Where(float.IsFinite);
+        return CpuSmoothing.Medians([.. seconds.Select(second => (double)second)]);
+    }
+
+    public LoadSeries Series(SeriesKey key, int widthSeconds, int bucketsMax = int.MaxValue)
+    {
+        lock (_lock)
+            return _rollups.Series(key, widthSeconds, bucketsMax);
+    }
+
+    public LoadSeries Series(
+        MeasureKey key, int widthSeconds, int bucketsMax = int.MaxValue, long firstBucket = long.MinValue)
+    {
+        LoadSeries own;
+        lock (_lock)
+            own = _rollups.Series(key, widthSeconds, bucketsMax, firstBucket);
+        var widthMs = widthSeconds * 1000L;
+        if (key.Kind != SeriesKind.Shard || !Origins.TryGetValue(key.Id, out var origin)
+            || firstBucket > origin.CreatedMs / widthMs || own.Values.Length >= bucketsMax)
+            return own;
+        LoadSeries[] parents =
+            [.. origin.Parents.Select(id => Series(key with { Id = id }, widthSeconds, bucketsMax, firstBucket))];
+        var whole = InheritedLoad.Of(own, parents, origin, SeasonMs);
+        var kept = Math.Min(bucketsMax, _rollups.Levels.First(level => level.WidthSeconds == widthSeconds).BucketsMax);
+        var extra = Math.Max(0, whole.Values.Length - kept);
+        return new LoadSeries(widthSeconds, whole.StartUnixMs + (extra * widthMs), whole.Values[extra..]);
+    }
+
+    internal byte[] Encode(IReadOnlyList<LoadBlock> blocks)
+    {
+        lock (_lock)
+            return _rollups.Encode(blocks);
+    }
+
+    public int PastChanges(MeasureKey key)
+    {
+        lock (_lock)
+            return _rollups.PastChanges(key);
+    }
+
+    public IReadOnlyList<SeriesKey> Keys()
+    {
+        lock (_lock)
+            return [.. _rollups.Keys];
+    }
+
+    public IReadOnlyList<int> WidthsSeconds() => [.. _rollups.Levels.Select(level => level.WidthSeconds)];
+}

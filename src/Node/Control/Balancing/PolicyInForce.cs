@@ -1,0 +1,39 @@
+using ShardStore.Balancer;
+using ShardStore.Balancer.Forecasting;
+using ShardStore.Node.ClusterState.Metadata;
+
+namespace ShardStore.Node.Control.Balancing;
+
+/// <summary>The effective policy, and the usage profiles of each shard. Comparing profiles is slow, so this is
+/// recomputed only when the document or the slot ranges change. Not thread-safe.</summary>
+internal sealed class PolicyInForce
+{
+    private (string? Json, long Version, (int, int) Shards, BalancingPolicy Default, bool Splits)? _read;
+    private Dictionary<int, KnownUsage> _usages = [];
+
+    public BalancingPolicy Policy { get; private set; } = BalancingPolicy.Default;
+
+    public void Read(MetaView view, BalancingPolicy byDefault)
+    {
+        var shards = (view.Map.Shards.Length, view.Map.Retired.Count);
+        var now = (view.Policy?.Json, view.Policy?.Version ?? 0, shards, byDefault, view.SplitsByDefault);
+        if (_read == now)
+            return;
+        Policy = view.Policy is { } set ? PolicyDocument.Parse(set.Json) with { Version = set.Version } : byDefault;
+        Policy = Resolve(Policy, view);
+        var profiles = ProfileShards.Resolve(Policy.Profiles, view.Map);
+        _usages = profiles.SelectMany(profile => profile.Shards).Distinct()
+            .ToDictionary(shard => shard, shard => KnownUsage.Of(profiles, shard)!);
+        _read = now;
+    }
+
+    /// <summary>Fills in the cluster's default for splits, and lets pins follow splits and merges.</summary>
+    public static BalancingPolicy Resolve(BalancingPolicy policy, MetaView view) => policy with
+    {
+        Splits = policy.Splits ?? (view.SplitsByDefault ? SplitMode.Automatic : SplitMode.Approve),
+        PinnedShards = ProfileShards.SuccessorsOf(policy.PinnedShards, view.Map),
+    };
+
+    public SeriesView WithUsage(SeriesView view) =>
+        view with { Usage = _usages.GetValueOrDefault((int)view.Id.Value) };
+}

@@ -1,0 +1,98 @@
+using ShardStore.Balancer;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Shards.Telemetry;
+
+namespace ShardStore.Node.Control.Balancing;
+
+/// <summary>What nodes use, have and grow by of all but their CPU. Owned by one caller at a time.</summary>
+internal sealed class ResourceWatch(ClusterTelemetry telemetry)
+{
+    /// <summary>Rates are the median of so many seconds, as the CPU is: more would lag behind demand.</summary>
+    private const int RateSeconds = CpuSmoothing.Over;
+
+    /// <summary>Growth is the lesser of that in the last two such times: one large write is no trend.</summary>
+    private const long GrowthMs = 30_000;
+
+    private Dictionary<int, Queue<NodeUtilization>> _seconds = [];
+
+    // By shard, not by node: a copy that arrives is no growth.
+    private readonly Dictionary<int, (long Bytes, long AtMs, double PerSecond, double Lasting)> _sizes = [];
+    private readonly Dictionary<int, double> _growth = [];
+
+    /// <summary>Each second.</summary>
+    public void Observe(MetaView view, long nowMonotonicMs)
+    {
+        _seconds = view.Nodes.ToDictionary(node => node.Number, node => _seconds.GetValueOrDefault(node.Number, []));
+        foreach (var (node, seconds) in _seconds)
+        {
+            seconds.Enqueue(telemetry.Node(node)?.Utilization ?? default);
+            if (seconds.Count > RateSeconds)
+                seconds.Dequeue();
+        }
+        MeasureGrowth(view, nowMonotonicMs);
+        _growth.Clear();
+        foreach (var shard in view.Map.Shards)
+        {
+            foreach (var replica in shard.Replicas)
+                _growth[replica.Node] = _growth.GetValueOrDefault(replica.Node) + GrowthOf(shard.Id);
+        }
+    }
+
+    /// <summary>Unit: bytes/s.</summary>
+    public double GrowthOf(int shard) => _sizes.GetValueOrDefault(shard).Lasting;
+
+    /// <param name="load">With what the node's last sample says.</param>
+    /// <param name="limits">Null of a release that does not tell.</param>
+    /// <param name="fillMax">Share of memory that counts as full.</param>
+    public NodeLoad Complete(NodeLoad load, NodeLimits? limits, double fillMax)
+    {
+        if (limits is null || load.State == NodeState.Down || telemetry.Node(load.Id.Value) is not { } known)
+            return load;
+        var (used, growth) = (known.Utilization, _growth.GetValueOrDefault(load.Id.Value));
+        // Of a disk it has what it stores and what is free: no move cures what others have put there.
+        var free = ((1 - used.DiskShare) * (double)limits.DiskBytes) - limits.DiskReserveBytes;
+        var disk = used.StoredBytes + (used.IsDiskLow ? 0 : Math.Max(0, free));
+        var memory = used.MemoryShare > 0 ? used.MemoryBytes / (double)used.MemoryShare : 0;
+        // Beyond their budget stores grow on disk alone.
+        var mayFill = used.MemoryBytes + Math.Max(0, limits.StoreMemoryBytes - used.StoredBytes) > fillMax * memory;
+        return load with
+        {
+            Utilization = load.Utilization with { Disk = disk > 0 ? used.StoredBytes / disk : 1 },
+            Used = load.Used with
+            {
+                DiskBytes = used.StoredBytes,
+                DiskWriteBytesPerSecond = Median(load.Id, second => second.DiskWriteBytesPerSecond),
+                NetworkBytesPerSecond = Median(
+                    load.Id, second => second.NetworkInBytesPerSecond + second.NetworkOutBytesPerSecond),
+            },
+            Capacity = new ResourceAmounts(0, memory, disk, limits.NetworkBytesPerSecond)
+            {
+                DiskWriteBytesPerSecond = limits.DiskWriteBytesPerSecond,
+            },
+            Growth = new ResourceAmounts(0, mayFill ? growth : 0, growth, 0),
+        };
+    }
+
+    private double Median(NodeId node, Func<NodeUtilization, float> rate) =>
+        _seconds.TryGetValue(node.Value, out var seconds)
+            ? seconds.Select(rate).Order().ElementAt(seconds.Count / 2)
+            : 0;
+
+    /// <summary>Each shard from the moment that its size is first heard.</summary>
+    private void MeasureGrowth(MetaView view, long nowMs)
+    {
+        foreach (var shard in view.Map.Shards)
+        {
+            if (telemetry.Demand(shard.Id)?.Demand.SizeBytes is not { } bytes)
+            {
+                _sizes.Remove(shard.Id);
+            }
+            else if (!_sizes.TryAdd(shard.Id, (bytes, nowMs, 0, 0)) && _sizes[shard.Id] is var last
+                && nowMs - last.AtMs >= GrowthMs)
+            {
+                var perSecond = Math.Max(0, bytes - last.Bytes) * 1000.0 / (nowMs - last.AtMs);
+                _sizes[shard.Id] = (bytes, nowMs, perSecond, Math.Min(perSecond, last.PerSecond));
+            }
+        }
+    }
+}

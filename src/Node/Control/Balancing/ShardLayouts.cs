@@ -1,0 +1,94 @@
+using System.Collections.Immutable;
+using ShardStore.Balancer;
+using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Shards.Routing;
+using ShardStore.Node.Shards.Telemetry;
+
+namespace ShardStore.Node.Control.Balancing;
+
+/// <summary>Tells the planner what it needs to split and merge shards: their slots, the load of each slot, and where
+/// they came from.</summary>
+public sealed class ShardLayouts(LoadKeeper loads)
+{
+    /// <summary>Only the busiest shards are candidates for a split by load.</summary>
+    private const int ShardsMeasured = 8;
+
+    /// <summary>A child with more of its parent's slots than this says nothing about how divisible the data is.
+    /// </summary>
+    private const double CutShareMax = 0.6;
+
+    private readonly Lock _gate = new();
+
+    /// <summary>Kept by slot and not by shard, so that children have their parent's figures at once.</summary>
+    private readonly float[] _slotLoads = new float[ShardMap.SlotCount];
+
+    /// <summary>The shards whose load per slot should be measured again.</summary>
+    public static IEnumerable<ShardRange> ToMeasure(ClusterSnapshot snapshot) => snapshot.Shards
+        .Where(shard => shard is { Layout: not null, Demand.OpsPerSecond: > 0 })
+        .OrderByDescending(shard => shard.Demand.OpsPerSecond).Take(ShardsMeasured)
+        .Select(shard => new ShardRange((int)shard.Id.Value, shard.Layout!.FirstSlot, shard.Layout.LastSlot));
+
+    /// <summary>Any thread.</summary>
+    public void Note(ShardRange range, float[] slotLoads)
+    {
+        lock (_gate)
+            slotLoads.CopyTo(_slotLoads, range.FirstSlot);
+    }
+
+    /// <summary>Whether any load per slot is known of a shard. Any thread.</summary>
+    public bool IsMeasured(ShardEntry shard) => !SlotLoadsOf(shard.Range).IsEmpty;
+
+    /// <summary>The snapshot is left as it is while some node runs a release that cannot split.</summary>
+    public ClusterSnapshot Complete(ClusterSnapshot snapshot, MetaView view, long unixMs)
+    {
+        if (view.Level < CommandLevel.Release12)
+            return snapshot;
+        var records = view.Shards.ToDictionary(shard => shard.Id);
+        return snapshot with
+        {
+            Shards = [.. snapshot.Shards.Select(shard => records.TryGetValue((int)shard.Id.Value, out var record)
+                ? shard with { Layout = LayoutOf(record, view, unixMs) }
+                : shard)],
+        };
+    }
+
+    private ShardLayout LayoutOf(ShardRecord shard, MetaView view, long unixMs)
+    {
+        var range = new ShardRange(shard.Id, shard.FirstSlot, shard.LastSlot);
+        var root = BootstrapShardOf(range.FirstSlot, view.FoundingShards);
+        var crossings = view.Reshards.Crossings;
+        var layout = new ShardLayout(range.FirstSlot, range.LastSlot)
+        {
+            SlotLoads = SlotLoadsOf(range),
+            CrossedCuts = crossings.Bytes.IsEmpty ? []
+                : [.. Enumerable.Range(range.FirstSlot, SlotsOf(range)).Select(at => crossings.WasCrossed(at, unixMs))],
+            Root = root == BootstrapShardOf(range.LastSlot, view.FoundingShards) ? root : 0,
+            SpreadSeconds = shard.SpreadSinceMs > 0 ? (unixMs - shard.SpreadSinceMs) / 1000.0 : null,
+        };
+        if (!view.Reshards.Origins.TryGetValue(shard.Id, out var origin))
+            return layout;
+        var history = loads.Series(new MeasureKey(SeriesKind.Shard, shard.Id, LoadMeasure.Ops), loads.StepSeconds);
+        var isCut = SlotsOf(range) <= CutShareMax * SlotsOf(view.Reshards.Retired[origin.Parents[0]]);
+        return layout with
+        {
+            AgeSeasons = (double)(unixMs - origin.CreatedMs) / loads.SeasonMs,
+            PeakOpsPerSecond = history.Values.Where(float.IsFinite).DefaultIfEmpty().Max(),
+            BytesShare = isCut ? origin.BytesShare : 0,
+        };
+    }
+
+    private ImmutableArray<float> SlotLoadsOf(ShardRange range)
+    {
+        lock (_gate)
+        {
+            var slots = _slotLoads.AsSpan(range.FirstSlot, SlotsOf(range));
+            return slots.ContainsAnyExcept(0f) ? [.. slots] : [];
+        }
+    }
+
+    private static int SlotsOf(ShardRange range) => range.LastSlot - range.FirstSlot + 1;
+
+    /// <summary>The inverse of how <see cref="BootstrapLayout"/> divides the slots.</summary>
+    private static int BootstrapShardOf(int slot, int shards) => ((((slot + 1) * shards) - 1) / ShardMap.SlotCount) + 1;
+}

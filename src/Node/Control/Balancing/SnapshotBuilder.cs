@@ -1,0 +1,221 @@
+using System.Collections.Immutable;
+using ShardStore.Balancer;
+using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Network.Transport;
+using ShardStore.Node.Shards.Telemetry;
+
+namespace ShardStore.Node.Control.Balancing;
+
+/// <summary>Puts together what one planning round may know, in the balancer's own words.</summary>
+public sealed class SnapshotBuilder(
+    ClusterTelemetry telemetry, LoadKeeper loads, IPeerTransport transport, int selfNode)
+{
+    /// <summary>A node unheard of for that long counts as down. Unit: ms.</summary>
+    public const long DownAfterMs = 10_000;
+
+    /// <summary>Demand is the mean of so small a part of a forecast step: it is to be fresh, and no mere moment. Where
+    /// steps are short, a longer mean would be the demand of the step before.</summary>
+    private const int StepParts = 10;
+    private const int DemandSecondsMin = 2;
+
+    /// <summary>What a node's CPU is held against comes from as many seconds as that does; what forecasts are held
+    /// against is the time between two decisions at most.</summary>
+    private const int DemandSecondsMax = CpuSmoothing.Over;
+    private const int LatelySecondsMax = 10;
+
+    /// <summary>A sample takes a second or two to reach the controller, and its decision as long to take effect.
+    /// </summary>
+    private const double DelaySeconds = 3;
+
+    /// <summary>A new leader reaches the shard map within this time after its transfer has ended. Unit: ms.</summary>
+    private const long LeaderReportMs = 2_000;
+
+    private readonly ResourceWatch _resources = new(telemetry);
+    private Dictionary<int, long> _knownSinceMs = [];
+    private long _leadingSinceMs;
+    private long? _lastSecondMs;
+
+    /// <summary>A fifth of a forecast step, from 1 to 10.</summary>
+    public static double DecisionSeconds(int stepSeconds) => Math.Clamp(stepSeconds / 5.0, 1, 10);
+
+    /// <summary>Each second: nodes and shards as it measured them, nothing smoothed. Calibration learns from it.
+    /// </summary>
+    public ClusterSnapshot OfSecond(MetaView view, CostModel costs, long nowMonotonicMs)
+    {
+        _resources.Observe(view, nowMonotonicMs);
+        NoteTime(view, nowMonotonicMs);
+        return new ClusterSnapshot
+        {
+            Nodes = [.. view.Nodes.Select(node => MeasuredOf(node, nowMonotonicMs))],
+            Shards = [.. view.Map.Shards.Select(ShardOf)],
+            Costs = costs,
+        };
+    }
+
+    public ClusterSnapshot Build(
+        MetaView view, IReadOnlyDictionary<int, QuantileForecast> forecasts, BalancingPolicy policy,
+        long nowMonotonicMs, long unixMs)
+    {
+        var (finished, records) = (MoveRecords.Finished(view), view.Shards.ToDictionary(shard => shard.Id));
+        var transfers = finished.Where(move => move is { Kind: MoveKind.LeaderTransfer, Succeeded: true }
+            && unixMs - move.EndedMs < LeaderReportMs).ToLookup(move => move.Shard);
+        // Only the controller records single seconds, so the other nodes cannot smooth their samples.
+        return new ClusterSnapshot
+        {
+            Nodes = [.. view.Nodes.Select(node => _resources.Complete(
+                (view.IsLeader ? NodeOf(node, nowMonotonicMs) : MeasuredOf(node, nowMonotonicMs)) with
+                {
+                    InMaintenance = node.IsInMaintenance(unixMs),
+                    SilentSeconds = SilentMs(node.Number, nowMonotonicMs) / 1000.0,
+                },
+                node.Limits, policy.Limits.TargetFillMax))],
+            Shards = [.. view.Map.Shards.Select(shard => view.IsLeader ? SmoothedOf(shard) : ShardOf(shard))
+                .Select(shard => shard with
+                {
+                    Forecast = forecasts.GetValueOrDefault(shard.Id.Value),
+                    Leader = LeaderOf(shard, transfers[shard.Id].LastOrDefault()),
+                    DeliberateMoves = records.GetValueOrDefault(shard.Id.Value)?.DeliberateMoves ?? [],
+                })],
+            InFlight = MoveRecords.InFlight(view),
+            RecentMoves = finished,
+            ReplicaCount = view.ReplicaCount,
+            MaintainsPlacement = view.Level >= CommandLevel.Release12,
+            HasAllSizes = view.Map.Shards.All(shard => telemetry.Demand(shard.Id) is not null),
+            Links = Links(view),
+            DelaySeconds = DelaySeconds,
+            DecisionSeconds = DecisionSeconds(loads.StepSeconds),
+            Policy = policy,
+        };
+    }
+
+    /// <summary>Without this, a round that follows a transfer closely would count the shard for its old leader.
+    /// </summary>
+    private static NodeId LeaderOf(ShardLoad shard, FinishedMove? transfer) =>
+        transfer?.From == shard.Leader && shard.Replicas.Any(replica => replica.Node == transfer.To)
+            ? transfer.To
+            : shard.Leader;
+
+    /// <summary>A node that has just become the controller may have been cut off itself. It takes nobody for lost
+    /// until the others have had time to reach it.</summary>
+    private long SilentMs(int node, long nowMs)
+    {
+        var (silentMs, leadingMs) = (
+            telemetry.SilentMs(node, nowMs, _knownSinceMs.GetValueOrDefault(node, nowMs)), nowMs - _leadingSinceMs);
+        return silentMs > DownAfterMs && leadingMs < DownAfterMs ? leadingMs : silentMs;
+    }
+
+    private void NoteTime(MetaView view, long nowMs)
+    {
+        // After a pause of its own, what this node has heard is as old as after an election.
+        if (!view.IsLeader || _lastSecondMs is not { } lastMs || nowMs - lastMs > DownAfterMs)
+            _leadingSinceMs = nowMs;
+        _lastSecondMs = nowMs;
+        _knownSinceMs = view.Nodes.ToDictionary(
+            node => node.Number, node => _knownSinceMs.GetValueOrDefault(node.Number, nowMs));
+    }
+
+    private NodeLoad NodeOf(NodeRecord node, long nowMs)
+    {
+        var measured = MeasuredOf(node, nowMs);
+        var recent = loads.RecentCpu(node.Number);
+        if (recent.IsEmpty)
+            return measured;
+        return measured with
+        {
+            Utilization = measured.Utilization with { Cpu = recent[^1] },
+            Used = measured.Used with { CpuCores = recent[^1] * node.CapacityCores },
+            RecentCpu = recent,
+        };
+    }
+
+    private NodeLoad MeasuredOf(NodeRecord node, long nowMs)
+    {
+        var known = telemetry.Node(node.Number);
+        var down = known is null || known.AgeMs(nowMs) > DownAfterMs;
+        var used = known?.Utilization ?? default;
+        return new NodeLoad
+        {
+            Id = new NodeId(node.Number),
+            CapacityCores = node.CapacityCores,
+            State = down ? NodeState.Down : node.Draining ? NodeState.Draining : NodeState.Active,
+            IsLeaving = node.Draining,
+            Name = node.Name,
+            Zone = node.Zone,
+            // A node that refuses writes has no room.
+            Utilization = new ResourceFractions(
+                used.CpuShare, Math.Min(1, used.MemoryShare), used.IsDiskLow ? 1 : 0, 0),
+            Used = new ResourceAmounts(
+                used.CpuShare * node.CapacityCores, used.MemoryBytes, 0,
+                used.NetworkInBytesPerSecond + used.NetworkOutBytesPerSecond),
+        };
+    }
+
+    private ShardLoad SmoothedOf(Shards.Routing.ShardEntry shard)
+    {
+        var measured = ShardOf(shard);
+        var (now, lately) = (MeanOver(DemandSecondsMax), MeanOver(LatelySecondsMax));
+        var (reads, writes) = (
+            Mean(shard.Id, LoadMetric.ReadsPerSecond, now), Mean(shard.Id, LoadMetric.WritesPerSecond, now));
+        // An op keeps the bytes that it had in the last second.
+        var factor = measured.Demand.OpsPerSecond > 0 ? (reads + writes) / measured.Demand.OpsPerSecond ?? 1 : 1;
+        return measured with
+        {
+            WrittenBytesPerSecond = factor * measured.WrittenBytesPerSecond,
+            GrowthBytesPerSecond = _resources.GrowthOf(shard.Id),
+            Demand = measured.Demand with
+            {
+                BytesPerSecond = factor * measured.Demand.BytesPerSecond,
+                ReadsPerSecond = reads ?? measured.Demand.ReadsPerSecond,
+                WritesPerSecond = writes ?? measured.Demand.WritesPerSecond,
+            },
+            LatelyOpsPerSecond = Mean(shard.Id, LoadMetric.ReadsPerSecond, lately)
+                + Mean(shard.Id, LoadMetric.WritesPerSecond, lately),
+        };
+    }
+
+    private int MeanOver(int secondsMax) => Math.Clamp(loads.StepSeconds / StepParts, DemandSecondsMin, secondsMax);
+
+    /// <summary>Over the last seconds; null where none is known.</summary>
+    private double? Mean(int shard, LoadMetric metric, int seconds)
+    {
+        var values = loads.Series(new SeriesKey(SeriesKind.Shard, shard, metric), 1, seconds).Values
+            .Where(float.IsFinite).ToArray();
+        return values.Length > 0 ? values.Average() : null;
+    }
+
+    private ShardLoad ShardOf(Shards.Routing.ShardEntry shard)
+    {
+        var known = telemetry.Demand(shard.Id)?.Demand ?? default;
+        return new ShardLoad
+        {
+            Id = new ShardId(shard.Id),
+            Replicas = [.. shard.Replicas.Select(replica =>
+                new Balancer.ShardReplica(new NodeId(replica.Node), replica.IsVoter))],
+            // Leaders and replicas are reported separately, so the last known leader may have lost its replica.
+            Leader = shard.Replicas.Any(replica => replica.Node == shard.LeaderNode)
+                ? new NodeId(shard.LeaderNode)
+                : NodeId.None,
+            SizeBytes = known.SizeBytes,
+            WrittenBytesPerSecond = known.WritesPerSecond > 0 ? known.BytesInPerSecond : 0,
+            Demand = new Balancer.ShardDemand(
+                known.ReadsPerSecond, known.WritesPerSecond, known.BytesInPerSecond + known.BytesOutPerSecond),
+            AttributedCpuCores = known.ShardId == 0 ? null : known.CpuMicrosPerSecond / 1e6,
+        };
+    }
+
+    private ImmutableArray<LinkMeasurement> Links(MetaView view)
+    {
+        // Only this node's own connections are measured; the planner assumes the rest to be like them.
+        var links = ImmutableArray.CreateBuilder<LinkMeasurement>();
+        foreach (var node in view.Nodes)
+        {
+            if (node.Number != selfNode && transport.Link(node.Number) is { Connected: true } link)
+            {
+                links.Add(new LinkMeasurement(
+                    new NodeId(selfNode), new NodeId(node.Number), link.RttMicros, link.BandwidthBytesPerSecond));
+            }
+        }
+        return links.ToImmutable();
+    }
+}

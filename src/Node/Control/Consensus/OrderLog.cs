@@ -1,0 +1,133 @@
+using DotNext.IO;
+using DotNext.IO.Log;
+using DotNext.Net.Cluster.Consensus.Raft;
+using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
+using ShardStore.Node.Shards.Replication;
+
+namespace ShardStore.Node.Control.Consensus;
+
+/// <summary>DotNext's log, made to keep what the cluster promises: a follower answers only when it has on disk what it
+/// was sent, an entry is committed only when a majority has it, and nothing is written that a nearly full disk has no
+/// room for.</summary>
+internal sealed class OrderLog(WriteAheadLog.Options options, OrderMachine machine, IDiskSpace space)
+    : WriteAheadLog(options, machine), IAuditTrail<IRaftLogEntry>
+{
+    private const int RoomPauseMs = 50;
+    private const int EntryBytesLeast = 256;
+
+    // The log's wait for a flush knows one waiter.
+    private readonly SemaphoreSlim _flushing = new(1, 1);
+    private long _ledTerm;
+
+    public static Options OptionsFor(string directory) => new()
+    {
+        Location = Path.Combine(directory, "log"),
+        ChunkSize = 4 << 20,
+        HashAlgorithm = IntegrityHashAlgorithm.XxHash3,
+        MemoryManagement = MemoryManagementStrategy.PrivateMemory,
+    };
+
+    /// <summary>A node that starts as the only voter leads in its stored term, without an election or an empty
+    /// entry.</summary>
+    public void LeadAlone() => Volatile.Write(ref _ledTerm, ((IPersistentState)this).Term);
+
+    ValueTask<TResult> IAuditTrail<IRaftLogEntry>.ReadAsync<TResult>(
+        ILogEntryConsumer<IRaftLogEntry, TResult> reader, long startIndex, long endIndex, CancellationToken token)
+    {
+        if (reader is ILogEntryConsumer<IRaftLogEntry, Result<ReplicationStatus>> sender)
+        {
+            var request = new ReplicationRequest(sender, ((IPersistentState)this).Term);
+            reader = (ILogEntryConsumer<IRaftLogEntry, TResult>)(object)request;
+        }
+        return ReadAsync(reader, startIndex, endIndex, token);
+    }
+
+    /// <summary>A snapshot from the leader. It is ignored until this node has fetched the state that it stands for,
+    /// because the node can neither vote nor answer heartbeats during this call. The leader finds at its next request
+    /// that the follower is still behind, and sends the snapshot again.</summary>
+    async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(
+        TEntry entry, long startIndex, CancellationToken token)
+    {
+        if (!entry.IsSnapshot || await machine.TryFetchAsync(startIndex, token).ConfigureAwait(false))
+            await AppendAsync(entry, startIndex, token).ConfigureAwait(false);
+        else
+            await entry.WriteToAsync(Stream.Null, token: token).ConfigureAwait(false);
+    }
+
+    /// <summary>From the leader.</summary>
+    async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(
+        ILogEntryProducer<TEntry> entries, long startIndex, bool skipCommitted, CancellationToken token)
+    {
+        // A sign of life: nothing to write.
+        if (entries.RemainingCount == 0)
+            return;
+        var received = await WholeEntry.ReadAllAsync(entries, token).ConfigureAwait(false);
+        var known = await CountKnownAsync(received, startIndex, token).ConfigureAwait(false);
+        if (known < received.Length)
+        {
+            await WaitForRoomAsync(EntryBytesLeast, token).ConfigureAwait(false);
+            await using var added = new LogEntryProducer<WholeEntry>(received[known..]);
+            await AppendAsync(added, startIndex + known, skipCommitted, token).ConfigureAwait(false);
+        }
+        await _flushing.WaitAsync(token).ConfigureAwait(false);
+        try
+        {
+            await FlushAsync(token).ConfigureAwait(false);
+        }
+        finally
+        {
+            _flushing.Release();
+        }
+    }
+
+    /// <summary>On the leader, which begins its term with an empty entry. DotNext gives each entry the log's current
+    /// term, and a deposed leader stores its successor's term before it stops leading. An entry from that moment would
+    /// pass for the successor's entry at the same index, and this node would apply it instead.</summary>
+    async ValueTask<long> IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(TEntry entry, CancellationToken token)
+    {
+        if (entry.Length == 0 && entry.Term > Volatile.Read(ref _ledTerm))
+            Volatile.Write(ref _ledTerm, entry.Term);
+        else if (entry.Term != Volatile.Read(ref _ledTerm))
+            throw new NotLeaderException();
+        await WaitForRoomAsync(entry.Length ?? EntryBytesLeast, token).ConfigureAwait(false);
+        return await AppendAsync(entry, token).ConfigureAwait(false);
+    }
+
+    async ValueTask<long> IAuditTrail.CommitAsync(long endIndex, CancellationToken token)
+    {
+        await _flushing.WaitAsync(token).ConfigureAwait(false);
+        try
+        {
+            return await CommitAsync(endIndex, token).ConfigureAwait(false);
+        }
+        finally
+        {
+            _flushing.Release();
+        }
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+            _flushing.Dispose();
+        base.Dispose(disposing);
+    }
+
+    /// <summary>DotNext truncates its log at the first entry of a request, even if it has that entry. A request that
+    /// arrives after its own retry would remove entries that this node has acknowledged.</summary>
+    private async ValueTask<int> CountKnownAsync(WholeEntry[] entries, long startIndex, CancellationToken token)
+    {
+        var known = (int)Math.Clamp(LastCommittedEntryIndex + 1 - startIndex, 0, entries.Length);
+        var lastIndex = Math.Min(LastEntryIndex, startIndex + entries.Length - 1);
+        if (startIndex + known > lastIndex)
+            return known;
+        using var stored = await ReadAsync(startIndex + known, lastIndex, token).ConfigureAwait(false);
+        return known + stored.Zip(entries[known..]).TakeWhile(pair => pair.First.Term == pair.Second.Term).Count();
+    }
+
+    private async ValueTask WaitForRoomAsync(long bytes, CancellationToken token)
+    {
+        while (space.EntryBytesMax < bytes)
+            await Task.Delay(RoomPauseMs, token).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,335 @@
+using ShardStore.Balancer;
+using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Shards.Replication;
+
+namespace ShardStore.Node.Control.Migration;
+
+/// <summary>The steps of one migration. Each tick asks or proposes at most one thing and waits for its answer; what
+/// to do next follows from the stage on record and from what the shard's leader reports.</summary>
+public sealed class MigrationDriver(
+    ReplicaHost host, MetaGroup meta, ControlPlane control, MigrationTiming pace, long id)
+{
+    private bool _waiting;
+    private long _nextLookMicros;
+    private long _progressMicros = host.NowMicros;
+    private (MigrationStage Stage, ulong Match, long Bytes) _progress;
+    private (ulong Index, ulong Hash)? _marker;
+    private long _markerMicros;
+    private long _targetSeenMicros = host.NowMicros;
+    private long _retiringMicros;
+    private bool _hasNewVoters;
+    private bool _hashesMatch;
+    private ulong? _confirmedTerm;
+    private bool _areOthersIntact;
+    private readonly ReadShift _reads = new(pace);
+    private int _quickLooks = pace.QuickLooks;
+    private long _bytes;
+    private long _wireBytes;
+
+    /// <summary>What clients ask and feel, as far as this node has heard.</summary>
+    public required ClientLoad Clients { get; init; }
+
+    private MigrationRecord Migration => meta.State.Migrations[id];
+
+    private int LeaderNode => meta.State.Shards[Migration.Shard].LeaderNode;
+
+    public void Tick(long nowMicros)
+    {
+        if (_waiting || nowMicros < _nextLookMicros)
+            return;
+        _nextLookMicros = nowMicros + (_quickLooks-- > 0 ? 0 : pace.PollMs * 1000L);
+        if (WhyGiveUp(nowMicros) is { } reason)
+        {
+            GiveUp(reason);
+            return;
+        }
+        if (Migration.Stage == MigrationStage.Planned)
+            Begin(nowMicros);
+        else if (Migration.Stage == MigrationStage.Retiring)
+            CheckRetired();
+        else
+            Ask(LeaderNode, Request(ControlKind.ShardStatus), OnStatus);
+    }
+
+    /// <summary>In a swap a leadership that needs no bytes waits for the one that does. Else one node leads both shards
+    /// until these have come.</summary>
+    private void Begin(long nowMicros)
+    {
+        if (MigrationRules.CreatesReplica(Migration.Kind))
+        {
+            Advance(MigrationStage.Seeding);
+            return;
+        }
+        switch (MigrationRules.OtherHalf(meta.State, Migration))
+        {
+            case { Stage: MigrationStage.RollingBack or MigrationStage.Failed } other:
+                Advance(MigrationStage.Failed, $"the other half of the swap (shard {other.Shard}) failed");
+                break;
+            case { Kind: MoveKind.ReplicaMove, Stage: < MigrationStage.SwitchingOver }:
+                _progressMicros = nowMicros;
+                break;
+            default:
+                Advance(MigrationStage.SwitchingOver);
+                break;
+        }
+    }
+
+    /// <summary>Whether the other half of a swap waits for the bytes of this one.</summary>
+    private bool IsAwaited => MigrationRules.OtherHalf(meta.State, Migration) is
+    { Kind: MoveKind.LeaderTransfer, Stage: MigrationStage.Planned };
+
+    private ControlRequest Request(ControlKind kind) => new() { Id = 0, Kind = kind, Shard = Migration.Shard };
+
+    private void OnStatus(ControlReply reply)
+    {
+        if (reply.Status is not { } status)
+            return;
+        var (to, isAddition) = (Migration.ToReplica, Migration.Kind == MoveKind.AddReplica);
+        var peer = status.Peers.FirstOrDefault(progress => progress.Replica == to);
+        NoticeProgress(status, peer);
+        var steps = new MembershipSteps(Migration, status, pace, IsConnected);
+        _hasNewVoters = steps.HasNewVoters;
+        switch (Migration.Stage)
+        {
+            case MigrationStage.Seeding when status.Learners.Contains(to) || status.Voters.Contains(to):
+                if (peer is { Replicating: true, Match: > 0 })
+                    Advance(MigrationStage.CatchingUp);
+                break;
+            case MigrationStage.Seeding:
+                Ask(LeaderNode, Request(ControlKind.ChangeMembers) with { AddLearner = to }, _ => { });
+                break;
+            case MigrationStage.CatchingUp:
+                if (peer is { Replicating: true } && peer.Match + pace.LagEntriesMax >= status.Last)
+                    Advance(isAddition ? MigrationStage.SwitchingOver : MigrationStage.ShiftingReads);
+                break;
+            case MigrationStage.ShiftingReads:
+                ShiftReads(status);
+                break;
+            case MigrationStage.SwitchingOver:
+                SwitchOver(steps, status);
+                break;
+            case MigrationStage.RollingBack:
+                Take(steps.RollBack(), status);
+                break;
+        }
+    }
+
+    private void ShiftReads(ShardStatus status)
+    {
+        // In a swap the destination has no room for reads until the other half has left it. A destination that replaces
+        // a follower will not serve them afterwards either.
+        if (IsAwaited || status.Leader != Migration.FromReplica)
+        {
+            Advance(MigrationStage.SwitchingOver);
+            return;
+        }
+        var percent = _reads.Look(
+            host.NowMicros, Clients.MsP99(Migration.To), Clients.ReadsPerSecond(Migration.Shard));
+        if (_reads.IsDone)
+            Advance(MigrationStage.SwitchingOver);
+        else if (percent is { } share)
+            SetReads(share);
+    }
+
+    private void SetReads(int percent)
+    {
+        _waiting = true;
+        meta.Propose(new SetReadPercent(id, percent), _ => _waiting = false);
+    }
+
+    /// <summary>A new replica gets no vote before its content is known to equal the leader's.</summary>
+    private void SwitchOver(MembershipSteps steps, ShardStatus status)
+    {
+        var (step, areOthersIntact) = (steps.SwitchOver(), _areOthersIntact);
+        _areOthersIntact = false;
+        if (MigrationRules.CreatesReplica(Migration.Kind) && !_hashesMatch && !_hasNewVoters && status.Outgoing.IsEmpty)
+            CompareHashes();
+        else if (Migration.Kind == MoveKind.RemoveReplica && step.Request is not null && !areOthersIntact)
+            CheckOthers(status);
+        else if (step.Request is { Kind: ControlKind.TransferLeader } && meta.State.Level >= CommandLevel.Release12)
+            TransferIfIntact(step, status);
+        else
+            Take(step, status);
+    }
+
+    /// <summary>A replica whose store awaits repair still acknowledges entries, so the leader reports it as up to date.
+    /// Without this check, the replica that is removed could be the last one that has the data.</summary>
+    private void CheckOthers(ShardStatus status)
+    {
+        int[] others = [.. status.Voters.Select(voter => ReplicaHost.NodeOf(new(voter))).Except([Migration.From])];
+        FindIntact([.. others.Where(IsConnected)], (others.Length / 2) + 1);
+    }
+
+    /// <summary>Only a leader sends checkpoints, so a replica that awaits repair would hand the leadership back.
+    /// Nodes before release 1.2 cannot be asked.</summary>
+    private void TransferIfIntact(MigrationStep step, ShardStatus status) =>
+        Ask(Migration.To, Request(ControlKind.CopyStatus), reply =>
+        {
+            if (reply.Copy is { NeedsRepair: false } && Migration.Stage == MigrationStage.SwitchingOver)
+                Take(step, status);
+        });
+
+    private void FindIntact(int[] nodes, int needed)
+    {
+        _areOthersIntact = needed == 0;
+        if (_areOthersIntact || nodes.Length < needed)
+            return;
+        Ask(nodes[0], Request(ControlKind.CopyStatus), reply =>
+            FindIntact(nodes[1..], reply.Copy is { IsOpen: true, NeedsRepair: false } ? needed - 1 : needed));
+    }
+
+    /// <summary>A replica that has left the group is deleted only once a majority has stored an entry after that
+    /// change. Until then the others may not know that it is committed, or forget that in a crash, and would wait for
+    /// the deleted replica's vote for ever.</summary>
+    private void Take(MigrationStep step, ShardStatus status)
+    {
+        var isConfirmed = _confirmedTerm == status.Term;
+        _confirmedTerm = null;
+        if (step.Stage is MigrationStage.Retiring or MigrationStage.Failed && !isConfirmed)
+            Ask(LeaderNode, Request(ControlKind.MarkHash), reply => _confirmedTerm = reply.Ok ? status.Term : null);
+        else if (step.Stage is { } next)
+            Advance(next);
+        else if (step.Request is { } request)
+            Ask(LeaderNode, request, _ => { });
+    }
+
+    private void CompareHashes()
+    {
+        if (_marker is not { } marker)
+        {
+            Ask(LeaderNode, Request(ControlKind.MarkHash), OnMarked);
+            return;
+        }
+        var ask = new ControlRequest
+        {
+            Id = 0,
+            Kind = ControlKind.HashAt,
+            Shard = Migration.Shard,
+            Index = marker.Index,
+        };
+        Ask(Migration.To, ask, reply => OnHash(marker, reply));
+    }
+
+    private void OnMarked(ControlReply reply)
+    {
+        _marker = reply.Ok ? (reply.Index, reply.Hash) : null;
+        _markerMicros = host.NowMicros;
+    }
+
+    private void OnHash((ulong Index, ulong Hash) marker, ControlReply reply)
+    {
+        if (!reply.Ok)
+        {
+            // A destination that was restarted, or took a checkpoint from beyond the marker, never knew it.
+            if (host.NowMicros - _markerMicros > pace.MarkerMs * 1000L)
+                _marker = null;
+            return;
+        }
+        if (reply.Hash == marker.Hash)
+        {
+            _hashesMatch = true;
+            return;
+        }
+        Advance(MigrationStage.RollingBack, $"content hash differs at index {marker.Index}: source {marker.Hash:x}, "
+            + $"destination {reply.Hash:x}");
+    }
+
+    private void CheckRetired()
+    {
+        // A dead node keeps no repair waiting: the shard map no longer names its replica.
+        if (!IsConnected(Migration.From))
+        {
+            LeaveRetiringToSource();
+            return;
+        }
+        if (_retiringMicros == 0)
+            _retiringMicros = host.NowMicros;
+        var ask = new ControlRequest
+        {
+            Id = 0,
+            Kind = ControlKind.HasReplica,
+            Shard = Migration.Shard,
+            Replica = Migration.FromReplica,
+        };
+        Ask(Migration.From, ask, OnRetired);
+    }
+
+    private void OnRetired(ControlReply reply)
+    {
+        // Not held, and not merely unreachable: those answers carry a text.
+        if (!reply.Ok && reply.Error.Length == 0)
+            Advance(MigrationStage.Done);
+        else if (!reply.Ok && host.NowMicros - _retiringMicros > pace.RetiringSecondsMax * 1_000_000L)
+            LeaveRetiringToSource();
+    }
+
+    private void LeaveRetiringToSource() =>
+        Advance(MigrationStage.Done, $"{NameOf(Migration.From)} deletes its replica when it is back");
+
+    private bool IsConnected(int node) => node == host.Options.Node || host.Transport.Link(node) is { Connected: true };
+
+    private string NameOf(int node) => meta.State.Nodes.GetValueOrDefault(node)?.Name ?? $"node {node}";
+
+    private void Ask(int node, ControlRequest request, Action<ControlReply> then)
+    {
+        if (node == 0)
+            return;
+        _waiting = true;
+        control.Ask(node, request, reply =>
+        {
+            _waiting = false;
+            if (meta.IsLeader && meta.State.Migrations.TryGetValue(id, out var migration) && !migration.IsOver)
+                then(reply);
+        });
+    }
+
+    private void Advance(MigrationStage next, string error = "")
+    {
+        _waiting = true;
+        var command = new AdvanceMigration(id, Migration.Stage, next, _bytes, _marker?.Hash ?? 0, error)
+        {
+            WireBytes = _wireBytes,
+        };
+        meta.Propose(command, _ =>
+        {
+            _waiting = false;
+            _quickLooks = pace.QuickLooks;
+        });
+    }
+
+    private void NoticeProgress(ShardStatus status, PeerStatus? peer)
+    {
+        _bytes = Math.Max(_bytes, Math.Max(status.SnapshotTotalBytes, peer?.CopyBytes ?? 0));
+        _wireBytes = Math.Max(_wireBytes, peer?.CopyWireBytes ?? 0);
+        // Only a copy advances by entries. Elsewhere the writes of clients would hide that a step never succeeds.
+        var isCopying = Migration.Stage is MigrationStage.Seeding or MigrationStage.CatchingUp;
+        var progress = isCopying ? (Migration.Stage, peer?.Match ?? 0, status.SnapshotBytes) : (Migration.Stage, 0, 0);
+        if (progress == _progress && Migration.Stage != MigrationStage.ShiftingReads)
+            return;
+        _progress = progress;
+        _progressMicros = host.NowMicros;
+    }
+
+    /// <summary>Why the move should end unfinished, or null. Never once the group has its new voters: from there the
+    /// way on is the only way.</summary>
+    private string? WhyGiveUp(long nowMicros)
+    {
+        if (Migration.Stage is MigrationStage.RollingBack or MigrationStage.Retiring || _hasNewVoters)
+            return null;
+        if (IsConnected(Migration.To))
+            _targetSeenMicros = nowMicros;
+        else if (nowMicros - _targetSeenMicros > pace.TargetDownSecondsMax * 1_000_000L)
+            return $"{NameOf(Migration.To)} has been unreachable for {pace.TargetDownSecondsMax} s";
+        return nowMicros - _progressMicros > pace.StageSecondsMax * 1_000_000L
+            ? $"no progress in {Migration.Stage} for {pace.StageSecondsMax} s"
+            : null;
+    }
+
+    private void GiveUp(string error)
+    {
+        _progressMicros = _targetSeenMicros = host.NowMicros;
+        Advance(MigrationRules.AfterGivingUp(Migration), error);
+    }
+}

@@ -1,0 +1,108 @@
+using ShardStore.Node.ClusterState.Events;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Storage.Log;
+
+namespace ShardStore.Node.Control.Scrubbing;
+
+/// <summary>All that has to do with damage at rest on one loop, put together: who looks for it, who repairs it, and who
+/// tells of it. Owned by the loop.</summary>
+public sealed class ScrubPart
+{
+    private readonly ReplicaHost _host;
+    private readonly MetaLink _meta;
+    private readonly StoreRepair _stores;
+    private readonly LogRepair? _log;
+    private readonly Teller _teller;
+    private long _found;
+    private long _repaired;
+
+    /// <param name="host">Whose replicas are looked after.</param>
+    /// <param name="meta">Where events are told.</param>
+    /// <param name="handOver">Gives a leadership away: the group, and how often that was tried.</param>
+    /// <param name="log">The node's log, if this loop sees to it.</param>
+    public ScrubPart(ReplicaHost host, MetaLink meta, Action<ReplicaGroup, int> handOver, LogRepair? log)
+    {
+        _host = host;
+        _meta = meta;
+        Scrubber = new Scrubber(host);
+        _stores = new StoreRepair(host, meta, handOver);
+        _log = log;
+        _teller = new Teller(meta);
+        host.Damage.Found += OnFound;
+        host.Damage.Repaired += OnRepaired;
+        _stores.Hopeless += OnHopeless;
+        if (log is null)
+            return;
+        log.Found += OnFound;
+        log.Repaired += OnRepaired;
+    }
+
+    public Scrubber Scrubber { get; }
+
+    /// <summary>On the loop: damage was found; the event's text.</summary>
+    public event Action<string>? FoundDamage;
+
+    /// <summary>On the loop: damage was repaired; the event's text.</summary>
+    public event Action<string>? RepairedDamage;
+
+    public ScrubFigures Figures => new()
+    {
+        BytesRead = Scrubber.BytesRead,
+        Found = _found,
+        Repaired = _repaired,
+        Open = _host.Damage.StoresNow,
+    };
+
+    private string Here => _meta.Record.NodeName is { Length: > 0 } name ? name : $"node {_host.Options.Node}";
+
+    public void Tick(long nowMicros)
+    {
+        Scrubber.Tick(nowMicros);
+        for (var i = 0; i < _host.InspectedGroups.Count; i++)
+        {
+            var group = _host.InspectedGroups[i];
+            if (group.Machine.Store.Damage is { } damage)
+                _host.Damage.Report(group, damage);
+        }
+        _log?.Tick(nowMicros);
+        _stores.Tick(nowMicros);
+        _teller.Tick(nowMicros);
+    }
+
+    private void OnFound(ReplicaGroup group, StoreCorruption damage)
+    {
+        _found++;
+        var found = new EventFields(EventTypes.ReplicaCorrupt) { Replica = new((int)group.Id) };
+        Report(found with { Detail = damage.Failure.Message }, FoundDamage);
+    }
+
+    private void OnFound(LogDamage damage)
+    {
+        _found++;
+        Report(new EventFields(EventTypes.LogCorrupt) { Detail = damage.Failure.Message }, FoundDamage);
+    }
+
+    private void OnHopeless(ReplicaGroup group) =>
+        Report(new EventFields(EventTypes.ReplicaUnrepairable) { Replica = new((int)group.Id) }, FoundDamage);
+
+    private void OnRepaired(ReplicaGroup group, StoreCorruption damage, bool? hasEqualContent)
+    {
+        _repaired++;
+        var replica = new EventReplica((int)group.Id, (long)group.Raft.AppliedIndex.Value, hasEqualContent);
+        Report(new EventFields(EventTypes.ReplicaRepaired) { Replica = replica }, RepairedDamage);
+    }
+
+    private void OnRepaired(LogDamage damage)
+    {
+        _repaired++;
+        Report(new EventFields(EventTypes.LogRepaired) { Detail = damage.Failure.File }, RepairedDamage);
+    }
+
+    private void Report(EventFields data, Action<string>? log)
+    {
+        data = data with { Node = Here };
+        _teller.Tell(data);
+        log?.Invoke(EventText.Corruption(data));
+    }
+}

@@ -1,0 +1,111 @@
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Raft;
+
+namespace ShardStore.Node.Control.Scrubbing;
+
+/// <summary>Sees that each damaged store is replaced by a copy from a peer. Votes, term and log of the replica stay as
+/// they are, so that no acknowledged entry is on one copy fewer meanwhile. A leader hands over first, since nobody
+/// sends it anything. Owned by the loop.</summary>
+public sealed class StoreRepair(ReplicaHost host, MetaLink nodes, Action<ReplicaGroup, int> handOver)
+{
+    private const long AskMicros = 2_000_000;
+
+    /// <summary>A transfer that was not heard for so long may have ended with its sender's leadership. Asking again
+    /// costs nothing while it has not.</summary>
+    private const long SilenceMicros = 5_000_000;
+    private const long HandOverMicros = 1_000_000;
+
+    /// <summary>Handing over is tried ever less often: where all copies are damaged it only disturbs.</summary>
+    private const int DoublingsMax = 6;
+    private readonly SortedDictionary<ulong, Attempt> _attempts = [];
+
+    /// <summary>On the loop: there is no other copy that the store could be replaced by.</summary>
+    public event Action<ReplicaGroup>? Hopeless;
+
+    /// <summary>The time that a new leader gets to learn which of its followers can succeed it.</summary>
+    private long ProbeMicros => 2_000L * host.Options.Raft.HeartbeatMs;
+
+    public void Tick(long nowMicros)
+    {
+        if (_attempts.Count == 0 && host.Damage.Groups.Count == 0)
+            return;
+        foreach (var ended in _attempts.Keys.Except(host.Damage.Groups).ToArray())
+            _attempts.Remove(ended);
+        foreach (var id in host.Damage.Groups.ToArray())
+        {
+            if (host.Group(id) is { HasCopiesElsewhere: false } group)
+                Repair(group, nowMicros);
+        }
+    }
+
+    private void Repair(ReplicaGroup group, long nowMicros)
+    {
+        if (!_attempts.TryGetValue(group.Id, out var attempt))
+            _attempts.Add(group.Id, attempt = new Attempt());
+        if (HasOtherVoter(group))
+            attempt.WasHopeless = false;
+        else if (!attempt.WasHopeless)
+        {
+            attempt.WasHopeless = true;
+            Hopeless?.Invoke(group);
+        }
+        if (attempt.WasHopeless)
+            return;
+        if (group.Raft.Role == RaftRole.Leader)
+        {
+            HandOver(group, attempt, nowMicros);
+            return;
+        }
+        attempt.NextHandOverMicros = Math.Max(attempt.NextHandOverMicros, nowMicros + ProbeMicros);
+        if (!group.Raft.Leader.IsNone && nowMicros >= attempt.NextAskMicros
+            && !host.Snapshots.IsComing(group, ReplicaHost.NodeOf(group.Raft.Leader), nowMicros - SilenceMicros))
+            Ask(group, attempt, nowMicros);
+    }
+
+    private void HandOver(ReplicaGroup group, Attempt attempt, long nowMicros)
+    {
+        if (group.Raft.IsTransferring || nowMicros < attempt.NextHandOverMicros)
+            return;
+        handOver(group, attempt.HandOvers);
+        // The count selects the successor. If attempts without one counted, the intact replica could always be skipped.
+        attempt.NextHandOverMicros = nowMicros
+            + (group.Raft.IsTransferring ? HandOverMicros << Math.Min(attempt.HandOvers++, DoublingsMax) : ProbeMicros);
+    }
+
+    /// <summary>The checkpoint must reach the place from which this replica's log can go on: behind what was cut from
+    /// it and behind what cannot be read.</summary>
+    private void Ask(ReplicaGroup group, Attempt attempt, long nowMicros)
+    {
+        attempt.NextAskMicros = nowMicros + AskMicros;
+        var request = new ControlRequest
+        {
+            Id = 0,
+            Kind = ControlKind.SendCheckpoint,
+            Shard = (int)group.Id,
+            Replica = group.Identity.Replica.Value,
+            Index = Math.Max(group.Checkpoints.CutPosition, UnreadableThrough(group)),
+        };
+        nodes.Ask(ReplicaHost.NodeOf(group.Raft.Leader), request, static _ =>
+        {
+            // A refusal needs no answer of ours: the state it names may pass, and we ask again.
+        });
+    }
+
+    private ulong UnreadableThrough(ReplicaGroup group) =>
+        host.Log.Unreadable().FirstOrDefault(held => held.Stream == group.Id).Position;
+
+    private static bool HasOtherVoter(ReplicaGroup group) =>
+        group.Raft.Configuration.Voters.Any(voter => voter != group.Raft.Self)
+        || group.Raft.Configuration.VotersOutgoing.Any(voter => voter != group.Raft.Self);
+
+    private sealed class Attempt
+    {
+        public long NextAskMicros { get; set; }
+
+        /// <summary>Asking does not wait for it: whoever leads in between can help at once.</summary>
+        public long NextHandOverMicros { get; set; }
+        public int HandOvers { get; set; }
+        public bool WasHopeless { get; set; }
+    }
+}

@@ -1,0 +1,76 @@
+using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+using ShardStore.Node.ClusterState.Metadata;
+
+namespace ShardStore.Node.Coordination.Cluster;
+
+/// <summary>What one node asks of another, rarely: JSON on the bulk channel.</summary>
+public sealed record ControlRequest
+{
+    public required ulong Id { get; init; }
+    public required ControlKind Kind { get; init; }
+    public int Shard { get; init; }
+    public ulong Replica { get; init; }
+    public ulong Index { get; init; }
+    public ulong AddLearner { get; init; }
+    public ulong AddVoter { get; init; }
+    public ulong Remove { get; init; }
+    public MetaCommand? Command { get; init; }
+    public byte[][] Arguments { get; init; } = [];
+    public Engine.ShardRange[] Ranges { get; init; } = [];
+
+    /// <summary>Of the command's first key; -1 for one about the whole shard.</summary>
+    public int Slot { get; init; } = -1;
+
+    /// <summary>RESP version of the answer.</summary>
+    public int Protocol { get; init; } = 2;
+}
+
+/// <summary>CopyBytes: of the newest checkpoint that the peer was sent; CopyWireBytes: what that took.</summary>
+public sealed record PeerStatus(ulong Replica, ulong Match, bool Replicating)
+{
+    public long CopyBytes { get; init; }
+    public long CopyWireBytes { get; init; }
+
+    /// <summary>The leader has had no answer from it for an election timeout. Releases before 1.2.0 never say so.
+    /// </summary>
+    public bool IsSilent { get; init; }
+}
+
+/// <summary>A group as its leader sees it.</summary>
+public sealed record ShardStatus(
+    ulong Leader, ulong Term, ulong Applied, ulong Last, ImmutableArray<ulong> Voters, ImmutableArray<ulong> Outgoing,
+    ImmutableArray<ulong> Learners, ImmutableArray<PeerStatus> Peers, long SnapshotBytes, long SnapshotTotalBytes,
+    long LiveBytes, long KeyCount);
+
+public sealed record ControlReply
+{
+    public required ulong Id { get; init; }
+    public required bool Ok { get; init; }
+    public string Error { get; init; } = "";
+    public MetaResult? Meta { get; init; }
+    public ShardStatus? Status { get; init; }
+    public Shards.Replication.CopyStatus? Copy { get; init; }
+    public ulong Index { get; init; }
+    public ulong Hash { get; init; }
+    public byte[] Reply { get; init; } = [];
+
+    /// <summary>The zone of the node, in an answer to <see cref="ControlKind.TellLevel"/> since 1.2.0.</summary>
+    public string? Zone { get; init; }
+
+    /// <summary>In an answer to <see cref="ControlKind.TellLevel"/> since 1.3.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public NodeRelease? Release { get; init; }
+
+    /// <summary>The node could not be reached or did not answer in time, so the asker made this reply itself.</summary>
+    [JsonIgnore]
+    public bool IsUnanswered { get; init; }
+
+    /// <summary>Not <see cref="Ok"/>, but it may have been done all the same.</summary>
+    public bool MayBeDone { get; init; }
+}
+
+[JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(ControlRequest))]
+[JsonSerializable(typeof(ControlReply))]
+internal sealed partial class ControlJson : JsonSerializerContext;

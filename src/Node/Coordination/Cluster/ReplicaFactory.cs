@@ -1,0 +1,142 @@
+using System.Runtime.ExceptionServices;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Raft;
+using ShardStore.Storage;
+
+namespace ShardStore.Node.Coordination.Cluster;
+
+/// <summary>Makes replicas: new ones, and those found on disk at start.</summary>
+public sealed class ReplicaFactory(ReplicaHost host)
+{
+    /// <summary>A new replica of a shard: a founder starts as a voter of an empty group, anyone else waits empty
+    /// for the leader's checkpoint.</summary>
+    public void Create(ShardRecord shard, ReplicaId replica)
+    {
+        var founder = shard.Founders.Contains(replica.Value);
+        var configuration = founder ? BootstrapLayout.FoundingConfiguration(shard) : Configuration.Empty;
+        var identity = new ReplicaIdentity((ulong)shard.Id, replica, 1, ConfigurationCodec.Encode(configuration));
+        var start = new RaftStart
+        {
+            Self = replica,
+            Configuration = configuration,
+            ElectionTurn = identity.Group,
+            CampaignAtOnce = founder && shard.Founders[0] == replica.Value,
+        };
+        var store = OpenFresh(identity);
+        host.Pump.Batch.SetState(identity.Group, identity.ToState(start.HardState).Encode());
+        Attach(identity, MachineOf(identity, store, clockMs: 0), start, new Term(0));
+    }
+
+    /// <summary>The meta group's replica, new or recovered.</summary>
+    /// <param name="founding">Members of a new one.</param>
+    /// <param name="over">Stands between log and machine where the group only has this node, for good.</param>
+    public (ReplicaGroup Group, MetaStateMachine Machine) OpenMeta(
+        Configuration founding, Func<MetaStateMachine, IGroupMachine>? over = null)
+    {
+        var state = host.Log.State(BootstrapLayout.MetaGroup);
+        if (!state.IsEmpty)
+        {
+            var identity = ReplicaIdentity.Of(BootstrapLayout.MetaGroup, ReplicaState.Decode(0, state));
+            var (store, start, term, clockMs) = Recover(identity);
+            var recovered = new MetaStateMachine(store, clockMs);
+            // Without others there is no promise to keep, and nobody to wait for.
+            start = over is null ? start : start with { Restarted = false, CampaignAtOnce = true };
+            return (Attach(identity, over?.Invoke(recovered) ?? recovered, start, term, over is not null), recovered);
+        }
+        var replica = BootstrapLayout.MetaReplica(host.Options.Node);
+        var founded = new ReplicaIdentity(
+            BootstrapLayout.MetaGroup, replica, 1, ConfigurationCodec.Encode(founding));
+        var fresh = new RaftStart
+        {
+            Self = replica,
+            Configuration = founding,
+            ElectionTurn = BootstrapLayout.MetaGroup,
+            CampaignAtOnce = founding.Voters is [var first, ..] && first == replica,
+        };
+        var machine = new MetaStateMachine(OpenFresh(founded), 0);
+        host.Pump.Batch.SetState(founded.Group, founded.ToState(fresh.HardState).Encode());
+        return (Attach(founded, over?.Invoke(machine) ?? machine, fresh, new Term(0), over is not null), machine);
+    }
+
+    /// <summary>Every shard replica of this loop that the log knows.</summary>
+    public void RecoverShards()
+    {
+        var identities = host.Log.Streams()
+            .Where(group => group != BootstrapLayout.MetaGroup && host.IsFor(group) && !host.Log.State(group).IsEmpty)
+            .Select(group => ReplicaIdentity.Of(group, ReplicaState.Decode(group, host.Log.State(group)))).ToArray();
+        var recovered = new (IKeyValueStore, RaftStart, Term, long)[identities.Length];
+        try
+        {
+            var threads = new ParallelOptions { MaxDegreeOfParallelism = host.Options.RecoveryThreads };
+            Parallel.For(0, identities.Length, threads, at => recovered[at] = Recover(identities[at]));
+        }
+        catch (AggregateException failures)
+        {
+            ExceptionDispatchInfo.Throw(failures.InnerExceptions[0]);
+        }
+        foreach (var (identity, (store, start, term, clockMs)) in identities.Zip(recovered))
+            Attach(identity, MachineOf(identity, store, clockMs), start, term);
+    }
+
+    /// <summary>A founder that the bootstrap did not create comes from a split or merge. Any other replica of such a
+    /// shard starts from a checkpoint, which is open.</summary>
+    internal static bool StartsClosed(ReplicaIdentity identity) =>
+        BootstrapLayout.IncarnationOf(identity.Replica) != BootstrapLayout.FirstIncarnation
+        && !CheckedConfiguration.Decode(identity.Directory, identity.FoundingConfiguration.Span).Voters.IsEmpty;
+
+    private ShardReplica MachineOf(ReplicaIdentity identity, IKeyValueStore store, long clockMs) =>
+        new((int)identity.Group, store, clockMs, host.Events, StartsClosed(identity));
+
+    private ReplicaGroup Attach(
+        ReplicaIdentity identity, IGroupMachine machine, RaftStart start, Term appliedTerm, bool isCopied = false)
+    {
+        var group = new ReplicaGroup(host, identity, machine, start, appliedTerm)
+        {
+            HasCopiesElsewhere = isCopied,
+            Leased = machine is ShardReplica { Meter: var meter } ? host.Reads.Open(meter) : null,
+        };
+        host.Add(group);
+        return group;
+    }
+
+    private IKeyValueStore OpenFresh(ReplicaIdentity identity)
+    {
+        // A crash between creating the directory and the log's first record leaves an orphan behind.
+        if (host.Stores.Exists(identity.Directory))
+            host.Stores.Delete(identity.Directory);
+        // After the bootstrap the loop serves clients, and a new replica is filled in the background.
+        return BootstrapLayout.IncarnationOf(identity.Replica) == BootstrapLayout.FirstIncarnation
+            ? host.Stores.Create(identity.Directory)
+            : host.Stores.CreateLazily(identity.Directory);
+    }
+
+    private (IKeyValueStore Store, RaftStart Start, Term Term, long ClockMs) Recover(ReplicaIdentity identity)
+    {
+        CheckpointState? checkpoint = null;
+        // The state record may be durable while the directory, made at the same time, was lost with the power: then
+        // nothing was applied yet.
+        var store = host.Stores.Exists(identity.Directory)
+            ? host.Stores.Open(identity.Directory, out checkpoint)
+            : host.Stores.Create(identity.Directory);
+        var recorded = ReplicaState.Decode(identity.Group, host.Log.State(identity.Group));
+        var basePosition = host.Log.Base(identity.Group).Position;
+        if ((checkpoint?.AppliedIndex ?? 0) < basePosition)
+        {
+            throw new StorageCorruptException(
+                identity.Directory, 0, $"a checkpoint at index {basePosition} or later, where the log begins; "
+                + $"found {checkpoint?.AppliedIndex.ToString() ?? "none"}");
+        }
+        var start = new RaftStart
+        {
+            Self = identity.Replica,
+            ElectionTurn = identity.Group,
+            HardState = recorded.HardState,
+            Applied = new LogIndex(checkpoint?.AppliedIndex ?? 0),
+            Configuration = CheckedConfiguration.Decode(
+                identity.Directory, checkpoint?.Configuration ?? identity.FoundingConfiguration.Span),
+            Restarted = true,
+        };
+        return (store, start, new Term(checkpoint?.AppliedTerm ?? 0), checkpoint?.ClockMs ?? 0);
+    }
+}

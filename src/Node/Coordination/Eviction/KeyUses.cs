@@ -1,0 +1,102 @@
+using ShardStore.Engine;
+using ShardStore.Node.Network.Transport;
+using ShardStore.Node.Shards.Requests;
+using ShardStore.Node.Shards.Routing;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Coordination.Eviction;
+
+/// <summary>Decides which commands count as a use of their keys, and records that in the <see cref="AccessTable"/>.
+/// Only a leader evicts, so the reads that a follower serves are also sent to the leader, once per tick. Thread-safe.
+/// <code>key-checksum*</code></summary>
+public sealed class KeyUses
+{
+    /// <summary>For one leader and tick. Further reads are not reported.</summary>
+    private const int UnsentBytesMax = 256 << 10;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<int, FrameBuffer> _unsent = [];
+    private readonly AccessTable _table;
+    private readonly IClusterView _cluster;
+    private readonly PeerMessenger _messenger;
+
+    public KeyUses(AccessTable table, IClusterView cluster, PeerMessenger messenger)
+    {
+        (_table, _cluster, _messenger) = (table, cluster, messenger);
+        messenger.Handle(MessageTopic.KeysRead, OnMessage);
+    }
+
+    public void OnWritten(ReadOnlySpan<byte> key) => _table.Touch(key);
+
+    public void OnDeleted(ReadOnlySpan<byte> key) => _table.Forget(key);
+
+    /// <summary>Records a request that this node has executed.</summary>
+    public void OnServed(ClientRequest request)
+    {
+        if (_table.CountsReads && (request.Spec is TransactionStep { Kind: StepKind.Fetch }
+            || (request.Slot >= 0 && (request.KeysFound > 0 || request.IsWrite))))
+            Add(request, request.Spec, request.Arguments.List);
+    }
+
+    /// <summary>Records a command that a script of the request calls, whether or not it has declared the keys.
+    /// </summary>
+    public void OnScriptCommand(ClientRequest request, CommandSpec spec, ArgumentList arguments)
+    {
+        if (_table.CountsReads)
+            Add(request, spec, arguments);
+    }
+
+    internal void SendToLeaders()
+    {
+        lock (_gate)
+        {
+            foreach (var (node, message) in _unsent)
+            {
+                if (message.Length > 0 && !_messenger.IsBackedUp(node))
+                    _messenger.Send(node, MessageTopic.KeysRead, message.Written, isUrgent: false);
+                message.Reset();
+            }
+        }
+    }
+
+    /// <summary>As in Redis, commands such as EXISTS and TTL do not count, and TOUCH counts even with NO-TOUCH.
+    /// </summary>
+    private static bool Counts(CommandSpec spec, bool isNoTouch) => spec.Name == "touch" || (!isNoTouch && spec switch
+    {
+        { IsScript: true } or { Name: "del" or "unlink" or "getdel" } => false,
+        { Group: "generic", IsWrite: false } => spec.Name is "dump" or "sort_ro",
+        _ => true,
+    });
+
+    private void Add(ClientRequest request, CommandSpec spec, ArgumentList arguments) => ShardCommands.VisitKeys(
+        spec, arguments, (Uses: this, Request: request),
+        static (state, command, key) => state.Uses.AddKey(state.Request, command, key));
+
+    private void AddKey(ClientRequest request, CommandSpec spec, ReadOnlySpan<byte> key)
+    {
+        if (!Counts(spec, request.IsNoTouch))
+            return;
+        // A write command may leave a key unchanged. If it has changed the key, that has just been recorded.
+        var checksum = AccessTable.ChecksumOf(key);
+        _table.Touch(checksum, oncePerTick: spec.IsWrite);
+        if (request.IsWrite || !request.ReadOnlyConnection)
+            return;
+        var map = _cluster.Map;
+        if (!Features.FollowerKeyUses.IsEnabledAt(map.Level)
+            || map.ShardOfSlot(request.Slot)?.LeaderNode is not (> 0 and var leader) || leader == _cluster.SelfNode)
+            return;
+        lock (_gate)
+        {
+            if (!_unsent.TryGetValue(leader, out var message))
+                _unsent[leader] = message = new FrameBuffer();
+            if (message.Length < UnsentBytesMax)
+                message.WriteNumber(checksum);
+        }
+    }
+
+    private void OnMessage(int node, ReadOnlySpan<byte> bytes)
+    {
+        for (var message = new MessageReader(bytes); message.HasMore;)
+            _table.Touch((uint)message.ReadNumber(), oncePerTick: false);
+    }
+}

@@ -1,0 +1,115 @@
+using System.Collections.Frozen;
+using ShardStore.Engine;
+using ShardStore.Node.Shards.Requests;
+
+namespace ShardStore.Node.Coordination.Forwarding;
+
+/// <summary>pipeline-order: which requests wait for the earlier ones of their connection on other shards.</summary>
+public enum PipelineOrder
+{
+    /// <summary>None do.</summary>
+    Shard,
+
+    /// <summary>A write that may hand work to another client waits for earlier writes.</summary>
+    Queues,
+
+    Strict,
+}
+
+/// <summary>Decides which of a connection's waiting requests may be sent at the same time. Owned by a loop.</summary>
+internal sealed class BatchRules
+{
+    public const int TransactionRequestsMax = 512;
+    public const int TransactionBytesMax = 1 << 20;
+
+    /// <summary>A transaction across shards takes about as long as this many batches of writes.</summary>
+    private const int BatchesPerTransaction = 4;
+
+    private static readonly FrozenSet<string> s_handOvers =
+    [
+        "lpush", "rpush", "lpushx", "rpushx", "linsert", "lmove", "blmove", "rpoplpush", "brpoplpush", "xadd", "zadd",
+    ];
+
+    private readonly HashSet<int> _readSlots = [];
+
+    /// <summary>Returns how many requests, from the first on, should run as one transaction across shards, or 0. Such a
+    /// transaction keeps any order, so it also replaces a long series of batches that would wait for each other.
+    /// </summary>
+    public static int CountTransaction(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order)
+    {
+        var (count, bytes) = (0, 0L);
+        while (count < Math.Min(waiting.Length, TransactionRequestsMax) && MayJoin(waiting[count])
+            && (bytes += waiting[count].PayloadBytes) <= TransactionBytesMax)
+            count++;
+        var (batches, at) = (0, 0);
+        for (; at < count && batches <= BatchesPerTransaction; batches++)
+        {
+            batches += waiting[at].IsCrossShard ? BatchesPerTransaction - 1 : 0;
+            at += waiting[at].IsCrossShard ? 1 : CountOrdered(waiting[at..count], order);
+        }
+        return batches > BatchesPerTransaction ? count : waiting[0].IsCrossShard ? 1 : 0;
+    }
+
+    /// <summary>Returns how many requests may be sent to their shards. A write is not in the same batch as an earlier
+    /// read of its slot, because that read might be repeated.</summary>
+    public int CountBatch(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order)
+    {
+        var countMax = CountOrdered(waiting[..Math.Min(waiting.Length, ForwardedClient.BatchRequestsMax)], order);
+        var (examined, readsMany) = (0, order == PipelineOrder.Strict);
+        _readSlots.Clear();
+        for (var count = 1; count < countMax; count++)
+        {
+            if (waiting[count] is not { IsWrite: true } write)
+                continue;
+            for (; examined < count; examined++)
+            {
+                if (waiting[examined] is not { IsWrite: false } read)
+                    continue;
+                _readSlots.Add(read.Slot);
+                readsMany |= !read.Spec.HasSingleKey;
+            }
+            if (_readSlots.Count > 0 && (readsMany || !write.Spec.HasSingleKey || _readSlots.Contains(write.Slot)))
+                return count;
+        }
+        return countMax;
+    }
+
+    /// <summary>Whether a request may be added to the transaction that its connection has in progress.</summary>
+    public static bool MayFollow(TransactionSubmission submission, ClientRequest next) =>
+        submission.IsWrite && next.IsCrossShard && MayJoin(submission.First) && MayJoin(next);
+
+    /// <summary>Counts the requests up to the first one that must wait for another shard.</summary>
+    public static int CountOrdered(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order)
+    {
+        // Each is 0, the only such shard, or -1 for several.
+        var (written, unproven) = (0, 0);
+        for (var count = 0; count < waiting.Length; count++)
+        {
+            var (next, shard) = (waiting[count], waiting[count].ShardId);
+            if (next.IsCrossShard)
+                return count;
+            if (!next.MayCrossShards || !(next.IsWrite || order == PipelineOrder.Strict))
+                continue;
+            if ((unproven != 0 && unproven != shard) || (written != 0 && written != shard
+                && (order == PipelineOrder.Strict || (order == PipelineOrder.Queues && HandsOver(next)))))
+                return count;
+            written = written == 0 || written == shard ? shard : -1;
+            // A script that turns out to need other shards runs again, and later writes there must not be earlier.
+            if (next.Script?.Reach == ScriptReach.Unknown)
+                unproven = shard;
+        }
+        return waiting.Length;
+    }
+
+    /// <summary>WATCH must not see the provisional versions of earlier writes in the same transaction.</summary>
+    private static bool MayJoin(ClientRequest request) => request is
+    {
+        MayCrossShards: true, RunsAlone: false, Spec.Name: not (WatchCommand.Name or WatchCommand.OlderName),
+    };
+
+    private static bool HandsOver(ClientRequest write) => s_handOvers.Contains(write.Spec.Name)
+        || write.Afterwards is not null
+        || write.Script?.Programs.Exists(static each => each.Program?.MayHandOver == true) == true
+        || (write.Spec.Name == ExecCommand.Name && ExecCommand.Any(
+            write.Arguments.List, static command => s_handOvers.Contains(ShardCommands.Table.Resolve(command)!.Name)));
+}

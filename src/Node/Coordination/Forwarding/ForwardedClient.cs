@@ -1,0 +1,382 @@
+using System.Runtime.InteropServices;
+using ShardStore.Engine;
+using ShardStore.Node.Network.Transport;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Node.Shards.Requests;
+using ShardStore.Node.Shards.Routing;
+using ShardStore.Storage;
+
+namespace ShardStore.Node.Coordination.Forwarding;
+
+/// <summary>Takes the requests of one connection to the leaders of their shards, one batch at a time. An attempt
+/// submits the requests for this node directly and sends one call to each other node, and whatever it leaves unanswered
+/// is attempted again. To keep the order across attempts, a write names its predecessor in the shard, which enforces
+/// that, and a read's reply counts only if everything before it is answered. <see cref="BatchRules"/> does the rest. A
+/// request that spans shards runs while nothing else does. Owned by the connection's loop.</summary>
+public sealed class ForwardedClient
+{
+    public const int BatchRequestsMax = 4096;
+
+    /// <summary>How long attempts are repeated without progress. Several elections fit in.</summary>
+    private const long PatienceMicros = 15_000_000;
+
+    private readonly Forwarder _forwarder;
+    private readonly Func<bool> _isBackedUp;
+    private readonly List<ClientRequest> _queued = [];
+    private readonly List<Attempt> _batch = [];
+    private readonly RequestSource _source;
+    private readonly Action _onLocalEnded;
+    private WriteLane? _lane;
+    private TransactionSubmission? _submission;
+    private bool _isActive;
+    private bool _isRetry;
+    private bool _isReassigned;
+    private int _openCalls;
+    private int _openLocal;
+    private int _insertAt = -1;
+    private long _progressMicros;
+
+    internal ForwardedClient(Forwarder forwarder, Func<bool> isBackedUp)
+    {
+        (_forwarder, _isBackedUp) = (forwarder, isBackedUp);
+        _source = new RequestSource(forwarder.Gateway.Router, Loop.Options.Loop);
+        Action onCallEnded = OnCallEnded;
+        _onLocalEnded = () =>
+        {
+            if (Interlocked.Decrement(ref _openLocal) == 0)
+                Loop.Post(onCallEnded);
+        };
+    }
+
+    /// <summary>Keeps the complete order, whatever pipeline-order says.</summary>
+    internal bool IsStrict { get; init; }
+
+    /// <summary>The memory of the lists, which are reused.</summary>
+    internal long SpareBytes => (8L * _queued.Capacity) + (24L * _batch.Capacity);
+
+    private PipelineOrder Order => IsStrict ? PipelineOrder.Strict : _forwarder.Gateway.Hooks.PipelineOrder;
+
+    private Span<Attempt> Batch => CollectionsMarshal.AsSpan(_batch);
+
+    private IRequestLoop Loop => _forwarder.Loop;
+
+    /// <summary>Takes over a request, and completes it on this loop. If the request fails because its shard was split
+    /// or merged, the requests that its owner submits during that completion take its place in the order.</summary>
+    public void Submit(ClientRequest request)
+    {
+        if (_insertAt >= 0)
+            _batch.Insert(_insertAt++, new Attempt(request));
+        else if (request.Level < CommandLevel.Release12)
+            request.Fail("CLUSTERDOWN The standalone port requires all nodes to have started with 1.2.0 or later");
+        else if (MayReadAtOnce(request) && _source.TryRead(request))
+            request.Complete();
+        else
+            Enqueue(request);
+    }
+
+    /// <summary>The same from any thread.</summary>
+    public void Post(ClientRequest request) => Loop.Post(() => Submit(request));
+
+    internal bool MayReadAtOnce(ClientRequest request) =>
+        !_isActive && request is { IsCrossShard: false, Level: >= CommandLevel.Release12 };
+
+    internal void Trim()
+    {
+        _queued.TrimExcess();
+        _batch.TrimExcess();
+    }
+
+    /// <summary>Starts an attempt.</summary>
+    internal void Send()
+    {
+        if (_isBackedUp())
+        {
+            _forwarder.Schedule(this, afterPause: true);
+            return;
+        }
+        var map = _forwarder.Map;
+        var isTransaction = _batch.Count == 0 && StartBatch();
+        if (!isTransaction && !map.Retired.IsEmpty)
+            FollowSplits(map);
+        if (isTransaction || _batch is [{ Request.IsCrossShard: true }, ..])
+        {
+            RunAcrossShards([.. _batch.Take(isTransaction ? _batch.Count : 1).Select(static each => each.Request)]);
+            return;
+        }
+        Route(map);
+        for (var i = 0; i < _batch.Count; i++)
+        {
+            if (Batch[i] is { Node: 0 } or { IsSent: true })
+                continue;
+            if (Batch[i].Node == Loop.Options.Node)
+                SubmitHere(Batch[i..]);
+            else if (_isRetry || !TryUseReplicas(Batch[i].Node, Batch[i..]))
+                Call(Batch[i].Node, Batch[i..]);
+        }
+        if (_openCalls == 0)
+            EndAttempt();
+    }
+
+    internal void ReadReplies(int node, ref MessageReader message)
+    {
+        foreach (ref var attempt in Batch)
+        {
+            if (attempt.Node == node)
+                CallCodec.ReadReply(ref message, attempt.Request, _forwarder.Map);
+        }
+    }
+
+    internal void OnCallEnded()
+    {
+        if (--_openCalls == 0)
+            EndAttempt();
+    }
+
+    /// <summary>Whether a shard that the node was asked about has since elected a leader elsewhere.</summary>
+    internal bool HasLeaderLeft(int node) => _batch.Exists(attempt => attempt.Node == node
+        && _forwarder.Map.Successors(attempt.Request.ShardId).Any(shard => shard.LeaderNode != node
+            && (shard.Id, shard.LeaderTerm) != (attempt.Request.ShardId, attempt.Shard!.LeaderTerm)));
+
+    private void Enqueue(ClientRequest request)
+    {
+        if (_submission is { } running && running.OfferCount == _queued.Count && BatchRules.MayFollow(running, request))
+            running.Offer(request);
+        _queued.Add(request);
+        if (!_isActive)
+            _forwarder.Schedule(this);
+        _isActive = true;
+    }
+
+    /// <summary>Returns true if the whole batch is one transaction across shards.</summary>
+    private bool StartBatch()
+    {
+        (_isRetry, _isReassigned, _progressMicros) = (false, false, Loop.NowMicros);
+        var queued = CollectionsMarshal.AsSpan(_queued);
+        var (rules, order) = (_forwarder.Rules, Order);
+        var together = BatchRules.CountTransaction(queued, order);
+        foreach (var request in queued[..(together > 0 ? together : rules.CountBatch(queued, order))])
+            _batch.Add(new Attempt(request));
+        _queued.RemoveRange(0, _batch.Count);
+        return together > 0;
+    }
+
+    private void RunAcrossShards(List<ClientRequest> requests)
+    {
+        var count = requests.Count;
+        var submission = new TransactionSubmission(requests, () => Loop.Post(() => EndTransaction(requests, count)));
+        // Later requests must not overtake the rest of the batch.
+        _submission = count == _batch.Count ? submission : null;
+        _forwarder.Gateway.RunAcrossShards(submission);
+    }
+
+    private void EndTransaction(List<ClientRequest> requests, int countFromBatch)
+    {
+        _submission = null;
+        _queued.RemoveRange(0, requests.Count - countFromBatch);
+        var isSkipped = requests[0].Outcome == RequestOutcome.Skipped;
+        if (!isSkipped || requests.Count > 1)
+            _batch.RemoveRange(0, countFromBatch);
+        if (isSkipped && requests.Count > 1)
+            _queued.InsertRange(0, requests);
+        foreach (var request in requests)
+        {
+            request.RunsAlone = isSkipped;
+            if (!isSkipped)
+                request.Complete();
+        }
+        _progressMicros = Loop.NowMicros;
+        Continue(afterPause: false);
+    }
+
+    private void FollowSplits(ShardMap map)
+    {
+        for (var i = 0; i < _batch.Count; i++)
+        {
+            var request = _batch[i].Request;
+            if (request.IsCrossShard || map.Shard(request.ShardId) is not null
+                || !map.Retired.ContainsKey(request.ShardId))
+                continue;
+            _isReassigned = true;
+            var successors = map.Successors(request.ShardId).Select(shard => shard.Range);
+            if (ShardTarget.Reassign(request, [.. successors]) is not { } outcome)
+                continue;
+            request.IsCrossShard = request is { MayCrossShards: true, MayHaveRun: false };
+            if (request.IsCrossShard)
+                continue;
+            _batch.RemoveAt(_insertAt = i--);
+            // The write may have been applied before the split, so it must not be sent again in parts.
+            request.Fail(request.MayHaveRun && outcome == RequestOutcome.CrossShard ? RequestOutcome.Unknown : outcome);
+            _insertAt = -1;
+        }
+    }
+
+    /// <summary>Chooses each request's node and gives writes their tickets.</summary>
+    private void Route(ShardMap map)
+    {
+        _forwarder.LastWriteOfShard.Clear();
+        // After a split, requests that one shard would have kept in order may have to wait for each other.
+        var count = !_isReassigned ? _batch.Count : BatchRules.CountOrdered(
+            [.. _batch.Select(static each => each.Request)], Order);
+        foreach (ref var attempt in Batch[..Math.Min(count, BatchRequestsMax)])
+        {
+            var request = attempt.Request;
+            if (request.IsCrossShard)
+                return;
+            if ((attempt.Shard = map.Shard(request.ShardId)) is { } shard)
+                attempt.Node = _forwarder.Leaders.NodeFor(shard);
+            if (!request.IsWrite)
+                continue;
+            Invariant.Check(!request.MayHaveRun || !request.Ticket.IsNone, "a write is repeated only with its ticket");
+            var ticket = request.Ticket.IsNone ? (_lane ??= _forwarder.Lanes.Join()).Issue() : request.Ticket;
+            request.Ticket = ticket with { After = _forwarder.LastWriteOfShard.GetValueOrDefault(request.ShardId) };
+            _forwarder.LastWriteOfShard[request.ShardId] = ticket.Ordinal;
+        }
+    }
+
+    /// <summary>The shards' loops own these requests until the last of them has ended the call.</summary>
+    private void SubmitHere(Span<Attempt> attempts)
+    {
+        var (self, nowMicros, room) = (Loop.Options.Node, Loop.NowMicros, CallServer.ReplyBytesMax);
+        _openLocal = 1;
+        foreach (ref var attempt in attempts)
+        {
+            if (attempt.Node != self)
+                continue;
+            (attempt.Node, attempt.IsSent) = (0, room > 0);
+            if (!attempt.IsSent)
+                continue;
+            var request = attempt.Request;
+            (request.Outcome, request.SubmittedMicros) = (RequestOutcome.Answered, nowMicros);
+            if (_source.TryRead(request))
+            {
+                room -= request.Reply.Length;
+                continue;
+            }
+            room -= request.IsSlow ? CallServer.SlowReplyBytes : 0;
+            request.Script?.Range = attempt.Shard!.Range;
+            request.OnAttemptEnded = _onLocalEnded;
+            Interlocked.Increment(ref _openLocal);
+            _source.Submit(request);
+        }
+        _openCalls += Interlocked.Decrement(ref _openLocal) > 0 ? 1 : 0;
+    }
+
+    /// <summary>
+    /// Takes all requests for a node or none, because a follower's reply could be older than the leader's reply to an
+    /// earlier request.
+    /// </summary>
+    private bool TryUseReplicas(int node, Span<Attempt> attempts)
+    {
+        // Eviction and OBJECT IDLETIME must see a use at once, and only the leader's record of it counts.
+        if (_forwarder.Gateway.Accesses.CountsReads || _forwarder.Gateway.Messenger.IsBackedUp(node))
+            return false;
+        var reads = _forwarder.Reads;
+        reads.Clear();
+        foreach (ref var attempt in attempts)
+        {
+            if (attempt.Node != node)
+                continue;
+            if (!_forwarder.ReplicaReads.Accepts(attempt.Request))
+                return false;
+            reads.Add(attempt.Request);
+        }
+        foreach (ref var attempt in attempts)
+        {
+            if (attempt.Node == node)
+                (attempt.Node, attempt.IsSent) = (0, true);
+        }
+        _forwarder.ReplicaReads.Add(this, node, reads);
+        _openCalls++;
+        return true;
+    }
+
+    private void Call(int node, Span<Attempt> attempts)
+    {
+        var count = 0;
+        foreach (ref var attempt in attempts)
+            count += attempt.Node == node ? 1 : 0;
+        var message = _forwarder.BeginCall(this, node, count);
+        _openCalls += message is null ? 0 : 1;
+        foreach (ref var attempt in attempts)
+        {
+            if (attempt.Node != node)
+                continue;
+            (attempt.Node, attempt.IsSent) = message is null ? (0, false) : (node, true);
+            attempt.Request.Outcome = RequestOutcome.Unknown;
+            if (message is not null)
+                _forwarder.Write(message, attempt.Request, _isRetry);
+        }
+    }
+
+    private void EndAttempt()
+    {
+        var count = _batch.Count;
+        CompleteAnswered();
+        var hasProgress = _batch.Count < count;
+        if (hasProgress)
+            _progressMicros = Loop.NowMicros;
+        else if (Loop.NowMicros - _progressMicros > PatienceMicros)
+            GiveUp();
+        _forwarder.RetryCount += _batch.Count;
+        Continue(afterPause: _isRetry && !hasProgress);
+    }
+
+    private void Continue(bool afterPause)
+    {
+        if (_batch.Count == 0 && _lane is not null)
+        {
+            _forwarder.Lanes.Leave(_lane);
+            _lane = null;
+        }
+        _isActive = _batch.Count + _queued.Count > 0;
+        if (_isActive)
+            _forwarder.Schedule(this, afterPause);
+        _isRetry = true;
+    }
+
+    private void CompleteAnswered()
+    {
+        var left = 0;
+        foreach (var attempt in Batch)
+        {
+            var request = attempt.Request;
+            var outcome = attempt.IsSent ? request.Outcome : RequestOutcome.Skipped;
+            if (outcome == RequestOutcome.Answered && request.Script is { } script)
+            {
+                request.IsCrossShard = request.Reply.Written.SequenceEqual(TransactionStep.Promoted);
+                script.Reach = request.IsCrossShard ? ScriptReach.OtherShards : ScriptReach.OwnShard;
+            }
+            if (outcome.IsFinal && !request.IsCrossShard && (request.IsWrite || left == 0))
+            {
+                request.WasForwarded = attempt.Node != 0;
+                request.Complete();
+                continue;
+            }
+            // A local shard may have passed the request to a successor that the map does not have yet.
+            (request.ShardId, request.Failure) = (attempt.Shard?.Id ?? request.ShardId, null);
+            if (!outcome.IsFinal)
+                _forwarder.Leaders.Learn(request.ShardId, outcome);
+            request.MayHaveRun |= request.IsWrite && outcome == RequestOutcome.Unknown;
+            request.Reply.Clear();
+            _batch[left++] = new Attempt(request);
+        }
+        _batch.RemoveRange(left, _batch.Count - left);
+    }
+
+    private void GiveUp()
+    {
+        foreach (var attempt in _batch)
+            attempt.Request.Fail(attempt.Request.MayHaveRun ? RequestOutcome.Unknown : RequestOutcome.Unavailable);
+        _batch.Clear();
+    }
+
+    private struct Attempt(ClientRequest request)
+    {
+        /// <summary>The node that is to serve the request. It becomes 0 unless a call is sent there.</summary>
+        public int Node;
+        public ShardEntry? Shard;
+        public bool IsSent;
+
+        public readonly ClientRequest Request => request;
+    }
+}

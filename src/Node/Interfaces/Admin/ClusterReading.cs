@@ -1,0 +1,120 @@
+using ShardStore.Balancer;
+using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Events;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Archive;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Shards.Telemetry;
+
+namespace ShardStore.Node.Interfaces.Admin;
+
+/// <summary>The cluster as this node knows it at the moment of one request: the meta group's state, and the latest
+/// samples beside it.</summary>
+internal sealed class ClusterReading
+{
+    private readonly IAdminSource _source;
+    private readonly Dictionary<int, KnownNode> _known;
+    private readonly Dictionary<int, NodeRecord> _byNumber;
+    private NodeNames? _names;
+
+    public ClusterReading(IAdminSource source, MetaView view)
+    {
+        _source = source;
+        View = view;
+        Conflict = source.Conflict;
+        RoundFailures = source.RoundFailures;
+        NowMs = source.Clock.MonotonicMicros / 1000;
+        UnixMs = source.Clock.WallMs;
+        _known = source.Telemetry.Nodes().ToDictionary(known => known.Utilization.Node);
+        _byNumber = view.Nodes.ToDictionary(node => node.Number);
+    }
+
+    public MetaView View { get; }
+
+    /// <inheritdoc cref="IAdminSource.Conflict"/>
+    public ClusterConflict? Conflict { get; }
+
+    /// <inheritdoc cref="IAdminSource.RoundFailures"/>
+    public RoundFailures RoundFailures { get; }
+
+    /// <summary>Monotonic, as the ages of samples count.</summary>
+    public long NowMs { get; }
+
+    public long UnixMs { get; }
+
+    public ArchiveProgress? Backup => _source.BackupProgress;
+
+    /// <inheritdoc cref="BackupStart.ProblemOf"/>
+    public string? ConfiguredBackupProblem => BackupStart.ProblemOf(_source);
+
+    public string? ScalingProvider => _source.Options.Scaling.ProviderKind;
+
+    public string? ScalingWaitsBecause => _source.ScalingWaitsBecause;
+
+    public int SelfNode => _source.SelfNode;
+
+    /// <summary>Also of the past.</summary>
+    public LoadKeeper Loads => _source.Loads;
+
+    public int ForecastStepSeconds => _source.Loads.StepSeconds;
+
+    public int ForecastSeasonSteps => _source.Options.ForecastSeasonSteps;
+
+    public int ElectionMs => _source.Options.ElectionMs;
+
+    public string ControlPlane => ControlPlaneKinds.Of(_source.PeerClusterId).ToString().ToLowerInvariant();
+
+    /// <summary>Includes nodes that were removed recently.</summary>
+    public NodeNames Names => _names ??= View.Names();
+
+    public BalancingPolicy Policy =>
+        field ??= View.Policy is { } set ? PolicyDocument.Parse(set.Json) : _source.DefaultPolicy;
+
+    /// <summary>How far the placement is from the desired one; null while the initial nodes are starting.</summary>
+    public PlacementHealth? Placement =>
+        field ??= PlacementAlerts.Measure(this, shard => _source.Telemetry.Demand(shard)?.Demand.SizeBytes ?? 0);
+
+    /// <summary>The initial nodes that have been assigned replicas, but have never joined.</summary>
+    public IReadOnlyList<int> Unregistered => field ??=
+    [
+        .. View.Shards.SelectMany(shard => shard.Replicas).Select(replica => replica.Node).Distinct()
+            .Where(node => Find(node) is null).Order(),
+    ];
+
+    /// <summary>The nodes that a recovery has removed, as far as the replica count still needs replacements.</summary>
+    public IEnumerable<int> Unreplaced => View.Removed.Values.Where(node => node.IsLost).Select(node => node.Number)
+        .Take(View.ReplicaCount - View.Nodes.Count(node => !node.Draining));
+
+    public IEnumerable<string> NodeNames => View.Nodes.Select(node => node.Name);
+
+    public KnownNode? Known(int node) => _known.GetValueOrDefault(node);
+
+    public NodeRecord? Find(string name) => View.Nodes.FirstOrDefault(node => node.Name == name);
+
+    public NodeRecord? Find(int number) => _byNumber.GetValueOrDefault(number);
+
+    /// <exception cref="AdminProblem">Some member is not known to read commands of that level.</exception>
+    public void RequireLevel(int level, string feature)
+    {
+        if (View.Level >= level)
+            return;
+        if (level > Math.Max(CommandLevel.Automatic, View.FinalizedLevel))
+            throw AdminProblem.Refused($"{feature} {CommandLevel.Requirement(level)}.");
+        var behind = string.Join(", ", View.Nodes.Where(node => node.Level < level).Select(node => node.Name));
+        throw AdminProblem.Later($"{feature} requires that all nodes run this release. "
+            + (behind.Length > 0 ? $"Upgrade or start {behind} first." : "Start all initial nodes first."));
+    }
+
+    /// <summary>A founding member is known by its number before it has reported its name.</summary>
+    public string NameOf(int number) => Find(number)?.Name ?? Names.Of(number);
+
+    /// <summary>No sample for too long. A node that has just started itself gives the others time to be heard.
+    /// </summary>
+    public bool IsDown(int node) => node != SelfNode && SilentMs(node) > SnapshotBuilder.DownAfterMs;
+
+    /// <inheritdoc cref="Shards.Routing.IClusterView.IsReachable"/>
+    public bool IsReachable(int node) => !IsDown(node) && _source.IsReachable(node);
+
+    /// <summary>How long a node that is down has been silent.</summary>
+    public long SilentMs(int node) => Known(node)?.AgeMs(NowMs) ?? NowMs - _source.StartedMs;
+}

@@ -1,0 +1,39 @@
+using Microsoft.AspNetCore.Http;
+using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+
+namespace ShardStore.Node.Interfaces.Admin.Endpoints;
+
+/// <summary>Reads and changes how many replicas each shard has.</summary>
+internal sealed class ReplicaCountEndpoints(AdminContext context)
+{
+    public async Task GetAsync(HttpContext http) =>
+        await WriteAsync(http, (await context.ReadAsync(http.RequestAborted)).View);
+
+    public async Task PutAsync(HttpContext http)
+    {
+        var count = (await AdminContext.BodyAsync(http, AdminJson.Default.ReplicaCountRequest)).Count;
+        if (count is < 1 or > SetReplicaCount.CountMax)
+            throw AdminProblem.BadBody($"count {count}: must be a whole number from 1 to {SetReplicaCount.CountMax}");
+        (await context.ReadAsync(http.RequestAborted)).RequireLevel(CommandLevel.Release12, "Changing the count");
+        var changed = await context.ChangeAsync(
+            new SetReplicaCount(count), (_, view) => view.ReplicaCount == count, http.RequestAborted);
+        await WriteAsync(http, changed.View);
+    }
+
+    private static Task WriteAsync(HttpContext http, MetaView view)
+    {
+        var effective = Math.Min(view.ReplicaCount, view.Nodes.Length);
+        var counts = view.Shards.Select(shard => shard.Replicas.Count(replica => replica.IsVoter)).ToArray();
+        var document = new ReplicaCountView
+        {
+            Count = view.ReplicaCount,
+            EffectiveCount = effective,
+            ShardCount = counts.Length,
+            ShardsBelow = counts.Count(count => count < effective),
+            ShardsAbove = counts.Count(count => count > view.ReplicaCount),
+        };
+        return AdminContext.WriteAsync(http, document, AdminJson.Default.ReplicaCountView);
+    }
+}

@@ -1,0 +1,89 @@
+using Microsoft.AspNetCore.Http;
+using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Views;
+
+namespace ShardStore.Node.Interfaces.Admin.Endpoints;
+
+/// <summary>Shows and finalizes an upgrade. Every member records the new level in its data directory before the
+/// metadata enables it, so no directory that an older release would open ever holds a newer format.</summary>
+internal sealed class UpgradeEndpoints(AdminContext context)
+{
+    private const int RolloutPollsMax = 100;
+    private const int AsksMax = 25;
+    private static readonly TimeSpan s_rolloutPause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_reconnectPause = TimeSpan.FromMilliseconds(100);
+    private static readonly ControlRequest s_describe = new() { Id = 0, Kind = ControlKind.TellLevel };
+
+    private static readonly ControlRequest s_prepare =
+        new() { Id = 0, Kind = ControlKind.PrepareFinalization, Index = CommandLevel.Current };
+
+    public async Task GetAsync(HttpContext http) =>
+        await AdminContext.WriteAsync(http, await ViewAsync(http.RequestAborted), AdminJson.Default.UpgradeView);
+
+    public async Task FinalizeAsync(HttpContext http)
+    {
+        var reading = await context.ReadAsync(http.RequestAborted);
+        var view = UpgradeViews.Of(reading, await ReleasesAsync(reading, http.RequestAborted));
+        if (view.Obstacles.Count > 0)
+            throw AdminProblem.Refused($"The upgrade cannot be finalized. {string.Join(' ', view.Obstacles)}");
+        // From here on there is no way back, so a caller that disconnects must not leave the work half done.
+        if (!view.IsFinalized)
+            await FinalizeAsync(reading, CancellationToken.None);
+        await GetAsync(http);
+    }
+
+    private async Task FinalizeAsync(ClusterReading reading, CancellationToken cancellation)
+    {
+        const string advice = "A rollback may no longer be possible; run ctl upgrade finalize again.";
+        foreach (var (node, reply) in await AskAllAsync(reading, s_prepare, cancellation))
+        {
+            if (!reply.Ok)
+                throw AdminProblem.Later($"{node.Name} could not prepare for the new formats: {reply.Error}. {advice}");
+        }
+        var command = new FinalizeUpgrade(CommandLevel.Current, [.. reading.View.Nodes.Select(node => node.Number)]);
+        var result = await context.Source.ProposeAsync(command, cancellation);
+        if (!result.Ok)
+            throw AdminProblem.Later($"The finalization was not confirmed: {result.Error}. {advice}");
+        // A client that is started next may use a new feature through any node.
+        for (var poll = 0; poll < RolloutPollsMax; poll++)
+        {
+            var releases = await ReleasesAsync(reading, cancellation);
+            if (releases.All(each => each.Release is not { FinalizedLevel: < CommandLevel.Current }))
+                return;
+            await Task.Delay(s_rolloutPause, cancellation);
+        }
+    }
+
+    private async Task<UpgradeView> ViewAsync(CancellationToken cancellation)
+    {
+        var reading = await context.ReadAsync(cancellation);
+        return UpgradeViews.Of(reading, await ReleasesAsync(reading, cancellation));
+    }
+
+    private async Task<(NodeRecord Node, NodeRelease? Release)[]> ReleasesAsync(
+        ClusterReading reading, CancellationToken cancellation) =>
+        [.. (await AskAllAsync(reading, s_describe, cancellation))
+            .Select(answer => (answer.Node, NodeRelease.Of(answer.Reply)))];
+
+    private Task<(NodeRecord Node, ControlReply Reply)[]> AskAllAsync(
+        ClusterReading reading, ControlRequest request, CancellationToken cancellation) =>
+        Task.WhenAll(reading.View.Nodes.Select(
+            async node => (node, await AskAsync(reading, node.Number, request, cancellation))));
+
+    /// <summary>An upgrade is finalized right after the last restart. That node is ready as soon as it reaches a
+    /// majority, which can be before this node has connected to it again.</summary>
+    private async Task<ControlReply> AskAsync(
+        ClusterReading reading, int node, ControlRequest request, CancellationToken cancellation)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var reply = await context.Source.AskAsync(node, request, cancellation);
+            if (reply is not { IsUnanswered: true, MayBeDone: false } || reading.IsDown(node) || attempt == AsksMax)
+                return reply;
+            await Task.Delay(s_reconnectPause, cancellation);
+        }
+    }
+}

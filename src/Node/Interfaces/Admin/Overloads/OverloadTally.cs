@@ -1,0 +1,47 @@
+using ShardStore.Node.ClusterState.Events;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+
+namespace ShardStore.Node.Interfaces.Admin.Overloads;
+
+/// <summary>How many overloads ended in which way. Every overload event carries the totals, so that any node can report
+/// them and the next controller can continue counting.</summary>
+internal sealed record OverloadTally(long SinceMs)
+{
+    public int Avoided { get; init; }
+    public int Foreseen { get; init; }
+    public int Missed { get; init; }
+    public int InVain { get; init; }
+
+    public OverloadCounts Counts => new(SinceMs, Avoided, Foreseen, Missed, InVain);
+
+    /// <summary>Null if no overload has been recorded.</summary>
+    public static OverloadTally? Of(IEnumerable<EventRecord> events) =>
+        events.LastOrDefault(record => record.Kind == EventKinds.Overload)?.Fields()?.Overloads is { } counts
+            ? new OverloadTally(counts.SinceMs)
+            {
+                Avoided = counts.Avoided,
+                Foreseen = counts.Foreseen,
+                Missed = counts.Missed,
+                InVain = counts.InVain,
+            }
+            : null;
+
+    public OverloadTally With(OverloadEnd end) => end switch
+    {
+        OverloadEnd.Avoided => this with { Avoided = Avoided + 1 },
+        OverloadEnd.Foreseen => this with { Foreseen = Foreseen + 1 },
+        OverloadEnd.Missed => this with { Missed = Missed + 1 },
+        _ => this with { InVain = InVain + 1 },
+    };
+
+    public OverloadTallyView ToView() => new()
+    {
+        SinceUnixMs = SinceMs,
+        Avoided = Avoided,
+        Foreseen = Foreseen,
+        Missed = Missed,
+        InVain = InVain,
+        Sentence = $"{EventText.Totals(Counts)}.",
+    };
+}

@@ -1,0 +1,150 @@
+using ShardStore.Balancer;
+using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Events;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+
+namespace ShardStore.Node.Interfaces.Admin;
+
+/// <summary>Alerts for a placement that differs from the desired one. Each covers all shards that it applies to, so a
+/// dead node raises one alert and not one for each of its shards. Every node can evaluate them.</summary>
+internal static class PlacementAlerts
+{
+    private const int ShardsNamed = 5;
+
+    /// <summary>Unevenness is normal for a while after a restart, and while the planner is evening it out.</summary>
+    private const long SettledAfterMs = 60_000;
+
+    private static readonly string[] s_unsettlingEvents =
+    [
+        EventKinds.Restart, EventKinds.Election, EventKinds.Node, EventKinds.Bootstrap, EventKinds.Maintenance,
+        EventKinds.Drain,
+    ];
+
+    public static IEnumerable<AlertView> Of(ClusterReading reading)
+    {
+        if (reading.Placement is not { } health)
+            yield break;
+        if (!health.UnderReplicated.IsEmpty)
+        {
+            var worst = health.UnderReplicated.MinBy(shard => shard.Live);
+            var shards = Shards([.. health.UnderReplicated.Select(shard => shard.Shard)]);
+            yield return New(
+                "underReplicated", health.UnderReplicated.Length,
+                $"Too few live replicas of {shards}; shard {worst.Shard} has {worst.Live} of {worst.Wanted}. "
+                    + RepairOutlook(reading, worst.Wanted));
+        }
+        if (!health.ZoneViolations.IsEmpty)
+        {
+            yield return New(
+                "zoneViolation", health.ZoneViolations.Length,
+                $"One zone holds more replicas than necessary of {Shards([.. health.ZoneViolations])}. "
+                    + (WhyNothingStarts(reading) ?? "They are being moved to other zones."));
+        }
+        if (IsSettled(reading) && Uneven(reading, health) is [_, ..] uneven)
+        {
+            yield return New(
+                "unevenPlacement", uneven.Max(part => part.Ratio),
+                $"The placement is uneven: {string.Join("; ", uneven.Select(part => part.Text))}. "
+                    + (WhyNothingStarts(reading) ?? "Run ctl recommendations to see the planned moves."));
+        }
+    }
+
+    /// <summary>Null while an initial node that holds a replica may still be starting.</summary>
+    public static PlacementHealth? Measure(ClusterReading reading, Func<int, long> bytesOf)
+    {
+        var view = reading.View;
+        if (view.Shards.IsEmpty || !reading.Unregistered.All(reading.IsDown))
+            return null;
+        // Without these, the nodes that remain would look like a small cluster that has all the replicas it can hold.
+        var absent = reading.Unregistered.Concat(reading.Unreplaced).Select(node => new NodeLoad
+        {
+            Id = new NodeId(node),
+            CapacityCores = 1,
+            State = NodeState.Down,
+            Zone = $"absent node {node}",
+        });
+        return PlacementHealth.Of(new ClusterSnapshot
+        {
+            Nodes = [.. view.Nodes.Select(node => new NodeLoad
+            {
+                Id = new NodeId(node.Number),
+                CapacityCores = node.CapacityCores,
+                State = reading.IsDown(node.Number) ? NodeState.Down
+                    : node.Draining ? NodeState.Draining : NodeState.Active,
+                IsLeaving = node.Draining,
+                InMaintenance = node.IsInMaintenance(reading.UnixMs),
+                Zone = node.Zone,
+            }).Concat(absent)],
+            Shards = [.. view.Shards.Select(shard => new ShardLoad
+            {
+                Id = new ShardId(shard.Id),
+                Replicas = [.. shard.Replicas.Select(r => new Balancer.ShardReplica(new NodeId(r.Node), r.IsVoter))],
+                Leader = shard.Replicas.Any(r => r.Node == shard.LeaderNode) ? new(shard.LeaderNode) : NodeId.None,
+                SizeBytes = bytesOf(shard.Id),
+                DeliberateMoves = shard.DeliberateMoves ?? [],
+            })],
+            ReplicaCount = view.ReplicaCount,
+        });
+    }
+
+    private static string RepairOutlook(ClusterReading reading, int wanted)
+    {
+        var (view, graceSeconds) = (reading.View, reading.Policy.Limits.RepairAfterSeconds);
+        var down = view.Nodes.Where(node => reading.IsDown(node.Number)).ToArray();
+        if (WhyNothingStarts(reading) is { } reason)
+            return reason;
+        var up = view.Nodes.Count(node => !node.Draining && !reading.IsDown(node.Number));
+        if (reading.Unregistered.Count > 0)
+            return "Nothing is repaired until all initial nodes have joined: start the missing ones.";
+        if (down.Length == 0 && up >= wanted)
+            return "Replicas are being added.";
+        if (up < view.ReplicaCount)
+            return "Too few nodes are up to hold them all: start or add a node.";
+        if (down.All(node => node.IsInMaintenance(reading.UnixMs)))
+            return "Repair is suspended during maintenance.";
+        return graceSeconds > 0
+            ? $"They are rebuilt on other nodes once a node has been silent for {graceSeconds:0} s."
+            : "Repair is disabled (limits.repairAfterSeconds): start or drain the node that is down.";
+    }
+
+    private static string? WhyNothingStarts(ClusterReading reading) => reading.Policy switch
+    {
+        { Mode: BalancerMode.Off } => "No move starts automatically, because the policy's mode is off.",
+        _ when reading.View.Level < CommandLevel.Release12 => "No move starts until all nodes run this release.",
+        { Execution: ExecutionMode.Approve } => "The moves are waiting for approval: see ctl recommendations.",
+        { Execution: ExecutionMode.Advise } => "The policy only advises: see ctl recommendations.",
+        _ => null,
+    };
+
+    private static bool IsSettled(ClusterReading reading)
+    {
+        var sinceMs = reading.UnixMs - SettledAfterMs;
+        return !reading.View.Migrations.Any(move => move.Stage == MigrationStage.Done && move.EndedMs > sinceMs)
+            && !reading.View.Events.Any(entry => entry.AtMs > sinceMs && s_unsettlingEvents.Contains(entry.Kind));
+    }
+
+    private static (string Text, double Ratio)[] Uneven(ClusterReading reading, PlacementHealth health)
+    {
+        (Unevenness Of, string Verb, string Unit, double Scale)[] parts =
+        [
+            (health.Leaders, "leads", "shards", 1), (health.Replicas, "holds", "replicas", 1),
+            (health.Bytes, "stores", "MB", 1e6),
+        ];
+        return
+        [
+            .. parts.Where(part => part.Of.IsBeyondTolerance).Select(part => (
+                $"{reading.NameOf(part.Of.Node.Value)} {part.Verb} {part.Of.Amount / part.Scale:0} {part.Unit} where "
+                    + $"its share is {part.Of.Share / part.Scale:0}",
+                part.Of.Ratio)),
+        ];
+    }
+
+    private static string Shards(ShardId[] shards) => shards.Length == 1
+        ? $"shard {shards[0]}"
+        : $"{shards.Length} shards ({string.Join(", ", shards.Take(ShardsNamed))}"
+            + (shards.Length > ShardsNamed ? " and others)" : ")");
+
+    private static AlertView New(string kind, double value, string text) =>
+        new() { Kind = kind, Severity = "warning", Text = text, SinceUnixMs = 0, Value = value };
+}

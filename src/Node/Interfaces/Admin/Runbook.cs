@@ -1,0 +1,109 @@
+using ShardStore.Node.Interfaces.Admin.Contracts;
+
+namespace ShardStore.Node.Interfaces.Admin;
+
+/// <summary>What each alert means and what to do about it. Every node serves it, so that it is at hand during an
+/// outage, and docs/runbook.md is generated from it. The first step is also shown next to the alert.</summary>
+internal static class Runbook
+{
+    /// <summary>The most urgent entry is first.</summary>
+    public static IReadOnlyList<RunbookEntryView> Entries { get; } =
+    [
+        Entry("clusterConflict", "Two clusters claim the same initial nodes",
+            "A majority of the initial nodes started with empty disks and bootstrapped a second cluster.",
+            "Check whether the nodes' volumes are mounted, and decide which cluster to keep.",
+            "To keep the older cluster, stop all nodes of the new one, and start them with their original `--dir`.",
+            "To keep the new cluster, stop the nodes of the older one, and run `ctl keep-cluster` on the new one. "
+            + "Then start the stopped nodes with an empty `--dir`."),
+        Entry("shardWithoutMajority shardWithoutLeader noController", "A group has no leader or no majority",
+            "A shard serves requests only while a majority of its replicas can elect a leader. The same applies to the "
+            + "metadata group, without which nothing can be changed, moved or repaired.",
+            "Start the nodes that are down with their existing data directories, or restore the network between them. "
+            + "If they are lost for good, run `ctl recover plan --lost NAMES`.",
+            "Run `ctl status` against another node. A node that is cut off reports all the others as down.",
+            "Do not restart the remaining nodes, and do not start a node with an empty directory under its old name.",
+            "`ctl recover apply --lost NAMES --yes` makes the survivors serve again, and may lose recent writes."),
+        Entry("diskFull", "A disk is full", "The node is rejecting writes.",
+            "Free disk space or move shards off the node. It resumes automatically."),
+        Entry("nodeDown", "A node is down",
+            "The node has not responded for 10 s. Its shards continue to serve if they still have a majority.",
+            "Start the node with its existing data directory, or replace it if its disk is lost.",
+            "If its process is running, check its log and the network between the nodes' peer ports.",
+            "To replace it, start a node with a different `--id` and with `--join-existing`. Then run "
+            + "`ctl drain NAME --watch` and `ctl remove NAME` for the old node.",
+            "Run `ctl can-stop NAME` before you stop any other node."),
+        Entry("damage", "A node has corrupt data", "The node has found corrupt data on its disk.",
+            "Leave the node running until it has repaired itself from the other replicas.",
+            "If the alert persists, check `ctl events`, and see \"Data corruption\" in the manual's failure cases."),
+        Entry("backupBehind backupFailing", "The continuous backup is not working",
+            "An operation on the repository has failed, or the newest restorable time is more than a minute old.",
+            "Run `ctl backup status`, and fix the problem that it reports. The backup then catches up by itself.",
+            "If the repository has lost objects, start a new backup with `ctl backup start --to OTHER`."),
+        Entry("backupDiverged", "The cluster no longer continues its backup",
+            "The nodes' disks were restored from a snapshot or copied, so new writes are not backed up.",
+            "Run `ctl backup start --to OTHER`, and change `backup-to` if the nodes have that setting.",
+            "Keep the old repository if you need the writes that were undone. It can still be restored."),
+        Entry("backupNotRunning", "The configured backup is not running",
+            "A node has the setting `backup-to`, but cannot start that backup, or the backup has been stopped.",
+            "Fix the problem that the alert names. The node tries again at least once a minute.",
+            "To resume a stopped backup, run `ctl backup start --to REPOSITORY`. To end it, remove the setting."),
+        Entry("balancerFailing", "The balancer is failing",
+            "At least three of the controller's rounds have failed with an internal error. A failed round starts no "
+            + "move, repair, split or scaling operation. The alert ends when three rounds in a row succeed.",
+            "Look for \"A balancing round failed\" in the controller's log, and report the error as a bug.",
+            "If the failures began with a change of the policy, undo it with `ctl policy rollback`.",
+            "Until the rounds succeed again, move shards with `ctl migrate`."),
+        Entry("scalingFailed scalingBlocked", "Automatic scaling does not work",
+            "The provider failed, a node did not join, a drain stalled, or the policy keeps the cluster from growing.",
+            "Run `ctl scale` for the cause, and check the logs of the controller and of the new nodes.",
+            "Failed calls are retried automatically. `ctl scale --mode recommend` abandons the operation."),
+        Entry("overload", "A node is overloaded", "The node uses more of a resource than the policy allows.",
+            "Check `ctl recommendations`. If no move helps, run `ctl plan` and add a node."),
+        Entry("underReplicated", "Shards have too few replicas",
+            "Some shards have fewer live replicas than the replica count. The alert says when repair starts or what "
+            + "prevents it.",
+            "Follow the repair with `ctl migrations`, and do not stop a node until it has finished.",
+            "If the cluster has too few nodes, as after `ctl recover`, add nodes with `--join-existing`."),
+        Entry("addCapacity", "The cluster needs more capacity",
+            "No other node has room for the load that a node must shed. The alert says how much capacity is missing.",
+            "Add a node with `--join-existing`. `ctl scale` shows how many nodes are needed."),
+        Entry("spreadShard", "One shard overloads its node", "The shard would overload any other node too.",
+            "Check `ctl reshards` for a proposed split.",
+            "If a single slot causes the load, find its keys with `ctl hotkeys` and spread them over more slots."),
+        Entry("throttle", "No move can finish in time", "A node will be overloaded before a move can relieve it.",
+            "Reduce the load by the amount that the alert gives, until a move has finished."),
+        Entry("overloadForecast", "An overload is expected", "The forecast of a node exceeds the policy's limit.",
+            "Check `ctl recommendations`. If no move helps, run `ctl plan` and add a node."),
+        Entry("backupGap", "The continuous backup has a gap",
+            "Log entries were deleted before they could be archived. Earlier and later times can be restored.",
+            "Check `ctl events` and the nodes' logs for an outage of the repository. The alert ends after an hour."),
+        Entry("fsyncSlow", "A disk is slow", "The 99th percentile of log sync time is over 500 ms.",
+            "Check the disk, and whether another process is using it."),
+        Entry("migrationStuck", "A move is stuck", "A stage of a move has taken more than 5 minutes.",
+            "Check `ctl events`. The move rolls back automatically."),
+        Entry("stall", "A node stalled in the last ten minutes", "An internal operation took more than 2 s.",
+            "If it happens again, check the node's machine for a lack of CPU or memory and for a slow disk."),
+        Entry("zoneViolation", "Replicas share a zone", "Some shards have more replicas in one zone than necessary.",
+            "Wait for the moves, unless the alert says that the policy prevents them."),
+        Entry("unevenPlacement", "The placement is uneven",
+            "A node's leaders, replicas or bytes differ from its fair share by more than 20% and by more than two "
+            + "shards, and nothing has moved for a minute.",
+            "Check `ctl recommendations`, pinned shards and vetoes."),
+        Entry("thrash movesDoNotHelp movesNotNeeded forecastError", "The balancer needs tuning",
+            "The balancer moves a shard back and forth, its moves do not help or were not needed, or its forecasts are "
+            + "too low.",
+            "Change the setting that the alert names with `ctl policy set FILE`."),
+        Entry("forecastModel", "The forecast model is not in use",
+            "The neural network (LSTM) model could not be loaded. The other forecast methods still work.",
+            "Fix the cause that the alert gives, or load another model with `ctl model load FILE`."),
+    ];
+
+    /// <summary>The position of an alert's entry, or the number of entries if it has none.</summary>
+    public static int RankOf(string kind) => Entries.TakeWhile(entry => !entry.Kinds.Contains(kind)).Count();
+
+    public static RunbookEntryView Of(string kind) => Entries.ElementAtOrDefault(RankOf(kind))
+        ?? Entry(kind, $"The alert {kind} is firing", "", "Check `ctl alerts` and `ctl events`.");
+
+    private static RunbookEntryView Entry(string kinds, string title, string meaning, params string[] steps) =>
+        new(kinds.Split(' '), title, meaning, steps);
+}

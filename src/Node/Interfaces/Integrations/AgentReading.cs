@@ -1,0 +1,94 @@
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+
+namespace ShardStore.Node.Interfaces.Integrations;
+
+/// <summary>Finds out what a node should answer to an agent check.</summary>
+internal sealed class AgentReading(IAdminSource source, OwnOutlook outlook)
+{
+    /// <summary>Requests wait for an election; only who is without a leader for longer is cut off.</summary>
+    private const int ElectionsMax = 3;
+
+    private long? _ledMs;
+
+    public async Task<AgentAnswer> ReadAsync(CancellationToken stop)
+    {
+        try
+        {
+            var figures = await source.FiguresAsync(stop);
+            var reading = new ClusterReading(source, await source.ViewAsync(stop));
+            if (WhyDown(reading, figures) is { } reason)
+                return new AgentAnswer(reason, IsDraining: false, AgentWeight.FullPercent);
+            if (source.Departure != DepartureStage.None || (reading.Find(reading.SelfNode) is { } self
+                && (self.Draining || self.IsInMaintenance(reading.UnixMs))))
+                return new AgentAnswer(WhyDown: null, IsDraining: true, AgentWeight.FullPercent);
+            var ahead = await outlook.ReadAsync(reading, stop);
+            return new AgentAnswer(
+                WhyDown: null, IsDraining: false,
+                ahead is null ? AgentWeight.FullPercent : AgentWeight.PercentOf(ahead));
+        }
+        catch (TimeoutException)
+        {
+            return new AgentAnswer(
+                "the node's event loop is not responding", IsDraining: false, AgentWeight.FullPercent);
+        }
+    }
+
+    /// <summary>What ails others is no reason: with one shard without a leader all nodes would be taken out, and the
+    /// other shards with them.</summary>
+    private string? WhyDown(ClusterReading reading, NodeFigures figures)
+    {
+        if (reading.Conflict is { IsSuspended: true })
+            return "an initial node belongs to an older cluster";
+        if (reading.View.Map.Shards.IsEmpty)
+            return "the cluster has not been bootstrapped yet";
+        if (reading.Find(reading.SelfNode) is null)
+            return "this node has not joined the cluster yet";
+        if (figures.GroupsWithoutLeader.Count < figures.GroupsByRole.Values.Sum())
+            _ledMs = reading.NowMs;
+        return _ledMs is { } led && reading.NowMs - led <= ElectionsMax * reading.ElectionMs
+            ? null
+            : "this node is isolated: none of its groups has a leader";
+    }
+}
+
+/// <summary>The line that HAProxy's agent check reads. HAProxy keeps what a line does not name, so each names all that
+/// an earlier one may have changed.</summary>
+/// <param name="WhyDown">Why the node cannot serve; null: it can.</param>
+/// <param name="IsDraining">Whether it is being taken out of use.</param>
+/// <param name="WeightPercent">Part of its configured weight that it should get.</param>
+internal readonly record struct AgentAnswer(string? WhyDown, bool IsDraining, int WeightPercent)
+{
+    public string Line => this switch
+    {
+        { WhyDown: { } reason } => $"down #{reason.ReplaceLineEndings(" ")}\n",
+        { IsDraining: true } => "drain up\n",
+        _ => $"ready up {WeightPercent}%\n",
+    };
+}
+
+/// <summary>How much of its usual part of new connections a node should get.</summary>
+internal static class AgentWeight
+{
+    public const int FullPercent = 100;
+
+    /// <summary>A weight of 0 would be a drain.</summary>
+    private const int LeastPercent = 1;
+
+    /// <summary>Connections made now bring load for about so long; what comes later is for moves of shards.</summary>
+    private const double AheadSeconds = 900;
+
+    /// <summary>The load that comes with connections follows the weight. So the weight is the part of the expected load
+    /// that fits under the policy's threshold: a node that is expected to need 120 % of its CPU where 80 % is allowed
+    /// gets two thirds. It counts what the median of the forecast reaches within the next quarter of an hour, and the
+    /// present load; a node that stays below the threshold keeps its full weight.</summary>
+    public static int PercentOf(NodeForecastView outlook)
+    {
+        var steps = Math.Max(1, (int)(AheadSeconds / outlook.StepSeconds));
+        var peak = outlook.Median.Take(steps).Append(outlook.Current).Max();
+        return peak <= outlook.Threshold
+            ? FullPercent
+            : Math.Max(LeastPercent, (int)(FullPercent * outlook.Threshold / peak));
+    }
+}

@@ -1,0 +1,53 @@
+using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
+using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
+
+namespace ShardStore.Node.Interfaces.Server;
+
+/// <summary>The parameters of CONFIG SET that are stored in the cluster metadata, so that they apply to all nodes and
+/// survive restarts. They override the node options of the same names.</summary>
+public sealed class ClusterParameters(MetadataAccess access, ILogger log)
+{
+    /// <summary>A client of the standalone port may configure notifications on one node and subscribe on another.
+    /// </summary>
+    internal bool Covers(string name, bool isStandalone) =>
+        access.Routing.Map.Level >= CommandLevel.Release12 && name.ToLowerInvariant() switch
+        {
+            "maxmemory" or "maxmemory-policy" or "maxmemory-samples" or "lfu-log-factor" or "lfu-decay-time"
+                or "split-transactions" or "pipeline-order" => true,
+            "notify-keyspace-events" => isStandalone,
+            _ => false,
+        };
+
+    internal void ApplyTo(ConfigValues config)
+    {
+        Apply(command: null);
+        access.Meta.Machine.Changed += Apply;
+
+        // They are set one by one, because a later release may store values that this one does not know.
+        void Apply(MetaCommand? command)
+        {
+            IEnumerable<KeyValuePair<string, string>>? changed =
+                command is null ? access.Meta.State.Cluster?.Parameters : (command as SetParameters)?.Values;
+            foreach (var pair in changed ?? [])
+                config.Set([pair]);
+        }
+    }
+
+    /// <summary>Returns null once all reachable nodes use the values, and otherwise the error.</summary>
+    internal async Task<string?> StoreAsync(IEnumerable<KeyValuePair<string, string>> pairs)
+    {
+        var values = pairs.ToImmutableSortedDictionary(pair => pair.Key.ToLowerInvariant(), pair => pair.Value);
+        var result = await new MetadataRollout(access, ControlKind.ParametersVersion, log)
+            .CommitAsync(new SetParameters(values), isIdempotent: true).ConfigureAwait(false);
+        return result.Ok ? null : $"ERR failed to store the parameters in the cluster: {result.Error}";
+    }
+
+    /// <summary>Like <see cref="StoreAsync"/>, for values that have not been checked yet.</summary>
+    internal async Task<string?> RestoreAsync(IReadOnlyList<KeyValuePair<string, string>> pairs, ConfigValues config) =>
+        pairs.FirstOrDefault(pair => !Covers(pair.Key, isStandalone: true)).Key is { } other
+            ? $"ERR '{other}' is not a setting that the cluster stores"
+            : config.Check(pairs) ?? await StoreAsync(pairs).ConfigureAwait(false);
+}

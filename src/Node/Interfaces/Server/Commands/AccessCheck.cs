@@ -1,0 +1,65 @@
+using System.Text;
+using ShardStore.Engine;
+using ShardStore.Node.Interfaces.Users;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Interfaces.Server.Commands;
+
+/// <summary>Asks the rules about a user whether it may send a command, and notes what was refused.</summary>
+internal static class AccessCheck
+{
+    /// <summary>Null when it may; else the error to answer.</summary>
+    public static string? Refuse(ConnectionSession session, CommandSpec spec, ArgumentList arguments)
+    {
+        var refusal = Check(session.Account!.Rights, spec, arguments, session.Transaction.IsOpen);
+        if (refusal.IsNone)
+            return null;
+        Note(session, refusal, spec, arguments);
+        return refusal.Tell(spec);
+    }
+
+    /// <summary>As <see cref="Refuse"/>, for a command that was queued when the user may have had other rules.
+    /// </summary>
+    public static string? RefuseQueued(ConnectionSession session, QueuedCommand command)
+    {
+        if (session.Account is not { Rights.HasAll: false })
+            return null;
+        var arguments = command.Arguments.List;
+        var refusal = Check(session.Account.Rights, command.Spec, arguments, isNested: true);
+        if (refusal.IsNone)
+            return null;
+        Note(session, refusal, command.Spec, arguments);
+        return "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This "
+            + "command is no longer allowed for the following reason: " + refusal.Kind switch
+            {
+                RefusalKind.Command => "no permission to execute the command or subcommand",
+                RefusalKind.Key => "no permission to touch the specified keys",
+                _ => "no permission to access one of the channels used as arguments",
+            };
+    }
+
+    public static void NoteLogin(ConnectionSession session, string command, string user) =>
+        Note(session, RefusalKind.Login, command, user);
+
+    /// <summary>A nested command is part of a transaction or a script.</summary>
+    public static Refusal Check(UserRights rights, CommandSpec spec, ArgumentList arguments, bool isNested)
+    {
+        var refusal = rights.Check(spec, arguments);
+        // KEYS answers for all keys then; alone, the forbidden ones are left out.
+        return refusal.IsNone && isNested && spec.Name is "keys" or "scan" && !rights.HasAllKeys
+            ? new Refusal(RefusalKind.Key, 1) : refusal;
+    }
+
+    public static string SubjectOf(Refusal refusal, CommandSpec spec, ArgumentList arguments) =>
+        refusal.Kind == RefusalKind.Command ? (refusal.Inner ?? spec).Name
+            : Encoding.Latin1.GetString(arguments[refusal.Index]);
+
+    public static void Note(
+        ConnectionSession session, RefusalKind kind, string about, string user, string? context = null) =>
+        session.Server.Users.Log.Add(
+            kind, context ?? (session.Transaction.IsOpen ? "multi" : "toplevel"), about, user,
+            () => ClientCommands.Describe(session).TrimEnd());
+
+    private static void Note(ConnectionSession session, Refusal refusal, CommandSpec spec, ArgumentList arguments) =>
+        Note(session, refusal.Kind, SubjectOf(refusal, spec, arguments), session.Account!.Name);
+}

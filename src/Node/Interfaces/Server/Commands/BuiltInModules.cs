@@ -1,0 +1,49 @@
+using ShardStore.Engine;
+using ShardStore.Node.Shards.Requests;
+
+namespace ShardStore.Node.Interfaces.Server.Commands;
+
+/// <summary>Reports JSON and Bloom filters under the names of their Redis modules, which libraries look for before they
+/// use the commands.</summary>
+internal static class BuiltInModules
+{
+    /// <summary>2.8.0, the release of both modules whose replies the commands follow.</summary>
+    private const int Release = 20800;
+
+    private static readonly (string Name, Feature Feature)[] s_modules =
+        [("ReJSON", Features.Json), ("bf", Features.BloomFilters)];
+
+    public static CommandSpec Container => new("module", -2, CommandFlags.None, "List the built-in modules")
+    {
+        Subcommands =
+        [
+            ServerCommand.Row("module|list", 2, CommandFlags.Admin | CommandFlags.NoScript, List),
+            CommandSpec.Help("module", "LIST"),
+        ],
+    };
+
+    public static IEnumerable<string> ReportLines(ConnectionSession session) => Enabled(session)
+        .Select(name => $"module:name={name},ver={Release},api=1,filters=0,usedby=[],using=[],options=[]");
+
+    private static string[] Enabled(ConnectionSession session) =>
+        [.. s_modules.Where(each => each.Feature.IsEnabledAt(session.Map.Level)).Select(each => each.Name)];
+
+    private static void List(ConnectionSession session, ClientRequest request)
+    {
+        var (reply, names) = (request.Reply, Enabled(session));
+        reply.WriteArrayHeader(names.Length);
+        foreach (var name in names)
+        {
+            reply.WriteMapHeader(4);
+            reply.WriteBulk("name"u8);
+            reply.WriteBulk(name);
+            reply.WriteBulk("ver"u8);
+            reply.WriteInteger(Release);
+            reply.WriteBulk("path"u8);
+            reply.WriteBulk(""u8);
+            reply.WriteBulk("args"u8);
+            reply.WriteArrayHeader(0);
+        }
+        request.Complete();
+    }
+}

@@ -1,0 +1,87 @@
+using ShardStore.Engine;
+using ShardStore.Node.Interfaces.Server.FanOuts;
+using ShardStore.Node.Shards.Requests;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Interfaces.Server.Commands;
+
+/// <summary>The commands of a transaction that change the connection or the node. They run only after the shard has
+/// executed the rest, so an aborted EXEC changes nothing. The shard returns a placeholder for each of them.</summary>
+internal sealed class DeferredCommands(ConnectionSession session, ClientRequest exec)
+{
+    private readonly List<(int Position, QueuedCommand Command)> _commands = [];
+
+    /// <summary>Returns the position from which the local commands of a transaction are deferred. Without watches, a
+    /// setting takes effect before the commands on data that follow it, because they may depend on it.</summary>
+    public static int FirstPosition(List<QueuedCommand> queue, bool hasWatches)
+    {
+        var precedesData = false;
+        for (var i = queue.Count - 1; i >= 0 && !hasWatches; i--)
+        {
+            if (queue[i].Spec.Scope != CommandScope.Connection)
+                precedesData = true;
+            else if (precedesData && (IsAboutTracking(queue[i])
+                || queue[i].Spec.Name is "config|set" or "client|no-touch" or "auth" or "hello"))
+                return i + 1;
+        }
+        return 0;
+    }
+
+    /// <summary>These need not wait, and libraries put them into many transactions.</summary>
+    public static bool HasNoEffect(QueuedCommand command) =>
+        command.Spec.Name is "ping" or "echo" or "time" or "unwatch";
+
+    public void Add(int position, QueuedCommand command) => _commands.Add((position, command));
+
+    /// <summary>Runs the commands, and puts their replies in the place of the placeholders.</summary>
+    public void Run()
+    {
+        var reply = exec.Reply;
+        var merged = new RespWriter { Protocol = reply.Protocol, Budget = reply.Budget, MayOverdraw = true };
+        var hasReplies = !exec.IsError;
+        var (copied, at, position) = (0, 0, 0);
+        if (hasReplies)
+            FanOut.ReadNumber(reply.Written, ref at);
+        foreach (var (next, command) in _commands)
+        {
+            var own = TransactionExec.RunHere(session, command, reply.Protocol);
+            if (!hasReplies)
+                continue;
+            Skip(reply.Written, ref at, next - position);
+            merged.WriteRaw(reply.Written[copied..at]);
+            merged.WriteRaw(own.Written);
+            Skip(reply.Written, ref at, 1);
+            (copied, position) = (at, next + 1);
+        }
+        merged.WriteRaw(reply.Written[copied..]);
+        exec.ReplaceReply(merged);
+        exec.ClosesConnection |= session.IsClosing;
+        // The reads of the transaction were not tracked.
+        if (session.Tracking is { } tracking && _commands.Exists(static each => IsAboutTracking(each.Command)))
+        {
+            tracking.IsOpted = false;
+            tracking.InvalidateAll();
+        }
+    }
+
+    private static bool IsAboutTracking(QueuedCommand command) =>
+        command.Spec.Name is "client|tracking" or "client|caching";
+
+    private static void Skip(ReadOnlySpan<byte> replies, ref int at, long count)
+    {
+        for (; count > 0; count--)
+        {
+            var type = (char)replies[at];
+            if (type is not ('$' or '=' or '!' or '*' or '~' or '>' or '%' or '|'))
+            {
+                at += replies[at..].IndexOf("\r\n"u8) + 2;
+                continue;
+            }
+            var length = FanOut.ReadNumber(replies, ref at);
+            if (length >= 0 && type is '$' or '=' or '!')
+                at += (int)length + 2;
+            else if (length >= 0)
+                count += type switch { '%' => 2 * length, '|' => (2 * length) + 1, _ => length };
+        }
+    }
+}

@@ -1,0 +1,83 @@
+using ShardStore.Engine;
+using ShardStore.Resp;
+
+namespace ShardStore.Node.Interfaces.Users;
+
+/// <summary>All that a user may do, made ready for requests.</summary>
+public sealed class UserRights
+{
+    public static readonly UserRights None = new(new User(""), ShardCommands.Table);
+
+    private readonly CommandTable _table;
+    private readonly SelectorRights[] _selectors;
+
+    internal UserRights(User user, CommandTable table)
+    {
+        _table = table;
+        _selectors = [.. user.Selectors.Prepend(user.Root).Select(rules => new SelectorRights(rules, table))];
+        HasAll = _selectors.Any(selector => selector.HasAll);
+        HasAllKeys = _selectors.Any(selector => selector.HasAllKeys);
+        AdminRoles = user.Selectors.Aggregate(
+            AdminRights.Of(user.Root), (roles, rules) => roles | AdminRights.Of(rules));
+    }
+
+    /// <summary>Nothing else needs to be asked.</summary>
+    public bool HasAll { get; }
+
+    public bool HasAllKeys { get; }
+
+    public AdminRoles AdminRoles { get; }
+
+    /// <summary>The command of a wrapper must be allowed as if it came alone.</summary>
+    public Refusal Check(CommandSpec spec, ArgumentList arguments)
+    {
+        var refusal = CheckOne(spec, arguments);
+        if (!refusal.IsNone || spec.InnerAt == 0)
+            return refusal;
+        var inner = arguments;
+        // One that cannot be carried out is refused for that.
+        if (_table.Unwrap(spec, ref inner) is not { } called)
+            return refusal;
+        refusal = CheckOne(called, inner);
+        return refusal.IsNone ? refusal : refusal with
+        {
+            Index = refusal.Index + spec.InnerAt,
+            Inner = called,
+        };
+    }
+
+    /// <summary>Whether a list of keys may have it.</summary>
+    public bool MaySee(ReadOnlySpan<byte> key)
+    {
+        foreach (var selector in _selectors)
+        {
+            if (selector.HasAllKeys || selector.MayUse(key, KeyPermissions.Any))
+                return true;
+        }
+        return false;
+    }
+
+    public bool MayListen(ReadOnlySpan<byte> name, bool isPattern)
+    {
+        foreach (var selector in _selectors)
+        {
+            if (selector.MayListen(name, isPattern))
+                return true;
+        }
+        return false;
+    }
+
+    private Refusal CheckOne(CommandSpec spec, ArgumentList arguments)
+    {
+        var worst = Refusal.None;
+        foreach (var selector in _selectors)
+        {
+            var refusal = selector.Check(spec, arguments);
+            if (refusal.IsNone)
+                return refusal;
+            if (refusal.Kind > worst.Kind || (refusal.Kind == worst.Kind && refusal.Index > worst.Index))
+                worst = refusal;
+        }
+        return worst;
+    }
+}

@@ -1,0 +1,61 @@
+using System.Text;
+using ShardStore.Engine;
+
+namespace ShardStore.Node.Shards.Channels;
+
+/// <summary>Publishes the keyspace notifications of the shards that this node leads to its own subscribers, as Redis
+/// does, and to those on the standalone ports of other nodes. It also counts expired keys. Thread-safe.</summary>
+public sealed class KeyEvents : IKeyEvents
+{
+    private long _expiredCount;
+    private int _kinds;
+
+    /// <summary>Of the node: who listens to them, and to all else.</summary>
+    public ChannelBoard Channels { get; } = new();
+
+    /// <summary>The other nodes that have subscribers on their standalone port.</summary>
+    public int[] SubscribedNodes { get; set; } = [];
+
+    public PublishRelay? Relay { get; set; }
+
+    public IKeyWatcher? Watcher { get; set; }
+
+    /// <summary>notify-keyspace-events.</summary>
+    public KeyEventKinds Kinds
+    {
+        get => (KeyEventKinds)Volatile.Read(ref _kinds);
+        set => Volatile.Write(ref _kinds, (int)value);
+    }
+
+    /// <summary>Keys deleted because their time was over.</summary>
+    public long ExpiredCount => Interlocked.Read(ref _expiredCount);
+
+    public bool Wants(KeyEventKinds kinds) =>
+        (Kinds & kinds) != 0 && (Kinds & (KeyEventKinds.ByKey | KeyEventKinds.ByEvent)) != 0
+        && (!Channels.IsEmpty || SubscribedNodes.Length > 0);
+
+    public void Notify(int database, KeyEventKinds kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
+    {
+        if (!Wants(kind))
+            return;
+        if (Kinds.HasFlag(KeyEventKinds.ByKey))
+            Publish([.. Encoding.ASCII.GetBytes($"__keyspace@{database}__:"), .. key], name);
+        if (Kinds.HasFlag(KeyEventKinds.ByEvent))
+            Publish([.. Encoding.ASCII.GetBytes($"__keyevent@{database}__:"), .. name], key);
+    }
+
+    public void NotifyExpired(int database, ReadOnlySpan<byte> key)
+    {
+        Interlocked.Increment(ref _expiredCount);
+        Notify(database, KeyEventKinds.Expired, "expired"u8, key);
+    }
+
+    internal void Reset() => Interlocked.Exchange(ref _expiredCount, 0);
+
+    private void Publish(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
+    {
+        Channels.Publish(ChannelKind.Plain, channel, message);
+        if (SubscribedNodes is { Length: > 0 } nodes)
+            Relay?.Publish(nodes, ChannelKind.RemoteEvent, channel, message);
+    }
+}

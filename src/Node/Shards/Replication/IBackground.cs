@@ -1,0 +1,33 @@
+namespace ShardStore.Node.Shards.Replication;
+
+/// <summary>One of the methods of <see cref="IBackground"/>.</summary>
+public delegate void BackgroundRunner(Action work, Action<Exception?> done);
+
+/// <summary>Runs disk and compression work off the loop and brings its result back onto it. The simulator runs both
+/// in its one thread, some virtual time apart.</summary>
+public interface IBackground
+{
+    /// <summary><paramref name="work"/> elsewhere, then <paramref name="done"/> on the loop with null or the
+    /// exception that ended it.</summary>
+    void Run(Action work, Action<Exception?> done);
+
+    /// <summary>The same for work that nobody waits for: it gets what others leave of the processor.</summary>
+    void RunAtLeisure(Action work, Action<Exception?> done) => Run(work, done);
+
+    /// <summary>The same for work that may compute for seconds, and would starve the thread pool.</summary>
+    void RunLong(Action work, Action<Exception?> done) => Run(work, done);
+
+    /// <summary>The same for one of a long series of steps. It keeps its share of the processor on a busy node, but
+    /// requests run first.</summary>
+    void RunBulk(Action work, Action<Exception?> done) => Run(work, done);
+
+    /// <summary>The same for a write that may hold large values, of which only a few may run at the same time.
+    /// </summary>
+    void RunLargeWrite(Action work, Action<Exception?> done) => Run(work, done);
+
+    /// <summary>The same for a read. Reads have a limit of their own, so that they cannot hold up the log.</summary>
+    void RunLargeRead(Action work, Action<Exception?> done) => Run(work, done);
+
+    /// <summary>The same for work that mostly waits for the disk, much of which may run at the same time.</summary>
+    void RunDiskRead(Action work, Action<Exception?> done) => Run(work, done);
+}

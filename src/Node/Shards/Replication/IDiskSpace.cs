@@ -1,0 +1,36 @@
+namespace ShardStore.Node.Shards.Replication;
+
+/// <summary>How full the disk of the data directory is. Some of it is kept back: for the log's votes, terms and
+/// compaction, for checkpoints, which free the log behind them, and for entries that are already on their way.
+/// </summary>
+public interface IDiskSpace
+{
+    /// <summary>Less is free than the reserve: new writes are refused, everything else goes on.</summary>
+    bool IsLow { get; }
+
+    /// <summary>Entries that come to more wait for room before they reach the log. Where hardly anything is left only
+    /// small ones go on, deletes and a new leader's first among them; where nothing is, none. Unit: bytes.</summary>
+    long EntryBytesMax { get; }
+
+    /// <summary>What a client is told whose write is refused.</summary>
+    string Refusal { get; }
+
+    /// <summary>True when that much can be written and entries of any size still go on.</summary>
+    bool HasRoomFor(long bytes);
+}
+
+/// <summary>A disk that never fills: where stores and logs are in memory.</summary>
+public sealed class AmpleSpace : IDiskSpace
+{
+    public static readonly AmpleSpace Instance = new();
+
+    private AmpleSpace()
+    {
+    }
+
+    public bool IsLow => false;
+    public long EntryBytesMax => long.MaxValue;
+    public string Refusal => "";
+
+    public bool HasRoomFor(long bytes) => true;
+}

@@ -1,0 +1,90 @@
+using System.Diagnostics;
+using ShardStore.Engine;
+using ShardStore.Node.Shards.Requests;
+using ShardStore.Node.Shards.Telemetry;
+using ShardStore.Storage;
+
+namespace ShardStore.Node.Shards.Replication;
+
+/// <summary>One loop's own way into a shard: a reader of the store, what commands see of it, and the counts of what was
+/// served. Used by that loop alone.</summary>
+internal sealed class LeasedReader : IRecordReader
+{
+    private readonly IStoreReader _store;
+    private readonly ReadContext _context;
+    private StoreRead _last;
+    private bool _mayWait;
+
+    public LeasedReader(IStoreReader store, DeletionHistory deletions, MeterPart meter)
+    {
+        _store = store;
+        Meter = meter;
+        _context = new ReadContext(new KeyReader(this) { Deletions = deletions }, Random.Shared.Next());
+    }
+
+    public MeterPart Meter { get; }
+
+    /// <summary>The store was cleared or replaced: there is a new one to read.</summary>
+    public bool IsClosed => _store.IsClosed;
+
+    /// <summary>After a read that does not count: a value is on disk or large.</summary>
+    public bool IsSlow => _last == StoreRead.Slow;
+
+    /// <summary>The last read used pages of a collection, so it is consistent only if nothing was written meanwhile.
+    /// </summary>
+    public bool UsedPages { get; private set; }
+
+    private bool IsSure => _last is StoreRead.Found or StoreRead.Missing;
+
+    /// <summary>Executes a command that only reads its keys. False: the reply does not count, for a record is on disk,
+    /// large or just being written, or was found expired by this node's clock alone.</summary>
+    public bool TryRead(ClientRequest request, long nowMs, long clockMs, bool mayWait = false)
+    {
+        _mayWait = mayWait;
+        _last = StoreRead.Missing;
+        UsedPages = false;
+        _context.Keys.Budget.Reset(isLimited: !mayWait);
+        try
+        {
+            return CommandExecutor.Read(request, _context, Math.Max(nowMs, clockMs), clockMs) && IsSure;
+        }
+        // A page that is missing or does not fit is probably being written. Only the store's own thread can tell.
+        catch (Exception stopped) when (stopped is BudgetExceededException or StorageCorruptException)
+        {
+            _last = IsSlow || stopped is BudgetExceededException ? StoreRead.Slow : StoreRead.Unsure;
+            return false;
+        }
+    }
+
+    public bool HoldsSlow(int database, ReadOnlySpan<byte> key) => _store.IsSlow(Databases.KeysOf(database), key);
+
+    public WriteSize SizeOf(ClientRequest write)
+    {
+        (_mayWait, _last) = (false, StoreRead.Missing);
+        _context.Keys.Budget.Reset(isLimited: false);
+        var size = WriteSize.Of(write, _context);
+        return IsSure ? size : WriteSize.Unknown;
+    }
+
+    /// <summary>
+    /// A read may take less than a microsecond, but the rounding errors cancel out in the sums. The reads of a run
+    /// share its time. Those of a follower are demand for the leader to count.
+    /// </summary>
+    public void Count(ClientRequest request, long startMicros, long nowMicros, int runLength = 1)
+    {
+        if (request.ReadIndex == 0)
+            Meter.AddRead(request.PayloadBytes, request.Reply.Length);
+        request.CpuTicks = (nowMicros - startMicros) * (Stopwatch.Frequency / 1_000_000) / runLength;
+        Meter.AddCpuTicks(request.CpuTicks);
+        Meter.Latency.Record(nowMicros - request.SubmittedMicros);
+    }
+
+    bool IRecordReader.TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)
+    {
+        UsedPages |= space == KeySpace.Page;
+        // One record that cannot be read is enough.
+        if (IsSure)
+            _last = _store.TryRead(space, key, into, _mayWait);
+        return _last == StoreRead.Found;
+    }
+}

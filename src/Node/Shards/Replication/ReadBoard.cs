@@ -1,0 +1,72 @@
+using System.Runtime.CompilerServices;
+using ShardStore.Node.Network.Clocks;
+using ShardStore.Node.Shards.Requests;
+using ShardStore.Node.Shards.Telemetry;
+
+namespace ShardStore.Node.Shards.Replication;
+
+/// <summary>Where a node's loops find the shards that they may read themselves, by shard id.</summary>
+public sealed class ReadBoard(int loops, IClock clock)
+{
+    private readonly Lock _opening = new();
+    private volatile LeasedReads?[] _shards = [];
+
+    /// <summary>For a replica that begins; in the place of the one before.</summary>
+    public LeasedReads Open(ShardMeter meter)
+    {
+        var reads = new LeasedReads(loops, meter, clock);
+        lock (_opening)
+        {
+            var shards = _shards;
+            if (meter.ShardId >= shards.Length)
+                Array.Resize(ref shards, 2 * (meter.ShardId + 1));
+            Volatile.Write(ref shards[meter.ShardId], reads);
+            _shards = shards;
+        }
+        return reads;
+    }
+
+    public LeasedReads? Find(int shard) =>
+        _shards is var shards && shard < shards.Length ? Volatile.Read(ref shards[shard]) : null;
+
+    /// <summary>
+    /// Answers a command that only reads keys of one shard, on the loop of its connection. If it returns false, the
+    /// shard's loop must answer.
+    /// </summary>
+    public bool TryAnswer(int loop, ClientRequest request) =>
+        request.Spec.ReadsKeysOnly && Find(request.ShardId)?.TryRead(loop, request) == LeasedRead.Answered;
+
+    /// <summary>
+    /// Returns how many reads of a run it has answered, from the first on. One reading of the clock confirms all their
+    /// leases.
+    /// </summary>
+    public int Answer(int loop, ReadOnlySpan<ClientRequest> run)
+    {
+        var readers = default(RunReaders);
+        var (count, startMicros, untilMicros) = (0, clock.MonotonicMicros, long.MaxValue);
+        foreach (var read in run)
+        {
+            if (Find(read.ShardId) is not { } shard
+                || shard.Execute(loop, read, startMicros, out var leaseMicros) != LeasedRead.Answered)
+                break;
+            untilMicros = Math.Min(untilMicros, leaseMicros);
+            readers[count++] = shard.ReaderOf(loop);
+        }
+        var nowMicros = clock.MonotonicMicros;
+        var isLeased = nowMicros < untilMicros;
+        for (var i = 0; i < count; i++)
+        {
+            if (isLeased)
+                readers[i].Count(run[i], startMicros, nowMicros, count);
+            else
+                LeasedReads.Discard(run[i]);
+        }
+        return isLeased ? count : 0;
+    }
+
+    [InlineArray(IRequestRouter.RunReadsMax)]
+    private struct RunReaders
+    {
+        private LeasedReader _first;
+    }
+}

@@ -1,0 +1,308 @@
+using ShardStore.Raft;
+using ShardStore.Storage;
+using ShardStore.Storage.Log;
+
+namespace ShardStore.Node.Shards.Replication;
+
+/// <summary>Takes one checkpoint into the next generation's directory, opens it, proves its content hash, and only
+/// then hands it to the group. Chunks are written in the background, all together that have come meanwhile.</summary>
+public sealed class SnapshotReceiver
+{
+    private const long SilenceMicrosMax = 60_000_000;
+    private const int QueuedChunksMax = 64;
+
+    /// <summary>Written before the sender hears of it: few, so that it never waits for a word.</summary>
+    private const int ChunksAtOnceMax = 8;
+
+    /// <summary>Of the content that is checked in one go while there are clients: they would feel a core that is busy
+    /// for long. The next part waits for a tick.</summary>
+    private const long CheckedBytesMax = 8 << 20;
+
+    private readonly ReplicaHost _host;
+    private readonly ReplicaGroup _group;
+    private readonly SnapshotOffer _offer;
+    private readonly int _fromNode;
+    private readonly uint _generation;
+    private readonly string _directory;
+    private readonly Queue<ArrivedChunk> _chunks = new();
+    private readonly List<ArrivedChunk> _writing = [];
+    private ISnapshotReceiver? _files;
+    private IKeyValueStore? _opened;
+    private ContentCheck? _check;
+    private StoreCatchUp? _catchUp;
+    private bool _busy;
+    private bool _closed;
+    private bool _cleaned;
+    private long _heardMicros;
+
+    /// <summary>Begins to receive into the directory of <paramref name="generation"/>, which no other transfer of
+    /// this process has used: an earlier one may still be writing into its own.</summary>
+    public SnapshotReceiver(
+        ReplicaHost host, ReplicaGroup group, int fromNode, SnapshotOffer offer, uint generation)
+    {
+        _host = host;
+        _group = group;
+        _fromNode = fromNode;
+        _offer = offer;
+        _generation = generation;
+        _directory = group.Identity.DirectoryOf(generation);
+        _heardMicros = host.NowMicros;
+        Run(
+            () =>
+            {
+                // Left-overs of an earlier process are of another checkpoint, and need not be whole: a store's chunks
+                // would be refused behind them.
+                host.Stores.Delete(_directory);
+                _files = host.Stores.Receive(_directory);
+            },
+            Acknowledge);
+    }
+
+    public SnapshotKey Key => _offer.Key;
+
+    /// <summary>What the checkpoint holds.</summary>
+    public LogIndex Index => new(_offer.State.AppliedIndex);
+
+    public int FromNode => _fromNode;
+
+    /// <summary>When the sender last said anything.</summary>
+    public long HeardMicros => _heardMicros;
+
+    public bool IsOver(long nowMicros) => _group.Stopped || nowMicros - _heardMicros > SilenceMicrosMax;
+
+    public void OnChunk(ArrivedChunk chunk)
+    {
+        _heardMicros = _host.NowMicros;
+        if (_chunks.Count >= QueuedChunksMax)
+        {
+            chunk.Message.Dispose();
+            return;
+        }
+        _chunks.Enqueue(chunk);
+        WriteNext();
+    }
+
+    /// <summary>The sender asks where this transfer stands. It is told at once, also in the middle of a write or
+    /// while the store is opened, which takes long: a chunk too many is harmless, a sender that gives up is not.
+    /// </summary>
+    public void OnOfferedAgain()
+    {
+        _heardMicros = _host.NowMicros;
+        if (_files is not null)
+            Acknowledge();
+    }
+
+    /// <summary>Each tick: goes on with the check, or with a checkpoint that this replica has not got to yet.</summary>
+    public void Tick()
+    {
+        if (_busy)
+            return;
+        if (_check is not null)
+            CheckPart();
+        else if (_catchUp is not null)
+            CatchUp();
+    }
+
+    public void Close()
+    {
+        _closed = true;
+        if (!_busy)
+            Clean();
+    }
+
+    private void WriteNext()
+    {
+        if (_busy || _files is null)
+            return;
+        var next = _files.NextChunk;
+        while (_writing.Count < ChunksAtOnceMax && _chunks.TryDequeue(out var chunk))
+        {
+            // One that was sent again is there already; one behind a gap will be sent again.
+            if (chunk.Number == next + _writing.Count)
+                _writing.Add(chunk);
+            else
+                chunk.Message.Dispose();
+        }
+        if (_writing.Count > 0)
+            Run(WriteChunks, OnWritten);
+    }
+
+    private void WriteChunks()
+    {
+        foreach (var chunk in _writing)
+        {
+            _files!.WriteChunk(chunk.Number, chunk.Bytes.Span);
+            chunk.Message.Dispose();
+        }
+        _writing.Clear();
+    }
+
+    private void OnWritten()
+    {
+        Acknowledge();
+        if (_files!.NextChunk == _offer.ChunkCount)
+            Run(CompleteAndOpen, CheckPart);
+        else
+            WriteNext();
+    }
+
+    private void CompleteAndOpen()
+    {
+        _files!.Complete();
+        _files.Dispose();
+        _opened = _host.Stores.Open(_directory, out var state);
+        if (state?.AppliedIndex != _offer.State.AppliedIndex)
+        {
+            throw new StorageCorruptException(
+                _directory, 0, $"a checkpoint at index {_offer.State.AppliedIndex}, found {state?.AppliedIndex}");
+        }
+        _check = new ContentCheck(_opened);
+    }
+
+    private void CheckPart()
+    {
+        var bytes = _host.Snapshots.HasClients ? CheckedBytesMax : long.MaxValue;
+        Run(() => Check(bytes), OnChecked);
+    }
+
+    private void Check(long bytes)
+    {
+        if (!_check!.Advance(bytes))
+            return;
+        if (_check.Hash != _offer.ContentHash)
+        {
+            throw new StorageCorruptException(
+                _directory, 0, $"content hash {_offer.ContentHash:x} at index {Index}, found {_check.Hash:x}");
+        }
+        _check = null;
+    }
+
+    private void OnChecked()
+    {
+        if (_check is null)
+            Install();
+        else if (!_host.Snapshots.HasClients)
+            CheckPart();
+    }
+
+    private void Install() => WhenFree(InstallNow);
+
+    private void InstallNow()
+    {
+        var state = _offer.State;
+        var point = new SnapshotPoint(
+            new LogIndex(state.AppliedIndex), new Term(state.AppliedTerm),
+            CheckedConfiguration.Decode(_directory, state.Configuration));
+        if (_group.InstallSnapshot(point, _opened!, _generation, state.ClockMs))
+            _opened = null;
+        if (_host.Damage.IsSound(_group))
+            End(installed: true);
+        else
+            Run(() => _catchUp = new StoreCatchUp(_group, _host.Log, _opened!, state), CatchUp);
+    }
+
+    /// <summary>The log here holds what the checkpoint ends with, so to the core it is no news; but the store is
+    /// damaged and this one is whole. It is brought up to what is applied, most of it in the background, and put in
+    /// place. </summary>
+    private void CatchUp()
+    {
+        var applied = _group.Raft.AppliedIndex.Value;
+        if (_group.Checkpoints.CutPosition > Index.Value)
+            End(installed: false);
+        else if (!_catchUp!.IsNear(applied))
+            Run(() => _catchUp.Advance(applied), CatchUp);
+        else if (applied >= _catchUp.Applied)
+            WhenFree(() => Finish(_catchUp));
+    }
+
+    private void Finish(StoreCatchUp catchUp)
+    {
+        var applied = _group.Raft.AppliedIndex.Value;
+        try
+        {
+            catchUp.Advance(applied);
+        }
+        catch (Exception failure) when (failure is IOException or StorageCorruptException)
+        {
+            _host.OnBackgroundFailure(_group, "bringing a received checkpoint up to date", failure);
+            End(installed: false);
+            return;
+        }
+        _group.ReplaceStore(_opened!, _generation, catchUp.ClockMs, Index);
+        _opened = null;
+        End(installed: true);
+    }
+
+    private void End(bool installed)
+    {
+        _catchUp = null;
+        Reply(SnapshotMessages.Done(Key, installed));
+        _host.Snapshots.Forget(this);
+    }
+
+    private void Acknowledge() => Reply(SnapshotMessages.Progress(Key, _files!.NextChunk));
+
+    private void Reply(byte[] bytes) => _host.Transport.SendBulk(_fromNode, SnapshotMessages.Channel, bytes);
+
+    /// <summary>The group's store is not replaced while an entry is being applied to it elsewhere.</summary>
+    private void WhenFree(Action then)
+    {
+        _busy = true;
+        _group.Applier.WhenFree(() => OnRun(null, then));
+    }
+
+    private void Run(Action work, Action then)
+    {
+        _busy = true;
+        _host.Background.RunAtLeisure(work, failure => OnRun(failure, then));
+    }
+
+    private void OnRun(Exception? failure, Action then)
+    {
+        _busy = false;
+        if (failure is not null)
+        {
+            _host.OnBackgroundFailure(_group, "receiving a checkpoint", failure);
+            End(installed: false);
+        }
+        if (_closed)
+            Clean();
+        else if (_group.Stopped)
+            _host.Snapshots.Forget(this);
+        else
+            then();
+    }
+
+    /// <summary>Leaves nothing behind that is not the group's own store by now.</summary>
+    private void Clean()
+    {
+        if (_cleaned)
+            return;
+        _cleaned = true;
+        var files = _files;
+        var unused = _opened;
+        (_files, _opened) = (null, null);
+        if (!_group.Stopped && _group.Identity.Generation == _generation)
+            return;
+        _host.Background.RunAtLeisure(
+            () =>
+            {
+                files?.Dispose();
+                unused?.Dispose();
+                _host.Stores.Delete(_directory);
+            },
+            failure => _host.NoteBackground(_group, "deleting an unusable checkpoint", failure));
+    }
+}
+
+/// <summary>A chunk in the message that brought it.</summary>
+public readonly record struct ArrivedChunk(int Number, ReadOnlyMemory<byte> Bytes, PooledBytes Message);
+
+/// <summary>A membership as it was stored beside a checkpoint or in the log.</summary>
+public static class CheckedConfiguration
+{
+    public static Configuration Decode(string where, ReadOnlySpan<byte> bytes) =>
+        ConfigurationCodec.TryDecode(bytes, out var configuration) is { } problem
+            ? throw new StorageCorruptException(where, 0, $"a valid membership: {problem}")
+            : configuration;
+}

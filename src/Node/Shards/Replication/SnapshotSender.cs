@@ -1,0 +1,146 @@
+using ShardStore.Raft;
+using ShardStore.Storage;
+
+namespace ShardStore.Node.Shards.Replication;
+
+/// <summary>Streams one checkpoint to one follower while the group goes on serving. The receiver's progress is the
+/// credit: at most <see cref="WindowChunks"/> are on the way.</summary>
+public sealed class SnapshotSender(ReplicaHost host, ReplicaGroup group, SnapshotKey key)
+{
+    /// <summary>What a receiver keeps in its queue.</summary>
+    private const int WindowChunks = 64;
+
+    private const long SilenceMicrosMax = 60_000_000;
+    private const long ReofferMicros = 3_000_000;
+
+    /// <summary>Longest wait for a newer checkpoint where an older one would do.</summary>
+    private const long NewerMicrosMax = 2_000_000;
+
+    private readonly SendBudget _budget = new();
+    private ISnapshotSource? _source;
+    private ChunkReadAhead? _chunks;
+    private int _acknowledged;
+    private bool _awaitingAnswer;
+    private bool _offered;
+    private long _offeredMicros;
+    private long _heardMicros = host.NowMicros;
+    private readonly long _beganMicros = host.NowMicros;
+    private readonly LogIndex _wished = group.Checkpoints.IsOutdated ? group.Checkpoints.Applied : default;
+
+    public SnapshotKey Key => key;
+
+    /// <summary>An older checkpoint is of no use to the receiver.</summary>
+    public LogIndex AtLeast { get; set; }
+
+    /// <summary>The receiver asked for it in the place of a damaged store; the core knows nothing of it.</summary>
+    public bool IsRepair { get; init; }
+
+    public ReplicaGroup Group => group;
+
+    public LogIndex Index { get; private set; }
+
+    public long TotalBytes => _source?.TotalBytes ?? 0;
+
+    public int ChunkCount => _source?.ChunkCount ?? 0;
+
+    /// <summary>About how much of <see cref="TotalBytes"/> the receiver has.</summary>
+    public long AcknowledgedBytes => TotalBytes * _acknowledged / Math.Max(1, ChunkCount);
+
+    /// <summary>True when the transfer should end unfinished: silence, or this replica no longer leads.</summary>
+    public bool IsOver(long nowMicros) =>
+        group.Stopped || group.Raft.Role != RaftRole.Leader || nowMicros - _heardMicros > SilenceMicrosMax;
+
+    /// <summary>Sends as much as window, budget and the connection allow.</summary>
+    public void Pump()
+    {
+        if ((!_offered || host.NowMicros - Math.Max(_heardMicros, _offeredMicros) > ReofferMicros) && !TryOffer())
+            return;
+        if (_awaitingAnswer)
+            return;
+        while (_chunks!.TryPeek(out var message) && MaySend
+            && host.Transport.SendBulk(ReplicaHost.NodeOf(key.To), SnapshotMessages.Channel, message))
+        {
+            _budget.Spend(message.Length);
+            host.Snapshots.Sent(this, message.Length);
+            _chunks.Pop();
+        }
+        _chunks.ReadUpTo(Math.Min(ChunkCount, _acknowledged + WindowChunks));
+    }
+
+    private bool MaySend =>
+        _budget.IsLeft(host.NowMicros, host.Snapshots.BytesPerSecond) && host.Snapshots.MaySend;
+
+    public void OnProgress(int nextChunk)
+    {
+        _heardMicros = host.NowMicros;
+        if (nextChunk < 0 || nextChunk > ChunkCount)
+            return;
+        _acknowledged = nextChunk;
+        if (_awaitingAnswer)
+        {
+            // The answer to an offer: whatever was on a broken connection is sent again from here.
+            _awaitingAnswer = false;
+            _chunks!.RestartAt(nextChunk);
+        }
+        Pump();
+    }
+
+    public void Close() => _chunks?.Close();
+
+    /// <summary>Offers the checkpoint, and again after a silence: the same transfer goes on where its receiver
+    /// stands.</summary>
+    private bool TryOffer()
+    {
+        if (_source is null && !TryOpenSource())
+            return false;
+        Index = new LogIndex(_source!.State.AppliedIndex);
+        var offer = new SnapshotOffer(
+            key, group.Identity.Replica, _source.State, _source.ContentHash, _source.TotalBytes, _source.ChunkCount);
+        var bytes = SnapshotMessages.Offer(offer);
+        if (!host.Transport.SendBulk(ReplicaHost.NodeOf(key.To), SnapshotMessages.Channel, bytes))
+            return false;
+        _offered = true;
+        _awaitingAnswer = true;
+        _offeredMicros = host.NowMicros;
+        return true;
+    }
+
+    /// <summary>False when there is no checkpoint that would do; one is then asked for. A damaged store is no source:
+    /// its replica stops leading as soon as another can.</summary>
+    private bool TryOpenSource()
+    {
+        if (!host.Damage.IsSound(group))
+            return false;
+        try
+        {
+            var newest = group.Machine.Store.OpenSnapshot();
+            var least = host.NowMicros - _beganMicros < NewerMicrosMax && _wished > AtLeast ? _wished : AtLeast;
+            if (newest?.State.AppliedIndex >= least.Value)
+            {
+                _source = newest;
+                _chunks = new ChunkReadAhead(host.Background, key, newest) { OnRead = OnRead };
+                return true;
+            }
+            newest?.Dispose();
+            group.Checkpoints.Want();
+        }
+        catch (StorageCorruptException damage)
+        {
+            host.Damage.Report(group, damage);
+        }
+        return false;
+    }
+
+    private void OnRead(Exception? failure)
+    {
+        if (failure is null)
+        {
+            Pump();
+            return;
+        }
+        if (failure is StorageCorruptException damage)
+            host.Damage.Report(group, damage);
+        host.OnBackgroundFailure(group, "reading a checkpoint to send it", failure);
+        host.Snapshots.Finish(this, installed: false);
+    }
+}

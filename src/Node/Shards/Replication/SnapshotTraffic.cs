@@ -1,0 +1,275 @@
+using System.Buffers;
+using ShardStore.Balancer;
+using ShardStore.Raft;
+
+namespace ShardStore.Node.Shards.Replication;
+
+/// <summary>All checkpoints under way from and to this node. Owned by the loop; reading, compressing, writing and
+/// opening happen in the background.</summary>
+public sealed class SnapshotTraffic(ReplicaHost host)
+{
+    private readonly Dictionary<SnapshotKey, SnapshotSender> _sending = [];
+    private readonly Dictionary<ulong, SnapshotReceiver> _receiving = [];
+    private readonly Dictionary<ReplicaId, uint> _generations = [];
+    private readonly SortedDictionary<ReplicaId, SentCopy> _copies = [];
+    private readonly TransferPace _pace = new();
+    private readonly SendBudget _budget = new();
+    private ulong _nextTransfer;
+    private long _sentBefore;
+
+    /// <summary>Followers of which it is remembered what they were sent.</summary>
+    private const int CopiesMax = 1000;
+
+    /// <summary>Those of the policy in force: what one copy may send a second, and how many of them a node should have
+    /// under way.</summary>
+    public MoveLimits Limits { get; set; } = new();
+
+    public IEnumerable<SnapshotSender> Sending => _sending.Values;
+
+    /// <summary>Index of the checkpoint that is on its way to a follower, or null.</summary>
+    public LogIndex? IndexSentTo(ReplicaGroup group, ReplicaId follower)
+    {
+        foreach (var sender in _sending.Values)
+        {
+            if (sender.Group == group && sender.Key.To == follower)
+                return sender.Index;
+        }
+        return null;
+    }
+
+    /// <summary>Bytes (as sent) since start.</summary>
+    public long SentBytes { get; private set; }
+
+    /// <summary>Bytes (as received) since start.</summary>
+    public long ReceivedBytes { get; private set; }
+
+    /// <summary>This loop's part of what the node may send: 0 to 1.</summary>
+    public double Share { get; set; } = 1;
+
+    /// <summary>What one copy may send a second now. Unit: bytes.</summary>
+    public double BytesPerSecond => Math.Min(Limits.BytesPerSecondMax, _pace.BytesPerSecond);
+
+    /// <summary>Whether anybody asked this node anything lately.</summary>
+    public bool HasClients { get; private set; }
+
+    /// <summary>Each second: how clients are answered by the nodes of the cluster.</summary>
+    public void Observe(IReadOnlyCollection<NodeLatency> nodes)
+    {
+        HasClients = nodes.Any(node => node.Node == host.Options.Node && node.MicrosP99 > 0);
+        var sent = SentBytes - _sentBefore;
+        _sentBefore = SentBytes;
+        if (_sending.Count == 0)
+            _pace.Learn(nodes);
+        else
+            _pace.Adapt([.. nodes.Where(node => TakesPart(node.Node))], sent);
+    }
+
+    private bool TakesPart(int node) =>
+        node == host.Options.Node || _sending.Keys.Any(key => ReplicaHost.NodeOf(key.To) == node);
+
+    /// <summary>What a follower was sent by this node since it leads its group.</summary>
+    public SentCopy CopyTo(ReplicaId follower) => _copies.GetValueOrDefault(follower);
+
+    /// <summary>Starts streaming the newest checkpoint to a follower. Without one, asks for one and tries again.
+    /// </summary>
+    public void StartSending(ReplicaGroup group, ReplicaId follower)
+    {
+        // One that was asked for does the same, but the core knows nothing of it.
+        if (SenderTo(group, follower) is { } repair)
+            Finish(repair, installed: false);
+        // Compaction can cause a checkpoint before the first entry, and a new replica would never install that one.
+        Start(group, follower, new LogIndex(1), isRepair: false);
+    }
+
+    /// <summary>A replica asks for a copy of the store in the place of its own, which is damaged; it needs one at
+    /// <paramref name="atLeast"/> or later. Null, or why it gets none.</summary>
+    public string? TryStartRepair(ReplicaGroup group, ReplicaId replica, LogIndex atLeast)
+    {
+        if (!host.Damage.IsSound(group))
+            return $"this node's replica of group {group.Id} is also corrupt";
+        if (!group.Raft.TryGetProgress(replica, out _))
+            return $"replica {replica} is not a member of group {group.Id}";
+        // The replica may have asked for entries that were never committed, and that no checkpoint will reach soon.
+        if (SenderTo(group, replica) is { } sender)
+            sender.AtLeast = sender.IsRepair ? atLeast : sender.AtLeast;
+        else
+            Start(group, replica, atLeast, isRepair: true);
+        return null;
+    }
+
+    /// <summary>True while a checkpoint is on its way from a node that was heard since.</summary>
+    public bool IsComing(ReplicaGroup group, int fromNode, long sinceMicros) =>
+        _receiving.TryGetValue(group.Id, out var receiver) && receiver.FromNode == fromNode
+        && receiver.HeardMicros >= sinceMicros;
+
+    /// <summary>Index of the checkpoint that is on its way to this replica, or null.</summary>
+    public LogIndex? IndexComingTo(ReplicaGroup group) => _receiving.GetValueOrDefault(group.Id)?.Index;
+
+    private SnapshotSender? SenderTo(ReplicaGroup group, ReplicaId follower) =>
+        _sending.Values.FirstOrDefault(sender => sender.Group == group && sender.Key.To == follower);
+
+    private void Start(ReplicaGroup group, ReplicaId follower, LogIndex atLeast, bool isRepair)
+    {
+        var transfer = (host.NextSeed() & 0xFFFF_FFFF_0000_0000UL) | ++_nextTransfer;
+        var key = new SnapshotKey(group.Id, follower, transfer);
+        _sending[key] = new SnapshotSender(host, group, key) { AtLeast = atLeast, IsRepair = isRepair };
+    }
+
+    /// <summary>A message of the snapshot channel; disposes it, or has the receiver of its chunk do so.</summary>
+    public void OnBulk(int fromNode, PooledBytes message)
+    {
+        var isRead = SnapshotMessages.TryReadHead(message.Memory, out var type, out var key, out var body);
+        if (isRead && type == SnapshotMessageType.Chunk && _receiving.TryGetValue(key.Group, out var receiver)
+            && receiver.Key == key)
+        {
+            ReceivedBytes += message.Memory.Length;
+            receiver.OnChunk(new ArrivedChunk((int)SnapshotMessages.ReadNumber(body), body[8..], message));
+            return;
+        }
+        if (isRead)
+            OnMessage(fromNode, type, key, body);
+        message.Dispose();
+    }
+
+    private void OnMessage(int fromNode, SnapshotMessageType type, SnapshotKey key, ReadOnlyMemory<byte> body)
+    {
+        switch (type)
+        {
+            case SnapshotMessageType.Offer:
+                OnOffer(fromNode, key, body);
+                break;
+            case SnapshotMessageType.Progress when _sending.TryGetValue(key, out var sender):
+                sender.OnProgress((int)SnapshotMessages.ReadNumber(body));
+                break;
+            case SnapshotMessageType.Done when _sending.TryGetValue(key, out var sender):
+                Finish(sender, SnapshotMessages.ReadNumber(body) == 1);
+                break;
+        }
+    }
+
+    public void Tick(long nowMicros)
+    {
+        foreach (var sender in _sending.Values.ToArray())
+        {
+            if (sender.IsOver(nowMicros))
+                Finish(sender, installed: false);
+            else
+                sender.Pump();
+        }
+        foreach (var receiver in _receiving.Values.ToArray())
+        {
+            if (receiver.IsOver(nowMicros))
+                Forget(receiver);
+            else
+                receiver.Tick();
+        }
+    }
+
+    /// <summary>False while this loop has sent as much as it may.</summary>
+    public bool MaySend => _budget.IsLeft(host.NowMicros, Share * Limits.ReplicaMovesPerNodeMax * BytesPerSecond);
+
+    public void Sent(SnapshotSender sender, int bytes)
+    {
+        _budget.Spend(bytes);
+        SentBytes += bytes;
+        var before = CopyTo(sender.Key.To);
+        _copies[sender.Key.To] = new SentCopy(sender.TotalBytes, before.WireBytes + bytes);
+        if (_copies.Count > CopiesMax)
+            _copies.Remove(_copies.Keys.First());
+    }
+
+    public void Finish(SnapshotSender sender, bool installed)
+    {
+        _sending.Remove(sender.Key);
+        sender.Close();
+        if (!sender.Group.Stopped && !sender.IsRepair)
+        {
+            sender.Group.Raft.ReportSnapshot(sender.Key.To, sender.Index, installed);
+            host.MarkDirty(sender.Group);
+        }
+    }
+
+    /// <summary>Ends a transfer to this node, finished or not.</summary>
+    public void Forget(SnapshotReceiver receiver)
+    {
+        if (_receiving.TryGetValue(receiver.Key.Group, out var running) && running == receiver)
+            _receiving.Remove(receiver.Key.Group);
+        receiver.Close();
+    }
+
+    private void OnOffer(int fromNode, SnapshotKey key, ReadOnlyMemory<byte> body)
+    {
+        var group = host.Group(key.Group);
+        if (group is null || group.Identity.Replica != key.To
+            || !SnapshotMessages.TryReadOffer(key, body, out var offer))
+            return;
+        if (_receiving.TryGetValue(key.Group, out var running))
+        {
+            if (running.Key == key)
+            {
+                running.OnOfferedAgain();
+                return;
+            }
+            Forget(running);
+        }
+        _receiving[key.Group] = new SnapshotReceiver(host, group, fromNode, offer!, NextGeneration(group));
+    }
+
+    /// <summary>A transfer that was given up may still be writing in its directory: the next one takes another.
+    /// </summary>
+    internal uint NextGeneration(ReplicaGroup group)
+    {
+        var replica = group.Identity.Replica;
+        var generation = Math.Max(group.Identity.Generation, _generations.GetValueOrDefault(replica)) + 1;
+        return _generations[replica] = generation;
+    }
+}
+
+/// <summary>Size of a copy, and what went over the wire for it: less where it was compressed, more where it was sent
+/// again.</summary>
+public readonly record struct SentCopy(long Bytes, long WireBytes);
+
+/// <summary>So many bytes a second, a little of it saved up: what is sent goes out evenly, not in one burst a tick.
+/// </summary>
+internal sealed class SendBudget
+{
+    private const double SecondsSaved = 0.05;
+    private double _bytes;
+    private long _filledMicros;
+
+    /// <summary>Whether anything may be sent now. A message may overdraw it, the next one then waits.</summary>
+    public bool IsLeft(long nowMicros, double bytesPerSecond)
+    {
+        var seconds = Math.Max(0, nowMicros - _filledMicros) / 1e6;
+        _filledMicros = nowMicros;
+        _bytes = Math.Min(SecondsSaved * bytesPerSecond, _bytes + (seconds * bytesPerSecond));
+        return _bytes > 0;
+    }
+
+    public void Spend(int bytes) => _bytes -= bytes;
+}
+
+/// <summary>A copy of bytes in an array that is used again once it is disposed. One that is forgotten is collected as
+/// any other.</summary>
+public sealed class PooledBytes : IDisposable
+{
+    private byte[]? _array;
+
+    public PooledBytes(ReadOnlySpan<byte> bytes)
+    {
+        _array = ArrayPool<byte>.Shared.Rent(bytes.Length);
+        bytes.CopyTo(_array);
+        Memory = _array.AsMemory(0, bytes.Length);
+    }
+
+    public ReadOnlyMemory<byte> Memory { get; private set; }
+
+    public void Dispose()
+    {
+        if (_array is null)
+            return;
+        Memory = default;
+        ArrayPool<byte>.Shared.Return(_array);
+        _array = null;
+    }
+}
