@@ -72,4 +72,14 @@ public class Invocation
     }
 
     public void Prefetch() => CpuCache.Prefetch(this, PrefetchedLines);
+
+    /// <summary>Forgets the previous call, except for its arguments and its scripts.</summary>
+    protected void Reset(int protocol)
+    {
+        Reply.Clear();
+        (Reply.Protocol, Reply.MayOverdraw) = (protocol, false);
+        (Spec, IsWrite, Ticket, Writer) = (CommandSpec.None, false, default, 0);
+        Database = Level = MemoryBytesMax = KeysFound = KeysMissed = 0;
+        (MissedKeys, Failure) = (null, null);
+    }
 }

@@ -22,7 +22,7 @@ public sealed class MovedShardTests
         void Answer(int shard, int keys)
         {
             var request = router.Take();
-            Assert.Equal((shard, true), (request.ShardId, request.FollowsMoves));
+            Assert.Equal((shard, true), (request.ShardId, request.Options.FollowsMoves));
             request.Reply.WriteInteger(keys);
             request.Complete();
         }

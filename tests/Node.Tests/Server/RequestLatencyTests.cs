@@ -14,8 +14,8 @@ public sealed class RequestLatencyTests
         client.SendRaw("get a\ncommand\nget b\n");
 
         var (first, last) = (router.Take(), router.Take());
-        Assert.InRange(last.SubmittedMicros, 1, first.ReceivedMicros);
-        Assert.True(last.ReceivedMicros > first.ReceivedMicros);
+        Assert.InRange(last.SubmittedMicros, 1, first.Connection.ReceivedMicros);
+        Assert.True(last.Connection.ReceivedMicros > first.Connection.ReceivedMicros);
         first.Fail("ERR done");
         last.Fail("ERR done");
     }

@@ -74,12 +74,12 @@ public sealed class KeyUses
 
     private void AddKey(ClientRequest request, CommandSpec spec, ReadOnlySpan<byte> key)
     {
-        if (!Counts(spec, request.IsNoTouch))
+        if (!Counts(spec, request.Options.IsNoTouch))
             return;
         // A write command may leave a key unchanged. If it has changed the key, that has just been recorded.
         var checksum = AccessTable.ChecksumOf(key);
         _table.Touch(checksum, oncePerTick: spec.IsWrite);
-        if (request.IsWrite || !request.ReadOnlyConnection)
+        if (request.IsWrite || !request.Options.ReadOnlyConnection)
             return;
         var map = _cluster.Map;
         if (!Features.FollowerKeyUses.IsEnabledAt(map.Level)

@@ -44,10 +44,10 @@ internal sealed class BatchRules
         var (batches, at) = (0, 0);
         for (; at < count && batches <= BatchesPerTransaction; batches++)
         {
-            batches += waiting[at].IsCrossShard ? BatchesPerTransaction - 1 : 0;
-            at += waiting[at].IsCrossShard ? 1 : CountOrdered(waiting[at..count], order);
+            batches += waiting[at].Forwarding.IsCrossShard ? BatchesPerTransaction - 1 : 0;
+            at += waiting[at].Forwarding.IsCrossShard ? 1 : CountOrdered(waiting[at..count], order);
         }
-        return batches > BatchesPerTransaction ? count : waiting[0].IsCrossShard ? 1 : 0;
+        return batches > BatchesPerTransaction ? count : waiting[0].Forwarding.IsCrossShard ? 1 : 0;
     }
 
     /// <summary>Returns how many requests may be sent to their shards. A write is not in the same batch as an earlier
@@ -76,7 +76,7 @@ internal sealed class BatchRules
 
     /// <summary>Whether a request may be added to the transaction that its connection has in progress.</summary>
     public static bool MayFollow(TransactionSubmission submission, ClientRequest next) =>
-        submission.IsWrite && next.IsCrossShard && MayJoin(submission.First) && MayJoin(next);
+        submission.IsWrite && next.Forwarding.IsCrossShard && MayJoin(submission.First) && MayJoin(next);
 
     /// <summary>Counts the requests up to the first one that must wait for another shard.</summary>
     public static int CountOrdered(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order)
@@ -86,9 +86,9 @@ internal sealed class BatchRules
         for (var count = 0; count < waiting.Length; count++)
         {
             var (next, shard) = (waiting[count], waiting[count].ShardId);
-            if (next.IsCrossShard)
+            if (next.Forwarding.IsCrossShard)
                 return count;
-            if (!next.MayCrossShards || !(next.IsWrite || order == PipelineOrder.Strict))
+            if (!next.Forwarding.MayCrossShards || !(next.IsWrite || order == PipelineOrder.Strict))
                 continue;
             if ((unproven != 0 && unproven != shard) || (written != 0 && written != shard
                 && (order == PipelineOrder.Strict || (order == PipelineOrder.Queues && HandsOver(next)))))
@@ -104,11 +104,12 @@ internal sealed class BatchRules
     /// <summary>WATCH must not see the provisional versions of earlier writes in the same transaction.</summary>
     private static bool MayJoin(ClientRequest request) => request is
     {
-        MayCrossShards: true, RunsAlone: false, Spec.Name: not (WatchCommand.Name or WatchCommand.OlderName),
+        Forwarding: { MayCrossShards: true, RunsAlone: false },
+        Spec.Name: not (WatchCommand.Name or WatchCommand.OlderName),
     };
 
     private static bool HandsOver(ClientRequest write) => s_handOvers.Contains(write.Spec.Name)
-        || write.Afterwards is not null
+        || write.Connection.Afterwards is not null
         || write.Script?.Programs.Exists(static each => each.Program?.MayHandOver == true) == true
         || (write.Spec.Name == ExecCommand.Name && ExecCommand.Any(
             write.Arguments.List, static command => s_handOvers.Contains(ShardCommands.Table.Resolve(command)!.Name)));

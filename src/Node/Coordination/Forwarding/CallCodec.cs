@@ -42,9 +42,11 @@ internal static class CallCodec
     {
         message.WriteNumber((int)((request.IsWrite ? RequestFlags.Write : 0)
             | (request.Reply.Protocol >= 3 ? RequestFlags.Resp3 : 0) | (scripts.Count > 0 ? RequestFlags.Scripts : 0)
-            | (request.WatchesKeys ? RequestFlags.WatchesKeys : 0) | (request.IsNoTouch ? RequestFlags.NoTouch : 0)
+            | (request.Options.WatchesKeys ? RequestFlags.WatchesKeys : 0)
+            | (request.Options.IsNoTouch ? RequestFlags.NoTouch : 0)
             | (request.Database != 0 ? RequestFlags.Database : 0)
-            | (request.MayHaveRun ? RequestFlags.MayHaveRun : 0) | (request.Writer != 0 ? RequestFlags.Writer : 0)));
+            | (request.Forwarding.MayHaveRun ? RequestFlags.MayHaveRun : 0)
+            | (request.Writer != 0 ? RequestFlags.Writer : 0)));
         message.WriteNumber(request.ShardId);
         message.WriteNumber(request.Slot + 1);
         if (request.Writer != 0)
@@ -68,9 +70,9 @@ internal static class CallCodec
         var flags = (RequestFlags)message.ReadInt();
         request.Prepare(flags.HasFlag(RequestFlags.Resp3) ? 3 : 2);
         request.IsWrite = flags.HasFlag(RequestFlags.Write);
-        request.WatchesKeys = flags.HasFlag(RequestFlags.WatchesKeys);
-        request.IsNoTouch = flags.HasFlag(RequestFlags.NoTouch);
-        request.MayHaveRun = flags.HasFlag(RequestFlags.MayHaveRun);
+        request.Options.WatchesKeys = flags.HasFlag(RequestFlags.WatchesKeys);
+        request.Options.IsNoTouch = flags.HasFlag(RequestFlags.NoTouch);
+        request.Forwarding.MayHaveRun = flags.HasFlag(RequestFlags.MayHaveRun);
         request.ShardId = message.ReadInt(ShardMap.ShardIdMax);
         request.Slot = message.ReadInt(ShardMap.SlotCount) - 1;
         request.Writer = flags.HasFlag(RequestFlags.Writer) ? message.ReadNumber() : 0;
@@ -91,7 +93,7 @@ internal static class CallCodec
     public static bool TryResolve(ClientRequest request)
     {
         var spec = request.Arguments.Count == 0 ? null : ShardCommands.Table.Resolve(request.Arguments.List);
-        request.Spec = request.Called = spec ?? CommandSpec.None;
+        request.Spec = request.Connection.Called = spec ?? CommandSpec.None;
         return spec is { RunsOnShard: true } && spec.TakesCount(request.Arguments.Count);
     }
 

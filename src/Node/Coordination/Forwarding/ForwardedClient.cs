@@ -78,7 +78,7 @@ public sealed class ForwardedClient
     public void Post(ClientRequest request) => Loop.Post(() => Submit(request));
 
     internal bool MayReadAtOnce(ClientRequest request) =>
-        !_isActive && request is { IsCrossShard: false, Level: >= CommandLevel.Release12 };
+        !_isActive && request is { Forwarding.IsCrossShard: false, Level: >= CommandLevel.Release12 };
 
     internal void Trim()
     {
@@ -98,7 +98,7 @@ public sealed class ForwardedClient
         var isTransaction = _batch.Count == 0 && StartBatch();
         if (!isTransaction && !map.Retired.IsEmpty)
             FollowSplits(map);
-        if (isTransaction || _batch is [{ Request.IsCrossShard: true }, ..])
+        if (isTransaction || _batch is [{ Request.Forwarding.IsCrossShard: true }, ..])
         {
             RunAcrossShards([.. _batch.Take(isTransaction ? _batch.Count : 1).Select(static each => each.Request)]);
             return;
@@ -180,7 +180,7 @@ public sealed class ForwardedClient
             _queued.InsertRange(0, requests);
         foreach (var request in requests)
         {
-            request.RunsAlone = isSkipped;
+            request.Forwarding.RunsAlone = isSkipped;
             if (!isSkipped)
                 request.Complete();
         }
@@ -193,19 +193,20 @@ public sealed class ForwardedClient
         for (var i = 0; i < _batch.Count; i++)
         {
             var request = _batch[i].Request;
-            if (request.IsCrossShard || map.Shard(request.ShardId) is not null
+            if (request.Forwarding.IsCrossShard || map.Shard(request.ShardId) is not null
                 || !map.Retired.ContainsKey(request.ShardId))
                 continue;
             _isReassigned = true;
             var successors = map.Successors(request.ShardId).Select(shard => shard.Range);
             if (ShardTarget.Reassign(request, [.. successors]) is not { } outcome)
                 continue;
-            request.IsCrossShard = request is { MayCrossShards: true, MayHaveRun: false };
-            if (request.IsCrossShard)
+            request.Forwarding.IsCrossShard = request.Forwarding is { MayCrossShards: true, MayHaveRun: false };
+            if (request.Forwarding.IsCrossShard)
                 continue;
             _batch.RemoveAt(_insertAt = i--);
             // The write may have been applied before the split, so it must not be sent again in parts.
-            request.Fail(request.MayHaveRun && outcome == RequestOutcome.CrossShard ? RequestOutcome.Unknown : outcome);
+            request.Fail(request.Forwarding.MayHaveRun && outcome == RequestOutcome.CrossShard
+                ? RequestOutcome.Unknown : outcome);
             _insertAt = -1;
         }
     }
@@ -220,13 +221,14 @@ public sealed class ForwardedClient
         foreach (ref var attempt in Batch[..Math.Min(count, BatchRequestsMax)])
         {
             var request = attempt.Request;
-            if (request.IsCrossShard)
+            if (request.Forwarding.IsCrossShard)
                 return;
             if ((attempt.Shard = map.Shard(request.ShardId)) is { } shard)
                 attempt.Node = _forwarder.Leaders.NodeFor(shard);
             if (!request.IsWrite)
                 continue;
-            Invariant.Check(!request.MayHaveRun || !request.Ticket.IsNone, "a write is repeated only with its ticket");
+            Invariant.Check(
+                !request.Forwarding.MayHaveRun || !request.Ticket.IsNone, "a write is repeated only with its ticket");
             var ticket = request.Ticket.IsNone ? (_lane ??= _forwarder.Lanes.Join()).Issue() : request.Ticket;
             request.Ticket = ticket with { After = _forwarder.LastWriteOfShard.GetValueOrDefault(request.ShardId) };
             _forwarder.LastWriteOfShard[request.ShardId] = ticket.Ordinal;
@@ -254,7 +256,7 @@ public sealed class ForwardedClient
             }
             room -= request.IsSlow ? CallServer.SlowReplyBytes : 0;
             request.Script?.Range = attempt.Shard!.Range;
-            request.OnAttemptEnded = _onLocalEnded;
+            request.Forwarding.OnAttemptEnded = _onLocalEnded;
             Interlocked.Increment(ref _openLocal);
             _source.Submit(request);
         }
@@ -343,12 +345,12 @@ public sealed class ForwardedClient
             var outcome = attempt.IsSent ? request.Outcome : RequestOutcome.Skipped;
             if (outcome == RequestOutcome.Answered && request.Script is { } script)
             {
-                request.IsCrossShard = request.Reply.Written.SequenceEqual(TransactionStep.Promoted);
-                script.Reach = request.IsCrossShard ? ScriptReach.OtherShards : ScriptReach.OwnShard;
+                request.Forwarding.IsCrossShard = request.Reply.Written.SequenceEqual(TransactionStep.Promoted);
+                script.Reach = request.Forwarding.IsCrossShard ? ScriptReach.OtherShards : ScriptReach.OwnShard;
             }
-            if (outcome.IsFinal && !request.IsCrossShard && (request.IsWrite || left == 0))
+            if (outcome.IsFinal && !request.Forwarding.IsCrossShard && (request.IsWrite || left == 0))
             {
-                request.WasForwarded = attempt.Node != 0;
+                request.Forwarding.WasForwarded = attempt.Node != 0;
                 request.Complete();
                 continue;
             }
@@ -356,7 +358,7 @@ public sealed class ForwardedClient
             (request.ShardId, request.Failure) = (attempt.Shard?.Id ?? request.ShardId, null);
             if (!outcome.IsFinal)
                 _forwarder.Leaders.Learn(request.ShardId, outcome);
-            request.MayHaveRun |= request.IsWrite && outcome == RequestOutcome.Unknown;
+            request.Forwarding.MayHaveRun |= request.IsWrite && outcome == RequestOutcome.Unknown;
             request.Reply.Clear();
             _batch[left++] = new Attempt(request);
         }
@@ -366,7 +368,8 @@ public sealed class ForwardedClient
     private void GiveUp()
     {
         foreach (var attempt in _batch)
-            attempt.Request.Fail(attempt.Request.MayHaveRun ? RequestOutcome.Unknown : RequestOutcome.Unavailable);
+            attempt.Request.Fail(
+                attempt.Request.Forwarding.MayHaveRun ? RequestOutcome.Unknown : RequestOutcome.Unavailable);
         _batch.Clear();
     }
 

@@ -45,7 +45,7 @@ internal sealed class LegacyCalls(IRequestLoop first, ControlPlane control, IClu
             else if (answer.MayBeDone && request.IsWrite)
                 request.Fail(RequestOutcome.Unknown);
             else if (request.Slot < 0)
-                request.Queue!.Retry(request);
+                request.Queued.Queue!.Retry(request);
             else
                 request.Fail(new RequestOutcome.NotLeader(request.Slot, leader));
         }

@@ -6,7 +6,7 @@ using ShardStore.Resp;
 namespace ShardStore.Node.Coordination.Forwarding;
 
 /// <summary>Forwards the requests of the cluster port that must follow their shard to another node, instead of being
-/// redirected (<see cref="ClientRequest.FollowsMoves"/>). A request keeps its place in its queue, and a copy is sent,
+/// redirected (<see cref="RequestOptions.FollowsMoves"/>). A request keeps its place in its queue, and a copy is sent,
 /// because the shard may come back. Owned by the shards' loop.</summary>
 internal sealed class MovedShards(Forwarder forwarder, LegacyCalls legacy)
 {
@@ -40,7 +40,7 @@ internal sealed class MovedShards(Forwarder forwarder, LegacyCalls legacy)
 
         public void OnCompleted(ClientRequest request, int replyBytes)
         {
-            if (original.Queue is { Started: 1 } queue)
+            if (original.Queued.Queue is { Started: 1 } queue)
                 shards._clients.Remove(queue);
             original.TakeResultOf(request);
             original.Complete();

@@ -31,7 +31,7 @@ internal sealed class ReplicaReads(IRequestLoop loop, ReadBoard replicas, PeerMe
     /// because only the leader reports changes.
     /// </summary>
     public bool Accepts(ClientRequest request) =>
-        request is { IsWrite: false, WatchesKeys: false, Slot: >= 0, Spec.ReadsKeysOnly: true }
+        request is { IsWrite: false, Options.WatchesKeys: false, Slot: >= 0, Spec.ReadsKeysOnly: true }
         && request.Spec.Has(CommandFlags.Fast) && Features.ReplicaReads.IsEnabledAt(request.Level)
         && replicas.Find(request.ShardId)?.ExpectsReadIndex() == true;
 
@@ -116,7 +116,7 @@ internal sealed class ReplicaReads(IRequestLoop loop, ReadBoard replicas, PeerMe
         {
             var run = reads[..Math.Min(reads.Length, IRequestRouter.RunReadsMax)];
             foreach (var read in run)
-                read.ReadIndex = _shards[read.ShardId].ReadIndex;
+                read.Forwarding.ReadIndex = _shards[read.ShardId].ReadIndex;
             var answered = replicas.Answer(loop.Options.Loop, run);
             foreach (var read in run[..answered])
             {
@@ -125,7 +125,7 @@ internal sealed class ReplicaReads(IRequestLoop loop, ReadBoard replicas, PeerMe
                 room -= read.Reply.Length;
             }
             foreach (var read in run)
-                read.ReadIndex = 0;
+                read.Forwarding.ReadIndex = 0;
             ServedCount += answered;
             reads = answered == run.Length ? reads[answered..] : [];
         }

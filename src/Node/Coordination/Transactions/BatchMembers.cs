@@ -51,7 +51,8 @@ internal sealed class BatchMembers(Queue<TransactionSubmission> waiting)
     private static int CountOffered(TransactionSubmission submission) => submission.Offered?.Count ?? 0;
 
     private bool HasRoomFor(ClientRequest next, long bytes) => Requests is not [var first, ..]
-        || (!first.RunsAlone && !next.RunsAlone && (!_submissions[0].IsWrite || first.Writer == next.Writer)
+        || (!first.Forwarding.RunsAlone && !next.Forwarding.RunsAlone
+            && (!_submissions[0].IsWrite || first.Writer == next.Writer)
             && Requests.Count < BatchRules.TransactionRequestsMax && _bytes + bytes <= BatchRules.TransactionBytesMax);
 
     private void Add(ClientRequest request)

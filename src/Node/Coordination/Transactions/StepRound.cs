@@ -52,7 +52,7 @@ internal sealed class StepRound(Forwarder forwarder, StepKind kind, long writer 
         var step = new ClientRequest(this);
         step.Prepare(protocol: 2);
         TransactionStep.Begin(step, kind);
-        (step.ShardId, step.IsNoTouch, step.Writer) = (shardId, true, writer);
+        (step.ShardId, step.Options.IsNoTouch, step.Writer) = (shardId, true, writer);
         // A shard that only gets such steps must also learn that an upgrade has been finalized.
         step.Level = Math.Max(step.Level, forwarder.Map.Level);
         Steps.Add(step);

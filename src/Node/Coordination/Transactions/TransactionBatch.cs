@@ -107,12 +107,13 @@ internal sealed class TransactionBatch(
         if (_records.HasAllKeys)
             _claim = _claim with { Owner = _owner };
         var round = new StepRound(coordinator.Forwarder, StepKind.Fetch);
-        var watchesKeys = _requests.Exists(static request => request.WatchesKeys);
-        var isNoTouch = _requests.TrueForAll(static request => request.IsNoTouch || request.Spec.Name == "exists");
+        var watchesKeys = _requests.Exists(static request => request.Options.WatchesKeys);
+        var isNoTouch = _requests.TrueForAll(
+            static request => request.Options.IsNoTouch || request.Spec.Name == "exists");
         foreach (var participant in _records.Participants.Where(static each => each.NeedsFetch))
         {
             var step = round.Add(participant.ShardId);
-            (step.WatchesKeys, step.IsNoTouch) = (watchesKeys, isNoTouch);
+            (step.Options.WatchesKeys, step.Options.IsNoTouch) = (watchesKeys, isNoTouch);
             participant.WriteFetch(step.Arguments, _claim);
             if (_claim is { Owner: not 0, HeldId: 0 })
                 _reserved.Add(participant.ShardId);
@@ -267,7 +268,7 @@ internal sealed class TransactionBatch(
 
     private void SendPrepare(StepRound round, Action then) => Send(round, _ =>
     {
-        var prepared = round.Steps.Where(static step => step.MayHaveRun || StepRound.IsYes(step));
+        var prepared = round.Steps.Where(static step => step.Forwarding.MayHaveRun || StepRound.IsYes(step));
         _prepared.AddRange([.. prepared.Select(static step => step.ShardId).Except(_prepared)]);
         if (!round.AreAllYes)
         {
@@ -304,7 +305,7 @@ internal sealed class TransactionBatch(
             StepRound.Finish(coordinator.Forwarder, intent, home.TimeMs,
                 isDone => End(isDone ? RequestOutcome.Answered : RequestOutcome.Unknown), Writer);
         }
-        else if (home.Failed is not null || (home.IsAnyGone && home.Steps[0].MayHaveRun))
+        else if (home.Failed is not null || (home.IsAnyGone && home.Steps[0].Forwarding.MayHaveRun))
         {
             End(RequestOutcome.Unknown);
         }

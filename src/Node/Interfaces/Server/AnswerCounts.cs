@@ -15,12 +15,12 @@ internal struct AnswerCounts(ConnectionSession session)
     /// <summary>The part that belongs to the node which has executed the request. Called on a loop.</summary>
     public static void AddServed(ServerState server, ClientRequest request, long nowMicros)
     {
-        if (request.WasForwarded)
+        if (request.Forwarding.WasForwarded)
             return;
         if (request.Outcome == RequestOutcome.Answered)
             request.Script?.Finish();
         if (request.Failure is { } failure)
-            server.Live.Failures.Report(request.Called.Name, failure);
+            server.Live.Failures.Report(request.Connection.Called.Name, failure);
         if (request.MissedKeys is { } missed)
         {
             foreach (var (database, key) in missed)
@@ -46,17 +46,18 @@ internal struct AnswerCounts(ConnectionSession session)
         _hits += request.KeysFound;
         _misses += request.KeysMissed;
         // Those that were refused have none.
-        if (request.Called.Ordinal == 0)
+        if (request.Connection.Called.Ordinal == 0)
             return;
-        var micros = _nowMicros - request.ReceivedMicros;
-        _server.Calls.CountAnswer(session.LoopIndex, request.Called, micros, isError);
+        var micros = _nowMicros - request.Connection.ReceivedMicros;
+        _server.Calls.CountAnswer(session.LoopIndex, request.Connection.Called, micros, isError);
         var live = _server.Live;
         if (micros >= live.SlowMicrosMin && live.SlowMicrosMin >= 0)
             _server.SlowLog.Add(request, session, micros, live.SlowLogLengthMax);
         live.LargeRequestLog.Offer(request, session, request.Arguments.ByteCount);
         live.LargeReplyLog.Offer(request, session, request.Reply.Length);
         if (live.LatencyMsMin > 0 && micros / 1000 >= live.LatencyMsMin)
-            _server.Latency.Add(request.Called.Has(CommandFlags.Fast) ? "fast-command" : "command", micros / 1000);
+            _server.Latency.Add(
+                request.Connection.Called.Has(CommandFlags.Fast) ? "fast-command" : "command", micros / 1000);
     }
 
     public readonly void End() => _server.Traffic.AddLookups(_hits, _misses);

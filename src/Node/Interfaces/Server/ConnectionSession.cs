@@ -229,9 +229,9 @@ public sealed class ConnectionSession
         }
         // A blocked client can wait only on the leader. A request for a whole shard cannot be redirected.
         var avoidsRedirect = Blocked is null && Forwarding is null;
-        request.ReadOnlyConnection = avoidsRedirect && (IsReadOnly || request.Slot < 0);
-        request.FollowsMoves = avoidsRedirect && (WantsMaintenance || request.Slot < 0);
-        (request.Level, request.IsNoTouch) = (Map.Level, IsNoTouch);
+        request.Options.ReadOnlyConnection = avoidsRedirect && (IsReadOnly || request.Slot < 0);
+        request.Options.FollowsMoves = avoidsRedirect && (WantsMaintenance || request.Slot < 0);
+        (request.Level, request.Options.IsNoTouch) = (Map.Level, IsNoTouch);
         if (!request.IsWrite && Server.Live.Events.Wants(KeyEventKinds.Missed))
             request.MissedKeys = [];
         Server.KeyTraffic.Prefetch(request.Slot);

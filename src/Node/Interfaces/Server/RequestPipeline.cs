@@ -117,7 +117,7 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
                 return true;
             case RespReadResult.ProtocolError:
                 Add(request);
-                IsInputOver = request.ClosesConnection = true;
+                IsInputOver = request.Connection.ClosesConnection = true;
                 request.Fail(_parser.ErrorText);
                 return true;
         }
@@ -144,13 +144,13 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
             counts.Add(request);
             bytes += request.Reply.Length;
             _recentReplyBytesMax = Math.Max(request.Reply.Length, _recentReplyBytesMax - (_recentReplyBytesMax / 8));
-            if (request.Afterwards is not null)
+            if (request.Connection.Afterwards is not null)
                 TransactionExec.Finish(request);
             if (_session.Blocked is not null)
                 Deliver(request, isHungUp);
-            if (!request.IsSilent)
+            if (!request.Connection.IsSilent)
                 replies.Add(request.Reply);
-            IsInputOver |= request.ClosesConnection;
+            IsInputOver |= request.Connection.ClosesConnection;
             EndTurn();
             _ring.ReleaseHead();
             if (IsEmpty)
@@ -201,11 +201,11 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
         submitter.Deferrable = joinsReads ? request : null;
         if (--_runCommandsLeft <= 0 || !isQuick)
             (_runStartMicros, _runCommandsLeft) = (server.NowMicros, RunCommandsMax);
-        request.ReceivedMicros = _session.LastUsedMicros = _runStartMicros;
+        request.Connection.ReceivedMicros = _session.LastUsedMicros = _runStartMicros;
         request.SubmittedMicros = connection.Loop.RoundStartMicros;
         var queuedBytes = _session.Transaction.QueueMemoryBytes;
         CommandDispatcher.Dispatch(_session, request, _nextCommand);
-        if (queuedBytes > 0 && request.Called.Name == "exec")
+        if (queuedBytes > 0 && request.Connection.Called.Name == "exec")
             CountTransaction(request, queuedBytes);
         if (submitter.RunLength == IRequestRouter.RunReadsMax)
             FlushReads();
@@ -221,7 +221,9 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
     /// <summary>EXEC has copied its commands into its own arguments or into parts, and keeps those that run afterward.
     /// </summary>
     private void CountTransaction(ClientRequest exec, long queuedBytes) => _ring.Grow(
-        exec, exec.Arguments.MemoryBytes + (exec.Spec == exec.Called || exec.Afterwards is not null ? queuedBytes : 0));
+        exec,
+        exec.Arguments.MemoryBytes
+            + (exec.Spec == exec.Connection.Called || exec.Connection.Afterwards is not null ? queuedBytes : 0));
 
     private void FlushReads()
     {
@@ -254,10 +256,10 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
             return;
         if (isHungUp)
         {
-            request.IsSilent = request.ClosesConnection = true;
+            request.Connection.IsSilent = request.Connection.ClosesConnection = true;
             _session.Deliveries!.Requeue(delivery);
             return;
         }
-        _session.Deliveries!.Add(delivery, replies.Length + (request.IsSilent ? 0 : request.Reply.Length));
+        _session.Deliveries!.Add(delivery, replies.Length + (request.Connection.IsSilent ? 0 : request.Reply.Length));
     }
 }

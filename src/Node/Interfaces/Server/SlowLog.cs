@@ -28,10 +28,10 @@ public sealed class SlowLog
 
     internal void Add(ClientRequest request, ConnectionSession session, long micros, int lengthMax)
     {
-        if (request.Called.Has(CommandFlags.NoAuthentication | CommandFlags.Secret) || !HasPlace(lengthMax))
+        if (request.Connection.Called.Has(CommandFlags.NoAuthentication | CommandFlags.Secret) || !HasPlace(lengthMax))
             return;
         // What EXEC has sent is no command of the client's.
-        byte[][] arguments = request.Spec == request.Called
+        byte[][] arguments = request.Spec == request.Connection.Called
             ? Shorten(Secrets.Redact(request.Arguments.List, session.Server.Scripts)) : [[.. "exec"u8]];
         var atSeconds = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
         lock (_gate)

@@ -19,7 +19,7 @@ public sealed class ClientBatch(IClock clock, Stack<ClientBatch>? pool = null) :
     public void OnLost()
     {
         foreach (var request in Requests)
-            request.Queue?.Retry(request);
+            request.Queued.Queue?.Retry(request);
         Requests.Clear();
     }
 

@@ -72,7 +72,7 @@ internal sealed class LeasedReader : IRecordReader
     /// </summary>
     public void Count(ClientRequest request, long startMicros, long nowMicros, int runLength = 1)
     {
-        if (request.ReadIndex == 0)
+        if (request.Forwarding.ReadIndex == 0)
             Meter.AddRead(request.PayloadBytes, request.Reply.Length);
         request.CpuTicks = (nowMicros - startMicros) * (Stopwatch.Frequency / 1_000_000) / runLength;
         Meter.AddCpuTicks(request.CpuTicks);

@@ -198,8 +198,9 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
 
     private long TimeAt(long nowMicros) => clock.WallMsAt(nowMicros) + Volatile.Read(ref _aheadMs);
 
-    private long ValidUntil(ClientRequest request) => request.ReadIndex == 0 ? Volatile.Read(ref _untilMicros)
-        : request.ReadIndex <= Volatile.Read(ref _followerIndex) ? long.MaxValue : 0;
+    private long ValidUntil(ClientRequest request) =>
+        request.Forwarding.ReadIndex == 0 ? Volatile.Read(ref _untilMicros)
+        : request.Forwarding.ReadIndex <= Volatile.Read(ref _followerIndex) ? long.MaxValue : 0;
 
     internal static void Discard(ClientRequest request)
     {

@@ -54,7 +54,8 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock 
     }
 
     private static bool NeedsRoom(ClientRequest request) =>
-        request.IsWrite && !request.MayHaveRun && ShardCommands.MayGrow(request.Spec, request.Arguments.List);
+        request.IsWrite && !request.Forwarding.MayHaveRun
+        && ShardCommands.MayGrow(request.Spec, request.Arguments.List);
 
     private bool IsOutOfMemory(ClientRequest request) => memory.IsReached && (!memory.CanEvict || HasWaited(request));
 

@@ -21,13 +21,16 @@ public sealed class ClientRequest : Invocation
     /// <summary>This object, its reply's, and the slots that refer to it.</summary>
     private const int OverheadBytes = 448;
 
+    // These are fields, so that each stage can change its part in place.
+    internal RequestOptions Options;
+    internal ConnectionState Connection;
+    internal ForwardingState Forwarding;
+    internal QueueState Queued;
+
     private readonly IRequestOwner _owner;
     private int _state;
 
     public ClientRequest(IRequestOwner owner) => (_owner, Reply.Budget) = (owner, owner.ReplyBudget);
-
-    /// <summary>What the client has called, for the counts; another one may carry it out.</summary>
-    internal CommandSpec Called { get; set; } = CommandSpec.None;
 
     /// <summary>The shard that owns every key of the command.</summary>
     public int ShardId { get; internal set; }
@@ -35,89 +38,23 @@ public sealed class ClientRequest : Invocation
     /// <summary>The slot of the first key, for redirections; -1 when the command is for a shard as a whole.</summary>
     public int Slot { get; internal set; } = -1;
 
-    /// <summary>The client has sent READONLY: a replica may serve its reads.</summary>
-    public bool ReadOnlyConnection { get; internal set; }
-
-    /// <summary>If its shard has just moved, the request is forwarded instead of being redirected. A client that is
-    /// notified of moves expects that, and one that sends FLUSHALL or SCAN to each node would miss the shard.</summary>
-    public bool FollowsMoves { get; internal set; }
-
-    /// <summary>The node that serves a forwarded request is to report the next change of its keys.</summary>
-    public bool WatchesKeys { get; internal set; }
-
-    /// <summary>CLIENT NO-TOUCH: the request does not protect its keys from eviction.</summary>
-    public bool IsNoTouch { get; internal set; }
-
-    /// <summary>The request was served as a copy, which the serving node has counted in its key statistics.</summary>
-    public bool WasForwarded { get; internal set; }
-
-    /// <summary>An earlier attempt of this forwarded write has an unknown outcome, so it must not be refused.</summary>
-    public bool MayHaveRun { get; internal set; }
-
     public RequestOutcome Outcome { get; internal set; } = RequestOutcome.Answered;
 
     /// <summary>The request has failed, or its command has returned an error.</summary>
     public bool IsError => Outcome != RequestOutcome.Answered || Reply.Written is [(byte)'-', ..];
 
-    /// <summary>The client has sent ASKING just before.</summary>
-    public bool Asking { get; internal set; }
-
     /// <summary>The reply may be large: a value was too large, or too far away, to be read at once.</summary>
     public bool IsSlow { get; internal set; }
-
-    /// <summary>The write has waited for the entries before it, so that its trial sees them.</summary>
-    internal bool HasAwaitedLog { get; set; }
-
-    internal bool HasAwaitedLock { get; set; }
 
     /// <summary>Latency and deadlines count from here. For a client's command, it includes the wait behind the others
     /// that its loop found at the same time. Unit: microseconds of the monotonic clock.</summary>
     public long SubmittedMicros { get; internal set; }
 
-    /// <summary>The request may run in a transaction across shards.</summary>
-    internal bool MayCrossShards { get; set; }
-
-    /// <summary>The request needs such a transaction.</summary>
-    internal bool IsCrossShard { get; set; }
-
-    /// <summary>A transaction that it shared with other requests was refused.</summary>
-    internal bool RunsAlone { get; set; }
-
     /// <summary>Null if the request need not keep any order.</summary>
     internal RequestSource? Source { get; set; }
 
-    /// <summary>Receives the next completion instead of the owner, because it may have to repeat the request.</summary>
-    internal Action? OnAttemptEnded { get; set; }
-
-    internal ShardQueue? Queue { get; set; }
-
-    /// <summary>The next request in its queue.</summary>
-    internal ClientRequest? Behind { get; set; }
-
-    internal bool IsStarted { get; set; }
-
-    internal ulong ArrivalTurn { get; set; }
-
-    /// <summary>The shard has checked whether its keys are on disk.</summary>
-    internal bool IsExamined { get; set; }
-
-    /// <summary>The read must follow the entries in the log, or an entry has to record its time.</summary>
-    internal bool NeedsLog { get; set; }
-
-    /// <summary>
-    /// The index that a follower must have applied to answer the read on the connection's loop. With 0, only a leader
-    /// may do that.
-    /// </summary>
-    internal ulong ReadIndex { get; set; }
-
-    /// <summary>When it was read from its connection; same clock.</summary>
-    public long ReceivedMicros { get; internal set; }
-
     /// <summary>The time that executing it took on this node. Unit: Stopwatch ticks.</summary>
     public long CpuTicks { get; internal set; }
-
-    /// <summary>To be done once a transaction was carried out; its connection does it.</summary>
-    internal List<Action>? Afterwards { get; set; }
 
     /// <summary>About what the command adds to a log entry. Unit: bytes.</summary>
     public int PayloadBytes =>
@@ -131,18 +68,12 @@ public sealed class ClientRequest : Invocation
     internal string SizeRefusal => $"ERR command of {PayloadBytes} bytes exceeds the limit of {BytesMax}";
 
     /// <summary>Nobody waits for the reply any more.</summary>
-    public bool IsAbandoned => OnAttemptEnded is null && _owner.IsGone;
+    public bool IsAbandoned => Forwarding.OnAttemptEnded is null && _owner.IsGone;
 
     /// <summary>Must be complete when its handler returns: it is part of a transaction.</summary>
     internal bool IsDetached => _owner == DetachedOwner.Instance;
 
     public bool IsDone => Volatile.Read(ref _state) == Done;
-
-    /// <summary>Set by its connection: the reply is swallowed (CLIENT REPLY OFF or SKIP).</summary>
-    internal bool IsSilent { get; set; }
-
-    /// <summary>Set by its connection: close after this reply (QUIT, protocol errors).</summary>
-    internal bool ClosesConnection { get; set; }
 
     /// <summary>The reply is written: hands the request back.</summary>
     public void Complete()
@@ -150,12 +81,12 @@ public sealed class ClientRequest : Invocation
         if (Reply.IsDropped)
             ReportDroppedReply();
         Reply.Trim();
-        Queue?.Remove(this);
+        Queued.Queue?.Remove(this);
         Source?.OnCompleted();
         Source = null;
-        if (OnAttemptEnded is { } attemptEnded)
+        if (Forwarding.OnAttemptEnded is { } attemptEnded)
         {
-            OnAttemptEnded = null;
+            Forwarding.OnAttemptEnded = null;
             attemptEnded();
             return;
         }
@@ -196,15 +127,16 @@ public sealed class ClientRequest : Invocation
         part.Prepare(Reply.Protocol);
         part.Arguments.AddAll(arguments);
         (part.Spec, part.IsWrite, part.Level) = (spec, spec.IsWrite, Level);
-        (part.WatchesKeys, part.IsNoTouch, part.Database, part.Writer) = (WatchesKeys, IsNoTouch, Database, Writer);
-        (part.SubmittedMicros, part.ReceivedMicros) = (SubmittedMicros, ReceivedMicros);
+        part.Options = new RequestOptions { WatchesKeys = Options.WatchesKeys, IsNoTouch = Options.IsNoTouch };
+        (part.Database, part.Writer) = (Database, Writer);
+        (part.SubmittedMicros, part.Connection.ReceivedMicros) = (SubmittedMicros, Connection.ReceivedMicros);
         return part;
     }
 
     internal void TakeResultOf(ClientRequest part)
     {
         Reply.MoveFrom(part.Reply);
-        (Outcome, Failure, WasForwarded) = (part.Outcome, part.Failure, part.WasForwarded);
+        (Outcome, Failure, Forwarding.WasForwarded) = (part.Outcome, part.Failure, part.Forwarding.WasForwarded);
         (KeysFound, KeysMissed) = (part.KeysFound, part.KeysMissed);
     }
 
@@ -217,28 +149,16 @@ public sealed class ClientRequest : Invocation
             ReportDroppedReply();
     }
 
-    /// <summary>For the owner, before it fills the request anew.</summary>
+    /// <summary>For the owner, before it fills the request again.</summary>
     internal void Prepare(int protocol)
     {
-        Reply.Clear();
-        Reply.Protocol = protocol;
-        Spec = Called = CommandSpec.None;
-        IsWrite = false;
-        ShardId = 0;
-        Slot = -1;
-        Asking = FollowsMoves = WatchesKeys = IsNoTouch = WasForwarded = MayHaveRun = false;
-        MayCrossShards = IsCrossShard = RunsAlone = false;
-        Ticket = default;
-        Outcome = RequestOutcome.Answered;
-        IsSlow = HasAwaitedLock = HasAwaitedLog = Reply.MayOverdraw = false;
-        Level = MemoryBytesMax = Database = 0;
-        SubmittedMicros = ReceivedMicros = CpuTicks = Writer = 0;
-        KeysFound = KeysMissed = 0;
-        MissedKeys = null;
-        Afterwards = null;
-        Failure = null;
-        IsSilent = false;
-        ClosesConnection = false;
+        Invariant.Check(
+            Queued.Queue is null && Forwarding.OnAttemptEnded is null, "a request is not reused during an attempt");
+        Reset(protocol);
+        (Options, Forwarding, Queued) = (default, default, default);
+        Connection = new ConnectionState { Called = CommandSpec.None };
+        (ShardId, Slot, Outcome, IsSlow) = (0, -1, RequestOutcome.Answered, false);
+        SubmittedMicros = CpuTicks = 0;
         Volatile.Write(ref _state, Pending);
     }
 

@@ -90,9 +90,9 @@ internal sealed class ShardQueue
 
     public void Add(ClientRequest request)
     {
-        Invariant.Check(request.Queue is null, "a request is in at most one queue");
-        (request.Queue, request.IsExamined, request.NeedsLog) = (this, false, false);
-        _last?.Behind = request;
+        Invariant.Check(request.Queued.Queue is null, "a request is in at most one queue");
+        (request.Queued.Queue, request.Queued.IsExamined, request.Queued.NeedsLog) = (this, false, false);
+        _last?.Queued.Behind = request;
         _last = request;
         _first ??= request;
         Next ??= request;
@@ -112,7 +112,7 @@ internal sealed class ShardQueue
     public void Start(ClientRequest request, ulong path)
     {
         Invariant.Check(request == Next && CanStart(path), "a request starts after its predecessors, or follows them");
-        (Next, _path, request.IsStarted) = (request.Behind, path, true);
+        (Next, _path, request.Queued.IsStarted) = (request.Queued.Behind, path, true);
         Started++;
         StartedWrites += request.IsWrite ? 1 : 0;
         Wait(WaitReason.None);
@@ -122,7 +122,7 @@ internal sealed class ShardQueue
     /// have an effect either, and the queue waits for them to come back.</summary>
     public void TakeBack(ClientRequest request)
     {
-        if (request.Behind == Next)
+        if (request.Queued.Behind == Next)
             Next = request;
         else
             _path = Alone;
@@ -141,22 +141,22 @@ internal sealed class ShardQueue
     public void Remove(ClientRequest request)
     {
         ClientRequest? before = null;
-        for (var each = _first!; each != request; each = each.Behind!)
+        for (var each = _first!; each != request; each = each.Queued.Behind!)
         {
             Invariant.Check(
-                request.IsStarted && (each.IsStarted || request.Outcome == RequestOutcome.Unknown),
+                request.Queued.IsStarted && (each.Queued.IsStarted || request.Outcome == RequestOutcome.Unknown),
                 "a request does not overtake one that has yet to run");
             before = each;
         }
         if (before is null)
-            _first = request.Behind;
+            _first = request.Queued.Behind;
         else
-            before.Behind = request.Behind;
+            before.Queued.Behind = request.Queued.Behind;
         if (_last == request)
             _last = before;
-        (request.Queue, request.Behind) = (null, null);
+        (request.Queued.Queue, request.Queued.Behind) = (null, null);
         Count--;
-        if (request.IsStarted)
+        if (request.Queued.IsStarted)
         {
             EndAttempt(request);
             return;
@@ -167,8 +167,8 @@ internal sealed class ShardQueue
 
     private void EndAttempt(ClientRequest request)
     {
-        Invariant.Check(request.IsStarted, "an attempt ends only once");
-        request.IsStarted = false;
+        Invariant.Check(request.Queued.IsStarted, "an attempt ends only once");
+        request.Queued.IsStarted = false;
         StartedWrites -= request.IsWrite ? 1 : 0;
         if (--Started > 0)
             return;

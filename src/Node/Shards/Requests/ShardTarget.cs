@@ -89,8 +89,8 @@ internal readonly record struct ShardTarget(int ShardId, int Slot)
 
     public void Address(ClientRequest request)
     {
-        (request.ShardId, request.Slot, request.MayCrossShards) = (ShardId, Slot, MayCross);
-        request.IsCrossShard = IsCross || (MayCross && request.Script?.Reach == ScriptReach.OtherShards);
+        (request.ShardId, request.Slot, request.Forwarding.MayCrossShards) = (ShardId, Slot, MayCross);
+        request.Forwarding.IsCrossShard = IsCross || (MayCross && request.Script?.Reach == ScriptReach.OtherShards);
     }
 
     /// <summary>For a command that covers all keys.</summary>

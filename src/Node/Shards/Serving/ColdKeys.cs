@@ -16,13 +16,14 @@ internal sealed class ColdKeys(RequestDispatcher dispatcher, ReplicaGroup group)
     {
         if (!group.Prefetch.IsNeeded)
             return;
-        for (var request = first; request is { IsExamined: false } && _fetching.Count < dispatcher.Loop.Options.HeldMax;
-            request = request.Behind)
+        for (var request = first;
+            request is { Queued.IsExamined: false } && _fetching.Count < dispatcher.Loop.Options.HeldMax;
+            request = request.Queued.Behind)
         {
-            request.IsExamined = true;
+            request.Queued.IsExamined = true;
             group.Prefetch.Examine(request);
             if (group.Prefetch.FoundAny())
-                Await(request, request.Queue!);
+                Await(request, request.Queued.Queue!);
         }
     }
 

@@ -28,7 +28,7 @@ internal sealed class LargeWrites(IShardLoop loop, ReplicaGroup group, ShardRequ
     /// <summary>A write that may already have been applied gets no trial, because it must not be refused.</summary>
     public bool IsLarge(ClientRequest request, out bool needsTrial)
     {
-        needsTrial = request is { IsWrite: true, MayHaveRun: false } && WriteSize.Varies(request)
+        needsTrial = request is { IsWrite: true, Forwarding.MayHaveRun: false } && WriteSize.Varies(request)
             && group.Leased!.SizeOf(requests.Shard.Store, loop.Options.Loop, request) is var size
             && (size.IsLarge || !request.Reply.TryReserve(size.ReplyBytes));
         return needsTrial || HasLargeValue(request);
@@ -39,10 +39,11 @@ internal sealed class LargeWrites(IShardLoop loop, ReplicaGroup group, ShardRequ
         if (queue.Started > 0)
             return WaitReason.Predecessors;
         // The trial must see the entries of earlier leaders, and the first attempt of a SHARDSTORE.ONCE.
-        if (needsTrial && !IsInProgress && !request.HasAwaitedLog && (request.Spec.InnerAt > 0 || !group.IsReadyLeader))
+        if (needsTrial && !IsInProgress && !request.Queued.HasAwaitedLog
+            && (request.Spec.InnerAt > 0 || !group.IsReadyLeader))
         {
             proposals.Flush();
-            (request.HasAwaitedLog, _awaited) = (true, (group.Raft.Term, group.Raft.LastIndex));
+            (request.Queued.HasAwaitedLog, _awaited) = (true, (group.Raft.Term, group.Raft.LastIndex));
         }
         if (IsInProgress)
             return WaitReason.LargeWrite;
@@ -74,7 +75,7 @@ internal sealed class LargeWrites(IShardLoop loop, ReplicaGroup group, ShardRequ
     {
         if (!group.AcceptsWrites)
         {
-            request.Queue!.Retry(request);
+            request.Queued.Queue!.Retry(request);
             End();
             return;
         }

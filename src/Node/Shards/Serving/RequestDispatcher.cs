@@ -167,7 +167,7 @@ internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector) 
             request.Fail(RequestOutcome.Overloaded);
             return;
         }
-        (queue.Key, request.ArrivalTurn) = (key, TurnNumber);
+        (queue.Key, request.Queued.ArrivalTurn) = (key, TurnNumber);
         queue.Add(request);
         if (queue.Reason == WaitReason.None)
             Advance(queue);

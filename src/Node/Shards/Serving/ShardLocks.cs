@@ -162,7 +162,8 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
         _written ??= new ulong[SlotGroups];
         // The prepare step would fail if a write that is already in the log changed a key.
         for (var i = TransactionStep.FirstKey; i < step.Arguments.Count; i++)
-            step.NeedsLog |= _written[HashSlot.Of(step.Arguments[i]) % SlotGroups] > group.Raft.AppliedIndex.Value;
+            step.Queued.NeedsLog |=
+                _written[HashSlot.Of(step.Arguments[i]) % SlotGroups] > group.Raft.AppliedIndex.Value;
         return true;
     }
 

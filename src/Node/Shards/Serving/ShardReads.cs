@@ -148,8 +148,8 @@ internal sealed class ShardReads(IShardLoop loop, ReplicaGroup group, ShardRepli
     private void End(ShardQueue queue, ClientRequest request, bool? isValid, bool mayRead)
     {
         // A step of a transaction fails only if it takes too long for the loop.
-        request.NeedsLog = isValid == false && (request.IsSlow || request.Spec is not TransactionStep);
-        request.IsSlow |= isValid == false && !request.NeedsLog;
+        request.Queued.NeedsLog = isValid == false && (request.IsSlow || request.Spec is not TransactionStep);
+        request.IsSlow |= isValid == false && !request.Queued.NeedsLog;
         if (isValid is null && group.Raft.Configuration.Voters.Length == 1)
             request.Fail(Damaged);
         else if (isValid is null || !mayRead)

@@ -56,8 +56,8 @@ internal sealed class ShardRequests
 
     public bool CanServe(ClientRequest request) => Group.Raft.Role == RaftRole.Leader
         ? Group.AcceptsWrites
-        : request is { ReadOnlyConnection: true, IsWrite: false } && Group.IsServing && !Group.Raft.Leader.IsNone
-            && _loop.Damage.IsSound(Group);
+        : request is { Options.ReadOnlyConnection: true, IsWrite: false }
+            && Group.IsServing && !Group.Raft.Leader.IsNone && _loop.Damage.IsSound(Group);
 
     /// <summary>Starts or completes the next request of a queue, or returns why it has to wait.</summary>
     public WaitReason Start(ShardQueue queue, ClientRequest request)
@@ -77,7 +77,7 @@ internal sealed class ShardRequests
             return StartOnFollower(queue, request);
         if (Cold.IsFetching(request))
             return WaitReason.Disk;
-        if (!request.IsWrite && !request.NeedsLog && queue.StartedWrites == 0 && _reads.ExpectsLease())
+        if (!request.IsWrite && !request.Queued.NeedsLog && queue.StartedWrites == 0 && _reads.ExpectsLease())
         {
             // An earlier read in the log will see writes that are not committed yet, so this one would go back in time.
             return queue.Started > 0 ? WaitReason.Predecessors : _reads.Start(queue, request);
@@ -143,8 +143,8 @@ internal sealed class ShardRequests
     {
         if (request.Spec is not TransactionStep step || step.MayWait(request.Arguments.List))
         {
-            Dispatcher.LockWaitCount += request.HasAwaitedLock ? 0 : 1;
-            request.HasAwaitedLock = true;
+            Dispatcher.LockWaitCount += request.Queued.HasAwaitedLock ? 0 : 1;
+            request.Queued.HasAwaitedLock = true;
             var reason = WaitForLock(request);
             queue.LockedMicros = reason == WaitReason.Lock ? _loop.NowMicros : 0;
             return reason;
@@ -173,7 +173,7 @@ internal sealed class ShardRequests
             return isOverdue ? Dispatcher.Redirector.Start(queue, request, Group) : WaitReason.Disk;
         }
         Activate();
-        var reason = _followerReads.Admit(Math.Max(request.ArrivalTurn, queue.IdleTurn));
+        var reason = _followerReads.Admit(Math.Max(request.Queued.ArrivalTurn, queue.IdleTurn));
         return reason != WaitReason.None || _reads.TryServeOnFollower(request)
             ? reason
             : Dispatcher.Redirector.Start(queue, request, Group);

@@ -132,7 +132,7 @@ internal sealed class ShardScripts(
     {
         for (var i = batch.Requests.Count - 1; i >= count; i--)
         {
-            var (request, queue) = (batch.Requests[i], batch.Requests[i].Queue!);
+            var (request, queue) = (batch.Requests[i], batch.Requests[i].Queued.Queue!);
             batch.Requests.RemoveAt(i);
             request.Reply.Clear();
             queue.TakeBack(request);

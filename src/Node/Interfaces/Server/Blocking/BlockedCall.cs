@@ -45,7 +45,7 @@ internal sealed class BlockedCall : IRequestOwner
     {
         (_session, _request, _arguments, _plan) = (session, request, request.Arguments, plan);
         Slot = plan.KeyCount > 1 && session.IsStandalone ? -1 : request.Slot;
-        _startedMicros = request.ReceivedMicros;
+        _startedMicros = request.Connection.ReceivedMicros;
         MemoryBytes = MemoryBytesOf(request, plan);
         _deliveryId = session.Server.Options.Random.NextInt64();
         _attempt = new ClientRequest(this);
@@ -322,7 +322,7 @@ internal sealed class BlockedCall : IRequestOwner
         _attempt.Spec = ShardCommands.Table.Resolve(_attempt.Arguments.List)!;
         _attempt.IsWrite = _attempt.Spec.IsWrite;
         _attempt.SubmittedMicros = _session.Server.NowMicros;
-        (_attempt.WatchesKeys, _attempt.Database) = (IsForwarded, Database);
+        (_attempt.Options.WatchesKeys, _attempt.Database) = (IsForwarded, Database);
         _attempt.Writer = _session.Tracking?.Writer ?? 0;
     }
 
@@ -335,7 +335,7 @@ internal sealed class BlockedCall : IRequestOwner
         else if (Interruption == Interruption.Error)
             _attempt.Reply.WriteError("UNBLOCKED client unblocked via CLIENT UNBLOCK");
         else
-            _request.ClosesConnection = true;
+            _request.Connection.ClosesConnection = true;
         Finish();
     }
 
@@ -346,9 +346,9 @@ internal sealed class BlockedCall : IRequestOwner
         foreach (var wait in _waits)
             _session.Server.Awaited.Leave(wait);
         _request.TakeResultOf(_attempt);
-        _request.IsNoTouch = _attempt.IsNoTouch;
+        _request.Options.IsNoTouch = _attempt.Options.IsNoTouch;
         // The wait makes neither the command slow nor the connection idle.
-        _request.ReceivedMicros = _session.LastUsedMicros = _attempt.SubmittedMicros;
+        _request.Connection.ReceivedMicros = _session.LastUsedMicros = _attempt.SubmittedMicros;
         _attempt.Release();
         _request.Complete();
     }

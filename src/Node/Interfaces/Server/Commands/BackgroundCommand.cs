@@ -37,7 +37,7 @@ internal static class BackgroundCommand
             error = CommandExecutor.ErrorFor(failure);
         }
         if (session.Account is { IsOn: false })
-            request.ClosesConnection = session.IsClosing = true;
+            request.Connection.ClosesConnection = session.IsClosing = true;
         if (error is null)
             finish();
         else

@@ -187,7 +187,7 @@ internal static class ClientCommands
         if (Token.Is(word, "ON"u8))
         {
             session.ReplyMode = ReplyMode.On;
-            request.IsSilent = false;
+            request.Connection.IsSilent = false;
             ConnectionCommands.Ok(request);
             return;
         }
@@ -198,7 +198,7 @@ internal static class ClientCommands
         }
         if (session.ReplyMode != ReplyMode.Off)
             session.ReplyMode = Token.Is(word, "OFF"u8) ? ReplyMode.Off : ReplyMode.SkipNext;
-        request.IsSilent = true;
+        request.Connection.IsSilent = true;
         request.Complete();
     }
 

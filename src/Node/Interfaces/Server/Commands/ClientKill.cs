@@ -30,7 +30,7 @@ internal static class ClientKill
                 connection.Abort();
         }
         session.IsClosing |= killsMe;
-        request.ClosesConnection = killsMe;
+        request.Connection.ClosesConnection = killsMe;
         if (!isOldForm)
             request.Reply.WriteInteger(killed);
         else if (killed == 0)

@@ -35,7 +35,7 @@ internal static class CommandDispatcher
     /// <summary><paramref name="named"/> is the row that the first argument names, if there is one.</summary>
     public static void Dispatch(ConnectionSession session, ClientRequest request, CommandSpec? named)
     {
-        (request.Asking, request.Database) = (session.IsAsking, session.Database);
+        (request.Options.Asking, request.Database) = (session.IsAsking, session.Database);
         session.IsAsking = false;
         if (session.IsHeld)
             session.EndHold();
@@ -54,7 +54,7 @@ internal static class CommandDispatcher
             return;
         }
         session.Server.Calls.CountCall(session.LoopIndex, spec);
-        request.Spec = request.Called = spec;
+        request.Spec = request.Connection.Called = spec;
         session.LastCommand = spec.Name;
         if (session.Server.Monitors.IsWatched)
             session.Server.Monitors.Report(session, spec, arguments);
@@ -176,7 +176,7 @@ internal static class CommandDispatcher
 
     private static void ApplyReplyMode(ConnectionSession session, ClientRequest request)
     {
-        request.IsSilent = session.ReplyMode != ReplyMode.On;
+        request.Connection.IsSilent = session.ReplyMode != ReplyMode.On;
         if (session.ReplyMode == ReplyMode.SkipNext)
             session.ReplyMode = ReplyMode.On;
     }

@@ -95,14 +95,14 @@ internal static class ConnectionCommands
     private static void Quit(ConnectionSession session, ClientRequest request)
     {
         session.IsClosing = true;
-        request.ClosesConnection = true;
+        request.Connection.ClosesConnection = true;
         Ok(request);
     }
 
     private static void Reset(ConnectionSession session, ClientRequest request)
     {
         session.Reset();
-        request.IsSilent = false;
+        request.Connection.IsSilent = false;
         request.Reply.Protocol = session.Protocol;
         request.Reply.WriteSimple("RESET");
         request.Complete();

@@ -55,7 +55,7 @@ internal sealed class DeferredCommands(ConnectionSession session, ClientRequest 
         }
         merged.WriteRaw(reply.Written[copied..]);
         exec.ReplaceReply(merged);
-        exec.ClosesConnection |= session.IsClosing;
+        exec.Connection.ClosesConnection |= session.IsClosing;
         // The reads of the transaction were not tracked.
         if (session.Tracking is { } tracking && _commands.Exists(static each => IsAboutTracking(each.Command)))
         {

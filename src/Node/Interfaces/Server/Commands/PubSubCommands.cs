@@ -174,7 +174,7 @@ internal static class PubSubCommands
         if (PreparePublish(session, command, reply, out var send) is { } refusal)
             reply.WriteError(refusal.ErrorText(isSecure: session.IsSecure));
         else
-            (exec.Afterwards ??= []).Add(send);
+            (exec.Connection.Afterwards ??= []).Add(send);
     }
 
     /// <summary>Writes the reply on any thread, or returns why the message must not be sent.</summary>

@@ -84,7 +84,7 @@ internal sealed class RdbTransfer(ConnectionSession session, ClientRequest reque
         var (step, command) = (new ClientRequest(this), new RespArguments());
         step.Prepare(protocol: 2);
         step.Database = _database;
-        step.SubmittedMicros = step.ReceivedMicros = session.Server.NowMicros;
+        step.SubmittedMicros = step.Connection.ReceivedMicros = session.Server.NowMicros;
         command.Add(_listed.Count > 0 ? "shardstore.records"u8 : "shardstore.scan"u8);
         _listed.ForEach(key => command.Add(key));
         if (_listed.Count == 0)
@@ -144,7 +144,7 @@ internal sealed class RdbTransfer(ConnectionSession session, ClientRequest reque
     {
         // A checksum of zero means that there is none. Computing it for a large value would hold up the event loop.
         _connection.Push([EndOpcode, .. new byte[sizeof(ulong)], .. _endMark]);
-        _isFinished = request.IsSilent = request.ClosesConnection = true;
+        _isFinished = request.Connection.IsSilent = request.Connection.ClosesConnection = true;
         request.Complete();
     }
 }

@@ -78,7 +78,7 @@ internal static class TransactionExec
     /// <summary>A leader refuses a transaction like any other write, but clients expect EXECABORT.</summary>
     public static void ExplainRefusal(ClientRequest request)
     {
-        if (request.Called.Name != "exec" || !request.Reply.Written.StartsWith("-OOM "u8))
+        if (request.Connection.Called.Name != "exec" || !request.Reply.Written.StartsWith("-OOM "u8))
             return;
         request.Reply.Clear();
         request.Reply.WriteError(RespErrorText.ExecAbortedBy(MemoryLimit.Refusal));
@@ -91,7 +91,7 @@ internal static class TransactionExec
         var reply = request.Reply.Written;
         if (reply is not [(byte)'*', not (byte)'-', ..] && !reply.StartsWith("-SHARDSTORE.APPLIED"u8))
             return;
-        foreach (var after in request.Afterwards!)
+        foreach (var after in request.Connection.Afterwards!)
             after();
     }
 
@@ -112,7 +112,7 @@ internal static class TransactionExec
         }
         if (deferred is null)
             return;
-        (request.Afterwards ??= []).Add(deferred.Run);
+        (request.Connection.Afterwards ??= []).Add(deferred.Run);
         session.Hold();
     }
 
@@ -156,7 +156,7 @@ internal static class TransactionExec
             || ConnectionCommands.CheckSelect(session, select.Spec, select.Arguments.List, out var database) != null)
             return false;
         DatabaseCommands.AddSelect(request.Arguments, database);
-        (request.Afterwards ??= []).Add(() => session.Database = database);
+        (request.Connection.Afterwards ??= []).Add(() => session.Database = database);
         session.Hold();
         return true;
     }

@@ -46,8 +46,8 @@ internal sealed class KeyFanOut(ConnectionSession session, ClientRequest parent)
         }
         Parent.KeysFound += part.KeysFound;
         Parent.KeysMissed += part.KeysMissed;
-        AnswerCounts.AddServed(Session.Server, part, Parent.ReceivedMicros);
-        Parent.WasForwarded = part.WasForwarded = true;
+        AnswerCounts.AddServed(Session.Server, part, Parent.Connection.ReceivedMicros);
+        Parent.Forwarding.WasForwarded = part.Forwarding.WasForwarded = true;
         return true;
     }
 

@@ -34,7 +34,7 @@ internal sealed class SplitTransaction(ConnectionSession session, ClientRequest 
 
     protected override bool Keeps(ClientRequest part)
     {
-        AnswerCounts.AddServed(Session.Server, part, Parent.ReceivedMicros);
+        AnswerCounts.AddServed(Session.Server, part, Parent.Connection.ReceivedMicros);
         part.WriteOutcome(isStandalone: true);
         return true;
     }

@@ -35,7 +35,7 @@ internal sealed class ForwardingHooks(ServerState server) : IForwardingHooks
     {
         if (server.IsSuspended)
             return false;
-        if (request.WatchesKeys)
+        if (request.Options.WatchesKeys)
         {
             var watcher = (Table: server.KeyChanges.Tracking, Node: server.Interests!.ListenerFor(fromNode));
             ShardCommands.VisitKeys(request.Spec, request.Arguments.List, watcher,

@@ -158,7 +158,7 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
     private void Track(ClientRequest request, ReadOnlySpan<byte> key)
     {
         Interlocked.Exchange(ref _lastRead, _connection!.RequestCount);
-        if (request.WatchesKeys = mode != TrackingMode.Broadcast)
+        if (request.Options.WatchesKeys = mode != TrackingMode.Broadcast)
             _connection.Session.Server.KeyChanges.Tracking.Track(key, this);
     }
 
