@@ -16,7 +16,7 @@ public class LayerTests
         "Hosting",
         .. Layer("Interfaces", "Integrations", "Admin", "Server", "Users"),
         .. Layer("Control", "Archive", "Recovery", "Scaling", "Balancing", "Migration", "Consensus", "Scrubbing"),
-        .. Layer("Coordination", "Transactions", "Forwarding", "Eviction", "Cluster"),
+        .. Layer("Coordination", "Transactions", "Forwarding", "Eviction", "Cluster", "Questions"),
         .. Layer("ClusterState", "Metadata", "Events"),
         .. Layer("Shards", "Backup", "Serving", "Replication", "Requests", "Channels", "Telemetry", "Routing"),
         .. Layer("Network", "Transport", "Tls", "Sockets", "Clocks"),

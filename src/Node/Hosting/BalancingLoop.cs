@@ -114,12 +114,12 @@ internal sealed class BalancingLoop(ControllerParts parts, IClock clock, ILogger
             return;
         // The answers serve the following rounds.
         parts.Core.Hosts.First.Mailbox.Post(
-            () => JointUseQuery.Ask(parts.Core.Control, view.Map, uses => parts.Balancer.JointUses = uses));
+            () => JointUseQuery.Ask(parts.Core.Questions, view.Map, uses => parts.Balancer.JointUses = uses));
         parts.Core.Hosts.First.Mailbox.Post(
-            () => EntryNodeQuery.Ask(parts.Core.Control, view.Map, entries => parts.Balancer.EntryNodes = entries));
+            () => EntryNodeQuery.Ask(parts.Core.Questions, view.Map, entries => parts.Balancer.EntryNodes = entries));
         foreach (var range in ShardLayouts.ToMeasure(round.Snapshot))
         {
-            parts.Core.Hosts.First.Mailbox.Post(() => new SlotLoadQuery(parts.Core.Meta, parts.Core.Control)
+            parts.Core.Hosts.First.Mailbox.Post(() => new SlotLoadQuery(parts.Core.Meta, parts.Core.Questions)
                 .BySlot(range, loads => parts.Balancer.Layouts.Note(range, loads)));
         }
     }

@@ -29,8 +29,8 @@ internal sealed class ClientFront(NodeCore core, ILogger logger)
         };
         var server = new ServerState(clients, core.Router, core.Routing);
         server.Questions.Connect(core.Metadata);
-        JointUseQuery.Serve(core.Control, () => core.Transactions.JointUses.Read(core.Hosts.First.NowMicros));
-        EntryNodeQuery.Serve(core.Control, () => server.Entries.Take(server.NowMicros));
+        JointUseQuery.Serve(core.Questions, () => core.Transactions.JointUses.Read(core.Hosts.First.NowMicros));
+        EntryNodeQuery.Serve(core.Questions, () => server.Entries.Take(server.NowMicros));
         core.Hosts.First.Ticked += _ => server.Tick();
         return server;
     }

@@ -4,6 +4,7 @@ using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Storage;
@@ -36,7 +37,7 @@ internal static class CodeWarmUp
         Reshard(change, new StartReshard(ReshardKind.Merge, Shards: [2, 3], Cuts: [], Reason: ""));
 
         var status = new ShardStatus(1, 1, 1, 1, [1], [], [], [new PeerStatus(1, 1, true)], 0, 0, 0, 0);
-        var reply = new ControlReply { Id = 0, Ok = true, Status = status, Copy = new CopyStatus(), Reply = [0] };
+        var reply = new ControlReply { Ok = true, Status = status, Copy = new CopyStatus(), Reply = [0] };
         RoundTrip(reply, ControlJson.Default.ControlReply);
         var pace = new CopyPace();
         pace.Add(bytes: 1, status.Voters.Select(voter => (int)voter));
@@ -72,9 +73,10 @@ internal static class CodeWarmUp
         var children = change.State.Reshards.Records[id].Children;
         var history = new SlotHistory(seasonMs: 1);
         history.Add(unixMs: 0, new float[Shards.Routing.ShardMap.SlotCount]);
-        var request = new ControlRequest { Id = 0, Kind = ControlKind.LoadByHour, Ranges = [.. children] };
-        var loads = new float[children.Length * SlotHistory.Hours];
-        SlotLoadQuery.Add(SlotLoadQuery.Answer(RoundTrip(request, ControlJson.Default.ControlRequest), history), loads);
+        RoundTrip(SlotLoadQuery.LoadByHour.WriteRequest([.. children]), ControlJson.Default.ControlRequest);
+        var reply = SlotLoadQuery.LoadByHour.WriteReply(SlotLoadQuery.Read([.. children], history.ByHour));
+        var loads = SlotLoadQuery.Sum(
+            [SlotLoadQuery.LoadByHour.ReadReply(reply).Value], children.Length * SlotHistory.Hours);
         var measures = SlotLoadQuery.SharesOf(children, loads).Select(shares => new ChildMeasures(0, shares));
         for (var stage = ReshardStage.Copying; stage < ReshardStage.Done; stage++)
         {

@@ -5,6 +5,7 @@ using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Control.Recovery;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Interfaces.Server;
@@ -133,17 +134,16 @@ public sealed class NodeAdminSource : IAdminSource
     public Task<MetaResult> CancelAsync(long migration, CancellationToken cancellation) =>
         HearAsync<MetaResult>(done => _node.Core.Migrations.Cancel(migration, done), ProposeTimeout, cancellation);
 
-    public Task<ControlReply> AskAsync(int node, ControlRequest request, CancellationToken cancellation) =>
-        HearAsync<ControlReply>(done => _node.Core.Control.Ask(node, request, done), ProposeTimeout, cancellation);
+    public Task<Answer<TReply>> AskAsync<TRequest, TReply>(
+        int node, Question<TRequest, TReply> question, TRequest request, CancellationToken cancellation) =>
+        _node.Core.Metadata.AskAsync(node, question, request, cancellation).WaitAsync(ProposeTimeout, cancellation);
 
     public async Task<ShardStatus?> StatusAsync(int shard, int leaderNode, CancellationToken cancellation)
     {
-        var request = new ControlRequest { Id = 0, Kind = ControlKind.ShardStatus, Shard = shard };
         try
         {
-            var reply = await HearAsync<ControlReply>(
-                done => _node.Core.Control.Ask(leaderNode, request, done), AskTimeout, cancellation);
-            return reply.Status;
+            var status = AskAsync(leaderNode, ShardQuestions.Status, shard, cancellation);
+            return (await status.WaitAsync(AskTimeout, cancellation)).Value;
         }
         catch (TimeoutException)
         {
@@ -152,10 +152,12 @@ public sealed class NodeAdminSource : IAdminSource
         }
     }
 
-    public async Task<string?> AskerAsync(int node, string ticket, string request, CancellationToken cancellation) =>
-        ForwardedUser.Read(await HearAsync<ControlReply>(
-            done => _node.Core.Control.Ask(node, ForwardedUser.Question(ticket, request), done), AskTimeout,
-            cancellation));
+    public async Task<string?> AskerAsync(int node, string ticket, string request, CancellationToken cancellation)
+    {
+        var user = await AskAsync(node, NodeQuestions.ForwardedUser, new(ticket, request), cancellation)
+            .WaitAsync(AskTimeout, cancellation);
+        return user.Ok ? user.Value : throw new TimeoutException(user.Error);
+    }
 
     public Task<BackupAnswer> OpenBackupAsync(int shard, KnownContent known, CancellationToken cancellation) =>
         _backups.OpenAsync(shard, known, cancellation);

@@ -6,6 +6,7 @@ using ShardStore.Node.Control.Scrubbing;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Eviction;
 using ShardStore.Node.Coordination.Forwarding;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Coordination.Transactions;
 using ShardStore.Node.Network.Transport;
 using ShardStore.Node.Shards.Backup;
@@ -35,12 +36,12 @@ public sealed class NodeCore
     {
         Hosts = new ReplicaHosts(options, seams);
         var first = Hosts.First;
-        Control = new ControlPlane(options.Node, first.Clock, first.Transport, first.NextSeed());
+        Questions = new QuestionExchange(options.Node, first.Clock, first.Transport, first.NextSeed());
         Meta = founding.Order is { } order
-            ? DotNextConsensus.Open(first, order, Control)
-            : BuiltinConsensus.Open(first, founding.NodeCount, Control);
+            ? DotNextConsensus.Open(first, order, Questions)
+            : BuiltinConsensus.Open(first, founding.NodeCount, Questions);
         SlotHistory = new SlotHistory(founding.SeasonMs);
-        _levels = new LevelKeeper(first, Meta, Control, founding.Self, founding.Directory);
+        _levels = new LevelKeeper(first, Meta, Questions, founding.Self, founding.Directory);
         Routing = new RoutingPublisher(Hosts, Meta, founding.Peers);
         Router = new RequestRouter([.. Hosts.All.Select(host => host.Mailbox)], first.Reads);
         Messenger = new PeerMessenger(options.Node, first.Transport, first.Post);
@@ -49,14 +50,18 @@ public sealed class NodeCore
         // The first loop already has the metadata group.
         Transactions = new TransactionCoordinator(Hosts.All[^1], Gateway.ForwarderOf(seams.Count - 1), first.Events);
         Gateway.RunAcrossShards = Transactions.Submit;
-        var legacy = new LegacyCalls(first, Control, Routing, Router);
-        Control.Handler = new ControlHandler(Hosts, Meta, _levels, SlotHistory, legacy.Execute).Handle;
-        Migrations = new MigrationRunner(Hosts, Meta, Control, founding.Pace) { Clients = founding.Clients };
+        var legacy = new LegacyCalls(first, Questions, Routing, Router);
+        Questions.Serve(ShardQuestions.Execute, legacy.Execute);
+        new ShardAnswers(Hosts, Meta, Questions).Serve();
+        MetadataAnswers.Serve(Questions, Meta);
+        SlotLoadQuery.Serve(Questions, SlotHistory);
+        _levels.Serve();
+        Migrations = new MigrationRunner(Hosts, Meta, Questions, founding.Pace) { Clients = founding.Clients };
         _records = new RecordPublisher(first, Meta);
         _metaMembers = new MetaMembersKeeper(options.Node, first.Clock, first.Transport, Meta);
         var command = new FoundCluster(founding.ClusterId, founding.NodeCount, founding.Shards, founding.Replicas);
-        Teller = new Teller(new MetaLink(first, _records, Control));
-        Bootstrap = new ClusterBootstrap(first, Meta, Control, founding.Self, command)
+        Teller = new Teller(new MetaLink(first, _records, Questions));
+        Bootstrap = new ClusterBootstrap(first, Meta, Questions, founding.Self, command)
         {
             SplitsByDefault = founding.SplitsByDefault,
         };
@@ -76,9 +81,9 @@ public sealed class NodeCore
     /// <summary>In the order of the hosts.</summary>
     public ImmutableArray<LoopCore> Loops { get; }
 
-    public ControlPlane Control { get; }
+    public QuestionExchange Questions { get; }
     public MetaGroup Meta { get; }
-    public MetadataAccess Metadata => new(Hosts.First, Meta, Control, Routing);
+    public MetadataAccess Metadata => new(Hosts.First, Meta, Questions, Routing);
     public ClusterBootstrap Bootstrap { get; }
 
     /// <summary>For what this node has to tell. On the first loop.</summary>
@@ -112,7 +117,7 @@ public sealed class NodeCore
         var recovery = new IntentRecovery(Gateway.ForwarderOf(host.Options.Loop));
         host.Ticked += now => recovery.Tick(now, host.InspectedGroups);
         var log = host == Hosts.First ? new LogRepair(Hosts) : null;
-        return new LoopCore(new MetaLink(host, _records, Control), Routing, founding, tally, log)
+        return new LoopCore(new MetaLink(host, _records, Questions), Routing, founding, tally, log)
         {
             Requests = requests,
             Intents = recovery,
@@ -123,7 +128,7 @@ public sealed class NodeCore
     /// <summary>What a node has once.</summary>
     private void Tick(long nowMicros)
     {
-        Control.Tick(nowMicros);
+        Questions.Tick(nowMicros);
         Eviction.Tick(nowMicros);
         Messenger.Flush();
         _records.PublishIfStale();

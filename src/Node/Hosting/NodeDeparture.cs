@@ -1,5 +1,6 @@
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Server;
 
 namespace ShardStore.Node.Hosting;
@@ -23,7 +24,7 @@ internal sealed class NodeDeparture
     {
         _server = server;
         server.Connections.IsRefusing = () => _closing is not null && IsLeaving;
-        core.Control.Handle([ControlKind.ReleaseClients], (request, done) => done(Release(request)));
+        core.Questions.Serve(NodeQuestions.ReleaseClients, notice => !TryRelease(notice));
         core.Meta.Machine.Changed += _ => _isDrained = IsDrained(core.Meta.State, self);
         _isDrained = IsDrained(core.Meta.State, self);
     }
@@ -42,7 +43,7 @@ internal sealed class NodeDeparture
         state.Nodes.GetValueOrDefault(self) is { Draining: true }
         && !state.Shards.Values.Any(shard => shard.Replicas.Any(replica => replica.Node == self));
 
-    private ControlReply Release(ControlRequest request)
+    private bool TryRelease(TimeSpan notice)
     {
         var (connections, nowMs) = (_server.Connections, _server.NowMs);
         if (!IsLeaving)
@@ -50,11 +51,10 @@ internal sealed class NodeDeparture
         Volatile.Write(ref _untilMs, nowMs + LeaseMs);
         // A connection that was being accepted may have been added after the others were closed.
         var mustClose = _closing is null
-            ? (ulong)(nowMs - _sinceMs) >= request.Index || !connections.HasStandalone
+            ? nowMs - _sinceMs >= notice.TotalMilliseconds || !connections.HasStandalone
             : _closing.IsCompleted && connections.Count > 0;
         if (mustClose)
             _closing = connections.CloseAsync(_server.Options.DrainTime);
-        var isDone = _closing is { IsCompleted: true } && connections.Count == 0;
-        return new ControlReply { Id = request.Id, Ok = true, Index = isDone ? 0UL : 1UL };
+        return _closing is { IsCompleted: true } && connections.Count == 0;
     }
 }

@@ -65,7 +65,7 @@ public sealed class PeerInbox(IReadOnlyList<Mailbox> mailboxes, ClusterTelemetry
             return;
         }
         var copy = bytes.ToArray();
-        mailboxes[0].Post(() => _core!.Control.OnBulk(fromNode, channel, copy));
+        mailboxes[0].Post(() => _core!.Questions.OnBulk(fromNode, channel, copy));
     }
 
     /// <summary>For leases, elections and transfers that is no event: they have their own deadlines, and a connection

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using ShardStore.Balancer;
 using ShardStore.Node.ClusterState.Metadata;
-using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 
 namespace ShardStore.Fuzz.Targets;
 
@@ -27,8 +27,8 @@ internal sealed class ControlTarget : IFuzzTarget
 
     public bool Read(byte[] input)
     {
-        var request = ControlPlane.Read(input, ControlJson.Default.ControlRequest);
-        var reply = ControlPlane.Read(input, ControlJson.Default.ControlReply);
+        var request = QuestionExchange.Read(input, ControlJson.Default.ControlRequest);
+        var reply = QuestionExchange.Read(input, ControlJson.Default.ControlReply);
         return request is not null || reply is not null;
     }
 

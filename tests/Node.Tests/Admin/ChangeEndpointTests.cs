@@ -1,7 +1,7 @@
 using System.Text.Json;
 using ShardStore.Balancer;
 using ShardStore.Node.ClusterState.Metadata;
-using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Node.Tests.Admin;

@@ -3,6 +3,7 @@ using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Network.Transport;
 

@@ -5,6 +5,7 @@ using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Control.Recovery;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Interfaces.Server;
 using ShardStore.Node.Interfaces.Server.Commands;
@@ -115,8 +116,9 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
         Release = NodeRelease.Own with { FinalizedLevel = cluster.State.FinalizedLevel },
     };
 
-    public Task<ControlReply> AskAsync(int node, ControlRequest request, CancellationToken cancellation) =>
-        AnswerAsync(Answers(node, request));
+    public Task<Answer<TReply>> AskAsync<TRequest, TReply>(
+        int node, Question<TRequest, TReply> question, TRequest request, CancellationToken cancellation) =>
+        AnswerAsync(question.ReadReply(Answers(node, question.WriteRequest(request))));
 
     public Task<ShardStatus?> StatusAsync(int shard, int leaderNode, CancellationToken cancellation) =>
         Task.FromResult(StatusOf?.Invoke(shard) ?? Status);

@@ -2,6 +2,7 @@ using ShardStore.Balancer;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Migration;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 
 namespace ShardStore.Node.Tests.Moves;
 
@@ -14,7 +15,7 @@ public sealed class MembershipStepsTests
     public void A_leadership_is_not_handed_to_a_replica_that_is_down_or_far_behind()
     {
         var status = Status(leader: 1, [1, 2, 4]);
-        Assert.Equal(4UL, Steps(MoveKind.LeaderTransfer, status).SwitchOver().Request?.Replica);
+        Assert.Equal(4UL, Steps(MoveKind.LeaderTransfer, status).SwitchOver().Successor);
         Assert.Equal(MigrationStep.Wait, Steps(MoveKind.LeaderTransfer, status, down: 4).SwitchOver());
         var behind = status with { Peers = [new PeerStatus(4, Last - 201, Replicating: true)] };
         Assert.Equal(MigrationStep.Wait, Steps(MoveKind.LeaderTransfer, behind).SwitchOver());
@@ -24,7 +25,7 @@ public sealed class MembershipStepsTests
     public void A_live_replica_is_not_removed_while_the_rest_would_have_no_majority()
     {
         var status = Status(leader: 4, [1, 2, 4]);
-        Assert.Equal(1UL, Steps(MoveKind.RemoveReplica, status).SwitchOver().Request?.Remove);
+        Assert.Equal(1UL, Steps(MoveKind.RemoveReplica, status).SwitchOver().Change?.Remove);
         Assert.Equal(MigrationStep.Wait, Steps(MoveKind.RemoveReplica, status, down: 2).SwitchOver());
     }
 
@@ -43,15 +44,15 @@ public sealed class MembershipStepsTests
     [Fact]
     public void The_replica_of_a_dead_node_is_replaced_in_one_change()
     {
-        var change = Steps(MoveKind.ReplicaMove, Status(leader: 2, [1, 2, 3]), down: 1).SwitchOver().Request;
+        var change = Steps(MoveKind.ReplicaMove, Status(leader: 2, [1, 2, 3]), down: 1).SwitchOver().Change;
         Assert.Equal((4UL, 1UL), (change?.AddVoter, change?.Remove));
     }
 
     [Fact]
     public void A_rollback_hands_the_leadership_to_another_voter_when_the_source_is_dead()
     {
-        var request = Steps(MoveKind.ReplicaMove, Status(leader: 4, [1, 2, 3, 4]), down: 1).RollBack().Request;
-        Assert.Equal((ControlKind.TransferLeader, 2UL), (request?.Kind, request?.Replica));
+        var step = Steps(MoveKind.ReplicaMove, Status(leader: 4, [1, 2, 3, 4]), down: 1).RollBack();
+        Assert.Equal(new MigrationStep(Successor: 2), step);
     }
 
     private static ShardStatus Status(ulong leader, ulong[] voters) => new(

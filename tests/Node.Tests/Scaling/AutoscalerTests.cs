@@ -5,6 +5,7 @@ using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Control.Scaling;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Node.Tests.Admin;
@@ -155,10 +156,11 @@ public sealed class AutoscalerTests : IControllerSource
     Task<MetaResult> IControllerSource.ProposeAsync(MetaCommand command, CancellationToken cancellation) =>
         Task.FromResult(_cluster.Apply(command));
 
-    Task<ControlReply> IControllerSource.AskAsync(int node, ControlRequest request, CancellationToken cancellation) =>
-        Task.FromResult(request.Kind == ControlKind.ReleaseClients
+    Task<Answer<TReply>> IControllerSource.AskAsync<TRequest, TReply>(
+        int node, Question<TRequest, TReply> question, TRequest request, CancellationToken cancellation) =>
+        Task.FromResult(question.ReadReply(question.Kind == ControlKind.ReleaseClients
             ? new ControlReply { Id = 0, Ok = true, Index = _clients }
-            : new ControlReply { Id = 0, Ok = true, Release = node == 2 ? _release : NodeRelease.Own });
+            : new ControlReply { Id = 0, Ok = true, Release = node == 2 ? _release : NodeRelease.Own }));
 
     /// <summary>Runs until the fourth node is draining, and then takes its replicas away.</summary>
     private async Task DrainAsync()

@@ -2,6 +2,7 @@ using System.Text.Json;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Network.Transport;
 using ShardStore.Node.Shards.Requests;
@@ -73,7 +74,7 @@ public sealed class FinalizationTests : IAsyncLifetime
     {
         var attempts = 0;
         _exceptions[3] = _ =>
-            ++attempts > 2 ? null : ControlPlane.Failure(0, "unreachable") with { IsUnanswered = true };
+            ++attempts > 2 ? null : ControlReply.Failure("unreachable") with { IsUnanswered = true };
         (await _bench.SendAsync(HttpMethod.Post, Finalize)).EnsureSuccessStatusCode().Dispose();
         Assert.True((await StatusAsync()).IsFinalized);
     }
@@ -82,7 +83,7 @@ public sealed class FinalizationTests : IAsyncLifetime
     public async Task An_interrupted_finalization_enables_nothing_reports_no_rollback_and_can_be_repeated()
     {
         _exceptions[3] = request =>
-            request.Kind == ControlKind.PrepareFinalization ? ControlPlane.Failure(0, "the disk is full") : null;
+            request.Kind == ControlKind.PrepareFinalization ? ControlReply.Failure("the disk is full") : null;
         Assert.Contains("the disk is full", (await _bench.RefusedAsync(HttpMethod.Post, Finalize)).Detail);
         var status = await StatusAsync();
         Assert.Equal((false, "1.2.0", null), (status.IsFinalized, status.FormatRelease, status.RollbackRelease));
@@ -131,7 +132,7 @@ public sealed class FinalizationTests : IAsyncLifetime
     public void A_metadata_command_of_the_new_level_is_not_proposed()
     {
         MetaResult? result = null;
-        var meta = new MetaGroup(1, consensus: null!, new MetaStateMachine(_cluster.Store, 0), control: null!);
+        var meta = new MetaGroup(1, consensus: null!, new MetaStateMachine(_cluster.Store, 0), questions: null!);
         meta.Propose(new FutureCommand(), heard => result = heard);
         Assert.Contains("ctl upgrade finalize", result!.Error);
     }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Questions;
 
 namespace ShardStore.Node.Tests.Upgrade;
 

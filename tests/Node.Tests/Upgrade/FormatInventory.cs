@@ -4,7 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.ClusterState.Metadata;
-using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Raft;
 using ShardStore.Storage;
 

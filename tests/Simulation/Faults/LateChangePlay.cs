@@ -1,5 +1,5 @@
 using ShardStore.Node.ClusterState.Metadata;
-using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Hosting;
 using ShardStore.Simulation.Nodes;
 
@@ -31,7 +31,7 @@ public sealed class LateChangePlay(SimulatedCluster cluster) : Play(cluster)
             return;
         World.Counters.Count("fault: a change of members arrives late");
         World.Note($"the request to add the learner of migration {move.Id} arrives late");
-        var request = new ControlRequest { Id = 0, Kind = ControlKind.ChangeMembers, Shard = shard.Id };
-        core.Control.Ask(shard.LeaderNode, request with { AddLearner = move.ToReplica }, _ => { });
+        var request = new MemberChange(shard.Id, AddLearner: move.ToReplica);
+        core.Questions.Ask(shard.LeaderNode, ShardQuestions.ChangeMembers, request, _ => { });
     }
 }

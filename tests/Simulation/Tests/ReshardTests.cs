@@ -2,6 +2,7 @@ using System.Text;
 using ShardStore.Balancer;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Simulation.Clients;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Storage;
@@ -22,15 +23,15 @@ public sealed class ReshardTests
         node.OnLoop(core => core.Meta.Propose(new StartReshard(ReshardKind.Merge, [1, 2], [], ""), _ => { }));
         _calm.World.Events.RunUntil(_calm.World.NowMicros + 20_000_000, () => IsReady(1) && IsReady(2));
         Assert.True(IsReady(1) && IsReady(2));
-        ControlReply? answer = null;
+        Answer<byte[]>? answer = null;
         byte[][] words = [[.. "flushall"u8]];
-        var flush = new ControlRequest { Id = 0, Kind = ControlKind.Execute, Shard = 2, Arguments = words };
+        var flush = new ShardCommand(Shard: 2, Slot: -1, Protocol: 2, words);
 
         node.Group(1)!.Sealer.Seal(node.Core!.Meta.State.Reshards.Active!.Children);
-        node.OnLoop(core => core.Control.Ask(node.Number, flush, reply => answer = reply));
+        node.OnLoop(core => core.Questions.Ask(node.Number, ShardQuestions.Execute, flush, reply => answer = reply));
 
         _calm.WaitUntil(() => answer is not null);
-        Assert.StartsWith($"-REPLACED {Child}:", Encoding.ASCII.GetString(answer!.Reply));
+        Assert.StartsWith($"-REPLACED {Child}:", Encoding.ASCII.GetString(answer!.Value.Value!));
 
         bool IsReady(ulong parent) => node.Group(parent) is { IsReadyLeader: true, Applier.IsBusy: false }
             && node.Group(Child)?.CopyIn is { IsCaughtUp: true };
@@ -97,7 +98,7 @@ public sealed class ReshardTests
     {
         var node = _calm.Cluster.Node(1);
         node.OnLoop(core => core.Hosts.First.Ticked += new ClusterBootstrap(
-            core.Hosts.First, core.Meta, core.Control, ClusterShape.RecordOf(1), new FoundCluster(id, 4, 2, 3))
+            core.Hosts.First, core.Meta, core.Questions, ClusterShape.RecordOf(1), new FoundCluster(id, 4, 2, 3))
         {
             SplitsByDefault = true,
         }.Tick);

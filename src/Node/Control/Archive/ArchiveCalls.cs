@@ -1,4 +1,5 @@
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Control.Archive;
@@ -12,21 +13,21 @@ internal sealed class ArchiveCalls(MetadataAccess access)
     /// <inheritdoc cref="ReplicaReport.Process"/>
     public long Process { get; } = Random.Shared.NextInt64(1, long.MaxValue);
 
-    public ControlCall<bool, ReplicaReport[]> Survey { get; } =
-        new(access, ControlKind.ReportReplicas, () => ArchiveJson.Default);
+    public static Question<bool, ReplicaReport[]> Survey { get; } =
+        Formats.Json<bool, ReplicaReport[]>(ControlKind.ReportReplicas, () => ArchiveJson.Default);
 
-    public ControlCall<UploadOrder, UploadResult> Upload { get; } =
-        new(access, ControlKind.Upload, () => ArchiveJson.Default);
+    public static Question<UploadOrder, UploadResult> Upload { get; } =
+        Formats.Json<UploadOrder, UploadResult>(ControlKind.Upload, () => ArchiveJson.Default);
 
-    public ControlCall<ArchiveProgress, bool> Announce { get; } =
-        new(access, ControlKind.AnnounceArchive, () => ArchiveJson.Default);
+    public static Question<ArchiveProgress, bool> Announce { get; } =
+        Formats.Json<ArchiveProgress, bool>(ControlKind.AnnounceArchive, () => ArchiveJson.Default);
 
     private IEnumerable<int> Nodes => access.Routing.Map.Nodes.Select(node => node.Number);
 
     /// <summary>Returns the reports of the nodes that answer in time, by shard.</summary>
     public async Task<ILookup<int, ReplicaReport>> SurveyAsync(CancellationToken stop)
     {
-        var asked = Nodes.Select(node => Survey.AskAsync(node, true, stop)).ToArray();
+        var asked = Nodes.Select(node => access.AskAsync(node, Survey, true, stop)).ToArray();
         await ((Task)Task.WhenAll(asked)).WaitAsync(s_surveyWait, stop)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var answers = await Task.WhenAll(asked.Where(answer => answer.IsCompleted));
@@ -38,8 +39,8 @@ internal sealed class ArchiveCalls(MetadataAccess access)
         order = order with { Id = Guid.NewGuid() };
         while (true)
         {
-            var (result, error) = await Upload.AskAsync(order.Node, order, stop);
-            result ??= new UploadResult { Problem = error };
+            var answer = await access.AskAsync(order.Node, Upload, order, stop);
+            var result = answer.Value ?? new UploadResult { Problem = answer.Error };
             if (result.IsRunning)
                 continue;
             var name = access.Routing.Map.Node(order.Node)?.Name;
@@ -51,6 +52,6 @@ internal sealed class ArchiveCalls(MetadataAccess access)
     public void AnnounceToAll(ArchiveProgress progress)
     {
         foreach (var node in Nodes)
-            _ = Announce.AskAsync(node, progress, CancellationToken.None);
+            _ = access.AskAsync(node, Announce, progress, CancellationToken.None);
     }
 }

@@ -44,11 +44,11 @@ public sealed partial class ContinuousBackup : IAsyncDisposable
     {
         (_access, _calls, _logger) = (access, new ArchiveCalls(access), logger);
         _uploaders = [.. Enum.GetValues<UploadKind>().Select(_ => new ArchiveUploader(hosts))];
-        _calls.Survey.Serve(async _ => Array.ConvertAll(
+        access.ServeAsync(ArchiveCalls.Survey, async _ => Array.ConvertAll(
             await ReplicaReport.CollectAsync(hosts),
             report => report with { Process = _calls.Process, WallMs = access.Host.Clock.WallMs }));
-        _calls.Upload.Serve(order => _uploaders[(int)order.Kind].PollAsync(order));
-        _calls.Announce.Serve(progress => access.Host.AskAsync(() => TryAdopt(progress)));
+        access.ServeAsync(ArchiveCalls.Upload, order => _uploaders[(int)order.Kind].PollAsync(order));
+        access.ServeAsync(ArchiveCalls.Announce, progress => access.Host.AskAsync(() => TryAdopt(progress)));
         access.Meta.Machine.Changed += _ => FollowSettings();
         FollowSettings();
     }

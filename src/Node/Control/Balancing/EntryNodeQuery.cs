@@ -1,6 +1,6 @@
 using ShardStore.Balancer;
 using ShardStore.Engine;
-using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Routing;
 using ShardStore.Node.Shards.Telemetry;
 
@@ -10,18 +10,23 @@ namespace ShardStore.Node.Control.Balancing;
 /// loop. <code>reply: (shard:4 standalone:float32 cluster:float32)*</code></summary>
 internal static class EntryNodeQuery
 {
-    public static void Serve(ControlPlane control, Func<EntryRate[]> take) =>
-        control.ServeRows(ControlKind.EntryRates, take);
+    private static readonly Question<Empty, EntryRate[]> s_rates =
+        new(ControlKind.EntryRates, Formats.NoRequest, Formats.Rows<EntryRate>());
+
+    public static void Serve(QuestionExchange questions, Func<EntryRate[]> take) =>
+        questions.Serve(s_rates, _ => take());
 
     /// <summary>
     /// Does not call back while older nodes may be members, because they cannot read the resulting moves.
     /// </summary>
-    public static void Ask(ControlPlane control, ShardMap map, Action<IReadOnlyDictionary<int, EntryNode>> done)
+    public static void Ask(
+        QuestionExchange questions, ShardMap map, Action<IReadOnlyDictionary<int, EntryNode>> done)
     {
         if (!Features.LeadersNearClients.IsEnabledAt(map.Level))
             return;
-        control.GatherRows<EntryRate>(ControlKind.EntryRates, [.. map.Nodes.Select(node => node.Number)], rows =>
+        questions.Gather(map.Nodes.Select(node => node.Number), s_rates, default, answers =>
         {
+            var rows = answers.SelectMany(each => each.Answer.Value ?? [], (each, row) => (each.Node, row));
             var entries = new Dictionary<int, EntryNode>();
             foreach (var (node, (shard, standalone, cluster)) in rows)
             {

@@ -4,6 +4,7 @@ using System.Text.Json;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
 
@@ -52,13 +53,13 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
     }
 
     /// <summary>With what this node has on disk; it takes part from <see cref="Start"/> on.</summary>
-    public static MetaGroup Open(ReplicaHost host, OrderSettings settings, ControlPlane control)
+    public static MetaGroup Open(ReplicaHost host, OrderSettings settings, QuestionExchange questions)
     {
         OrderedMachine? ordered = null;
         var alone = new Configuration { Voters = [BootstrapLayout.MetaReplica(host.Options.Node)] };
         var (group, machine) = new ReplicaFactory(host).OpenMeta(alone, inner => ordered = new OrderedMachine(inner));
         var consensus = new DotNextConsensus(host, group, ordered!, settings);
-        return new MetaGroup(host.Options.Node, consensus, machine, control);
+        return new MetaGroup(host.Options.Node, consensus, machine, questions);
     }
 
     public bool IsLeader => _order.IsLeading;

@@ -1,6 +1,7 @@
 using ShardStore.Balancer;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Control.Migration;
@@ -63,9 +64,7 @@ internal sealed class MembershipSteps(
 
     /// <summary>A leader accepts no writes while it hands over, so it is not asked to wait for a replica that is down
     /// or far behind.</summary>
-    private MigrationStep Transfer(ulong replica) => CanLead(replica)
-        ? new MigrationStep(Request(ControlKind.TransferLeader) with { Replica = replica }, null)
-        : MigrationStep.Wait;
+    private MigrationStep Transfer(ulong replica) => CanLead(replica) ? new(Successor: replica) : MigrationStep.Wait;
 
     /// <summary>A change waits while too few of the voters after it are up: the shard would stop until they return.
     /// </summary>
@@ -73,7 +72,7 @@ internal sealed class MembershipSteps(
     {
         ulong[] voters = [.. status.Voters.Union([add]).Where(id => id != 0 && id != remove)];
         return voters.Count(IsUp) > voters.Length / 2
-            ? new MigrationStep(Request(ControlKind.ChangeMembers) with { AddVoter = add, Remove = remove }, null)
+            ? new MigrationStep(Change: new(migration.Shard, AddVoter: add, Remove: remove))
             : MigrationStep.Wait;
     }
 
@@ -94,14 +93,15 @@ internal sealed class MembershipSteps(
         || (Progress(replica) is not { IsSilent: true } && isConnected(ReplicaHost.NodeOf(new(replica))));
 
     private PeerStatus? Progress(ulong replica) => status.Peers.FirstOrDefault(peer => peer.Replica == replica);
-
-    private ControlRequest Request(ControlKind kind) => new() { Id = 0, Kind = kind, Shard = migration.Shard };
 }
 
 /// <summary>A request for the shard's leader, or the next stage, or neither while there is nothing to do.</summary>
-internal readonly record struct MigrationStep(ControlRequest? Request, MigrationStage? Stage)
+internal readonly record struct MigrationStep(
+    MemberChange? Change = null, ulong? Successor = null, MigrationStage? Stage = null)
 {
+    public bool IsRequest => Change is not null || Successor is not null;
+
     public static MigrationStep Wait => default;
 
-    public static MigrationStep To(MigrationStage stage) => new(null, stage);
+    public static MigrationStep To(MigrationStage stage) => new(Stage: stage);
 }

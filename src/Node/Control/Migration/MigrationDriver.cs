@@ -2,6 +2,7 @@ using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Control.Migration;
@@ -9,13 +10,13 @@ namespace ShardStore.Node.Control.Migration;
 /// <summary>The steps of one migration. Each tick asks or proposes at most one thing and waits for its answer; what
 /// to do next follows from the stage on record and from what the shard's leader reports.</summary>
 public sealed class MigrationDriver(
-    ReplicaHost host, MetaGroup meta, ControlPlane control, MigrationTiming pace, long id)
+    ReplicaHost host, MetaGroup meta, QuestionExchange questions, MigrationTiming pace, long id)
 {
     private bool _waiting;
     private long _nextLookMicros;
     private long _progressMicros = host.NowMicros;
     private (MigrationStage Stage, ulong Match, long Bytes) _progress;
-    private (ulong Index, ulong Hash)? _marker;
+    private ContentHash? _marker;
     private long _markerMicros;
     private long _targetSeenMicros = host.NowMicros;
     private long _retiringMicros;
@@ -50,7 +51,7 @@ public sealed class MigrationDriver(
         else if (Migration.Stage == MigrationStage.Retiring)
             CheckRetired();
         else
-            Ask(LeaderNode, Request(ControlKind.ShardStatus), OnStatus);
+            Ask(LeaderNode, ShardQuestions.Status, Migration.Shard, OnStatus);
     }
 
     /// <summary>In a swap a leadership that needs no bytes waits for the one that does. Else one node leads both shards
@@ -80,11 +81,9 @@ public sealed class MigrationDriver(
     private bool IsAwaited => MigrationRules.OtherHalf(meta.State, Migration) is
     { Kind: MoveKind.LeaderTransfer, Stage: MigrationStage.Planned };
 
-    private ControlRequest Request(ControlKind kind) => new() { Id = 0, Kind = kind, Shard = Migration.Shard };
-
-    private void OnStatus(ControlReply reply)
+    private void OnStatus(Answer<ShardStatus> reply)
     {
-        if (reply.Status is not { } status)
+        if (reply.Value is not { } status)
             return;
         var (to, isAddition) = (Migration.ToReplica, Migration.Kind == MoveKind.AddReplica);
         var peer = status.Peers.FirstOrDefault(progress => progress.Replica == to);
@@ -98,7 +97,7 @@ public sealed class MigrationDriver(
                     Advance(MigrationStage.CatchingUp);
                 break;
             case MigrationStage.Seeding:
-                Ask(LeaderNode, Request(ControlKind.ChangeMembers) with { AddLearner = to }, _ => { });
+                Ask(LeaderNode, ShardQuestions.ChangeMembers, new(Migration.Shard, AddLearner: to), _ => { });
                 break;
             case MigrationStage.CatchingUp:
                 if (peer is { Replicating: true } && peer.Match + pace.LagEntriesMax >= status.Last)
@@ -146,9 +145,9 @@ public sealed class MigrationDriver(
         _areOthersIntact = false;
         if (MigrationRules.CreatesReplica(Migration.Kind) && !_hashesMatch && !_hasNewVoters && status.Outgoing.IsEmpty)
             CompareHashes();
-        else if (Migration.Kind == MoveKind.RemoveReplica && step.Request is not null && !areOthersIntact)
+        else if (Migration.Kind == MoveKind.RemoveReplica && step.IsRequest && !areOthersIntact)
             CheckOthers(status);
-        else if (step.Request is { Kind: ControlKind.TransferLeader } && meta.State.Level >= CommandLevel.Release12)
+        else if (step.Successor is not null && meta.State.Level >= CommandLevel.Release12)
             TransferIfIntact(step, status);
         else
             Take(step, status);
@@ -165,9 +164,9 @@ public sealed class MigrationDriver(
     /// <summary>Only a leader sends checkpoints, so a replica that awaits repair would hand the leadership back.
     /// Nodes before release 1.2 cannot be asked.</summary>
     private void TransferIfIntact(MigrationStep step, ShardStatus status) =>
-        Ask(Migration.To, Request(ControlKind.CopyStatus), reply =>
+        Ask(Migration.To, ShardQuestions.Copy, Migration.Shard, reply =>
         {
-            if (reply.Copy is { NeedsRepair: false } && Migration.Stage == MigrationStage.SwitchingOver)
+            if (reply.Value is { NeedsRepair: false } && Migration.Stage == MigrationStage.SwitchingOver)
                 Take(step, status);
         });
 
@@ -176,8 +175,8 @@ public sealed class MigrationDriver(
         _areOthersIntact = needed == 0;
         if (_areOthersIntact || nodes.Length < needed)
             return;
-        Ask(nodes[0], Request(ControlKind.CopyStatus), reply =>
-            FindIntact(nodes[1..], reply.Copy is { IsOpen: true, NeedsRepair: false } ? needed - 1 : needed));
+        Ask(nodes[0], ShardQuestions.Copy, Migration.Shard, reply =>
+            FindIntact(nodes[1..], reply.Value is { IsOpen: true, NeedsRepair: false } ? needed - 1 : needed));
     }
 
     /// <summary>A replica that has left the group is deleted only once a majority has stored an entry after that
@@ -185,40 +184,35 @@ public sealed class MigrationDriver(
     /// the deleted replica's vote for ever.</summary>
     private void Take(MigrationStep step, ShardStatus status)
     {
-        var isConfirmed = _confirmedTerm == status.Term;
+        var (shard, isConfirmed) = (Migration.Shard, _confirmedTerm == status.Term);
         _confirmedTerm = null;
         if (step.Stage is MigrationStage.Retiring or MigrationStage.Failed && !isConfirmed)
-            Ask(LeaderNode, Request(ControlKind.MarkHash), reply => _confirmedTerm = reply.Ok ? status.Term : null);
+            Ask(LeaderNode, ShardQuestions.MarkHash, shard, reply => _confirmedTerm = reply.Ok ? status.Term : null);
         else if (step.Stage is { } next)
             Advance(next);
-        else if (step.Request is { } request)
-            Ask(LeaderNode, request, _ => { });
+        else if (step.Change is { } change)
+            Ask(LeaderNode, ShardQuestions.ChangeMembers, change, _ => { });
+        else if (step.Successor is { } successor)
+            Ask(LeaderNode, ShardQuestions.TransferLeader, new(shard, successor), _ => { });
     }
 
     private void CompareHashes()
     {
         if (_marker is not { } marker)
         {
-            Ask(LeaderNode, Request(ControlKind.MarkHash), OnMarked);
+            Ask(LeaderNode, ShardQuestions.MarkHash, Migration.Shard, OnMarked);
             return;
         }
-        var ask = new ControlRequest
-        {
-            Id = 0,
-            Kind = ControlKind.HashAt,
-            Shard = Migration.Shard,
-            Index = marker.Index,
-        };
-        Ask(Migration.To, ask, reply => OnHash(marker, reply));
+        Ask(Migration.To, ShardQuestions.HashAt, new(Migration.Shard, marker.Index), reply => OnHash(marker, reply));
     }
 
-    private void OnMarked(ControlReply reply)
+    private void OnMarked(Answer<ContentHash> reply)
     {
-        _marker = reply.Ok ? (reply.Index, reply.Hash) : null;
+        _marker = reply.Value;
         _markerMicros = host.NowMicros;
     }
 
-    private void OnHash((ulong Index, ulong Hash) marker, ControlReply reply)
+    private void OnHash(ContentHash marker, Answer<ContentHash> reply)
     {
         if (!reply.Ok)
         {
@@ -227,13 +221,13 @@ public sealed class MigrationDriver(
                 _marker = null;
             return;
         }
-        if (reply.Hash == marker.Hash)
+        if (reply.Value.Hash == marker.Hash)
         {
             _hashesMatch = true;
             return;
         }
         Advance(MigrationStage.RollingBack, $"content hash differs at index {marker.Index}: source {marker.Hash:x}, "
-            + $"destination {reply.Hash:x}");
+            + $"destination {reply.Value.Hash:x}");
     }
 
     private void CheckRetired()
@@ -246,20 +240,12 @@ public sealed class MigrationDriver(
         }
         if (_retiringMicros == 0)
             _retiringMicros = host.NowMicros;
-        var ask = new ControlRequest
-        {
-            Id = 0,
-            Kind = ControlKind.HasReplica,
-            Shard = Migration.Shard,
-            Replica = Migration.FromReplica,
-        };
-        Ask(Migration.From, ask, OnRetired);
+        Ask(Migration.From, ShardQuestions.HasReplica, new(Migration.Shard, Migration.FromReplica), OnRetired);
     }
 
-    private void OnRetired(ControlReply reply)
+    private void OnRetired(Answer<bool> reply)
     {
-        // Not held, and not merely unreachable: those answers carry a text.
-        if (!reply.Ok && reply.Error.Length == 0)
+        if (reply is { Ok: true, Value: false })
             Advance(MigrationStage.Done);
         else if (!reply.Ok && host.NowMicros - _retiringMicros > pace.RetiringSecondsMax * 1_000_000L)
             LeaveRetiringToSource();
@@ -272,12 +258,13 @@ public sealed class MigrationDriver(
 
     private string NameOf(int node) => meta.State.Nodes.GetValueOrDefault(node)?.Name ?? $"node {node}";
 
-    private void Ask(int node, ControlRequest request, Action<ControlReply> then)
+    private void Ask<TRequest, TReply>(
+        int node, Question<TRequest, TReply> question, TRequest request, Action<Answer<TReply>> then)
     {
         if (node == 0)
             return;
         _waiting = true;
-        control.Ask(node, request, reply =>
+        questions.Ask(node, question, request, reply =>
         {
             _waiting = false;
             if (meta.IsLeader && meta.State.Migrations.TryGetValue(id, out var migration) && !migration.IsOver)

@@ -1,6 +1,7 @@
 using ShardStore.Balancer;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Control.Migration;
@@ -8,7 +9,8 @@ namespace ShardStore.Node.Control.Migration;
 /// <summary>Advances migrations, splits and merges on the meta leader, one observed step at a time. It keeps no state
 /// that matters: a successor reads the stage from the metadata, asks the replicas how things stand, and continues.
 /// </summary>
-public sealed class MigrationRunner(ReplicaHosts hosts, MetaGroup meta, ControlPlane control, MigrationTiming pace)
+public sealed class MigrationRunner(
+    ReplicaHosts hosts, MetaGroup meta, QuestionExchange questions, MigrationTiming pace)
 {
     private readonly Dictionary<long, MigrationDriver> _running = [];
     private PolicyRecord? _policy;
@@ -27,7 +29,7 @@ public sealed class MigrationRunner(ReplicaHosts hosts, MetaGroup meta, ControlP
             return;
         }
         if (meta.State.Reshards.Active?.Id is var active && active != _reshard?.Id)
-            _reshard = active is null ? null : new ReshardDriver(hosts.First, meta, control, pace, active.Value);
+            _reshard = active is null ? null : new ReshardDriver(hosts.First, meta, questions, pace, active.Value);
         _reshard?.Tick(nowMicros);
         if (meta.State.ActiveMigrations.Count == 0 && _running.Count == 0)
             return;
@@ -76,7 +78,7 @@ public sealed class MigrationRunner(ReplicaHosts hosts, MetaGroup meta, ControlP
         }
     }
 
-    private MigrationDriver New(long id) => new(hosts.First, meta, control, pace, id) { Clients = Clients };
+    private MigrationDriver New(long id) => new(hosts.First, meta, questions, pace, id) { Clients = Clients };
 }
 
 /// <summary>What is known of clients on other nodes, too; null = nothing.</summary>

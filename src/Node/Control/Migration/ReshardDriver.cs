@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardStore.Balancer;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Control.Migration;
@@ -9,7 +10,7 @@ namespace ShardStore.Node.Control.Migration;
 /// <summary>Advances one split or merge on the controller. It polls the children's replicas and records each stage in
 /// the metadata before acting on it, so a new controller can continue at any point.</summary>
 internal sealed class ReshardDriver(
-    ReplicaHost host, MetaGroup meta, ControlPlane control, MigrationTiming pace, long id)
+    ReplicaHost host, MetaGroup meta, QuestionExchange questions, MigrationTiming pace, long id)
 {
     private readonly Dictionary<(int Shard, int Node), CopyStatus> _copies = [];
     private readonly HashSet<(int Shard, int Node, ControlKind Kind)> _asking = [];
@@ -105,7 +106,7 @@ internal sealed class ReshardDriver(
         foreach (var shard in others)
         {
             if (shard.Replicas.FirstOrDefault(replica => replica.Node == leader) is { } to)
-                Ask(shard.LeaderNode, Request(ControlKind.TransferLeader, shard.Id) with { Replica = to.ReplicaId });
+                Ask(shard.LeaderNode, shard.Id, ShardQuestions.TransferLeader, new(shard.Id, to.ReplicaId));
         }
         return others.Count == 0;
     }
@@ -117,7 +118,7 @@ internal sealed class ReshardDriver(
         if (!Children.All(child => child.Replicas.Any(replica => CopyOf(child, replica) is { IsOpen: true })))
         {
             foreach (var parent in Record.Parents.Select(range => ShardOf(range.Id)))
-                Ask(parent.LeaderNode, Request(ControlKind.Seal, parent.Id) with { Ranges = [.. Record.Children] });
+                Ask(parent.LeaderNode, parent.Id, ShardQuestions.Seal, new(parent.Id, [.. Record.Children]));
         }
         else if (_shares is { } shares)
         {
@@ -168,9 +169,9 @@ internal sealed class ReshardDriver(
         foreach (var (shard, node) in replicas)
         {
             _heardMicros.TryAdd(node, nowMicros);
-            Ask(node, Request(ControlKind.CopyStatus, shard), reply =>
+            Ask(node, shard, ShardQuestions.Copy, shard, reply =>
             {
-                if (reply.Copy is { } status)
+                if (reply.Value is { } status)
                     (_copies[(shard, node)], _heardMicros[node]) = (status, host.NowMicros);
                 else
                     _copies.Remove((shard, node));
@@ -183,7 +184,7 @@ internal sealed class ReshardDriver(
         if (_hasAskedShares)
             return;
         _hasAskedShares = true;
-        new SlotLoadQuery(meta, control).SharesByHour(Record.Children, shares => _shares = shares);
+        new SlotLoadQuery(meta, questions).SharesByHour(Record.Children, shares => _shares = shares);
     }
 
     private CopyStatus? CopyOf(ShardRecord child, ReplicaRecord replica) =>
@@ -199,15 +200,14 @@ internal sealed class ReshardDriver(
 
     private string NameOf(int node) => meta.State.Nodes.GetValueOrDefault(node)?.Name ?? $"node {node}";
 
-    private static ControlRequest Request(ControlKind kind, int shard) => new() { Id = 0, Kind = kind, Shard = shard };
-
     /// <summary>A node that is slow to answer gets no second question, and does not hold up the others.</summary>
-    private void Ask(int node, ControlRequest request, Action<ControlReply>? then = null)
+    private void Ask<TRequest, TReply>(
+        int node, int shard, Question<TRequest, TReply> question, TRequest request, Action<Answer<TReply>>? then = null)
     {
-        var key = (request.Shard, node, request.Kind);
+        var key = (shard, node, question.Kind);
         if (node == 0 || !_asking.Add(key))
             return;
-        control.Ask(node, request, reply =>
+        questions.Ask(node, question, request, reply =>
         {
             _asking.Remove(key);
             then?.Invoke(reply);

@@ -1,6 +1,7 @@
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Control.Recovery;
@@ -9,10 +10,16 @@ namespace ShardStore.Node.Control.Recovery;
 /// The metadata is recovered first, which removes the lost nodes, and then the shards. Thread-safe.</summary>
 public sealed class MajorityRecovery
 {
+    private static readonly Question<bool, SurvivorReport> s_report =
+        Formats.Json<bool, SurvivorReport>(ControlKind.ReportSurvivor, () => RecoveryJson.Default);
+
+    private static readonly Question<RecoveryOrder, bool> s_order =
+        Formats.Json<RecoveryOrder, bool>(ControlKind.ForceRecovery, () => RecoveryJson.Default);
+
+    private static readonly Question<TraceQuery, TraceReport> s_traces =
+        Formats.Json<TraceQuery, TraceReport>(ControlKind.TraceTransactions, () => RecoveryJson.Default);
+
     private readonly MetadataAccess _access;
-    private readonly ControlCall<bool, SurvivorReport> _report;
-    private readonly ControlCall<RecoveryOrder, bool> _order;
-    private readonly ControlCall<TraceQuery, TraceReport> _traces;
     private readonly Func<IEnumerable<int>> _peers;
     private int _isRestarting;
 
@@ -24,27 +31,25 @@ public sealed class MajorityRecovery
         ReplicaHosts hosts, MetadataAccess access, Func<IEnumerable<int>> peers, Action<RecoveryOrder> restartWith)
     {
         (_access, _peers) = (access, peers);
-        _report = new(access, ControlKind.ReportSurvivor, () => RecoveryJson.Default);
-        _order = new(access, ControlKind.ForceRecovery, () => RecoveryJson.Default);
-        _traces = new(access, ControlKind.TraceTransactions, () => RecoveryJson.Default);
-        _traces.Serve(query => TraceSurvey.ReportAsync(hosts, query));
-        _report.Serve(_ => Volatile.Read(ref _isRestarting) == 0
+        access.ServeAsync(s_traces, query => TraceSurvey.ReportAsync(hosts, query));
+        access.ServeAsync(s_report, _ => Volatile.Read(ref _isRestarting) == 0
             ? new SurvivorSurvey(hosts, access.Meta).ReportAsync() : throw Restarting());
-        _order.Serve(order => Task.FromResult(Accept(order, restartWith)));
+        access.ServeAsync(s_order, order => Task.FromResult(Accept(order, restartWith)));
     }
 
     private int Self => _access.Host.Options.Node;
 
     internal async Task<RecoveryPlan> PlanAsync(IReadOnlyList<string> lost, CancellationToken stop)
     {
-        var answers = await Task.WhenAll(_peers().Prepend(Self).Select(node => _report.AskAsync(node, true, stop)));
-        if (answers[0].Error is { } error)
+        var answers = await Task.WhenAll(
+            _peers().Prepend(Self).Select(node => _access.AskAsync(node, s_report, true, stop)));
+        if (answers[0] is { Ok: false, Error: var error })
             throw new RecoveryException(error, isTemporary: true);
         var plan = new RecoveryPlan([.. answers.Select(answer => answer.Value).OfType<SurvivorReport>()], lost, Self);
         foreach (var node in plan.Lost)
         {
             // A node of an earlier release is connected without being able to report.
-            if ((await AskAsync(node.Number, ControlKind.TellLevel, stop)).Ok)
+            if ((await _access.AskAsync(node.Number, NodeQuestions.Describe, default, stop)).Ok)
                 throw RecoveryException.Running(node.Name);
         }
         return plan;
@@ -62,7 +67,8 @@ public sealed class MajorityRecovery
         if (plan.Continuing.Any(replica => replica.NamedShards is null))
             return ([], true);
         var answers = await Task.WhenAll(plan.Continuing.GroupBy(replica => replica.State.Node).Select(node =>
-            _traces.AskAsync(node.Key, new([.. node.Select(replica => replica.State.Shard)], sinceMs), stop)));
+            _access.AskAsync(node.Key, s_traces,
+                new([.. node.Select(replica => replica.State.Shard)], sinceMs), stop)));
         var traces = answers.SelectMany(answer => answer.Value?.Traces ?? []);
         return (
             IncompleteTransaction.Find(traces, plan.LossAfterMs),
@@ -74,7 +80,9 @@ public sealed class MajorityRecovery
     {
         foreach (var node in plan.Layout.Nodes.Except(plan.Lost))
         {
-            if (await AskAsync(node.Number, ControlKind.PrepareFinalization, stop) is { Ok: false } reply)
+            var reply = await _access.AskAsync(
+                node.Number, NodeQuestions.PrepareFinalization, (ulong)CommandLevel.Current, stop);
+            if (!reply.Ok)
                 throw new RecoveryException($"{node.Name} is not ready: {reply.Error}", isTemporary: true);
         }
         if (plan.Metadata is null)
@@ -84,7 +92,7 @@ public sealed class MajorityRecovery
             : [.. plan.Shards.Select(shard => shard.Replica.Node).Distinct().OrderBy(node => node == Self)];
         foreach (var node in nodes)
         {
-            if ((await _order.AskAsync(node, plan.OrderFor(node), stop)).Error is { } error)
+            if (await _access.AskAsync(node, s_order, plan.OrderFor(node), stop) is { Ok: false, Error: var error })
                 throw new RecoveryException($"node {node} did not confirm its part: {error}", isTemporary: true);
         }
     }
@@ -117,11 +125,5 @@ public sealed class MajorityRecovery
             throw new RecoveryException(result.Error, isTemporary: true);
         while (!await host.AskAsync(() => meta.State.Cluster?.Recoveries >= result.Id).WaitAsync(stop))
             await Task.Delay(TimeSpan.FromMilliseconds(20), stop);
-    }
-
-    private Task<ControlReply> AskAsync(int node, ControlKind kind, CancellationToken stop)
-    {
-        var request = new ControlRequest { Id = 0, Kind = kind, Index = CommandLevel.Current };
-        return _access.Host.CallAsync<ControlReply>(done => _access.Control.Ask(node, request, done)).WaitAsync(stop);
     }
 }

@@ -6,6 +6,7 @@ using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Shards.Telemetry;
 
@@ -28,7 +29,8 @@ public interface IControllerSource
     Task<MetaResult> ProposeAsync(MetaCommand command, CancellationToken cancellation);
 
     /// <summary>Sends a request to any member. The reply says so if the member did not answer.</summary>
-    Task<ControlReply> AskAsync(int node, ControlRequest request, CancellationToken cancellation);
+    Task<Answer<TReply>> AskAsync<TRequest, TReply>(
+        int node, Question<TRequest, TReply> question, TRequest request, CancellationToken cancellation);
 }
 
 /// <summary>Carries out the <see cref="ScaleSteps"/> while this node is the controller.</summary>
@@ -39,10 +41,9 @@ internal sealed class Autoscaler(IControllerSource source, IScaleProvider? provi
     private const double ErrorsPerSecondMax = 10;
 
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
-    private static readonly ControlRequest s_describe = new() { Id = 0, Kind = ControlKind.TellLevel };
 
     /// <summary>The notice covers three failed readiness probes of the Kubernetes manifests.</summary>
-    private static readonly ControlRequest s_release = ClientRelease.Request(notice: TimeSpan.FromSeconds(10));
+    private static readonly TimeSpan s_releaseNotice = TimeSpan.FromSeconds(10);
 
     /// <summary>The last time at which the measured load could not be trusted. Null while another node is the
     /// controller.</summary>
@@ -92,7 +93,8 @@ internal sealed class Autoscaler(IControllerSource source, IScaleProvider? provi
             await RecommendAsync(outlook, stop);
         var step = await NextAsync(view, round, stop);
         if (RemovedBy(step, view) is { } leaver && Features.GracefulRemoval.IsEnabledAt(view.Level)
-            && ClientRelease.HasClients(await source.AskAsync(leaver.Number, s_release, stop)))
+            && await source.AskAsync(leaver.Number, NodeQuestions.ReleaseClients, s_releaseNotice, stop)
+                is { IsUnanswered: true } or { Value: true })
             step = new ScaleStep(WaitsBecause: $"{leaver.Name} has not disconnected its clients yet");
         _waitsBecause = step.WaitsBecause;
         if (step.Change is not { } change || !(await source.ProposeAsync(change, stop)).Ok)
@@ -154,8 +156,8 @@ internal sealed class Autoscaler(IControllerSource source, IScaleProvider? provi
     private async Task<ScaleConditions> WithReleasesAsync(
         ScaleConditions conditions, MetaView view, CancellationToken stop)
     {
-        var answers = await Task.WhenAll(view.Nodes.Select(
-            async node => (node.Name, Release: NodeRelease.Of(await source.AskAsync(node.Number, s_describe, stop)))));
+        var answers = await Task.WhenAll(view.Nodes.Select(async node =>
+            (node.Name, (await source.AskAsync(node.Number, NodeQuestions.Describe, default, stop)).Value?.Release)));
         var isUpgrading = view.FinalizedLevel < CommandLevel.Current
             || answers.Any(answer => answer.Release is { } release && release.Version != NodeRelease.Own.Version);
         return conditions with

@@ -1,4 +1,5 @@
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
 
@@ -78,15 +79,10 @@ public sealed class StoreRepair(ReplicaHost host, MetaLink nodes, Action<Replica
     private void Ask(ReplicaGroup group, Attempt attempt, long nowMicros)
     {
         attempt.NextAskMicros = nowMicros + AskMicros;
-        var request = new ControlRequest
-        {
-            Id = 0,
-            Kind = ControlKind.SendCheckpoint,
-            Shard = (int)group.Id,
-            Replica = group.Identity.Replica.Value,
-            Index = Math.Max(group.Checkpoints.CutPosition, UnreadableThrough(group)),
-        };
-        nodes.Ask(ReplicaHost.NodeOf(group.Raft.Leader), request, static _ =>
+        var request = new RepairRequest(
+            (int)group.Id, group.Identity.Replica.Value,
+            Math.Max(group.Checkpoints.CutPosition, UnreadableThrough(group)));
+        nodes.Ask(ReplicaHost.NodeOf(group.Raft.Leader), ShardQuestions.SendCheckpoint, request, static _ =>
         {
             // A refusal needs no answer of ours: the state it names may pass, and we ask again.
         });

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
 
@@ -51,10 +52,10 @@ public sealed class BuiltinConsensus : IMetaConsensus
     /// <param name="host">Of the first loop.</param>
     /// <param name="nodes">How many found the cluster.</param>
     /// <param name="control">Takes proposals to the leader.</param>
-    public static MetaGroup Open(ReplicaHost host, int nodes, ControlPlane control)
+    public static MetaGroup Open(ReplicaHost host, int nodes, QuestionExchange questions)
     {
         var (group, machine) = new ReplicaFactory(host).OpenMeta(BootstrapLayout.MetaConfiguration(nodes));
-        return new MetaGroup(host.Options.Node, new BuiltinConsensus(host, group), machine, control);
+        return new MetaGroup(host.Options.Node, new BuiltinConsensus(host, group), machine, questions);
     }
 
     public void Propose(MetaCommand command, Action<MetaResult> done)

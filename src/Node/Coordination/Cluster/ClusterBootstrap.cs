@@ -1,5 +1,6 @@
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Coordination.Cluster;
@@ -7,7 +8,7 @@ namespace ShardStore.Node.Coordination.Cluster;
 /// <summary>Creates the cluster when this node leads an empty metadata group, and then records the replica count that
 /// the initial nodes were started with. It runs on the first loop.</summary>
 public sealed class ClusterBootstrap(
-    ReplicaHost host, MetaGroup meta, ControlPlane control, NodeRecord self, FoundCluster command)
+    ReplicaHost host, MetaGroup meta, QuestionExchange questions, NodeRecord self, FoundCluster command)
 {
     /// <summary>The zone of a node that was given none.</summary>
     public const string DefaultZone = "default";
@@ -73,15 +74,15 @@ public sealed class ClusterBootstrap(
         }
         _nextMicros = nowMicros + AskMicros;
         foreach (var node in unknown.Where(_asking.Add))
-            control.Ask(node, new ControlRequest { Id = 0, Kind = ControlKind.TellLevel }, OnAnswer(node));
+            questions.Ask(node, NodeQuestions.Describe, default, OnAnswer(node));
     }
 
-    private Action<ControlReply> OnAnswer(int node) => reply =>
+    private Action<Answer<NodeDescription>> OnAnswer(int node) => reply =>
     {
         _asking.Remove(node);
-        if (NodeRelease.Of(reply) is not { } release)
+        if (reply.Value is not var (release, zone))
             return;
-        _zones[node] = reply.Zone;
+        _zones[node] = zone;
         _hasOlderNode |= release.SupportedLevel < CommandLevel.Current;
         _nextMicros = 0;
     };

@@ -1,4 +1,5 @@
 using ShardStore.Engine;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Coordination.Cluster;

@@ -1,5 +1,6 @@
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Coordination.Cluster;
@@ -7,7 +8,7 @@ namespace ShardStore.Node.Coordination.Cluster;
 /// <summary>Looks after this node's part in the cluster's <see cref="CommandLevel"/>: it answers the questions of an
 /// upgrade, and keeps the data directory at the finalized level. It also restores the levels that other nodes have
 /// reported, because a replica of an older release does not store them. It runs on the first loop.</summary>
-public sealed class LevelKeeper(ReplicaHost host, MetaGroup meta, ControlPlane control, NodeRecord self,
+public sealed class LevelKeeper(ReplicaHost host, MetaGroup meta, QuestionExchange questions, NodeRecord self,
     DirectoryLevel directory)
 {
     /// <summary>Longer than a node that has just started takes to report itself.</summary>
@@ -17,27 +18,16 @@ public sealed class LevelKeeper(ReplicaHost host, MetaGroup meta, ControlPlane c
     private long _nextWriteMicros;
     private int _asked;
 
-    /// <summary>The reply to <see cref="ControlKind.TellLevel"/>. Release 1.2.0 reports the index as this node's level,
-    /// so the index must not be the supported one.</summary>
-    public ControlReply Describe(ControlRequest request) => new()
+    public void Serve()
     {
-        Id = request.Id,
-        Ok = true,
-        Index = CommandLevel.Automatic,
-        Zone = self.Zone,
-        Release = NodeRelease.Own with { DirectoryLevel = directory.Level, FinalizedLevel = meta.State.FinalizedLevel },
-    };
-
-    /// <summary>Handles <see cref="ControlKind.PrepareFinalization"/>.</summary>
-    public void Prepare(ControlRequest request, Action<ControlReply> done)
-    {
-        if (request.Index is <= CommandLevel.Automatic or > CommandLevel.Current)
+        questions.Serve(NodeQuestions.Describe, _ => Describe());
+        questions.Serve(NodeQuestions.PrepareFinalization, (level, done) =>
         {
-            done(ControlPlane.Failure(request.Id, $"its release cannot be finalized at level {request.Index}"));
-            return;
-        }
-        directory.Raise((int)request.Index, host.Background, problem =>
-            done(problem is null ? Describe(request) : ControlPlane.Failure(request.Id, problem)));
+            if (level is <= CommandLevel.Automatic or > CommandLevel.Current)
+                done(new Refusal($"its release cannot be finalized at level {level}"));
+            else
+                directory.Raise((int)level, host.Background, why => done(why is null ? Describe() : new Refusal(why)));
+        });
     }
 
     public void Tick(long nowMicros)
@@ -56,6 +46,10 @@ public sealed class LevelKeeper(ReplicaHost host, MetaGroup meta, ControlPlane c
             AskNextNode();
     }
 
+    private NodeDescription Describe() => new(
+        NodeRelease.Own with { DirectoryLevel = directory.Level, FinalizedLevel = meta.State.FinalizedLevel },
+        self.Zone);
+
     private void AskNextNode()
     {
         // One at a time, in turns: one that is down must not keep the others from being asked.
@@ -66,17 +60,18 @@ public sealed class LevelKeeper(ReplicaHost host, MetaGroup meta, ControlPlane c
         var node = behind.FirstOrDefault(node => node.Number > _asked) ?? behind[0];
         _asked = node.Number;
         if (node.Number != self.Number)
-            control.Ask(node.Number, new ControlRequest { Id = 0, Kind = ControlKind.TellLevel }, OnAnswer);
+            questions.Ask(node.Number, NodeQuestions.Describe, default, OnAnswer);
     }
 
-    private void OnAnswer(ControlReply reply)
+    private void OnAnswer(Answer<NodeDescription> answer)
     {
-        if (!reply.Ok || !meta.State.Nodes.TryGetValue(_asked, out var node))
+        var level = Math.Min(answer.Value?.Release.SupportedLevel ?? 0, CommandLevel.Automatic);
+        if (level == 0 || !meta.State.Nodes.TryGetValue(_asked, out var node))
             return;
-        if ((int)reply.Index <= node.Level && !LacksLimits(node))
+        if (level <= node.Level && !LacksLimits(node))
             return;
         _reminded.Add(node.Number);
-        meta.Propose(new ReportNode(node with { Level = (int)reply.Index }), _ => _nextMicros = 0);
+        meta.Propose(new ReportNode(node with { Level = level }), _ => _nextMicros = 0);
     }
 
     /// <summary>They were lost in the same way. A node that finds itself reported without them reports anew.</summary>

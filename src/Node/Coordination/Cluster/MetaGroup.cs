@@ -1,5 +1,6 @@
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Routing;
 
@@ -7,7 +8,7 @@ namespace ShardStore.Node.Coordination.Cluster;
 
 /// <summary>The cluster's own state on this node, and the way any node changes it.</summary>
 public sealed class MetaGroup(
-    int node, IMetaConsensus consensus, MetaStateMachine machine, ControlPlane control)
+    int node, IMetaConsensus consensus, MetaStateMachine machine, QuestionExchange questions)
 {
     private const int EndedShown = 100;
 
@@ -68,14 +69,11 @@ public sealed class MetaGroup(
         ModelBytes = state.ModelBytes,
     };
 
-    private void ProposeThere(MetaCommand command, Action<MetaResult> done)
-    {
-        var request = new ControlRequest { Id = 0, Kind = ControlKind.ProposeMeta, Command = command };
-        control.Ask(LeaderNode, request, reply => done(
-            reply.Meta ?? (reply.MayBeDone ? MetaResult.Undecided(reply.Error) : MetaResult.NotProposed(reply.Error))));
-    }
+    private void ProposeThere(MetaCommand command, Action<MetaResult> done) =>
+        questions.Ask(LeaderNode, NodeQuestions.Propose, command, reply => done(reply.Value
+            ?? (reply.MayBeDone ? MetaResult.Undecided(reply.Error) : MetaResult.NotProposed(reply.Error))));
 }
 
 /// <summary>What a part needs to read and change the metadata. Only <paramref name="Routing"/> and posting to
 /// <paramref name="Host"/> are safe outside the first loop.</summary>
-public sealed record MetadataAccess(ReplicaHost Host, MetaGroup Meta, ControlPlane Control, IClusterView Routing);
+public sealed record MetadataAccess(ReplicaHost Host, MetaGroup Meta, QuestionExchange Questions, IClusterView Routing);

@@ -1,4 +1,5 @@
 using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Coordination.Cluster;
@@ -8,11 +9,11 @@ namespace ShardStore.Node.Coordination.Cluster;
 public sealed class MetaLink
 {
     private readonly RecordPublisher _records;
-    private readonly ControlPlane _control;
+    private readonly QuestionExchange _questions;
 
-    public MetaLink(ReplicaHost host, RecordPublisher records, ControlPlane control)
+    public MetaLink(ReplicaHost host, RecordPublisher records, QuestionExchange questions)
     {
-        (Host, _records, _control) = (host, records, control);
+        (Host, _records, _questions) = (host, records, questions);
         records.Add(this);
     }
 
@@ -36,8 +37,9 @@ public sealed class MetaLink
 
     /// <summary>Asks a node, which may be this one. <paramref name="done"/> is called on this loop, exactly once.
     /// </summary>
-    public void Ask(int node, ControlRequest request, Action<ControlReply> done) =>
-        Host.Tell(First, () => _control.Ask(node, request, reply => First.Tell(Host, () => done(reply))));
+    public void Ask<TRequest, TReply>(
+        int node, Question<TRequest, TReply> question, TRequest request, Action<Answer<TReply>> done) =>
+        Host.Tell(First, () => _questions.Ask(node, question, request, reply => First.Tell(Host, () => done(reply))));
 
     /// <summary>Finds out whether <see cref="Record"/> has every change that the controller has applied. <paramref
     /// name="done"/> is called on this loop, exactly once.</summary>
@@ -49,16 +51,10 @@ public sealed class MetaLink
             First.Tell(Host, () => done(false));
             return;
         }
-        var request = new ControlRequest
-        {
-            Id = 0,
-            Kind = ControlKind.ShardStatus,
-            Shard = (int)BootstrapLayout.MetaGroup,
-        };
-        _control.Ask(meta.LeaderNode, request, reply =>
+        _questions.Ask(meta.LeaderNode, ShardQuestions.Status, (int)BootstrapLayout.MetaGroup, status =>
         {
             _records.PublishIfStale();
-            var isCurrent = meta.Consensus.IsCurrent && meta.Consensus.Applied >= reply.Status?.Applied;
+            var isCurrent = meta.Consensus.IsCurrent && meta.Consensus.Applied >= status.Value?.Applied;
             First.Tell(Host, () => done(isCurrent));
         });
     });

@@ -2,13 +2,14 @@ using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Routing;
 
 namespace ShardStore.Node.Coordination.Cluster;
 
 /// <summary>Waits until all nodes have applied a change of the users, scripts or parameters. A follower learns of a
 /// commit slightly after the leader, and would honor a revoked permission or miss a new function in between.</summary>
-internal sealed partial class MetadataRollout(MetadataAccess access, ControlKind question, ILogger log)
+internal sealed partial class MetadataRollout(MetadataAccess access, Question<Empty, long> question, ILogger log)
 {
     /// <summary>A node that hangs must not prevent the change.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
@@ -46,15 +47,15 @@ internal sealed partial class MetadataRollout(MetadataAccess access, ControlKind
         try
         {
             // A node that is down catches up before it serves clients again.
-            while (await AskAsync(node.Number).WaitAsync(deadline.Token).ConfigureAwait(false) is { Ok: true } reply
-                && (long)reply.Index < version)
+            while (await access.AskAsync(node.Number, question, default, deadline.Token).ConfigureAwait(false)
+                is { Ok: true, Value: var applied } && applied < version)
             {
                 await Task.Delay(s_pollPeriod, deadline.Token).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
         {
-            NotConfirmed(log, node.Name, version, question switch
+            NotConfirmed(log, node.Name, version, question.Kind switch
             {
                 ControlKind.UsersVersion => "users",
                 ControlKind.ScriptsVersion => "scripts",
@@ -62,9 +63,6 @@ internal sealed partial class MetadataRollout(MetadataAccess access, ControlKind
             });
         }
     }
-
-    private Task<ControlReply> AskAsync(int node) => access.Host.CallAsync<ControlReply>(
-        done => access.Control.Ask(node, new ControlRequest { Id = 0, Kind = question }, done));
 
     [LoggerMessage(5206, LogLevel.Warning,
         "{Node} did not confirm version {Version} of the {Subject} in time; it will apply it when it catches up")]

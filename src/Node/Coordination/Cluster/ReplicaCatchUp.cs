@@ -1,4 +1,5 @@
 using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
 
@@ -48,11 +49,10 @@ public sealed class ReplicaCatchUp(ReplicaHost host, MetaLink meta)
     {
         if (group.Raft.Leader.IsNone || _asking.Count >= QuestionsMax || !_asking.Add(group.Id))
             return;
-        var question = new ControlRequest { Id = 0, Kind = ControlKind.ShardStatus, Shard = (int)group.Id };
-        meta.Ask(ReplicaHost.NodeOf(group.Raft.Leader), question, reply =>
+        meta.Ask(ReplicaHost.NodeOf(group.Raft.Leader), ShardQuestions.Status, (int)group.Id, reply =>
         {
             _asking.Remove(group.Id);
-            if (reply.Status is { } status && _behind.ContainsKey(group.Id))
+            if (reply.Value is { } status && _behind.ContainsKey(group.Id))
                 _behind[group.Id] = new Target(new LogIndex(status.Applied), host.NowMicros);
         });
     }

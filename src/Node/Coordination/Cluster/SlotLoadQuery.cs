@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Numerics.Tensors;
-using System.Runtime.InteropServices;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Routing;
 using ShardStore.Node.Shards.Telemetry;
 
@@ -10,30 +10,38 @@ namespace ShardStore.Node.Coordination.Cluster;
 
 /// <summary>Adds up the <see cref="SlotHistory"/> of all nodes, because a shard's leader changes and its followers may
 /// serve reads. A node that does not answer is left out. On the first loop.</summary>
-public sealed class SlotLoadQuery(MetaGroup meta, ControlPlane control)
+public sealed class SlotLoadQuery(MetaGroup meta, QuestionExchange questions)
 {
+    internal static Question<ShardRange[], float[]> LoadByHour { get; } = Loads(ControlKind.LoadByHour);
+
+    private static Question<ShardRange[], float[]> LoadBySlot { get; } = Loads(ControlKind.LoadBySlot);
+
+    public static void Serve(QuestionExchange questions, SlotHistory history)
+    {
+        questions.Serve(LoadBySlot, ranges => Read(ranges, history.BySlot));
+        questions.Serve(LoadByHour, ranges => Read(ranges, history.ByHour));
+    }
+
     /// <summary>The relative load of each slot of a shard, all zeros if it has had no requests.</summary>
     public void BySlot(ShardRange shard, Action<float[]> done) =>
-        Sum(ControlKind.LoadBySlot, [shard], shard.LastSlot - shard.FirstSlot + 1, done);
+        Sum(LoadBySlot, [shard], shard.LastSlot - shard.FirstSlot + 1, done);
 
     /// <summary>Each range's share of the requests to all of them, in each hour. Hours without requests take the mean
     /// share, or the share of the slots.</summary>
     public void SharesByHour(ImmutableArray<ShardRange> ranges, Action<ImmutableArray<float>[]> done) =>
-        Sum(ControlKind.LoadByHour, ranges, ranges.Length * SlotHistory.Hours, loads => done(SharesOf(ranges, loads)));
+        Sum(LoadByHour, ranges, ranges.Length * SlotHistory.Hours, loads => done(SharesOf(ranges, loads)));
 
-    internal static ControlReply Answer(ControlRequest request, SlotHistory history)
-    {
-        Func<ShardRange, float[]> read = request.Kind == ControlKind.LoadBySlot ? history.BySlot : history.ByHour;
-        var loads = (request.Ranges ?? []).Take(ReshardRules.ChildrenMax)
+    internal static float[] Read(ShardRange[] ranges, Func<ShardRange, float[]> read) =>
+        [.. ranges.Take(ReshardRules.ChildrenMax)
             .Where(range => range.FirstSlot >= 0 && range.Holds(range.LastSlot) && range.LastSlot < ShardMap.SlotCount)
-            .SelectMany(read).ToArray();
-        return new ControlReply { Id = request.Id, Ok = true, Reply = MemoryMarshal.AsBytes(loads.AsSpan()).ToArray() };
-    }
+            .SelectMany(read)];
 
-    internal static void Add(ControlReply reply, float[] sums)
+    internal static float[] Sum(IEnumerable<float[]?> loads, int length)
     {
-        if (reply.Ok && reply.Reply.Length == sums.Length * sizeof(float))
-            TensorPrimitives.Add(sums, MemoryMarshal.Cast<byte, float>(reply.Reply), sums);
+        var sums = new float[length];
+        foreach (var load in loads.Where(load => load?.Length == length))
+            TensorPrimitives.Add<float>(sums, load, sums);
+        return sums;
     }
 
     internal static ImmutableArray<float>[] SharesOf(ImmutableArray<ShardRange> ranges, float[] loads)
@@ -47,21 +55,11 @@ public sealed class SlotLoadQuery(MetaGroup meta, ControlPlane control)
     private static ImmutableArray<float> SharesOf(float[] row, float[][] rows, float usual) =>
         [.. row.Select((load, hour) => rows.Sum(each => each[hour]) is > 0 and var all ? load / all : usual)];
 
-    private void Sum(ControlKind kind, ImmutableArray<ShardRange> ranges, int length, Action<float[]> done)
-    {
-        var sums = new float[length];
-        var nodes = meta.State.Nodes.Keys.ToArray();
-        var left = nodes.Length;
-        if (left == 0)
-            done(sums);
-        foreach (var node in nodes)
-        {
-            control.Ask(node, new ControlRequest { Id = 0, Kind = kind, Ranges = [.. ranges] }, reply =>
-            {
-                Add(reply, sums);
-                if (--left == 0)
-                    done(sums);
-            });
-        }
-    }
+    private static Question<ShardRange[], float[]> Loads(ControlKind kind) =>
+        new(kind, new(ranges => new() { Ranges = ranges }, wire => wire.Ranges ?? []), Formats.Rows<float>());
+
+    private void Sum(
+        Question<ShardRange[], float[]> question, ImmutableArray<ShardRange> ranges, int length, Action<float[]> done)
+        => questions.Gather(meta.State.Nodes.Keys, question, [.. ranges], answers =>
+            done(Sum(answers.Select(each => each.Answer.Value), length)));
 }

@@ -1,6 +1,6 @@
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
-using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Node.Shards.Routing;
@@ -10,7 +10,8 @@ namespace ShardStore.Node.Coordination.Forwarding;
 
 /// <summary>Exchanges the requests for a moved shard with older releases during an upgrade. Releases up to 1.2.0 send
 /// them as control messages, and those before 1.2.0 understand nothing else. Owned by the first loop.</summary>
-internal sealed class LegacyCalls(IRequestLoop first, ControlPlane control, IClusterView cluster, IRequestRouter router)
+internal sealed class LegacyCalls(
+    IRequestLoop first, QuestionExchange questions, IClusterView cluster, IRequestRouter router)
 {
     /// <summary>A request or a reply must fit into a bulk chunk as JSON.</summary>
     private const int BytesMax = 700_000;
@@ -21,25 +22,21 @@ internal sealed class LegacyCalls(IRequestLoop first, ControlPlane control, IClu
     /// <summary>Called on the loop of the request's queue.</summary>
     public void Send(IRequestLoop loop, ClientRequest request, NodeEntry leader)
     {
-        var question = new ControlRequest
-        {
-            Id = 0,
-            Kind = ControlKind.Execute,
-            Shard = request.ShardId,
-            Slot = request.Slot,
-            Protocol = request.Reply.Protocol,
-            Arguments = [.. Enumerable.Range(0, request.Arguments.Count).Select(i => request.Arguments[i].ToArray())],
-        };
+        var question = new ShardCommand(
+            request.ShardId, request.Slot, request.Reply.Protocol,
+            [.. Enumerable.Range(0, request.Arguments.Count).Select(i => request.Arguments[i].ToArray())]);
         if (request.PayloadBytes + (4 * request.Arguments.Count) > BytesMax)
-            End(ControlPlane.Failure(0, "the request is too large to forward"));
+            End(new Refusal("the request is too large to forward"));
         else
-            first.Post(() => control.Ask(leader.Number, question, answer => loop.Post(() => End(answer))));
+            first.Post(() => questions.Ask(leader.Number, ShardQuestions.Execute, question, OnAnswer));
 
-        void End(ControlReply answer)
+        void OnAnswer(Answer<byte[]> answer) => loop.Post(() => End(answer));
+
+        void End(Answer<byte[]> answer)
         {
             if (answer.Ok)
             {
-                request.Reply.WriteRaw(answer.Reply);
+                request.Reply.WriteRaw(answer.Value);
                 request.Complete();
             }
             else if (answer.MayBeDone && request.IsWrite)
@@ -51,7 +48,7 @@ internal sealed class LegacyCalls(IRequestLoop first, ControlPlane control, IClu
         }
     }
 
-    public void Execute(ControlRequest question, Action<ControlReply> done)
+    public void Execute(ShardCommand question, Action<Answer<byte[]>> done)
     {
         var request = new ClientRequest(new Call(first, question, done));
         request.Prepare(question.Protocol);
@@ -59,7 +56,7 @@ internal sealed class LegacyCalls(IRequestLoop first, ControlPlane control, IClu
             request.Arguments.Add(argument);
         if (!CallCodec.TryResolve(request) || question.Shard is < 1 or > ShardMap.ShardIdMax)
         {
-            done(ControlPlane.Failure(question.Id, "not a command for a shard"));
+            done(new Refusal("not a command for a shard"));
             return;
         }
         (request.ShardId, request.Slot) = (question.Shard, question.Slot);
@@ -67,7 +64,7 @@ internal sealed class LegacyCalls(IRequestLoop first, ControlPlane control, IClu
         _source.Submit(request);
     }
 
-    private sealed class Call(IRequestLoop loop, ControlRequest question, Action<ControlReply> done) : IRequestOwner
+    private sealed class Call(IRequestLoop loop, ShardCommand question, Action<Answer<byte[]>> done) : IRequestOwner
     {
         public bool IsGone => false;
 
@@ -80,9 +77,9 @@ internal sealed class LegacyCalls(IRequestLoop first, ControlPlane control, IClu
             if (replyBytes > BytesMax && question.Slot < 0)
                 request.Outcome = $"ERR shard {question.Shard} has moved, and its reply is too large to forward; retry";
             request.WriteOutcome();
-            var answer = request.Outcome is RequestOutcome.NotLeader || request.Reply.Length > BytesMax
-                ? ControlPlane.Failure(question.Id, "ask the shard's leader") with { MayBeDone = replyBytes > 0 }
-                : new ControlReply { Id = question.Id, Ok = true, Reply = request.Reply.Written.ToArray() };
+            Answer<byte[]> answer = request.Outcome is RequestOutcome.NotLeader || request.Reply.Length > BytesMax
+                ? new Refusal("ask the shard's leader") { MayBeDone = replyBytes > 0 }
+                : request.Reply.Written.ToArray();
             request.Reply.Clear();
             loop.Post(() => done(answer));
         }

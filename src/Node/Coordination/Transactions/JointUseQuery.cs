@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ShardStore.Balancer;
 using ShardStore.Engine;
-using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Routing;
 
 namespace ShardStore.Node.Coordination.Transactions;
@@ -10,19 +10,21 @@ namespace ShardStore.Node.Coordination.Transactions;
 /// <code>reply: (shard:4 shard:4 rate:float32)*</code></summary>
 internal static class JointUseQuery
 {
-    public static void Serve(ControlPlane control, Func<JointUse[]> read) => control.ServeRows(
-        ControlKind.JointUses,
-        () => Array.ConvertAll(read(), use => new Row(use.One.Value, use.Other.Value, (float)use.PerSecond)));
+    private static readonly Question<Empty, Row[]> s_uses =
+        new(ControlKind.JointUses, Formats.NoRequest, Formats.Rows<Row>());
+
+    public static void Serve(QuestionExchange questions, Func<JointUse[]> read) => questions.Serve(
+        s_uses, _ => Array.ConvertAll(read(), use => new Row(use.One.Value, use.Other.Value, (float)use.PerSecond)));
 
     /// <summary>Does not call back before the upgrade that allows transactions is finalized.</summary>
-    public static void Ask(ControlPlane control, ShardMap map, Action<ImmutableArray<JointUse>> done)
+    public static void Ask(QuestionExchange questions, ShardMap map, Action<ImmutableArray<JointUse>> done)
     {
         if (!Features.Transactions.IsEnabledAt(map.Level))
             return;
-        control.GatherRows<Row>(ControlKind.JointUses, [.. map.Nodes.Select(node => node.Number)], rows =>
+        questions.Gather(map.Nodes.Select(node => node.Number), s_uses, default, answers =>
         {
             var sums = new Dictionary<(int One, int Other), double>();
-            foreach (var (_, (one, other, rate)) in rows)
+            foreach (var (one, other, rate) in answers.SelectMany(each => each.Answer.Value ?? []))
                 sums[(one, other)] = sums.GetValueOrDefault((one, other)) + rate;
             done([.. sums.Select(sum => new JointUse(new(sum.Key.One), new(sum.Key.Other), sum.Value))]);
         });

@@ -5,6 +5,7 @@ using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Control.Recovery;
 using ShardStore.Node.Control.Scaling;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Interfaces.Server;
 using ShardStore.Node.Interfaces.Server.Scripting;

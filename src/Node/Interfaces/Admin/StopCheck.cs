@@ -1,5 +1,6 @@
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Routing;

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 
 namespace ShardStore.Node.Interfaces.Server;
 
@@ -40,7 +41,7 @@ public sealed class ClusterParameters(MetadataAccess access, ILogger log)
     internal async Task<string?> StoreAsync(IEnumerable<KeyValuePair<string, string>> pairs)
     {
         var values = pairs.ToImmutableSortedDictionary(pair => pair.Key.ToLowerInvariant(), pair => pair.Value);
-        var result = await new MetadataRollout(access, ControlKind.ParametersVersion, log)
+        var result = await new MetadataRollout(access, NodeQuestions.ParametersVersion, log)
             .CommitAsync(new SetParameters(values), isIdempotent: true).ConfigureAwait(false);
         return result.Ok ? null : $"ERR failed to store the parameters in the cluster: {result.Error}";
     }

@@ -36,7 +36,7 @@ public sealed class ServerState
         Config = new ConfigValues(options, Live, Users.Log);
         Channels = Live.Events.Channels;
         Blocked = new BlockedClients(cluster);
-        (Awaited, Questions) = (new AwaitedKeys(cluster, options.Gateway?.Messenger), new NodeQuestions(this));
+        (Awaited, Questions) = (new AwaitedKeys(cluster, options.Gateway?.Messenger), new StandaloneQuestions(this));
         Live.Events.Watcher = KeyChanges = new KeyChanges(cluster, Blocked, options.KeyUses);
         Live.Events.Relay = options.Relay;
         Entries = new EntryMeter(NowMicros);
@@ -75,7 +75,7 @@ public sealed class ServerState
     public ClientMemory Memory { get; }
     internal BlockedClients Blocked { get; }
     internal AwaitedKeys Awaited { get; }
-    internal NodeQuestions Questions { get; }
+    internal StandaloneQuestions Questions { get; }
     internal KeyChanges KeyChanges { get; }
     internal MoveNotices Moves { get; }
     internal Monitors Monitors { get; }

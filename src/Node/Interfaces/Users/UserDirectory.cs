@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 
 namespace ShardStore.Node.Interfaces.Users;
 
@@ -34,7 +35,7 @@ public sealed class UserDirectory
         var recorded = RecoveredUsers.Find(access.Meta) is { } known
             ? UserTable.Read(known, UserTable.Founding) : null;
         _files = new UserFileSync(options, commands, recorded, log);
-        _rollout = new MetadataRollout(access, ControlKind.UsersVersion, log);
+        _rollout = new MetadataRollout(access, NodeQuestions.UsersVersion, log);
         _isPasswordRequired = options.IsPasswordRequired;
         Accounts = new Accounts(_files.Protect(_files.Initial), commands);
         _propose = command => ProposeAsync(access, command);
@@ -211,7 +212,6 @@ internal sealed class FirstCatchUp(MetadataAccess access)
             return;
         _nextAskMicros = nowMicros + AskPeriodMicros;
         const int meta = (int)BootstrapLayout.MetaGroup;
-        var question = new ControlRequest { Id = 0, Kind = ControlKind.ShardStatus, Shard = meta };
-        access.Control.Ask(leader, question, reply => _needed = reply.Status?.Applied ?? _needed);
+        access.Questions.Ask(leader, ShardQuestions.Status, meta, status => _needed = status.Value?.Applied ?? _needed);
     }
 }

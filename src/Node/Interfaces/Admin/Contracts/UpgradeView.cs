@@ -1,3 +1,5 @@
+using ShardStore.Node.Coordination.Questions;
+
 namespace ShardStore.Node.Interfaces.Admin.Contracts;
 
 /// <summary>GET /api/v1/upgrade: how far the cluster is in an upgrade to the release of the answering node.</summary>

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Interfaces.Admin.Views;
 
@@ -103,12 +104,12 @@ internal sealed class MemberEndpoints(AdminContext context)
     private async Task ReleaseClientsAsync(NodeRecord node)
     {
         using var limit = new CancellationTokenSource(s_releaseTimeout);
-        await RepeatAsync(ClientRelease.Request(notice: TimeSpan.Zero))
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await RepeatAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        async Task RepeatAsync(ControlRequest request)
+        async Task RepeatAsync()
         {
-            while (ClientRelease.HasClients(await context.Source.AskAsync(node.Number, request, limit.Token)))
+            while (await context.Source.AskAsync(node.Number, NodeQuestions.ReleaseClients, TimeSpan.Zero, limit.Token)
+                is { IsUnanswered: true } or { Value: true })
                 await Task.Delay(s_releasePause, limit.Token);
         }
     }

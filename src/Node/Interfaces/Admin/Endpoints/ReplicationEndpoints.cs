@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Interfaces.Admin.Views;
 using ShardStore.Node.Shards.Routing;

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using ShardStore.Engine;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Shards.Routing;
 
@@ -33,13 +34,12 @@ internal sealed class RestoreEndpoints(AdminContext context)
             throw AdminProblem.BadBody($"slots {first} to {last}: must be within 0 to {ShardMap.SlotCount - 1}");
         var reading = await context.ReadAsync(http.RequestAborted);
         reading.RequireLevel(Features.DisasterRecovery.Level, "Raising key versions");
-        var request = new ControlRequest { Id = 0, Kind = ControlKind.RaiseVersions, Index = floor };
         var replies = await Task.WhenAll(reading.View.Map.Shards
             .Where(shard => shard.FirstSlot <= last && shard.LastSlot >= first)
             .Select(shard => context.Source.AskAsync(
-                shard.LeaderNode is 0 ? reading.SelfNode : shard.LeaderNode, request with { Shard = shard.Id },
-                http.RequestAborted)));
-        if (Array.Find(replies, reply => !reply.Ok) is { } failed)
+                shard.LeaderNode is 0 ? reading.SelfNode : shard.LeaderNode, ShardQuestions.RaiseVersions,
+                new(shard.Id, floor), http.RequestAborted)));
+        if (Array.Find(replies, reply => !reply.Ok) is { Ok: false } failed)
             throw AdminProblem.Later($"the key versions could not be raised: {failed.Error}");
         http.Response.StatusCode = StatusCodes.Status204NoContent;
     }

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Interfaces.Admin.Views;
 
@@ -15,10 +16,6 @@ internal sealed class UpgradeEndpoints(AdminContext context)
     private const int AsksMax = 25;
     private static readonly TimeSpan s_rolloutPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_reconnectPause = TimeSpan.FromMilliseconds(100);
-    private static readonly ControlRequest s_describe = new() { Id = 0, Kind = ControlKind.TellLevel };
-
-    private static readonly ControlRequest s_prepare =
-        new() { Id = 0, Kind = ControlKind.PrepareFinalization, Index = CommandLevel.Current };
 
     public async Task GetAsync(HttpContext http) =>
         await AdminContext.WriteAsync(http, await ViewAsync(http.RequestAborted), AdminJson.Default.UpgradeView);
@@ -38,7 +35,9 @@ internal sealed class UpgradeEndpoints(AdminContext context)
     private async Task FinalizeAsync(ClusterReading reading, CancellationToken cancellation)
     {
         const string advice = "A rollback may no longer be possible; run ctl upgrade finalize again.";
-        foreach (var (node, reply) in await AskAllAsync(reading, s_prepare, cancellation))
+        const ulong level = CommandLevel.Current;
+        var replies = await AskAllAsync(reading, NodeQuestions.PrepareFinalization, level, cancellation);
+        foreach (var (node, reply) in replies)
         {
             if (!reply.Ok)
                 throw AdminProblem.Later($"{node.Name} could not prepare for the new formats: {reply.Error}. {advice}");
@@ -65,22 +64,24 @@ internal sealed class UpgradeEndpoints(AdminContext context)
 
     private async Task<(NodeRecord Node, NodeRelease? Release)[]> ReleasesAsync(
         ClusterReading reading, CancellationToken cancellation) =>
-        [.. (await AskAllAsync(reading, s_describe, cancellation))
-            .Select(answer => (answer.Node, NodeRelease.Of(answer.Reply)))];
+        [.. (await AskAllAsync(reading, NodeQuestions.Describe, default, cancellation))
+            .Select(answer => (answer.Node, answer.Reply.Value?.Release))];
 
-    private Task<(NodeRecord Node, ControlReply Reply)[]> AskAllAsync(
-        ClusterReading reading, ControlRequest request, CancellationToken cancellation) =>
+    private Task<(NodeRecord Node, Answer<TReply> Reply)[]> AskAllAsync<TRequest, TReply>(
+        ClusterReading reading, Question<TRequest, TReply> question, TRequest request,
+        CancellationToken cancellation) =>
         Task.WhenAll(reading.View.Nodes.Select(
-            async node => (node, await AskAsync(reading, node.Number, request, cancellation))));
+            async node => (node, await AskAsync(reading, node.Number, question, request, cancellation))));
 
     /// <summary>An upgrade is finalized right after the last restart. That node is ready as soon as it reaches a
     /// majority, which can be before this node has connected to it again.</summary>
-    private async Task<ControlReply> AskAsync(
-        ClusterReading reading, int node, ControlRequest request, CancellationToken cancellation)
+    private async Task<Answer<TReply>> AskAsync<TRequest, TReply>(
+        ClusterReading reading, int node, Question<TRequest, TReply> question, TRequest request,
+        CancellationToken cancellation)
     {
         for (var attempt = 1; ; attempt++)
         {
-            var reply = await context.Source.AskAsync(node, request, cancellation);
+            var reply = await context.Source.AskAsync(node, question, request, cancellation);
             if (reply is not { IsUnanswered: true, MayBeDone: false } || reading.IsDown(node) || attempt == AsksMax)
                 return reply;
             await Task.Delay(s_reconnectPause, cancellation);

@@ -1,6 +1,6 @@
 using ShardStore.Balancer;
 using ShardStore.Node.ClusterState.Events;
-using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Interfaces.Admin.Overloads;
 using ShardStore.Node.Shards.Routing;

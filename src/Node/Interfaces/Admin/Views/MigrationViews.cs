@@ -1,5 +1,5 @@
 using ShardStore.Node.ClusterState.Metadata;
-using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Node.Interfaces.Admin.Views;

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 
 namespace ShardStore.Node.Interfaces.Server.Scripting;
 
@@ -127,7 +128,7 @@ public sealed class ScriptDirectory
 
     private async Task<MetaResult> CommitAsync(MetadataAccess access, ScriptChange change)
     {
-        var result = await new MetadataRollout(access, ControlKind.ScriptsVersion, Log)
+        var result = await new MetadataRollout(access, NodeQuestions.ScriptsVersion, Log)
             .CommitAsync(change, isIdempotent: change is StoreScript).ConfigureAwait(false);
         return !result.Ok || _state.Version >= result.Id ? result
             : MetaResult.Refused("ERR the change was committed, but this node has not applied it yet");

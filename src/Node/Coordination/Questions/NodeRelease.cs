@@ -1,7 +1,7 @@
 using System.Reflection;
 using ShardStore.Engine;
 
-namespace ShardStore.Node.Coordination.Cluster;
+namespace ShardStore.Node.Coordination.Questions;
 
 /// <summary>The release that a node runs, and how far the node is in an upgrade.</summary>
 /// <param name="Version">The version of its program.</param>
@@ -13,19 +13,9 @@ public sealed record NodeRelease(string Version, int SupportedLevel)
             ?? "unknown",
         CommandLevel.Current);
 
-    /// <inheritdoc cref="Cluster.DirectoryLevel"/>
+    /// <summary>The finalized level that the node has recorded in its data directory.</summary>
     public int DirectoryLevel { get; init; }
 
     /// <summary>The finalized level in the metadata that the node has applied.</summary>
     public int FinalizedLevel { get; init; }
-
-    /// <summary>Interprets the reply to <see cref="ControlKind.TellLevel"/>; null if the node did not answer. Release
-    /// 1.0.0 rejects the question, and 1.1.0 and 1.2.0 report only their level.</summary>
-    public static NodeRelease? Of(ControlReply reply)
-    {
-        if (reply.IsUnanswered)
-            return null;
-        var level = reply.Ok ? (int)Math.Min(reply.Index, CommandLevel.Automatic) : 0;
-        return reply.Release ?? new NodeRelease(CommandLevel.ReleaseOf(level), level);
-    }
 }

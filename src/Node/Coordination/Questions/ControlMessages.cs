@@ -1,14 +1,18 @@
-using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using ShardStore.Node.ClusterState.Metadata;
 
-namespace ShardStore.Node.Coordination.Cluster;
+namespace ShardStore.Node.Coordination.Questions;
 
-/// <summary>What one node asks of another, rarely: JSON on the bulk channel.</summary>
+/// <summary>The wire format of all requests, as JSON on the bulk channel. Only the definition of a
+/// <see cref="Question{TRequest,TReply}"/> knows what the fields mean for it.</summary>
 public sealed record ControlRequest
 {
-    public required ulong Id { get; init; }
-    public required ControlKind Kind { get; init; }
+    [JsonRequired]
+    public ulong Id { get; init; }
+
+    [JsonRequired]
+    public ControlKind Kind { get; init; }
+
     public int Shard { get; init; }
     public ulong Replica { get; init; }
     public ulong Index { get; init; }
@@ -26,27 +30,15 @@ public sealed record ControlRequest
     public int Protocol { get; init; } = 2;
 }
 
-/// <summary>CopyBytes: of the newest checkpoint that the peer was sent; CopyWireBytes: what that took.</summary>
-public sealed record PeerStatus(ulong Replica, ulong Match, bool Replicating)
-{
-    public long CopyBytes { get; init; }
-    public long CopyWireBytes { get; init; }
-
-    /// <summary>The leader has had no answer from it for an election timeout. Releases before 1.2.0 never say so.
-    /// </summary>
-    public bool IsSilent { get; init; }
-}
-
-/// <summary>A group as its leader sees it.</summary>
-public sealed record ShardStatus(
-    ulong Leader, ulong Term, ulong Applied, ulong Last, ImmutableArray<ulong> Voters, ImmutableArray<ulong> Outgoing,
-    ImmutableArray<ulong> Learners, ImmutableArray<PeerStatus> Peers, long SnapshotBytes, long SnapshotTotalBytes,
-    long LiveBytes, long KeyCount);
-
+/// <summary>The wire format of all replies.</summary>
 public sealed record ControlReply
 {
-    public required ulong Id { get; init; }
-    public required bool Ok { get; init; }
+    [JsonRequired]
+    public ulong Id { get; init; }
+
+    [JsonRequired]
+    public bool Ok { get; init; }
+
     public string Error { get; init; } = "";
     public MetaResult? Meta { get; init; }
     public ShardStatus? Status { get; init; }
@@ -68,6 +60,8 @@ public sealed record ControlReply
 
     /// <summary>Not <see cref="Ok"/>, but it may have been done all the same.</summary>
     public bool MayBeDone { get; init; }
+
+    public static ControlReply Failure(string error) => new() { Error = error };
 }
 
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]

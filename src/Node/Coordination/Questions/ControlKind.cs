@@ -1,0 +1,38 @@
+namespace ShardStore.Node.Coordination.Questions;
+
+/// <summary>Identifies a <see cref="Question{TRequest,TReply}"/> on the wire.</summary>
+public enum ControlKind : byte
+{
+    ProposeMeta = 1,
+    ShardStatus = 2,
+    ChangeMembers = 3,
+    TransferLeader = 4,
+    MarkHash = 5,
+    HashAt = 6,
+    HasReplica = 7,
+    SendCheckpoint = 8,
+    TellLevel = 9,
+    Execute = 10,
+    TellAsker = 11,
+    UsersVersion = 12,
+    CopyStatus = 13,
+    Seal = 14,
+    LoadBySlot = 15,
+    LoadByHour = 16,
+    ScriptsVersion = 17,
+    ParametersVersion = 18,
+    PrepareFinalization = 19,
+    ServeWaiters = 20,
+    FindScript = 21,
+    KillScripts = 22,
+    JointUses = 23,
+    RaiseVersions = 24,
+    ReportReplicas = 25,
+    Upload = 26,
+    AnnounceArchive = 27,
+    ReportSurvivor = 28,
+    ForceRecovery = 29,
+    EntryRates = 30,
+    TraceTransactions = 31,
+    ReleaseClients = 40,
+}
