@@ -18,7 +18,8 @@ public class LayerTests
         .. Layer("Control", "Archive", "Recovery", "Scaling", "Balancing", "Migration", "Consensus", "Scrubbing"),
         .. Layer("Coordination", "Transactions", "Forwarding", "Eviction", "Cluster", "Questions"),
         .. Layer("ClusterState", "Metadata", "Events"),
-        .. Layer("Shards", "Backup", "Serving", "Replication", "Requests", "Channels", "Telemetry", "Routing"),
+        .. Layer(
+            "Shards", "Backup", "Serving", "Replication", "Requests", "Channels", "Tenants", "Telemetry", "Routing"),
         .. Layer("Network", "Transport", "Tls", "Sockets", "Clocks"),
     ];
 

@@ -68,6 +68,8 @@ public sealed record BalancingPolicy
     /// <summary>What operators know of loads to come. Of tags, a node makes shards before it forecasts.</summary>
     public ImmutableArray<UsageProfile> Profiles { get; init; } = [];
 
+    public ImmutableArray<TenantRules> Tenants { get => field.IsDefault ? [] : field; init; } = [];
+
     /// <summary>As the agent has turned them; no part of the document.</summary>
     [JsonIgnore]
     public TuningKnobs Tuning { get => field ?? TuningKnobs.Neutral; init; } = TuningKnobs.Neutral;

@@ -125,6 +125,7 @@ public static class PolicyChecks
                     $"$.quietHours[{i}]", $"{start} to {end} is out of range; minutes must be from 0 to 1439");
             }
         }
+        TenantChecks.Check(policy.Tenants);
         ProfileChecks.Check(policy.Profiles);
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -30,6 +31,12 @@ public static class PolicyDocument
         PolicyChecks.Check(policy);
         return policy;
     }
+
+    /// <summary>The tenants of a stored document. This skips the checks, which are slow for profiles.</summary>
+    public static ImmutableArray<TenantRules> TenantsOf(string json) =>
+        ReadObject(json)["tenants"] is not JsonArray { Count: > 0 } listed ? []
+            : OverlayItems(ItemDefault("tenants")!, listed, "$.tenants")
+                .Deserialize(PolicyJson.Default.ImmutableArrayTenantRules);
 
     public static string Write(BalancingPolicy policy)
     {
@@ -101,6 +108,7 @@ public static class PolicyDocument
     internal static JsonNode? ItemDefault(string name) => name switch
     {
         "profiles" => JsonSerializer.SerializeToNode(new UsageProfile(), PolicyJson.Default.UsageProfile),
+        "tenants" => JsonSerializer.SerializeToNode(new TenantRules(), PolicyJson.Default.TenantRules),
         "windows" => JsonSerializer.SerializeToNode(new UsageWindow(), PolicyJson.Default.UsageWindow),
         "events" => JsonSerializer.SerializeToNode(new UsageEvent(), PolicyJson.Default.UsageEvent),
         "quietHours" => JsonSerializer.SerializeToNode(new QuietWindow(), PolicyJson.Default.QuietWindow),
@@ -143,6 +151,7 @@ public static class PolicyDocument
         "$.learning" => Words<LearningMode>(),
         "$.splits" => Words<SplitMode>(),
         "$.scaling.mode" => Words<ScalingMode>(),
+        not null when path.EndsWith(".excess", StringComparison.Ordinal) => Words<ExcessMode>(),
         _ => "",
     };
 

@@ -35,7 +35,8 @@ public static class PolicySpelling
                 JsonValue number when known[name]?.GetValueKind() == JsonValueKind.Number =>
                     Number(number, $"{path}.{name}"),
                 // At the top all texts are words of ours; below, some are names that people chose.
-                JsonValue text when path == "$" && text.TryGetValue(out string? word) => word.Trim().ToLowerInvariant(),
+                JsonValue text when (path == "$" || name == "excess") && text.TryGetValue(out string? word) =>
+                    word.Trim().ToLowerInvariant(),
                 _ => value?.DeepClone(),
             });
             if (!isNew)

@@ -60,6 +60,9 @@ public static class Features
     public static Feature GracefulRemoval { get; } = new(
         CommandLevel.Release14, "A node answers and disconnects its clients before it is removed.");
 
+    public static Feature Tenants { get; } = new(
+        CommandLevel.Release14, "The policy may define tenants, with their own shares, quotas and forecasts.");
+
     public static Feature NodeReplacement { get; } = new(
         CommandLevel.Release14, "A node that has lost its data can rejoin under its name and replace itself.");
 

@@ -67,6 +67,7 @@ public sealed class NodeCore
         };
         _crossings = new CrossingReporter(first.Clock, Meta, Crossings);
         _reporter = new NodeReporter(first.Clock, Meta, founding.Self);
+        Tenants = new TenantExchange(Metadata);
         var tally = new LeaderTally();
         Loops = [.. Hosts.All.Select(host => NewLoop(host, founding, tally, legacy))];
         _scrubs = new ScrubRounds(first, [.. Loops.Select(loop => loop.Scrub.Scrubber)]);
@@ -95,6 +96,7 @@ public sealed class NodeCore
     internal TransactionCoordinator Transactions { get; }
 
     public EvictionCoordinator Eviction { get; }
+    public TenantExchange Tenants { get; }
     public MigrationRunner Migrations { get; }
 
     public SlotHistory SlotHistory { get; }
@@ -130,6 +132,7 @@ public sealed class NodeCore
     {
         Questions.Tick(nowMicros);
         Eviction.Tick(nowMicros);
+        Tenants.Tick(nowMicros);
         Messenger.Flush();
         _records.PublishIfStale();
         Bootstrap.Tick(nowMicros);

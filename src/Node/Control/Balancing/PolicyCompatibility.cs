@@ -13,6 +13,9 @@ public static class PolicyCompatibility
     /// <exception cref="PolicyException">The document needs a field that some node cannot read.</exception>
     public static string For(int level, string json)
     {
+        if (Features.Tenants.IsEnabledAt(level))
+            return json;
+        json = WithoutTenants(json);
         if (Features.Autoscaling.IsEnabledAt(level))
             return json;
         var (policy, usual) = (PolicyDocument.Parse(json), BalancingPolicy.Default.Limits);
@@ -31,6 +34,14 @@ public static class PolicyCompatibility
             Drop(document, "agent", policy.Agent == AgentRules.Default),
         ];
         return dropped.Contains(true) ? document.ToJsonString() : json;
+    }
+
+    private static string WithoutTenants(string json)
+    {
+        var document = PolicyDocument.ReadObject(json);
+        if (document["tenants"] is JsonArray { Count: > 0 })
+            throw new PolicyException("$.tenants", CommandLevel.Requirement(Features.Tenants.Level));
+        return document.Remove("tenants") ? document.ToJsonString() : json;
     }
 
     private static bool Drop(JsonObject? parent, string name, bool isDefault) => isDefault

@@ -35,4 +35,5 @@ public enum ControlKind : byte
     EntryRates = 30,
     TraceTransactions = 31,
     ReleaseClients = 40,
+    ReportTenants = 41,
 }

@@ -3,6 +3,7 @@ using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Network.Transport;
 using ShardStore.Node.Shards.Channels;
 using ShardStore.Node.Shards.Requests;
+using ShardStore.Node.Shards.Tenants;
 using ShardStore.Raft;
 using ShardStore.Storage;
 using ShardStore.Storage.Files;
@@ -104,6 +105,7 @@ public sealed class ReplicaHost : IShardLoop
     public ReplayBudget Replay { get; }
 
     public required ArchiveHold Archive { get; init; }
+    public required TenantRegistry Tenants { get; init; }
 
     /// <summary>All groups, by id.</summary>
     public IReadOnlyList<ReplicaGroup> Groups => _groups;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardStore.Node.Shards.Tenants;
 
 namespace ShardStore.Node.Shards.Replication;
 
@@ -15,12 +16,14 @@ public sealed class ReplicaHosts
         var archive = new ArchiveHold(seams[0].Log, seams[0].Space, options);
         All = [.. seams.Select((own, loop) => new ReplicaHost(
             options with { Loop = loop, Loops = seams.Count, Seed = options.Seed + ((ulong)loop * SeedStride) },
-            own, checkpoints, replay) { Archive = archive })];
+            own, checkpoints, replay) { Archive = archive, Tenants = Tenants })];
         foreach (var host in All)
             host.Siblings = All;
     }
 
     public ImmutableArray<ReplicaHost> All { get; }
+
+    public TenantRegistry Tenants { get; } = new();
 
     /// <summary>Has the meta group.</summary>
     public ReplicaHost First => All[0];

@@ -1,0 +1,114 @@
+using ShardStore.Balancer;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Questions;
+using ShardStore.Node.Shards.Tenants;
+
+namespace ShardStore.Node.Coordination.Cluster;
+
+/// <summary>Keeps a node's tenants in line with the policy, reports their use to the controller, and publishes the
+/// totals that it returns. It sends nothing while the policy has no tenants. Owned by the first loop.</summary>
+public sealed class TenantExchange
+{
+    public const long PeriodMicros = 250_000;
+
+    /// <summary>The window over which latencies and the use of shards are measured.</summary>
+    private const long WindowMicros = 3_000_000;
+
+    private readonly MetadataAccess _node;
+    private Dictionary<Tenant, TenantSampler> _samplers = [];
+    private PolicyRecord? _policy;
+    private TenantLedger? _ledger;
+    private long _nextMicros;
+    private long _windowEndMicros;
+    private long _sent;
+    private long _answered;
+    private long _updatedMicros = -1;
+
+    public TenantExchange(MetadataAccess node)
+    {
+        _node = node;
+        node.Questions.Serve(TenantReport.Question, Answer);
+    }
+
+    /// <summary>Returns the bytes in each database of a shard that this node leads, or null if they are not known yet.
+    /// It is called on the first loop.</summary>
+    public Func<int, IReadOnlyList<long>?> BytesByDatabase { get; set; } = _ => null;
+
+    /// <summary>When the totals last arrived, on the monotonic clock. Any thread may read it.</summary>
+    public long? UpdatedMicros => Volatile.Read(ref _updatedMicros) is >= 0 and var micros ? micros : null;
+
+    /// <summary>Which shards the tenants use. Only the controller knows it. Any thread may read it.</summary>
+    internal TenantShardRow[] Shards { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+
+    private TenantDirectory Directory => _node.Host.Tenants.Directory;
+
+    public void Tick(long nowMicros)
+    {
+        ReadPolicy(nowMicros);
+        if (!_node.Meta.IsLeader || !Directory.HasTenants)
+            (_ledger, Shards) = (null, []);
+        if (!Directory.HasTenants || nowMicros < _nextMicros)
+            return;
+        _nextMicros = nowMicros + PeriodMicros;
+        var (report, number) = (Report(nowMicros), ++_sent);
+        if (_node.Meta.LeaderNode is not 0 and var controller)
+        {
+            _node.Questions.Ask(
+                controller, TenantReport.Question, report, answer => Publish(number, report, answer.Value),
+                timeoutSeconds: 1);
+        }
+    }
+
+    private void ReadPolicy(long nowMicros)
+    {
+        var policy = _node.Meta.State.Policy;
+        if (ReferenceEquals(policy, _policy))
+            return;
+        _policy = policy;
+        _node.Host.Tenants.Update(policy is null ? [] : PolicyDocument.TenantsOf(policy.Json));
+        var old = _samplers;
+        _samplers = Directory.All.Where(_ => Directory.HasTenants)
+            .ToDictionary(tenant => tenant, tenant => old.GetValueOrDefault(tenant) ?? new(tenant, nowMicros));
+    }
+
+    private TenantReport Report(long nowMicros)
+    {
+        TenantShardRow[]? shards = null;
+        if (nowMicros >= _windowEndMicros)
+        {
+            _windowEndMicros = nowMicros + WindowMicros;
+            shards = [.. Directory.All.SelectMany(
+                tenant => _samplers[tenant].CloseWindow(nowMicros),
+                (tenant, part) => new TenantShardRow(part.Shard, tenant.Id, part.Units))];
+            Shards = [.. _ledger?.Shards ?? []];
+        }
+        var rates = Directory.All.Select(tenant => new TenantRateRow(tenant.Id, _samplers[tenant].TakeRates(nowMicros)))
+            .Where(row => row.Rates != default);
+        return new(_node.Routing.SelfNode, [.. rates], [.. _node.Routing.LedShards.SelectMany(BytesOf)], shards);
+    }
+
+    private IEnumerable<TenantBytesRow> BytesOf(int shard) => BytesByDatabase(shard) is not { } databases ? []
+        : databases.Select((bytes, database) => new TenantBytesRow(shard, Directory.OfDatabase(database).Id, bytes))
+            .Where(row => row.Bytes > 0).DefaultIfEmpty(new(shard, 0, 0));
+
+    private Answer<TenantTotalRow[]> Answer(TenantReport report)
+    {
+        if (!_node.Meta.IsLeader)
+            return new Refusal("this node is not the controller");
+        var (map, nowMicros) = (_node.Routing.Map, _node.Host.NowMicros);
+        (_ledger ??= new TenantLedger(nowMicros)).Add(report, nowMicros);
+        return _ledger.HasHeardEnough(map, nowMicros) ? _ledger.Totals(Directory, map, nowMicros)
+            : new Refusal("the controller has not heard from all nodes yet");
+    }
+
+    private void Publish(long number, TenantReport report, TenantTotalRow[]? totals)
+    {
+        if (totals is null || number < _answered)
+            return;
+        _answered = number;
+        var own = report.Rates.ToDictionary(row => row.Tenant, row => row.Rates);
+        foreach (var (bytes, id, nodes, rates) in totals)
+            Directory.Find(id)?.Totals = new TenantTotals(rates, own.GetValueOrDefault(id), bytes, nodes);
+        Volatile.Write(ref _updatedMicros, _node.Host.NowMicros);
+    }
+}
