@@ -64,7 +64,8 @@ public partial class DocsTests
         var declared = SourceTree.Files.Where(file => file.IsIn("src")).SelectMany(file => file.Lines)
             .SelectMany(line => Regex.Matches(line, @"\b(?:class|record(?: struct)?|struct|enum|interface) (\w+)"))
             .Select(match => match.Groups[1].Value).ToHashSet();
-        var folders = Directory.EnumerateDirectories(At("src/Node")).Select(Path.GetFileName).ToHashSet();
+        var folders = Directory.EnumerateDirectories(At("src/Node"), "*", SearchOption.AllDirectories)
+            .Select(Path.GetFileName).ToHashSet();
         var page = File.ReadAllText(At("docs/architecture.md"));
         var named = TypeName().Matches(page).Select(match => match.Groups[1].Value);
         Assert.All(named, name => Assert.True(declared.Contains(name) || folders.Contains(name), name));
