@@ -6,14 +6,15 @@ using ShardStore.Scenarios.MoveSpeed;
 using ShardStore.Scenarios.Ramp;
 using ShardStore.Scenarios.Scarcity;
 using ShardStore.Scenarios.Soak;
+using ShardStore.Scenarios.Tenants;
 using ShardStore.Tests.Nemesis;
 
 namespace ShardStore.Scenarios;
 
 /// <summary>Runs faults against real nodes: <c>--nemesis all --seconds 60</c>, or <c>--failover kill --trials 20</c>;
 /// or none for long, <c>--soak 30</c>; or holds forecasts against what came, <c>--foresight</c> and
-/// <c>--ramp 5</c>; or one balancer against the other, <c>--compare</c> and <c>--scarce all</c>. Exit 0 when all was as
-/// promised, 1 when something was not, 2 on bad usage.</summary>
+/// <c>--ramp 5</c>; or one balancer against the other, <c>--compare</c> and <c>--scarce all</c>; or clients that
+/// compete, <c>--tenants all</c>. Exit 0 when all was as promised, 1 when something was not, 2 on bad usage.</summary>
 public static class Program
 {
     public static async Task<int> Main(string[] arguments)
@@ -49,6 +50,11 @@ public static class Program
         {
             await using var scarce = new ScarcitySession(parsed.Shortages, Console.Out);
             return await UntilEndAsync(scarce, scarce.RunAsync);
+        }
+        if (parsed.TenantTrials.Count > 0)
+        {
+            await using var tenants = new TenantSession(parsed.TenantTrials, Console.Out);
+            return await UntilEndAsync(tenants, tenants.RunAsync);
         }
         if (parsed.Compare)
         {

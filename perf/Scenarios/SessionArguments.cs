@@ -3,6 +3,7 @@ using ShardStore.Scenarios.Compare;
 using ShardStore.Scenarios.FaultRuns;
 using ShardStore.Scenarios.Foresight;
 using ShardStore.Scenarios.Scarcity;
+using ShardStore.Scenarios.Tenants;
 using ShardStore.Tests.Nemesis;
 
 namespace ShardStore.Scenarios;
@@ -16,6 +17,7 @@ internal sealed record SessionArguments
     public int MoveMegabytes { get; init; }
     public int Ramps { get; init; }
     public IReadOnlyList<Shortage> Shortages { get; init; } = [];
+    public IReadOnlyList<string> TenantTrials { get; init; } = [];
     public bool Foresight { get; init; }
     public bool Compare { get; init; }
     public int Rounds { get; init; } = CompareArguments.RoundsUsual;
@@ -37,6 +39,7 @@ internal sealed record SessionArguments
         $"allowed are --nemesis all|{string.Join('|', Tests.Nemesis.Faults.All.Select(fault => fault.Name))}, "
         + "--failover kill|blackhole|stall|none, --soak MINUTES, --move-speed MB, --foresight, --compare, "
         + $"--ramp RUNS, --scarce all|{string.Join('|', Shortage.All.Select(shortage => shortage.Name))}, "
+        + $"--tenants all|{string.Join('|', TenantSession.Trials)}, "
         + "--runs N, --rounds N, --trace FILE, --seconds N, --trials N, --seed S, --nodes 3..5, --shards 6..64, "
         + "--capacity-cores 0.1..4, "
         + "--idle-cores 0..4, --request-ms 0..100, "
@@ -59,13 +62,13 @@ internal sealed record SessionArguments
         }
         if (problem.Length == 0 && parsed.Faults.Count == 0 && parsed.Failover is null && parsed.SoakMinutes == 0
             && parsed.MoveMegabytes == 0 && parsed.Ramps == 0 && parsed.Shortages.Count == 0
-            && !parsed.Foresight && !parsed.Compare)
+            && parsed.TenantTrials.Count == 0 && !parsed.Foresight && !parsed.Compare)
         {
-            problem = "none of --nemesis, --failover, --soak, --move-speed, --ramp, --scarce, --foresight and "
+            problem = "none of --nemesis, --failover, --soak, --move-speed, --ramp, --scarce, --tenants, --foresight and "
                 + $"--compare is given; {Usage}";
         }
-        if (problem.Length == 0 && parsed.Record && (parsed.Ramps > 0 || parsed.Shortages.Count > 0))
-            problem = $"--record: --ramp and --scarce only print what they find; {Usage}";
+        if (problem.Length == 0 && parsed.Record && parsed.Ramps + parsed.Shortages.Count + parsed.TenantTrials.Count > 0)
+            problem = $"--record: --ramp, --scarce and --tenants only print what they find; {Usage}";
         return problem.Length == 0;
     }
 
@@ -89,6 +92,13 @@ internal sealed record SessionArguments
         {
             Shortage[] named = [.. Shortage.All.Where(shortage => text == "all" || text == shortage.Name)];
             return named.Length > 0 ? (so with { Shortages = named }, "") : (so, $"{name} {text}: {Usage}");
+        }
+        if (name == "--tenants")
+        {
+            var trials = text == "all" ? TenantSession.Trials : text.Split(',');
+            return trials.All(TenantSession.Trials.Contains)
+                ? (so with { TenantTrials = trials }, "")
+                : (so, $"{name} {text}: {Usage}");
         }
         if (name == "--trace")
             return File.Exists(text) ? (so with { Trace = text }, "") : (so, $"{name} {text}: does not exist; {Usage}");

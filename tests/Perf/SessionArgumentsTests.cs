@@ -34,6 +34,7 @@ public sealed class SessionArgumentsTests
     [InlineData("--trace", "/nowhere.csv")]
     [InlineData("--ramp", "0")]
     [InlineData("--scarce", "luck")]
+    [InlineData("--tenants", "light,heavy")]
     [InlineData("--speed", "3")]
     public void What_is_not_allowed_is_refused_with_its_name_and_value(string name, string value)
     {
@@ -65,6 +66,7 @@ public sealed class SessionArgumentsTests
     [Theory]
     [InlineData("--ramp", "5")]
     [InlineData("--scarce", "all")]
+    [InlineData("--tenants", "light,maximum")]
     public void What_keeps_no_record_refuses_to(string name, string value)
     {
         Assert.False(SessionArguments.TryParse([name, value, "--record"], out _, out var problem));

@@ -25,10 +25,12 @@ internal sealed class ClientFront(NodeCore core, ILogger logger)
             Users = new UserDirectory(core.Metadata, access, AllCommands.Table, logger),
             Scripts = new ScriptDirectory(core.Metadata, logger),
             Gateway = core.Gateway,
+            Tenants = core.Hosts.Tenants,
             KeyUses = core.Eviction.Uses,
         };
         var server = new ServerState(clients, core.Router, core.Routing);
         server.Questions.Connect(core.Metadata);
+        server.Admission.Connect(core.Metadata);
         JointUseQuery.Serve(core.Questions, () => core.Transactions.JointUses.Read(core.Hosts.First.NowMicros));
         EntryNodeQuery.Serve(core.Questions, () => server.Entries.Take(server.NowMicros));
         core.Hosts.First.Ticked += _ => server.Tick();

@@ -12,6 +12,9 @@ internal struct AnswerCounts(ConnectionSession session)
     private int _hits;
     private int _misses;
 
+    /// <summary>When the first answer was added.</summary>
+    public readonly long NowMicros => _nowMicros;
+
     /// <summary>The part that belongs to the node which has executed the request. Called on a loop.</summary>
     public static void AddServed(ServerState server, ClientRequest request, long nowMicros)
     {

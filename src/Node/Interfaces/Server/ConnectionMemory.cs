@@ -12,17 +12,20 @@ internal sealed class ConnectionMemory(
     private readonly ClientMemory _node = session.Server.Memory;
     private readonly ClientCharge _buffers = new(session.Server.Memory.Buffers, session);
     private byte[] _rest = [];
+    private int _restStart;
     private int _restBytes;
     private long _claimedBytes;
     private long _claimedRequestBytes;
 
-    /// <summary>The input that has been received but not parsed.</summary>
+    /// <summary>The input that has been received but not parsed. A part of it is kept without a copy.</summary>
     public ReadOnlySpan<byte> Rest
     {
-        get => _rest.AsSpan(0, _restBytes);
+        get => _rest.AsSpan(_restStart, _restBytes);
         set
         {
             _restBytes = value.Length;
+            if (_rest.AsSpan().Overlaps(value, out _restStart))
+                return;
             if (_rest.Length < _restBytes)
                 _rest = new byte[Math.Max(_restBytes, RestBytesMin)];
             value.CopyTo(_rest);
@@ -76,7 +79,7 @@ internal sealed class ConnectionMemory(
     private void Trim()
     {
         if (_rest.Length > Math.Max(2 * _restBytes, RestBytesMin))
-            _rest = Rest.ToArray();
+            (_rest, _restStart) = (Rest.ToArray(), 0);
         requests.Trim();
         replies.Trim();
         pushes.Trim();

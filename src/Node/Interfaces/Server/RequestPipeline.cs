@@ -1,4 +1,5 @@
 using ShardStore.Engine;
+using ShardStore.Node.Interfaces.Server.Admission;
 using ShardStore.Node.Interfaces.Server.Commands;
 using ShardStore.Node.Network.Sockets;
 using ShardStore.Node.Shards.Requests;
@@ -8,7 +9,8 @@ namespace ShardStore.Node.Interfaces.Server;
 
 /// <summary>Parses the requests of one connection, starts each one when it may start, and collects their replies in
 /// the order of the requests. Owned by the connection's loop.</summary>
-internal sealed class RequestPipeline(RespConnection connection, ServerState server, SendQueue replies)
+internal sealed class RequestPipeline(
+    RespConnection connection, ServerState server, SendQueue replies, ConnectionAdmission admission)
 {
     /// <summary>The assumed size of replies after a value was too large to be read at once. It limits how many such
     /// requests run at the same time.</summary>
@@ -32,6 +34,9 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
     private CommandSpec? _nextCommand;
     private int _roomSeconds;
     private bool _hasTurn;
+
+    // The next request is parsed, but has not been admitted.
+    private bool _awaitsAdmission;
 
     // The complete replies that wait for earlier ones, and that the reply budget does not count.
     private long _waitingReplyBytes;
@@ -73,13 +78,15 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
 
     /// <summary>The next request depends on those in progress. After a login, even its size limit does.</summary>
     public bool MustWait => ((WaitsForIdle || _session.IsHeld) && (!IsEmpty || _prerequisites.IsBusy))
-        || MustWaitToReceive;
+        || MustWaitToReceive || (_awaitsAdmission && !admission.TryAdmit(_nextCommand));
 
     public bool MustWaitToReceive => HasNext && (IsReceivingLarge ? !TryTakeTurn()
         : NextBytes > IncompleteBytes && server.Memory.IsCrowded
             && (_roomSeconds < RoomSecondsMax || server.Memory.HasManyRequests));
 
-    private bool HasNext => (_parser.IsWithinRequest || WaitsForIdle) && !_ring.IsFull;
+    private bool HasNext => (_parser.IsWithinRequest || IsParsed) && !_ring.IsFull;
+
+    private bool IsParsed => WaitsForIdle || _awaitsAdmission;
 
     /// <summary>Includes the announced rest of the current argument, once more than a small request has arrived.
     /// </summary>
@@ -107,7 +114,7 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
     {
         var request = _ring.Next;
         _parser.IsAuthenticated = _session.IsAuthenticated;
-        switch (WaitsForIdle ? RespReadResult.Request : _parser.Read(ref input, request.Arguments))
+        switch (IsParsed ? RespReadResult.Request : _parser.Read(ref input, request.Arguments))
         {
             case RespReadResult.NeedMore:
                 return false;
@@ -121,8 +128,10 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
                 request.Fail(_parser.ErrorText);
                 return true;
         }
-        if (!WaitsForIdle)
+        if (!IsParsed)
             _nextCommand = AllCommands.Table.Find(request.Arguments[0]);
+        if (_awaitsAdmission = !WaitsForIdle && !_hasTurn && !admission.TryAdmit(_nextCommand))
+            return true;
         WaitsForIdle = !WaitsForIdle && CommandDispatcher.NeedsIdle(_session, _nextCommand);
         if (!WaitsForIdle && _nextCommand is { } next
             && (_session.Pushed is not null || _session.Transaction.HasWatches || next.Group == "scripting"))
@@ -142,6 +151,7 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
             CountWaiting(request.Reply.Length, sign: -1);
             request.WriteOutcome(_session.IsStandalone, connection.IsSecure);
             counts.Add(request);
+            admission.OnAnswered(request, counts.NowMicros);
             bytes += request.Reply.Length;
             _recentReplyBytesMax = Math.Max(request.Reply.Length, _recentReplyBytesMax - (_recentReplyBytesMax / 8));
             if (request.Connection.Afterwards is not null)
@@ -204,7 +214,7 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
         request.Connection.ReceivedMicros = _session.LastUsedMicros = _runStartMicros;
         request.SubmittedMicros = connection.Loop.RoundStartMicros;
         var queuedBytes = _session.Transaction.QueueMemoryBytes;
-        CommandDispatcher.Dispatch(_session, request, _nextCommand);
+        admission.Start(request, _nextCommand, _runStartMicros);
         if (queuedBytes > 0 && request.Connection.Called.Name == "exec")
             CountTransaction(request, queuedBytes);
         if (submitter.RunLength == IRequestRouter.RunReadsMax)
@@ -231,11 +241,11 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
             _recentReplyBytesMax = Math.Max(_recentReplyBytesMax, SlowReplyBytes);
     }
 
-    /// <summary>Each large request needs a turn of its own, so the requests before it must have been answered.
-    /// </summary>
+    /// <summary>Each large request needs a turn of its own, so the requests before it must have been answered. It is
+    /// admitted first, so that it does not keep the turn while it waits for its tenant's rate.</summary>
     private bool TryTakeTurn()
     {
-        if (!IsEmpty)
+        if (!IsEmpty || (LargeSinceMs == 0 && !admission.TryAdmit(command: null)))
             return false;
         LargeSinceMs = server.NowMs;
         return _hasTurn = server.Memory.LargeRequests.TryEnter(connection);

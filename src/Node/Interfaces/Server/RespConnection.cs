@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using ShardStore.Node.Interfaces.Server.Admission;
 using ShardStore.Node.Interfaces.Server.Blocking;
 using ShardStore.Node.Interfaces.Server.Commands;
 using ShardStore.Node.Network.Sockets;
@@ -20,6 +21,9 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
     /// <summary>A connection that has received nothing at this many checks in a row is idle.</summary>
     private const int IdleChecks = 2;
 
+    /// <summary>A client that has closed its side, and has waited this long for a turn, has given up.</summary>
+    private const long AbandonedMicros = 10_000_000;
+
     private static readonly byte[] s_noTls =
         "-DENIED this port does not accept TLS; connect without TLS, or use the TLS port\r\n"u8.ToArray();
 
@@ -27,6 +31,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
     private readonly ServerLimits _limits;
     private readonly ClientMemory _memory;
     private readonly ServerState _server;
+    private readonly ConnectionAdmission _admission;
     private readonly RequestPipeline _requests;
     private readonly SendQueue _replies;
     private readonly PushQueue _pushes;
@@ -60,7 +65,8 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         };
         _pushes = new PushQueue(Session);
         _replies = new SendQueue(_limits.Replies, _memory.CountShared);
-        _requests = new RequestPipeline(this, server, _replies);
+        _admission = new ConnectionAdmission(this, server.Admission.Of(loop));
+        _requests = new RequestPipeline(this, server, _replies, _admission);
         _held = new ConnectionMemory(Session, _requests, _replies, _pushes);
     }
 
@@ -161,6 +167,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
     public void CheckProgress()
     {
         Session.Deliveries?.OnSecond();
+        _admission.OnSecond();
         var now = _server.NowMs;
         var secondsMax = _memory.IsFull && !Session.IsNoEvict ? _limits.CrowdedSendSecondsMax : _limits.SendSecondsMax;
         var isStuck = _stuckSinceMs != 0 && now - _stuckSinceMs > secondsMax * 1000L;
@@ -178,7 +185,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         {
             Evict();
         }
-        else if (IsIdle)
+        else if (IsIdle || (_socket.IsHungUp && _admission.WaitMicrosAt(now * 1000) > AbandonedMicros))
         {
             Abort();
         }
@@ -190,7 +197,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
     }
 
     private bool IsIdle => _server.Live.IdleSecondsMax is var seconds and > 0 && !Session.IsObserver
-        && _requests is { IsEmpty: true, WaitsForIdle: false } && !_isThrottled
+        && _requests is { IsEmpty: true, WaitsForIdle: false } && !_isThrottled && !_admission.IsWaiting
         && _server.NowMicros - Session.LastUsedMicros > seconds * 1_000_000L;
 
     /// <summary>Has the loop visit the connection soon. Any thread.</summary>
@@ -209,6 +216,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
     {
         CpuCache.Prefetch(_requests, lines: 6);
         CpuCache.Prefetch(Session, lines: 5);
+        CpuCache.Prefetch(_admission, lines: 4);
         CpuCache.Prefetch(_held, lines: 3);
         CpuCache.Prefetch(_pushes, lines: 2);
         CpuCache.Prefetch(_replies, lines: 5);
@@ -245,6 +253,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
             _isAborted = true;
         }
         _isVisited = false;
+        _admission.EndVisit();
         if (!_requests.WaitsForIdle)
             Session.ReleaseMap();
         if (!_isAborted && !_held.TryCharge())
@@ -260,8 +269,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         if (_isPaused && !MustPause)
         {
             _isPaused = false;
-            _held.Rest.CopyTo(Loop.Buffer);
-            Parse(Loop.Buffer.AsSpan(0, _held.Rest.Length));
+            Parse(_held.Rest);
         }
         while (_socket.IsReadable && !_isPaused && !_requests.IsInputOver)
         {
@@ -394,6 +402,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         _isGone = true;
         Session.Subscriptions?.Clear();
         Session.Leave();
+        _admission.Close();
         _hasFailed = failure is not null;
         _replies.Discard();
         _held.Close();

@@ -9,6 +9,7 @@ using ShardStore.Node.Network.Tls;
 using ShardStore.Node.Shards.Channels;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Node.Shards.Telemetry;
+using ShardStore.Node.Shards.Tenants;
 
 namespace ShardStore.Node.Interfaces.Server;
 
@@ -40,6 +41,8 @@ public sealed record RespServerOptions
     /// <summary>The cluster's users; null where a test has none.</summary>
     public UserDirectory? Users { get; init; }
 
+    public TenantRegistry Tenants { get; init; } = new();
+
     public ScriptDirectory Scripts { get; init; } = new();
 
     /// <summary>How long a stop waits for requests in flight. Default 10 s.</summary>
@@ -51,7 +54,7 @@ public sealed record RespServerOptions
 
     public IClock Clock { get; init; } = SystemClock.Instance;
 
-    /// <summary>Creates the timers of blocking commands.</summary>
+    /// <summary>Creates the timers of blocking commands and of admission.</summary>
     public TimeProvider Timers { get; init; } = TimeProvider.System;
 
     /// <summary>All loops use this generator.</summary>

@@ -5,6 +5,7 @@ using System.Net;
 using System.Text;
 using ShardStore.Engine;
 using ShardStore.Node.Coordination.Forwarding;
+using ShardStore.Node.Interfaces.Server.Admission;
 using ShardStore.Node.Interfaces.Server.Blocking;
 using ShardStore.Node.Interfaces.Server.Commands;
 using ShardStore.Node.Interfaces.Server.Scripting;
@@ -45,6 +46,7 @@ public sealed class ServerState
         if (options.Gateway is { } gateway)
             (gateway.Hooks, Interests) = (new ForwardingHooks(this), new PeerInterests(this, gateway.Messenger));
         Memory = new ClientMemory(options.Limits);
+        Admission = new NodeAdmission(options, cluster);
         Users.Accounts.Changed += () =>
         {
             foreach (var connection in Connections.Open)
@@ -73,6 +75,7 @@ public sealed class ServerState
     public ConfigValues Config { get; }
     public ChannelBoard Channels { get; }
     public ClientMemory Memory { get; }
+    internal NodeAdmission Admission { get; }
     internal BlockedClients Blocked { get; }
     internal AwaitedKeys Awaited { get; }
     internal StandaloneQuestions Questions { get; }

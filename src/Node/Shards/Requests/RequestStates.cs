@@ -35,6 +35,12 @@ internal struct ConnectionState
     /// <summary>What the connection does once the transaction has been executed.</summary>
     public List<Action>? Afterwards;
 
+    /// <summary>The work that admission has charged for it.</summary>
+    public int Units;
+
+    /// <summary>Admission counts its units until it is answered.</summary>
+    public bool IsInFlight;
+
     /// <summary>The reply is not sent (CLIENT REPLY OFF or SKIP).</summary>
     public bool IsSilent;
 

@@ -32,8 +32,9 @@ internal static class CommandDispatcher
             var name => name is "subscribe" or "psubscribe" or "ssubscribe" or "monitor",
         });
 
-    /// <summary><paramref name="named"/> is the row that the first argument names, if there is one.</summary>
-    public static void Dispatch(ConnectionSession session, ClientRequest request, CommandSpec? named)
+    /// <summary><paramref name="named"/> is the row that the first argument names, if there is one. A valid
+    /// request fails with <paramref name="refusal"/> unless that is null.</summary>
+    public static void Dispatch(ConnectionSession session, ClientRequest request, CommandSpec? named, string? refusal)
     {
         (request.Options.Asking, request.Database) = (session.IsAsking, session.Database);
         session.IsAsking = false;
@@ -41,7 +42,7 @@ internal static class CommandDispatcher
             session.EndHold();
         ApplyReplyMode(session, request);
         var arguments = request.Arguments.List;
-        var error = FindSpec(session, named, arguments, out var spec);
+        var error = FindSpec(session, named, arguments, out var spec) ?? refusal;
         if (request.Arguments.SkippedBytes > 0)
             error = request.SizeRefusal;
         else if (error is null && IsSizable(session, request, spec) && session.Server.Memory.HasTooManyRequests)

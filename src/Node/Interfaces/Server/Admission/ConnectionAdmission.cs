@@ -1,0 +1,193 @@
+using ShardStore.Engine;
+using ShardStore.Node.Interfaces.Server.Commands;
+using ShardStore.Node.Interfaces.Users;
+using ShardStore.Node.Shards.Requests;
+using ShardStore.Node.Shards.Tenants;
+
+namespace ShardStore.Node.Interfaces.Server.Admission;
+
+/// <summary>Admits the requests of one connection, and counts their units. A request only adds to a few fields here,
+/// and the scheduler sees the sums once per grant. Owned by the connection's loop.</summary>
+internal sealed class ConnectionAdmission(RespConnection connection, LoopAdmission loop) : Flow
+{
+    /// <summary>Enough for the handshake of a client library, and for its health checks.</summary>
+    private const int FreeCommandsPerSecond = 16;
+
+    /// <summary>For this long after a deep pipeline, a few requests are probably only its tail.</summary>
+    private const long BulkMicros = 1_000_000;
+
+    private readonly ConnectionSession _session = connection.Session;
+    private readonly FairScheduler _scheduler = loop.Scheduler;
+    private TenantDirectory? _tenants;
+    private Account? _account;
+    private Tenant _tenant = null!;
+
+    // Null unless the policy has tenants.
+    private TenantMeter? _meter;
+    private string? _refusal;
+
+    private long _grantEndMicros;
+    private long _waitStartMicros;
+    private long _waitedMicros;
+    private int _freeCommands = FreeCommandsPerSecond;
+    private bool _isFree;
+    private bool _hasUsedKeys;
+    private long _bulkUntilMicros;
+
+    // Not settled yet. Unpaid units count for fairness, but not against the tenant's rates.
+    private long _usedUnits;
+    private long _unpaidUnits;
+    private long _startedUnits;
+    private long _endedUnits;
+
+    /// <summary>Of the commands since MULTI, which take effect with the one that ends the transaction.</summary>
+    private int _queuedUnits;
+
+    public RespConnection Connection => connection;
+
+    /// <summary>How long the connection has been waiting for its turn.</summary>
+    public long WaitMicrosAt(long nowMicros) => IsWaiting ? nowMicros - _waitStartMicros : 0;
+
+    /// <summary>Whether the next request may start. If not, the connection is visited when that may have changed.
+    /// </summary>
+    /// <param name="command">Null if it is unknown, or has not been read yet.</param>
+    public bool TryAdmit(CommandSpec? command) => (Grant.Units > 0 && _session.Account == _account) || Ask(command);
+
+    /// <summary>Dispatches a request that has been admitted.</summary>
+    public void Start(ClientRequest request, CommandSpec? command, long nowMicros)
+    {
+        var units = RequestUnits.Of(command, request.Arguments);
+        var refusal = Grant.IsExcess || _isFree ? Waive(command, ref units) : null;
+        CommandDispatcher.Dispatch(_session, request, command, refusal);
+        _usedUnits += units;
+        _hasUsedKeys |= command is not ServerCommand;
+        Grant.Units = nowMicros > _grantEndMicros ? 0 : Grant.Units - Math.Max(1, units);
+        if (_session.Transaction.IsOpen)
+            (_queuedUnits, units) = ((int)Math.Min((long)_queuedUnits + units, int.MaxValue / 2), 0);
+        else
+            (_queuedUnits, units) = (0, _queuedUnits + units);
+        request.Connection.Units = units;
+        // A blocked command costs nothing while it waits, and a run of reads is answered within this visit.
+        if (request.IsDone || _session.Submitter.RunLength > 0 || _session.IsHeld)
+            return;
+        request.Connection.IsInFlight = true;
+        _startedUnits += units;
+        if ((Grant.InFlightUnits -= units) <= 0)
+            Grant.Units = 0;
+    }
+
+    public void OnAnswered(ClientRequest request, long nowMicros)
+    {
+        var (units, replyUnits) = (request.Connection.Units, RequestUnits.OfReply(request.Reply.Length));
+        var micros = nowMicros - request.Connection.ReceivedMicros;
+        _usedUnits += replyUnits;
+        Grant.Units -= replyUnits;
+        if (request.Connection.IsInFlight)
+        {
+            _endedUnits += units;
+            if (request.Connection.ReceivedMicros < connection.Loop.RoundStartMicros && !request.IsError)
+                _scheduler.Window.Sample(units, micros, request.IsWrite);
+        }
+        if (_meter is null || units + replyUnits == 0)
+            return;
+        _meter.AddServed(request.ShardId, units + replyUnits);
+        if (_session.Blocked is null)
+            _meter.Latency.Record(micros);
+    }
+
+    /// <summary>The scheduler has ended the wait with a grant.</summary>
+    public void TakeTurn()
+    {
+        (_waitedMicros, _isFree) = (_scheduler.NowMicros - _waitStartMicros, false);
+        _grantEndMicros = _scheduler.NowMicros + FairScheduler.SliceMicros;
+        connection.Visit();
+    }
+
+    public void EndVisit()
+    {
+        Settle();
+        if (_hasUsedKeys && _scheduler.NowMicros >= _bulkUntilMicros)
+            loop.Watch.OnLightClient(_scheduler.NowMicros);
+        (Grant.Units, _hasUsedKeys) = (0, false);
+        loop.Schedule();
+    }
+
+    public void OnSecond() => _freeCommands = FreeCommandsPerSecond;
+
+    public void Close()
+    {
+        _scheduler.Remove(this);
+        loop.Schedule();
+    }
+
+    /// <summary>These neither read nor change data, and clients need them to connect and to check the node.</summary>
+    private static bool IsControl(CommandSpec? command) =>
+        command is ServerCommand { Group: "connection" or "server" or "cluster" };
+
+    private bool Ask(CommandSpec? command)
+    {
+        var tenants = loop.FollowTenants();
+        if (IsWaiting)
+            return false;
+        Settle();
+        if (tenants != _tenants || _session.Account != _account)
+            JoinTenant(tenants);
+        _grantEndMicros = _scheduler.NowMicros + FairScheduler.SliceMicros;
+        _isFree = false;
+        if (_scheduler.TryGrant(this, connection.Loop.RoundStartMicros))
+            return true;
+        _isFree = IsControl(command) && _freeCommands > 0;
+        Grant = new Grant { Units = _isFree ? 1 : 0 };
+        if (_isFree)
+        {
+            _freeCommands--;
+            return true;
+        }
+        _waitStartMicros = _scheduler.NowMicros;
+        _scheduler.Enqueue(this);
+        return false;
+    }
+
+    private void JoinTenant(TenantDirectory tenants)
+    {
+        (_tenants, _account, _refusal) = (tenants, _session.Account, null);
+        _tenant = _account is null ? tenants.Default : tenants.OfUser(_account.Name);
+        _meter = tenants.HasTenants ? _tenant.MeterOf(connection.Loop.Index) : null;
+        if (loop.LaneOf(_tenant) is var lane && lane != Lane)
+            (Lane, Tag) = (lane, 0);
+    }
+
+    /// <summary>Decides about a request that the tenant's rate does not cover, and returns its error if it is refused.
+    /// A client that pipelines relies on commands such as SELECT and MULTI, so those are never refused. A transaction
+    /// is refused only at its first command, or else a large one could never succeed.</summary>
+    private string? Waive(CommandSpec? command, ref int units)
+    {
+        if (!_isFree && _session.Transaction.Queue.Count > 0)
+            return null;
+        var isRefused = command is not (null or ServerCommand)
+            || command is { Group: "generic" } or { Name: "publish" or "spublish" };
+        if (isRefused)
+            _meter?.AddRefused(units);
+        units = 0;
+        _unpaidUnits++;
+        return !isRefused ? null : _refusal ??= FormattableString.Invariant(
+            $"SHARDSTORE.THROTTLED tenant '{_tenant.Name}' exceeds its {_tenant.Rules.UnitsMax} units/s; retry later");
+    }
+
+    private void Settle()
+    {
+        _scheduler.Advance(Math.Max(connection.Loop.RoundStartMicros, _session.LastUsedMicros));
+        if (_waitedMicros > 0 || _usedUnits > FairScheduler.LightUnits || InFlight > FairScheduler.LightUnits)
+            _bulkUntilMicros = _scheduler.NowMicros + BulkMicros;
+        if (_waitedMicros > 0)
+            _meter?.AddDelayed(_usedUnits, _waitedMicros);
+        if (_usedUnits + _unpaidUnits + _startedUnits > 0)
+        {
+            _scheduler.Charge(this, _usedUnits + _unpaidUnits, _startedUnits);
+            Lane.Budget.Spend(_usedUnits, Grant.IsReserved);
+        }
+        if (_endedUnits > 0)
+            _scheduler.Release(this, _endedUnits);
+        _usedUnits = _unpaidUnits = _startedUnits = _endedUnits = _waitedMicros = 0;
+    }
+}
