@@ -23,6 +23,7 @@ public sealed class ShardStoreClient : IAsyncDisposable, IDisposable
     private readonly ConnectionPool _pool;
     private readonly ClusterTopology _topology;
     private readonly LanePool _lanes;
+    private readonly LanePool _transactions;
     private readonly FirstContact _contact;
     private readonly CallGate _gate;
     private readonly BatchRunner _batches;
@@ -38,6 +39,7 @@ public sealed class ShardStoreClient : IAsyncDisposable, IDisposable
         _contact = new FirstContact(options, _topology, runner, retries);
         // Blocked calls must leave lanes for the writes that they wait for.
         var blocked = new LanePool(_lanes.ClientId, Math.Max(1, options.LanesMax / 2));
+        _transactions = new LanePool(_lanes.ClientId, Math.Max(1, options.LanesMax / 2));
         _gate = new CallGate(options, _contact, runner, _lanes, blocked);
         _batches = new BatchRunner(_topology);
     }
@@ -239,6 +241,15 @@ public sealed class ShardStoreClient : IAsyncDisposable, IDisposable
     {
         ArgumentNullException.ThrowIfNull(command);
         return _gate.RunAsync(new Call(CommandBuilder.Raw(command)), deadline, cancellationToken);
+    }
+
+    /// <summary>Creates an empty transaction, and sends nothing yet.</summary>
+    /// <param name="deadline">The time limit for each watch, for queuing the commands and for the commit; null for that
+    /// of the options.</param>
+    public ShardStoreTransaction CreateTransaction(TimeSpan? deadline = null)
+    {
+        var limit = _gate.LimitOf(deadline);
+        return new ShardStoreTransaction(new(_gate, _transactions, limit), new(limit));
     }
 
     /// <summary>Runs a command without keys on each node that leads a shard.</summary>

@@ -19,7 +19,7 @@ internal sealed class ConnectionDialer(ClientOptions options)
     /// <exception cref="ConnectionBrokenException">It could not be opened, or not in time.</exception>
     /// <exception cref="ClientException">The node refused the log-in.</exception>
     internal async Task<NodeConnection> DialAsync(
-        NodeAddress address, bool forReplicaReads, CancellationToken cancellationToken)
+        NodeAddress address, ConnectionUse use, CancellationToken cancellationToken)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(options.ConnectTimeout);
@@ -29,7 +29,7 @@ internal sealed class ConnectionDialer(ClientOptions options)
         {
             var stream = await OpenAsync(address, limit.Token).ConfigureAwait(false);
             connection = new NodeConnection(address, stream, _limits);
-            await GreetAsync(connection, forReplicaReads, limit.Token).ConfigureAwait(false);
+            await GreetAsync(connection, use, limit.Token).ConfigureAwait(false);
             ready = true;
             return connection;
         }
@@ -84,7 +84,7 @@ internal sealed class ConnectionDialer(ClientOptions options)
     }
 
     private async Task GreetAsync(
-        NodeConnection connection, bool forReplicaReads, CancellationToken cancellationToken)
+        NodeConnection connection, ConnectionUse use, CancellationToken cancellationToken)
     {
         if (options.Password is not null)
         {
@@ -105,19 +105,23 @@ internal sealed class ConnectionDialer(ClientOptions options)
             var select = ClientCommand.OnNode(CommandNames.Select, Encoding.ASCII.GetBytes($"{options.Database}"));
             await SayAsync(connection, select, cancellationToken).ConfigureAwait(false);
         }
-        if (forReplicaReads)
+        if (use == ConnectionUse.ReplicaReads)
         {
             var readOnly = ClientCommand.OnNode(CommandNames.ReadOnly);
             await SayAsync(connection, readOnly, cancellationToken).ConfigureAwait(false);
+        }
+        if (use == ConnectionUse.Transactions)
+        {
+            // Servers that refuse this still run the transactions that stay within one shard.
+            await connection.CallAsync(ClientCommand.OnNode(CommandNames.Standalone), asking: false, cancellationToken)
+                .ConfigureAwait(false);
         }
     }
 
     private static async Task SayAsync(
         NodeConnection connection, ClientCommand command, CancellationToken cancellationToken)
     {
-        await connection.EnterAsync(cancellationToken).ConfigureAwait(false);
-        var reply = await connection.SendAsync(command, RequestIdentity.None, false, cancellationToken)
-            .ConfigureAwait(false);
+        var reply = await connection.CallAsync(command, asking: false, cancellationToken).ConfigureAwait(false);
         if (reply.Kind == RespReplyKind.Error)
             throw new ClientException(
                 ClientErrorKind.Refused, $"{connection.Address} refused {command.NameText}: {reply.Text}", false)

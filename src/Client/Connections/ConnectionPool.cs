@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace ShardStore.Client.Connections;
 
 /// <summary>One connection a node (and one more where reads are sent to it as a replica), opened at first use and
-/// again after it broke. Each blocked call has a further, numbered connection.</summary>
+/// again after it broke. Each blocked call and transaction has a further, numbered connection.</summary>
 internal sealed class ConnectionPool : IAsyncDisposable
 {
     // Longer than the one second a node may hold a request during a switch, shorter than the default deadline.
@@ -13,7 +13,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
     private const long UnansweredMsMax = 150;
     private static readonly TimeSpan s_silenceCheck = TimeSpan.FromMilliseconds(100);
 
-    private readonly ConcurrentDictionary<(NodeAddress, bool, int), ConnectionSlot> _slots = new();
+    private readonly ConcurrentDictionary<(NodeAddress, ConnectionUse, int), ConnectionSlot> _slots = new();
     private readonly ConnectionDialer _dialer;
     private readonly Action<ConnectionEvent>? _onConnection;
     private readonly CancellationTokenSource _stopping = new();
@@ -26,13 +26,13 @@ internal sealed class ConnectionPool : IAsyncDisposable
         _watching = OwnFlow.Start(WatchAsync);
     }
 
-    internal IEnumerable<NodeConnection> Open => _slots.Values.Select(s => s.Current).OfType<NodeConnection>();
-
     internal ValueTask<NodeConnection> GetAsync(
         NodeAddress address, bool forReplicaReads, int number, CancellationToken cancellationToken)
     {
+        var use = number < 0 ? ConnectionUse.Transactions
+            : forReplicaReads ? ConnectionUse.ReplicaReads : ConnectionUse.Calls;
         var slot = _slots.GetOrAdd(
-            (address, forReplicaReads, number),
+            (address, use, number),
             static (key, pool) => new ConnectionSlot(pool._dialer, key.Item1, key.Item2, pool._stopping.Token)
             {
                 OnConnection = pool._onConnection,
@@ -42,7 +42,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
     }
 
     internal NodeConnection? Find(NodeAddress address) =>
-        _slots.TryGetValue((address, false, 0), out var slot) ? slot.Current : null;
+        _slots.TryGetValue((address, ConnectionUse.Calls, 0), out var slot) ? slot.Current : null;
 
     public async ValueTask DisposeAsync()
     {
@@ -71,8 +71,11 @@ internal sealed class ConnectionPool : IAsyncDisposable
 
     private void LookAtSilent(long nowMs)
     {
-        foreach (var connection in Open)
+        foreach (var ((_, use, _), slot) in _slots)
         {
+            // A probe would become part of a transaction, and closing its connection would lose its outcome.
+            if (use == ConnectionUse.Transactions || slot.Current is not { } connection)
+                continue;
             var silentMs = connection.SilentMs(nowMs);
             if (silentMs > SilenceMsMax)
                 connection.Break(new TimeoutException(
@@ -81,4 +84,11 @@ internal sealed class ConnectionPool : IAsyncDisposable
                 connection.Probe();
         }
     }
+}
+
+internal enum ConnectionUse
+{
+    Calls,
+    ReplicaReads,
+    Transactions,
 }

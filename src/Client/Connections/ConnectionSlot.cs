@@ -2,7 +2,7 @@ namespace ShardStore.Client.Connections;
 
 /// <summary>The place of one node's connection. Callers who find it broken share one attempt to dial.</summary>
 internal sealed class ConnectionSlot(
-    ConnectionDialer dialer, NodeAddress address, bool forReplicaReads, CancellationToken stopping) : IAsyncDisposable
+    ConnectionDialer dialer, NodeAddress address, ConnectionUse use, CancellationToken stopping) : IAsyncDisposable
 {
     private readonly Lock _gate = new();
     private NodeConnection? _current;
@@ -54,7 +54,7 @@ internal sealed class ConnectionSlot(
         await Task.Yield();
         try
         {
-            var connection = await dialer.DialAsync(address, forReplicaReads, stopping).ConfigureAwait(false);
+            var connection = await dialer.DialAsync(address, use, stopping).ConfigureAwait(false);
             Volatile.Write(ref _current, connection);
             Tell(ConnectionChange.Opened, null);
             connection.WhenBroken(cause => Tell(ConnectionChange.Lost, cause));

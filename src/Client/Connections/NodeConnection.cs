@@ -101,6 +101,14 @@ internal sealed class NodeConnection : IAsyncDisposable
         return task;
     }
 
+    /// <summary>Waits for room, sends a command as it is, and awaits its reply.</summary>
+    internal async ValueTask<RespReply> CallAsync(
+        ClientCommand command, bool asking, CancellationToken cancellationToken)
+    {
+        await EnterAsync(cancellationToken).ConfigureAwait(false);
+        return await SendAsync(command, RequestIdentity.None, asking, cancellationToken).ConfigureAwait(false);
+    }
+
     /// <summary>Commands that the other machine has received and not answered leave the kernel nothing to miss. A
     /// question does, and so a machine that vanished meanwhile is noticed. Asked once for each command that is waited
     /// for.</summary>

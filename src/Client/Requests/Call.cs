@@ -18,8 +18,12 @@ internal sealed class Call(ClientCommand command)
     /// <summary>Where it must run, whoever owns its slot; null to follow the map.</summary>
     internal NodeAddress? FixedNode { get; init; }
 
-    /// <summary>Which connection to a node it uses. All calls that do not block share number 0.</summary>
+    /// <summary>Which connection to a node it uses. Blocked calls have positive numbers, transactions have
+    /// negative ones, and all other calls share number 0.</summary>
     internal int ConnectionNumber { get; init; }
+
+    /// <summary>Sends the commands that must precede this one on the same connection.</summary>
+    internal TransactionExchange? Transaction { get; init; }
 
     /// <summary>How long the server may block it, which extends its deadline.</summary>
     internal TimeSpan Block { get; init; }

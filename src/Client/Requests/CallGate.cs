@@ -7,7 +7,7 @@ namespace ShardStore.Client.Requests;
 /// <summary>Where calls come in: gives each its deadline, each write its identity, and turns what happened into what
 /// the caller was promised (reads throw, writes tell).</summary>
 internal sealed class CallGate(
-    ClientOptions options, FirstContact contact, CallRunner runner, LanePool lanes, LanePool blocked)
+    ClientOptions options, FirstContact contact, CallRunner runner, LanePool lanes, LanePool blocked) : ICallGate
 {
     private bool _disposed;
 
@@ -16,40 +16,25 @@ internal sealed class CallGate(
 
     /// <summary>Runs a call that throws when it does not succeed; a write under an identity where the servers know how.
     /// </summary>
-    internal ValueTask<RespReply> RunAsync(Call call, TimeSpan? deadline, CancellationToken cancellationToken)
+    public ValueTask<RespReply> RunAsync(Call call, TimeSpan? deadline, CancellationToken cancellationToken)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed), typeof(ShardStoreClient));
-        var limit = deadline ?? options.Deadline;
-        if (limit <= TimeSpan.Zero || limit > TimeSpan.FromHours(1))
-            throw new ArgumentOutOfRangeException(
-                nameof(deadline), limit,
-                    $"deadline {limit} is out of range; it must be more than zero and at most 1 h");
+        var limit = LimitOf(deadline);
         return CallWatch.IsOn
             ? RunWatchedAsync(call, limit, cancellationToken)
             : RunAsync(call, limit, cancellationToken);
     }
 
-    /// <summary>Runs a write and tells its outcome.</summary>
-    internal async ValueTask<KvResult<T>> WriteAsync<T>(
-        ClientCommand command, Func<RespReply, KvResult<T>> read, TimeSpan? deadline,
-        CancellationToken cancellationToken)
+    internal TimeSpan LimitOf(TimeSpan? deadline)
     {
-        try
-        {
-            return read(await RunAsync(new Call(command), deadline, cancellationToken).ConfigureAwait(false));
-        }
-        catch (ClientException error)
-        {
-            return OutcomeOf<T>(error);
-        }
+        var limit = deadline ?? options.Deadline;
+        return limit > TimeSpan.Zero && limit <= TimeSpan.FromHours(1) ? limit : throw new ArgumentOutOfRangeException(
+            nameof(deadline), limit, $"deadline {limit} is out of range; it must be more than zero and at most 1 h");
     }
-
-    internal static KvResult<T> OutcomeOf<T>(ClientException error) =>
-        new(error.MayHaveRun ? KvOutcome.Unknown : KvOutcome.NotDone, default!, error);
 
     /// <summary>Runs a command on a connection that no other call uses meanwhile. It cannot be canceled once it has
     /// been sent.</summary>
-    internal async ValueTask<RespReply> RunBlockingAsync(
+    public async ValueTask<RespReply> RunBlockingAsync(
         ClientCommand command, TimeSpan block, TimeSpan? deadline, CancellationToken cancellationToken)
     {
         var place = await blocked.RentAsync(cancellationToken).ConfigureAwait(false);

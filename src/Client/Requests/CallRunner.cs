@@ -77,11 +77,15 @@ internal sealed class CallRunner(
         call.Node = node;
         var connection = await ConnectAsync(call, node, asReplica, cancellationToken).ConfigureAwait(false);
         call.Connection = connection;
+        if (call.Transaction is { } transaction
+            && await transaction.QueueAsync(connection, asking, cancellationToken).ConfigureAwait(false) is { } result)
+            return result;
         await connection.EnterAsync(cancellationToken).ConfigureAwait(false);
         var before = call.MayHaveRun;
         call.MayHaveRun = true;
         try
         {
+            asking &= call.Transaction is null;
             var reply = await connection.SendAsync(call.Command, call.Identity, asking, cancellationToken)
                 .ConfigureAwait(false);
             call.MayHaveRun = before;

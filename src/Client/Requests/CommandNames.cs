@@ -6,6 +6,11 @@ internal static class CommandNames
     internal static readonly byte[] Once = "SHARDSTORE.ONCE"u8.ToArray();
     internal static readonly byte[] CompareAndSet = "SHARDSTORE.CAS"u8.ToArray();
     internal static readonly byte[] GetVersioned = "SHARDSTORE.GETV"u8.ToArray();
+    internal static readonly byte[] Standalone = "SHARDSTORE.STANDALONE"u8.ToArray();
+    internal static readonly byte[] Watch = "WATCH"u8.ToArray();
+    internal static readonly byte[] Unwatch = "UNWATCH"u8.ToArray();
+    internal static readonly byte[] Multi = "MULTI"u8.ToArray();
+    internal static readonly byte[] Exec = "EXEC"u8.ToArray();
     internal static readonly byte[] Get = "GET"u8.ToArray();
     internal static readonly byte[] Set = "SET"u8.ToArray();
     internal static readonly byte[] Delete = "DEL"u8.ToArray();

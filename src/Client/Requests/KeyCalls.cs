@@ -6,7 +6,7 @@ using ShardStore.Resp;
 namespace ShardStore.Client.Requests;
 
 /// <summary>Sends the commands of a typed key to its shard. The first word of a command is its name.</summary>
-internal readonly struct KeyCalls(CallGate gate, KvBytes key, TimeSpan? deadline)
+internal readonly struct KeyCalls(ICallGate gate, KvBytes key, TimeSpan? deadline)
 {
     /// <summary>A connection that is silent for much longer is considered dead.</summary>
     private static readonly TimeSpan s_blockMax = TimeSpan.FromSeconds(1);
@@ -49,7 +49,7 @@ internal readonly struct KeyCalls(CallGate gate, KvBytes key, TimeSpan? deadline
         }
         catch (ClientException error)
         {
-            return CallGate.OutcomeOf<T>(error);
+            return CallOutcomes.Of<T>(error);
         }
     }
 

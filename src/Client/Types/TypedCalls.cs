@@ -67,7 +67,7 @@ public static class TypedCalls
         var result = await client.CallsOn(keys[0], null).WriteAsync(words, reply => reply, stop).ConfigureAwait(false);
         if (result.Error is not { Kind: ClientErrorKind.Refused } error)
             return result;
-        return CallGate.OutcomeOf<RespReply>(
+        return CallOutcomes.Of<RespReply>(
             new(error.Kind, error.Message, mayHaveRun: true) { Node = error.Node, ErrorCode = error.ErrorCode });
     }
 }

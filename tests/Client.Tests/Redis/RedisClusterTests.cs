@@ -38,6 +38,23 @@ public sealed class RedisClusterTests(RedisCluster cluster) : IClassFixture<Redi
     }
 
     [RedisFact]
+    public async Task A_transaction_runs_within_one_slot_and_changes_nothing_across_slots()
+    {
+        await using var client = await ConnectAsync();
+        await using var within = client.CreateTransaction();
+        await within.WatchAsync(["{t}a"]);
+        var sum = within.IncrementAsync("{t}b", 2);
+        Assert.True((await within.CommitAsync()).EnsureDone());
+        Assert.Equal(2, (await sum).Value);
+
+        await using var across = client.CreateTransaction();
+        _ = across.IncrementAsync("{t}b");
+        _ = across.IncrementAsync("{u}b");
+        Assert.Equal(KvOutcome.NotDone, (await across.CommitAsync()).Outcome);
+        Assert.Equal("2", await client.GetStringAsync("{t}b"));
+    }
+
+    [RedisFact]
     public async Task Any_bytes_come_back_as_they_went()
     {
         await using var client = await ConnectAsync();

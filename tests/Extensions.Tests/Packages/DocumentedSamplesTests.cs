@@ -49,7 +49,7 @@ public partial class DocumentedSamplesTests
         Block().Matches(File.ReadAllText(Repository.PathOf("docs", "sdk.md"))).Select(match => match.Groups[1].Value));
 
     [Fact]
-    public void The_page_has_a_sample_for_each_subject() => Assert.Equal(6, Samples.Count);
+    public void The_page_has_a_sample_for_each_subject() => Assert.Equal(7, Samples.Count);
 
     [Theory]
     [MemberData(nameof(Samples))]

@@ -23,6 +23,7 @@ internal static class CommandSamples
         "flushall async", "flushdb sync", "multi", "exec", "discard", "watch K L", "unwatch", "ping a", "echo a",
         "move K 1", "swapdb 2 3",
         "select 0", "quit", "reset", "readonly", "readwrite", "asking", "hello 3 setname a", "auth default a",
+        "shardstore.standalone",
         "client id", "client getname", "client setname a", "client setinfo lib-name a", "client info",
         "client list type normal", "client kill id 999999 skipme yes", "client no-evict on", "client no-touch on",
         "client reply on", "client maint_notifications off", "info everything", "time", "role", "wait 1 1", "lolwut",

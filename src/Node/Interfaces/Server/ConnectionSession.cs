@@ -62,14 +62,21 @@ public sealed class ConnectionSession
     public bool IsSecure => _connection?.IsSecure == true;
 
     /// <summary>The client uses the standalone port, where the cluster looks like a single server.</summary>
-    public bool IsStandalone { get; init; }
+    public bool IsStandalone { get; internal set; }
+
+    /// <summary>The client has sent <see cref="Commands.StandaloneCommand"/>.</summary>
+    internal bool NeedsAtomicity { get; set; }
+
+    internal bool SplitsTransactions => Server.Live.SplitsTransactions && !NeedsAtomicity;
 
     internal RemoteSubscribers? RemoteSubscribers => IsStandalone ? Server.Interests!.Subscribers : null;
 
     internal bool MayCrossShards => IsStandalone && Features.Transactions.IsEnabledAt(Server.Cluster.Map.Level);
 
     /// <summary>Takes the place of the router on the standalone port.</summary>
-    internal ForwardedClient? Forwarding { get => Submitter.Forwarding; init => Submitter.Forwarding = value; }
+    internal ForwardedClient? Forwarding { get => Submitter.Forwarding; set => Submitter.Forwarding = value; }
+
+    internal RespConnection? Connection => _connection;
 
     internal ClientTracking? Tracking { get; private set; }
 

@@ -29,6 +29,8 @@ internal sealed class RequestSubmitter(IRequestRouter router, int loop)
 
     public int RunLength => _run.Count;
 
+    public bool IsIdle => _source.IsIdle && _run.Count == 0;
+
     public void Submit(ClientRequest request)
     {
         if (request != Deferrable || !(Forwarding?.MayReadAtOnce(request) ?? _source.IsIdle))

@@ -78,7 +78,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
     /// <summary>The number of requests that have been read.</summary>
     public long RequestCount => _requests.StartedCount;
 
-    private bool IsBackedUp => !_isGone && _replies.Length > Session.HeldBytesMax;
+    internal bool IsBackedUp => !_isGone && _replies.Length > Session.HeldBytesMax;
 
     /// <summary>The node has closed the connection, and the client has yet to receive the last replies.</summary>
     public bool IsStopped => _isStopping && !_isAborted && !_isBroken;

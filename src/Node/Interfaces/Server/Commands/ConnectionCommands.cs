@@ -28,6 +28,7 @@ internal static class ConnectionCommands
         Row("readwrite", 1, CommandFlags.Loading | CommandFlags.Stale | CommandFlags.Fast,
             static (session, request) => SetReadOnly(session, request, false), "Read from leaders only"),
         Row("asking", 1, CommandFlags.Fast, Asking, "Signal that the client follows an ASK redirect"),
+        StandaloneCommand.Spec,
     ];
 
     internal static void Ok(ClientRequest request)

@@ -13,7 +13,7 @@ internal sealed class SplitTransaction(ConnectionSession session, ClientRequest 
 
     /// <summary>A client that uses WATCH certainly relies on atomicity.</summary>
     public static bool IsAllowed(ConnectionSession session) =>
-        session.IsStandalone && session.Server.Live.SplitsTransactions && !session.Transaction.HasWatches;
+        session.IsStandalone && session.SplitsTransactions && !session.Transaction.HasWatches;
 
     /// <summary>Other commands behave differently outside a transaction, or wait for the ones before them.</summary>
     public static bool Covers(QueuedCommand command) =>
