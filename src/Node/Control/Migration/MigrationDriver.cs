@@ -4,6 +4,7 @@ using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Control.Migration;
 
@@ -134,7 +135,7 @@ public sealed class MigrationDriver(
 
     private void SetReads(int percent)
     {
-        _waiting = true;
+        BeginWait();
         meta.Propose(new SetReadPercent(id, percent), _ => _waiting = false);
     }
 
@@ -186,6 +187,11 @@ public sealed class MigrationDriver(
     {
         var (shard, isConfirmed) = (Migration.Shard, _confirmedTerm == status.Term);
         _confirmedTerm = null;
+        Invariant.Check(
+            _hashesMatch || step.Change is not { AddVoter: > 0 } added || added.AddVoter != Migration.ToReplica,
+            "a new replica votes only after its content has been verified");
+        Invariant.Check(
+            step.Stage != MigrationStage.Retiring || _hasNewVoters, "a source is retired only after it has left");
         if (step.Stage is MigrationStage.Retiring or MigrationStage.Failed && !isConfirmed)
             Ask(LeaderNode, ShardQuestions.MarkHash, shard, reply => _confirmedTerm = reply.Ok ? status.Term : null);
         else if (step.Stage is { } next)
@@ -263,7 +269,7 @@ public sealed class MigrationDriver(
     {
         if (node == 0)
             return;
-        _waiting = true;
+        BeginWait();
         questions.Ask(node, question, request, reply =>
         {
             _waiting = false;
@@ -274,7 +280,7 @@ public sealed class MigrationDriver(
 
     private void Advance(MigrationStage next, string error = "")
     {
-        _waiting = true;
+        BeginWait();
         var command = new AdvanceMigration(id, Migration.Stage, next, _bytes, _marker?.Hash ?? 0, error)
         {
             WireBytes = _wireBytes,
@@ -284,6 +290,12 @@ public sealed class MigrationDriver(
             _waiting = false;
             _quickLooks = pace.QuickLooks;
         });
+    }
+
+    private void BeginWait()
+    {
+        Invariant.Check(!_waiting, "a migration takes one step at a time");
+        _waiting = true;
     }
 
     private void NoticeProgress(ShardStatus status, PeerStatus? peer)

@@ -3,6 +3,7 @@ using ShardStore.Engine;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Resp;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Coordination.Transactions;
 
@@ -59,6 +60,7 @@ internal sealed class TransactionBatch(
     private long _excusedMicros;
     private int _conflicts;
     private int _escapes;
+    private bool _mayBeCommitted;
 
     /// <summary>The batch probably waits for a lock or a leader, and must not hold up the next one. Until then, the
     /// next one collects more requests, and does not compete for the same keys.</summary>
@@ -74,6 +76,7 @@ internal sealed class TransactionBatch(
 
     public void Start()
     {
+        Invariant.Check(_prepared.Count == 0 && !_mayBeCommitted, "an attempt starts only after an aborted one");
         var (map, earlier) = (coordinator.Forwarder.Map, _records);
         _records = new FetchedRecords(slot => map.ShardOfSlot(slot)!.Range);
         foreach (var request in _requests)
@@ -282,6 +285,9 @@ internal sealed class TransactionBatch(
 
     private void Decide(Intent intent, long timeMs)
     {
+        Invariant.Check(
+            intent.Participants.Append(intent.Home).All(_prepared.Contains), "all shards prepare before a commit");
+        _mayBeCommitted = true;
         _prepared.Clear();
         Release();
         _roundMicros = _loop.NowMicros;
@@ -311,6 +317,7 @@ internal sealed class TransactionBatch(
         }
         else
         {
+            _mayBeCommitted = false;
             _prepared.AddRange(intent.Participants);
             Retry(home);
         }
@@ -364,6 +371,9 @@ internal sealed class TransactionBatch(
             Runner.Cancel(() => End(outcome));
             return;
         }
+        Invariant.Check(
+            !_mayBeCommitted || outcome == RequestOutcome.Answered || outcome == RequestOutcome.Unknown,
+            "a transaction that may have committed is not refused");
         Abort();
         Release();
         FreeRecords();
