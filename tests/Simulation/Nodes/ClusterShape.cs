@@ -26,6 +26,11 @@ public sealed record ClusterShape(int Nodes, int Replicas, int Shards, AppendLog
     /// <inheritdoc cref="RaftOptions.HasLeases"/>
     public bool HasLeases { get; init; } = true;
 
+    /// <summary>A letter for each node. By default, the nodes are in three zones in turn.</summary>
+    public string? Zones { get; init; }
+
+    public string ZoneOf(int node) => Zones?[node - 1].ToString() ?? RecordOf(node).Zone;
+
     public int InitialNodes => Nodes - Joining;
 
     public const string ClusterId = "simulated";

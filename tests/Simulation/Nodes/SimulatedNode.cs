@@ -327,7 +327,7 @@ public sealed class SimulatedNode
         NodeCount = Number > _shape.InitialNodes ? 0 : _shape.InitialNodes,
         Shards = _shape.Shards,
         Replicas = _shape.Replicas,
-        Self = ClusterShape.RecordOf(Number, _moves),
+        Self = ClusterShape.RecordOf(Number, _moves) with { Zone = _shape.ZoneOf(Number) },
         Pace = ClusterShape.Pace,
     };
 

@@ -1,3 +1,4 @@
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Network.Transport;
@@ -7,7 +8,8 @@ namespace ShardStore.Node.Coordination.Cluster;
 /// <summary>On the meta group's leader: makes the group's members those nodes that are on record. Who was admitted
 /// listens, who was removed leaves, and as long as voters are missing the listener that is furthest becomes one. A dead
 /// node loses its vote once its shards have been rebuilt elsewhere, so that the metadata survives the next failure as
-/// they do. One change at a time, from what is on record, so a new leader goes on where the old one stopped.</summary>
+/// they do. The votes are spread over the zones. One change at a time, from what is on record, so a new leader goes on
+/// where the old one stopped.</summary>
 public sealed class MetaMembersKeeper(int self, IClock clock, IPeerTransport transport, MetaGroup meta)
 {
     private const long LookMicros = 250_000;
@@ -56,8 +58,12 @@ public sealed class MetaMembersKeeper(int self, IClock clock, IPeerTransport tra
         // One at a time: a group that loses two of three at once is gone.
         var gone = members.Voters.Concat(members.Listeners).FirstOrDefault(IsRemoved);
         var voters = members.Voters.Count(voter => !IsRemoved(voter));
-        var furthest = Furthest(members.Listeners.Except(members.Voters).Where(node => !IsDrained(node)));
-        var ready = voters < Math.Min(meta.Consensus.VotersMax, meta.State.Nodes.Count) ? furthest : 0;
+        var spread = new VoterSpread(meta.State.Nodes.Values, members.Voters);
+        var furthest = spread.ByVotes(members.Listeners.Except(members.Voters).Where(node => !IsDrained(node)))
+            .Select(Furthest).FirstOrDefault(node => node != 0);
+        var wanted = spread.WantedCount(
+            Math.Max(VotersMin, meta.State.ReplicaCount), Math.Min(meta.Consensus.VotersMax, meta.State.Nodes.Count));
+        var ready = voters < wanted ? furthest : 0;
         var entered = meta.State.Nodes.Keys
             .FirstOrDefault(node => !members.Voters.Contains(node) && !members.Listeners.Contains(node));
         var change = new MetaMemberChange(gone, ready, entered);
@@ -67,7 +73,14 @@ public sealed class MetaMembersKeeper(int self, IClock clock, IPeerTransport tra
         var leaving = voters == 2 ? members.Voters.FirstOrDefault(voter => voter != self && IsDrained(voter))
             : voters > VotersMin || furthest != 0 ? members.Voters.FirstOrDefault(voter => IsDead(voter, nowMicros))
             : 0;
-        return leaving == 0 ? default : new MetaMemberChange(Remove: 0, AddVoter: furthest, AddListener: leaving);
+        if (leaving != 0)
+            return new MetaMemberChange(Remove: 0, AddVoter: furthest, AddListener: leaving);
+        // A vote is added before another is taken away, which needs room that a leader of release 1.1 does not have.
+        if (meta.State.Level < CommandLevel.Release12 || members.Voters.Any(_awaySinceMicros.ContainsKey))
+            return default;
+        return voters > wanted ? new MetaMemberChange { AddListener = spread.Surplus(leader: self) }
+            : furthest != 0 && spread.IsImprovedBy(furthest) ? new MetaMemberChange { AddVoter = furthest }
+            : default;
     }
 
     private bool IsDead(int node, long nowMicros) =>

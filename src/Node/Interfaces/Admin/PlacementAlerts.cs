@@ -2,6 +2,7 @@ using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Node.Interfaces.Admin;
@@ -40,6 +41,14 @@ internal static class PlacementAlerts
                 "zoneViolation", health.ZoneViolations.Length,
                 $"One zone holds more replicas than necessary of {Shards([.. health.ZoneViolations])}. "
                     + (WhyNothingStarts(reading) ?? "They are being moved to other zones."));
+        }
+        // With fewer than three zones, one of them always has half of the votes.
+        if (reading.View is { Voters.Count: > 0 } view && view.Nodes.DistinctBy(node => node.Zone).Count() > 2
+            && IsSettled(reading) && new VoterSpread(view.Nodes, view.Voters).CriticalZone is { } zone)
+        {
+            yield return New(
+                "metadataZone", 1,
+                $"The metadata group would have no majority without zone {zone}, which would stop repairs and moves.");
         }
         if (IsSettled(reading) && Uneven(reading, health) is [_, ..] uneven)
         {

@@ -85,6 +85,9 @@ internal static class Runbook
             "If it happens again, check the node's machine for a lack of CPU or memory and for a slow disk."),
         Entry("zoneViolation", "Replicas share a zone", "Some shards have more replicas in one zone than necessary.",
             "Wait for the moves, unless the alert says that the policy prevents them."),
+        Entry("metadataZone", "The metadata depends on one zone",
+            "The cluster has three or more zones, but one of them has at least half of the metadata group's votes.",
+            "Start the nodes that are down, or add nodes to the other zones. The votes then move by themselves."),
         Entry("unevenPlacement", "The placement is uneven",
             "A node's leaders, replicas or bytes differ from its fair share by more than 20% and by more than two "
             + "shards, and nothing has moved for a minute.",
