@@ -88,6 +88,11 @@ public sealed class DemandForecaster
             _members[.._baselines], _members[_baselines..], _tuning with { WeightPower = 0 }, ModelProblem,
             ticks: null);
 
+    /// <summary>A new one with the same members, for series that must not compete with these for the work of a round.
+    /// </summary>
+    public DemandForecaster WithoutRecords()
+        => new(_members[.._baselines], _members[_baselines..], _tuning, ModelProblem, ticks: null);
+
     /// <summary>Why a model that should be among the candidates is not; null when nothing is missing.</summary>
     public string? ModelProblem { get; }
 

@@ -50,6 +50,8 @@ public sealed record ShardLoad
 
     public EntryNode Entry { get; init; }
 
+    public TenantMix Tenants { get; init; } = TenantMix.None;
+
     /// <summary>Null if the shard must never be split or merged, nor its reads spread.</summary>
     public ShardLayout? Layout { get; init; }
 

@@ -105,7 +105,7 @@ internal sealed class ActionWorth
     /// <summary>Whether leaving leaderships where they are until the next decision costs more than the rent.</summary>
     public bool IsDue(in PlannedAction action)
     {
-        Span<double> gains = [0, -action.Moves * TransferRent];
+        Span<double> gains = [0, -RentOf(action)];
         _round.Harm.AddGains(action.AtSource(_round.State), gains);
         if (gains[1] > 0)
             _round.Harm.AddGains(action.AtTarget(_round.State), gains);
@@ -122,7 +122,7 @@ internal sealed class ActionWorth
         harm.AddGains(action.AtSource(state), _gains);
         if (hasTarget)
             harm.AddGains(action.AtTarget(state), _gains, HiddenCores(action));
-        var rent = action.Moves * TransferRent;
+        var rent = RentOf(action);
         if (action.Slower.Kind == MoveKind.LeaderTransfer)
             return Best(action, starts, rent, seconds: 0);
         var cost = TransferCosts.Of(_round, action.Slower);
@@ -142,6 +142,15 @@ internal sealed class ActionWorth
         rent += _effort * _round.Policy.Tuning.CopyPrice * PointsOfCopy(cost.WireBytes)
             / (PaybackSeconds + (PerCopySecond * cost.Seconds));
         return Best(action, starts, rent, cost.Seconds);
+    }
+
+    /// <summary>Each move holds up the clients of its shard for a moment, which counts as much as their tenants do.
+    /// </summary>
+    private double RentOf(in PlannedAction action)
+    {
+        var shards = _round.State.Shards;
+        return TransferRent * (shards[action.Away.Shard].Tenants.Importance
+            + (action.Back is { } back ? shards[back.Shard].Tenants.Importance : 0));
     }
 
     private PlannedAction Best(in PlannedAction action, (int First, int Last) starts, double rent, double seconds)

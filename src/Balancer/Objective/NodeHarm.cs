@@ -36,16 +36,22 @@ internal sealed class NodeHarm
         (_overload, _latency, _) = ObjectiveParts.WeightsOf(policy.Weights);
         // Slowness counts by the share of all requests, of which a node has about its part.
         _latency /= state.Nodes.Length;
-        _after = new double[_spans];
+        (_after, Importance) = (new double[_spans], new NodeImportance(state));
         (_rates, _loads) = (new double[_spans * state.Nodes.Length], new (double, double)[_spans]);
         for (var node = 0; node < state.Nodes.Length; node++)
             Weigh(node);
     }
 
+    public NodeImportance Importance { get; }
+
     public ReadOnlySpan<double> Of(int node) => _rates.AsSpan(node * _spans, _spans);
 
     /// <summary>To be called for a node that has changed.</summary>
-    public void Weigh(int node) => Fill(NodeChange.None(node), _rates.AsSpan(node * _spans, _spans), 0);
+    public void Weigh(int node)
+    {
+        Importance.Update(node);
+        Fill(NodeChange.None(node), _rates.AsSpan(node * _spans, _spans), 0);
+    }
 
     /// <summary>Adds what a change saves its node in each of the first spans.</summary>
     /// <param name="change">Not made yet.</param>
@@ -64,6 +70,7 @@ internal sealed class NodeHarm
     {
         rates.Clear();
         var loads = _loads.AsSpan(0, rates.Length);
+        var importance = Importance.After(change);
         foreach (var curves in _state.Resources)
         {
             curves.Read(change, loads);
@@ -78,8 +85,8 @@ internal sealed class NodeHarm
                 var spread = double.Lerp(loads[1].Spread, loads[span].Spread, OpenPart);
                 rates[span] += curves.IsFilled
                     ? _overload * PerFill * double.MaxNative(0, median - curves.Limit)
-                    : (_overload * HarmTable.Overload(median - curves.Limit, spread))
-                        + (_latency * HarmTable.Slow(median));
+                    : importance * ((_overload * HarmTable.Overload(median - curves.Limit, spread))
+                        + (_latency * HarmTable.Slow(median)));
             }
         }
     }

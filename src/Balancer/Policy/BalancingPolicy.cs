@@ -77,5 +77,9 @@ public sealed record BalancingPolicy
     /// <summary>The effective threshold for CPU. Other resources always have the policy's own.</summary>
     internal double CpuThreshold => Tuning.CpuThreshold ?? Triggers.Threshold;
 
+    /// <summary>The tenants including the default one, or none if the policy lists none.</summary>
+    public IEnumerable<TenantRules> AllTenants() =>
+        Tenants.IsEmpty ? [] : Tenants.Append(TenantRules.Default).DistinctBy(tenant => tenant.Name);
+
     public bool IsQuiet(long unixMs) => QuietHours.Any(window => window.Holds((int)(unixMs / 60_000 % (24 * 60))));
 }

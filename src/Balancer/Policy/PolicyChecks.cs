@@ -127,5 +127,10 @@ public static class PolicyChecks
         }
         TenantChecks.Check(policy.Tenants);
         ProfileChecks.Check(policy.Profiles);
+        foreach (var (i, profile) in policy.Profiles.Index())
+        {
+            if (profile.Tenant is { } name && !policy.AllTenants().Any(tenant => tenant.Name == name))
+                throw new PolicyException($"$.profiles[{i}].tenant", $"'{name}' is not listed in tenants");
+        }
     }
 }

@@ -42,6 +42,9 @@ public sealed record TenantRules
     /// <summary>Limits one replica of its databases. 0 means no limit.</summary>
     public long BytesMax { get; init; }
 
+    [JsonIgnore]
+    public bool HasDatabases => Name == DefaultName || !Databases.IsDefaultOrEmpty;
+
     /// <summary>The number that stands for a tenant in messages and in the load history: the FNV-1a hash of its name,
     /// so that all nodes agree on it whichever version of the policy they have. It is 0 for the default tenant.
     /// </summary>

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace ShardStore.Balancer;
 
-/// <summary>All that the profiles say of one shard. Equal when the same is said, whatever document says it.</summary>
+/// <summary>All that the profiles say of one shard or tenant. Equal when the same is said, in any document.</summary>
 public sealed class KnownUsage : IEquatable<KnownUsage>
 {
     /// <summary>Under what name growth is shown.</summary>
@@ -39,6 +39,10 @@ public sealed class KnownUsage : IEquatable<KnownUsage>
             .ToArray();
         return its.Length > 0 ? new KnownUsage(its) : null;
     }
+
+    /// <summary>Null where no profile names the tenant.</summary>
+    public static KnownUsage? OfTenant(ImmutableArray<UsageProfile> profiles, string tenant) =>
+        profiles.Where(p => p.Tenant == tenant).ToArray() is [_, ..] its ? new KnownUsage(its) : null;
 
     public bool Equals(KnownUsage? other) => _said == other?._said;
 

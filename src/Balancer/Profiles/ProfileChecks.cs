@@ -73,9 +73,10 @@ public static class ProfileChecks
 
     private static void CheckWhose(string path, UsageProfile profile)
     {
-        if (profile.Shards.IsEmpty == profile.Tag is null)
+        if ((profile.Shards.IsEmpty, profile.Tag, profile.Tenant)
+            is not ((false, null, null) or (true, not null, null) or (true, null, not null)))
         {
-            throw new PolicyException(path, "must name either shards or a tag");
+            throw new PolicyException(path, "must name either shards or a tag or a tenant");
         }
 
         if (profile.Tag is { } tag && (tag.Length == 0 || tag.Contains('}', StringComparison.Ordinal)))

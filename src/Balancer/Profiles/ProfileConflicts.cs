@@ -67,6 +67,7 @@ internal static class ProfileConflicts
     private static bool Share(UsageProfile one, UsageProfile other)
         => ReferenceEquals(one, other)
             || (one.Tag is { } tag && tag == other.Tag)
+            || (one.Tenant is { } tenant && tenant == other.Tenant)
             || one.Shards.Intersect(other.Shards).Any();
 
     private static void CheckGrowth(ImmutableArray<UsageProfile> profiles, int earlier, int later)
@@ -75,7 +76,7 @@ internal static class ProfileConflicts
             && profiles[later].GrowthPercentPerDay is not null)
         {
             throw new PolicyException($"$.profiles[{later}].growthPercentPerDay",
-                $"contradicts $.profiles[{earlier}].growthPercentPerDay; a shard can have only one growth rate");
+                $"contradicts $.profiles[{earlier}].growthPercentPerDay; a load can have only one growth rate");
         }
     }
 
@@ -88,7 +89,7 @@ internal static class ProfileConflicts
                 if (Overlap(earlier[i].Spans, later[j].Spans))
                 {
                     throw new PolicyException(later[j].Path, $"'{later[j].Name}' overlaps with "
-                        + $"'{earlier[i].Name}' ({earlier[i].Path}) for the same shard; keep only one of them");
+                        + $"'{earlier[i].Name}' ({earlier[i].Path}) for the same shard or tenant; keep only one of them");
                 }
             }
         }

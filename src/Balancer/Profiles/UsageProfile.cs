@@ -6,12 +6,15 @@ namespace ShardStore.Balancer;
 /// learnt where it has acted before. <see cref="ProfileChecks"/> says what is allowed.</summary>
 public sealed record UsageProfile
 {
-    /// <summary>The shards it is about. Ids from 1. Empty where <see cref="Tag"/> is given.</summary>
+    /// <summary>The shards it is about. Ids from 1. Empty where a tag or a tenant is given.</summary>
     public ImmutableArray<int> Shards { get; init; } = [];
 
     /// <summary>A hash tag, without braces, instead of shards: the shard that owns its slot is meant, as a whole.
     /// </summary>
     public string? Tag { get; init; }
+
+    /// <summary>A tenant instead of shards: only its part of each shard is meant.</summary>
+    public string? Tenant { get; init; }
 
     /// <summary>Growth of the load from day to day. Unit: percent. Null: nothing is said. Range -50–100.</summary>
     public double? GrowthPercentPerDay { get; init; }

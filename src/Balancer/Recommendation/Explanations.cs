@@ -24,7 +24,8 @@ internal static class Explanations
             ? $"lowers its expected peak from {Percent(before.PeakFraction, decimals)} to "
                 + Percent(after.PeakFraction, decimals)
             : $"lowers its load before its expected peak of {Percent(after.PeakFraction)}";
-        return $"{round.State.NameOf(before.Node)} {state}. {Deed(round.State, action)} {effect}.";
+        return $"{round.State.NameOf(before.Node)} {state}. {Deed(round.State, action)} {effect}."
+            + Affected(round.State, action.Away.From);
     }
 
     public static string NothingToDo(Round round, IReadOnlyCollection<OverloadOutlook> outlooks)
@@ -63,6 +64,17 @@ internal static class Explanations
     }
 
     public static string Duration(double seconds) => Minutes((long)(1000 * seconds));
+
+    private static string Affected(PlanState state, int node)
+    {
+        ShardLoad[] led =
+        [
+            .. state.ShardsOf(node).ToArray().Where(shard => state.Leader(shard) == node).Order()
+                .Select(shard => state.Shards[shard]),
+        ];
+        var tenants = TenantMix.LargestOf(led);
+        return tenants.IsEmpty ? "" : $" The overload affects {TenantMix.Describe(tenants)}.";
+    }
 
     private static string Deed(PlanState state, PlannedAction action)
     {

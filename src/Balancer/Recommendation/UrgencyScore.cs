@@ -19,15 +19,18 @@ internal static class UrgencyScore
     {
         var (overload, latency, effort) = ObjectiveParts.WeightsOf(round.Policy.Weights);
         var horizonMs = round.Policy.Triggers.HorizonMinutes * 60_000;
+        round.State.TryNode(row.From, out var source);
         var (isForLoad, isCopy) = (row.Cause.IsForLoad(), slower.Kind.CopiesData());
         // Up to just over the threshold half the damage, a full node all of it.
         var depth = (row.Gain.PeakBefore - row.Expected.Threshold) / Math.Max(0.05, 1 - row.Expected.Threshold);
         var (chance, damage) =
             isForLoad ? (row.Gain.ProbabilityBefore, 0.5 + (0.5 * Math.Clamp(depth, 0, 1))) : (0, 0);
+        damage = Math.Min(1, damage * round.Harm.Importance.After(NodeChange.None(source)));
         var pressure = 1 - Math.Clamp(((row.DeadlineMs ?? row.ExecuteAtMs) - round.NowMs) / horizonMs, 0, 1);
         var cpu = round.State.Cpu;
         var felt = Math.Min(1, cpu.Amount(slower.Shard, ReplicaRole.Leader, 0) / cpu.Capacity(slower.From))
             * Math.Min(1, row.Impact.RelativeTraffic);
+        felt = Math.Min(1, felt * round.State.Shards[slower.Shard].Tenants.Importance);
         var terms = new Urgency
         {
             OverloadProbability = chance,

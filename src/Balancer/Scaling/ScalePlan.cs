@@ -12,6 +12,13 @@ public sealed record ScaleInput(NodeDemand Demand, int Nodes, double LeadSeconds
 {
     /// <summary>The fewest nodes that the replica count, the zones and the metadata allow.</summary>
     public int PlacementNodes { get; init; } = 1;
+
+    /// <summary>A tenant that got less than it was allowed within <see cref="ScalePlanner.LookBackSeconds"/>. The
+    /// measured load is then only a lower bound, and no reason to release a node.</summary>
+    public string? ThrottledTenant { get; init; }
+
+    /// <summary>Whether the demand includes reservations that their tenants do not use now.</summary>
+    public bool HasUnusedReservations { get; init; }
 }
 
 /// <summary>A load, expressed as the number of nodes that it would fill exactly to their limits.</summary>
@@ -37,6 +44,7 @@ public enum ScaleCause : byte
     Placement = 4,
     MinNodes = 5,
     MaxNodes = 6,
+    Throttled = 7,
 }
 
 /// <summary>A number of nodes, and why it is needed.</summary>
@@ -50,6 +58,11 @@ public readonly record struct ScaleTarget(int Nodes, ScaleCause Cause)
     /// <summary>The time from this target's start until that load is expected.</summary>
     public double AheadSeconds { get; init; }
 
+    /// <summary>The tenant behind <see cref="ScaleCause.Throttled"/>.</summary>
+    public string? Tenant { get; init; }
+
+    public bool HasUnusedReservations { get; init; }
+
     public string Reason => Cause switch
     {
         ScaleCause.Forecast when AheadSeconds >= 1 =>
@@ -59,10 +72,12 @@ public readonly record struct ScaleTarget(int Nodes, ScaleCause Cause)
         ScaleCause.RecentLoad => $"the recent peak {Fills}",
         ScaleCause.Placement => "the replica count, the zones and the metadata allow no fewer nodes",
         ScaleCause.MinNodes => "scaling.minNodes allows no fewer nodes",
+        ScaleCause.Throttled => $"the tenant {Tenant} was throttled recently, so its real demand is unknown",
         _ => $"scaling.maxNodes allows no more nodes; the load {Fills}",
     };
 
-    private string Fills => FormattableString.Invariant($"needs the {Resource.Words()} of {Load:0.0} nodes");
+    private string Fills => FormattableString.Invariant($"needs the {Resource.Words()} of {Load:0.0} nodes")
+        + (HasUnusedReservations ? ", including the reservations of tenants" : "");
 }
 
 /// <summary>A period with a constant number of nodes. Its times are seconds from now.</summary>

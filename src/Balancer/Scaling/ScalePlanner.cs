@@ -72,6 +72,8 @@ public sealed class ScalePlanner
         if (wanted.Nodes >= nodes)
             return Bounded(wanted);
         var kept = Higher(wanted, Kept(seconds, arrival));
+        if (kept.Nodes < nodes && _input.ThrottledTenant is { } tenant && seconds < LookBackSeconds(_input.Policy))
+            kept = new ScaleTarget(nodes, ScaleCause.Throttled) { Tenant = tenant };
         return Bounded(kept with { Nodes = Math.Min(kept.Nodes, nodes) });
     }
 
@@ -137,7 +139,9 @@ public sealed class ScalePlanner
             : new ScaleTarget(_input.PlacementNodes, ScaleCause.Placement);
         if (target.Nodes > rules.Ceiling)
             target = target with { Nodes = rules.Ceiling, Cause = ScaleCause.MaxNodes };
-        return target.Nodes >= floor.Nodes ? target : floor;
+        return target.Nodes >= floor.Nodes
+            ? target with { HasUnusedReservations = _input.HasUnusedReservations }
+            : floor;
     }
 
     private ScaleTarget Measured(double load, ScaleCause cause) =>

@@ -59,6 +59,15 @@ public static class TotalDemand
         return parts[^1].Second with { Values = values };
     }
 
+    /// <summary>The values of a forecast, continued to that many steps if the series has a whole season.</summary>
+    internal static double[] Extend(SeriesView series, QuantileForecast forecast, int steps)
+    {
+        var hasSeason = series.History.Count >= series.Shape.SeasonSteps;
+        var values = new double[(hasSeason ? steps : Math.Min(steps, forecast.Steps)) * ForecastLevels.Count];
+        Add(values, series, forecast);
+        return values;
+    }
+
     private static void Add(double[] values, SeriesView series, QuantileForecast forecast)
     {
         var width = ForecastLevels.Count;

@@ -33,6 +33,17 @@ internal static class ColumnHelp
             ("size", "The size of one replica."),
             ("moving", "The id of the move that is in progress; see ctl migrations."),
         ],
+        ["tenants"] =
+        [
+            ("served, rejected", "The units of work per second that the whole cluster served and rejected."),
+            ("demand", "The same, plus an estimate of what delayed clients would have sent."),
+            ("max, reserved", "The maximum and the reserved units per second."),
+            ("peak", "The highest demand that is forecast within the policy's horizon."),
+            ("p99", "The 99th percentile of request latency on the slowest node."),
+            ("delay", "The time for which its connections are delayed per second, summed over all of them."),
+            ("stored, quota", "The size of one replica of its databases, and its limit."),
+            ("full at", "When the data is expected to reach the quota."),
+        ],
         ["migrations"] =
         [
             ("kind", "A leader transfer copies no data. The other kinds move, add or remove a replica."),

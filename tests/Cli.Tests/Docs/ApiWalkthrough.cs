@@ -28,6 +28,7 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         await ModelsAsync();
         await ClusterAsync();
         await ScalingAsync();
+        await TenantsAsync();
         await KeysAsync();
         await AccessAsync();
         await RecoveryAsync();
@@ -67,6 +68,19 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
             cluster.Decide();
         }
         await api.GetAsync<ScalingView>("scaling");
+    }
+
+    private async Task TenantsAsync()
+    {
+        cluster.Apply(new SetPolicy("""
+            {"format":1,"tenants":[{"name":"shop","users":["web"],"databases":[1],"bytesMax":2000000000}]}
+            """));
+        cluster.Tenants.Report("shop", served: 1200, bytes: 350_000_000);
+        for (var second = 0; second < 65; second++)
+            cluster.PassSecond(cluster.Telemetry.Nodes().Select(node => node.Utilization));
+        cluster.Decide();
+        await api.GetAsync<IReadOnlyList<TenantView>>("tenants");
+        await api.GetAsync<TenantView>("tenants/shop");
     }
 
     private async Task LoadAsync()

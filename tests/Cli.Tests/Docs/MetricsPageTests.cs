@@ -25,14 +25,22 @@ public sealed class MetricsPageTests
     private static async Task<string> ScrapeAsync()
     {
         var cluster = new TestCluster();
-        cluster.Apply(new SetPolicy("""{"format":1,"scaling":{"mode":"automatic","maxNodes":6}}"""));
+        cluster.Apply(new SetPolicy("""
+            {"format":1,"scaling":{"mode":"automatic","maxNodes":6},
+             "tenants":[{"name":"shop","users":["web"],"unitsMax":500,"databases":[1],"bytesMax":1000}]}
+            """));
         cluster.Apply(new SetScaling(0, ScalingRecord.Empty));
         for (var second = 0; second < 25; second++)
         {
             cluster.PassSecond(cluster.Telemetry.Nodes().Select(node => node.Utilization));
             cluster.Decide();
         }
-        cluster.Pass(180, heard: [1, 2, 3]);
+        for (var second = 0; second < 180; second++)
+        {
+            cluster.Tenants.Report("shop", served: 100, bytes: 2 * second);
+            cluster.PassSecond(_ => 100, coresPerOp: 0.001f);
+        }
+        cluster.Pass(15, heard: [1, 2, 3]);
         cluster.Decide();
         cluster.Foresee(1, outlook => outlook with { BreachMsP50 = cluster.WallMs + 60_000 });
         cluster.Apply(new RecordEvent(EventKinds.Overload, "overloads; since 2026-09-20 08:00:00Z: 1 avoided, "

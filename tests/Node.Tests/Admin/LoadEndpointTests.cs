@@ -236,7 +236,7 @@ public sealed class LoadEndpointTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("kind=region", "kind 'region': must be one of shard, node")]
+    [InlineData("kind=region", "kind 'region': must be one of shard, node, tenant")]
     [InlineData("kind=node&metric=bytesPerSecond", "metric 'bytesPerSecond': must be one of cpuShare, cpuUnattributed")]
     [InlineData("last=600&step=60", "step '60': must be omitted if last is given")]
     [InlineData("last=0", "last '0': must be a whole number from 1")]

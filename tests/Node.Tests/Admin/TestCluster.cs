@@ -50,6 +50,7 @@ internal sealed class TestCluster : IClock
     public long WallMs { get; set; } = 1_790_000_000_000;
     public ClusterTelemetry Telemetry { get; } = new();
     public LoadKeeper Loads { get; } = new(60);
+    public TestTenants Tenants { get; } = new();
     public int LeaderNode { get; set; } = 1;
 
     /// <summary>No node has room on its disk.</summary>
@@ -124,6 +125,27 @@ internal sealed class TestCluster : IClock
         foreach (var sample in samples)
             Telemetry.AcceptOwn(sample with { Sequence = (uint)(WallMs / 1000) }, [], MonotonicMicros / 1000);
         _balancer.AddSamples(ViewOf(LeaderNode), MonotonicMicros / 1000, WallMs);
+    }
+
+    /// <summary>One second passes in which each shard serves that many reads, at that cost.</summary>
+    public void PassSecond(Func<int, float> opsOfShard, float coresPerOp)
+    {
+        var nowMs = (MonotonicMicros += 1_000_000) / 1000;
+        for (var node = 1; node <= Nodes; node++)
+        {
+            var demands = State.Shards.Values.Where(shard => shard.LeaderNode == node)
+                .Select(shard => new ShardStore.Node.Shards.Telemetry.ShardDemand(shard.Id, opsOfShard(shard.Id), 0)
+                {
+                    CpuMicrosPerSecond = opsOfShard(shard.Id) * coresPerOp * 1e6f,
+                }).ToArray();
+            var used = new NodeUtilization(node, (uint)(nowMs / 1000))
+            {
+                CpuShare = demands.Sum(demand => demand.ReadsPerSecond) * coresPerOp / 2,
+            };
+            Telemetry.Accept(new UtilizationBlock(used, 0, demands), direct: true, nowMs);
+        }
+        _balancer.AddSamples(ViewOf(LeaderNode), nowMs, WallMs);
+        WallMs += 1_000;
     }
 
     public void Decide() => Round = _balancer.Decide(ViewOf(LeaderNode), MonotonicMicros / 1000, WallMs);
@@ -206,6 +228,7 @@ internal sealed class TestCluster : IClock
                 Policy = State.Policy,
                 Policies = [.. State.Policies.Values],
                 Learning = State.Learning,
+                Tenants = Tenants.Under(State.Policy),
                 Models = State.Models,
                 Recommendations = [.. State.Recommendations.Values],
                 ModelBytes = State.ModelBytes,

@@ -97,7 +97,11 @@ public sealed record EventReshard(long Id, ImmutableList<int> Parents, Immutable
 /// <summary>The totals after an overload event, so that the newest event is enough to continue counting.</summary>
 public sealed record OverloadCounts(long SinceMs, int Avoided, int Foreseen, int Missed, int InVain);
 
-public sealed record EventAlert(string Kind, string Severity, int? Shard);
+public sealed record EventAlert(string Kind, string Severity, int? Shard)
+{
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public string? Tenant { get; init; }
+}
 
 /// <summary>Number 0 is the model that the nodes were started with.</summary>
 public sealed record EventModel(long Number, string Note = "");

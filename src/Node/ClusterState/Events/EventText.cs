@@ -158,6 +158,7 @@ internal static class EventText
     private static string Alert(EventFields data) => string.Concat(
         $"alert {data.Alert!.Kind}",
         data.Node is null ? "" : $" on {data.Node}",
+        data.Alert.Tenant is null ? "" : $" for the tenant {data.Alert.Tenant}",
         data.Alert.Shard is null ? "" : $" for shard {data.Alert.Shard}",
         data.Migration is null ? "" : $" (migration m{data.Migration})");
 

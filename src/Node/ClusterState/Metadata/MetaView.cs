@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.Shards.Routing;
+using ShardStore.Node.Shards.Tenants;
 
 namespace ShardStore.Node.ClusterState.Metadata;
 
@@ -62,6 +63,9 @@ public sealed record MetaView
 
     /// <summary>What is known of the agent that turns the policy's knobs.</summary>
     public LearningRecord? Learning { get; init; }
+
+    /// <summary>Measured, and not replicated.</summary>
+    public TenantUse Tenants { get; init; } = TenantUse.None;
 
     public required ModelSet Models { get; init; }
 

@@ -30,6 +30,8 @@ public sealed class BalancerService(
     private readonly LearningInForce _learning = new(telemetry, loads);
     private readonly RecommendationKeeper _recommendations = new(loads);
     private readonly ScalePlanning _scaling = new(loads);
+    private readonly TenantPlanning _tenants = new(loads, series);
+    private TenantRound _tenantRound = TenantRound.None;
     private ControllerRound? _latest;
     private volatile RoundFailures _failures = RoundFailures.None;
 
@@ -56,6 +58,7 @@ public sealed class BalancerService(
         loads.AddSamples(telemetry, nowMonotonicMs, unixMs, SampleAgeMsMax);
         var second = Observe(view, nowMonotonicMs);
         _policy.Read(view, DefaultPolicy);
+        _tenants.AddSamples(view, _policy.Policy, unixMs);
         _learning.Observe(view, second with { Policy = _policy.Policy }, nowMonotonicMs, unixMs);
     }
 
@@ -82,6 +85,8 @@ public sealed class BalancerService(
         var views = Read(view);
         var known = models.Forecast(views, Steps);
         var round = _early.Complete(known, [.. view.Map.Shards.Select(shard => shard.Id)], Steps, unixMs);
+        var tenants = _tenantRound = _tenants.Plan(view, _policy, views, models.Acting, unixMs);
+        round = tenants.Corrections.OfShards(round, tenants.Shards);
         var policy = _learning.Tune(view, _policy.Policy);
         var snapshot = _demand.Refine(Measure(view, round, policy, nowMonotonicMs, unixMs), nowMonotonicMs);
         _learning.Learn(view, snapshot, unixMs);
@@ -90,10 +95,13 @@ public sealed class BalancerService(
         var latest = new ControllerRound(unixMs, snapshot, decision, round)
         {
             Models = models.Report,
+            Tenants = tenants.Outlooks,
         };
         latest = latest with
         {
-            Scaling = _scaling.Plan(view, latest, views, () => TotalDemand.Forecast(views, known, models.Acting)),
+            Scaling = _scaling.Plan(
+                view, latest, views,
+                () => tenants.Corrections.OfCluster(TotalDemand.Forecast(views, known, models.Acting)), tenants),
         };
         Volatile.Write(ref _latest, latest);
         return latest;
@@ -147,7 +155,7 @@ public sealed class BalancerService(
     public void StepDown()
     {
         _learning.StepDown();
-        (JointUses, EntryNodes, Failures) = ([], null, RoundFailures.None);
+        (JointUses, EntryNodes, Failures, _tenantRound) = ([], null, RoundFailures.None, TenantRound.None);
         Volatile.Write(ref _latest, null);
         _recommendations.Forget();
         _scaling.Forget();
@@ -161,8 +169,11 @@ public sealed class BalancerService(
         var (snapshot, entries) = (snapshots.Build(view, forecasts, policy, nowMonotonicMs, unixMs), EntryNodes);
         return _calibration.Refine(snapshot with
         {
-            Shards = [.. snapshot.Shards.Select(shard =>
-                entries?.TryGetValue(shard.Id.Value, out var entry) == true ? shard with { Entry = entry } : shard)],
+            Shards = [.. snapshot.Shards.Select(shard => shard with
+            {
+                Entry = entries?.GetValueOrDefault(shard.Id.Value) ?? default,
+                Tenants = _tenantRound.Mixes.GetValueOrDefault(shard.Id.Value, TenantMix.None),
+            })],
             Costs = _costs.Solve(),
             JointUses = JointUses,
             Resharding = [.. (view.Reshards.Active?.Shards ?? []).Select(id => new ShardId(id))],
@@ -191,6 +202,8 @@ public sealed record ControllerRound(
 
     /// <summary>Null if scaling is off.</summary>
     public ScaleOutlook? Scaling { get; init; }
+
+    public ImmutableArray<TenantOutlook> Tenants { get; init; } = [];
 
     public QuantileForecast? ForecastOf(int shard) =>
         Forecasts.Series.FirstOrDefault(series => series.Id.Value == shard)?.Forecast;

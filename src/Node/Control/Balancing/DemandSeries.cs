@@ -10,6 +10,12 @@ public sealed class DemandSeries(LoadKeeper loads, int seasonSteps)
     private const double DaySeconds = 86_400;
     private readonly SortedDictionary<int, Known> _histories = [];
 
+    private MeasureKey Measure { get; init; } = new(SeriesKind.Shard, 0, LoadMeasure.Ops);
+
+    /// <summary>The same for a metric of tenants, which are then read by their ids.</summary>
+    public DemandSeries OfTenants(LoadMetric metric) =>
+        new(loads, seasonSteps) { Measure = new(SeriesKind.Tenant, 0, new LoadMeasure(metric)) };
+
     public IReadOnlyList<SeriesView> Read(IEnumerable<int> shards)
     {
         var views = new List<SeriesView>();
@@ -28,7 +34,7 @@ public sealed class DemandSeries(LoadKeeper loads, int seasonSteps)
 
     private LoadHistory HistoryOf(int shard)
     {
-        var key = new MeasureKey(SeriesKind.Shard, shard, LoadMeasure.Ops);
+        var key = Measure with { Id = shard };
         var pastChanges = loads.PastChanges(key);
         // A history only grows at its end; what was imported before that needs a new one.
         if (!_histories.TryGetValue(shard, out var known) || known.PastChanges != pastChanges)

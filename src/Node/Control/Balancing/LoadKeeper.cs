@@ -49,6 +49,12 @@ public sealed class LoadKeeper(int stepSeconds)
         }
     }
 
+    public void Add(SeriesKey key, long unixMs, double value)
+    {
+        lock (_lock)
+            _rollups.Add(key, unixMs, value);
+    }
+
     public IReadOnlyList<byte[]> TakeBatches(long unixMs)
     {
         lock (_lock)

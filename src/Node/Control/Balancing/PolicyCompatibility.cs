@@ -41,7 +41,10 @@ public static class PolicyCompatibility
         var document = PolicyDocument.ReadObject(json);
         if (document["tenants"] is JsonArray { Count: > 0 })
             throw new PolicyException("$.tenants", CommandLevel.Requirement(Features.Tenants.Level));
-        return document.Remove("tenants") ? document.ToJsonString() : json;
+        var isChanged = document.Remove("tenants");
+        foreach (var profile in (document["profiles"] as JsonArray ?? []).OfType<JsonObject>())
+            isChanged |= profile.Remove("tenant");
+        return isChanged ? document.ToJsonString() : json;
     }
 
     private static bool Drop(JsonObject? parent, string name, bool isDefault) => isDefault

@@ -10,6 +10,7 @@ internal sealed class PolicyInForce
 {
     private (string? Json, long Version, (int, int) Shards, BalancingPolicy Default, bool Splits)? _read;
     private Dictionary<int, KnownUsage> _usages = [];
+    private Dictionary<int, KnownUsage?> _tenantUsages = [];
 
     public BalancingPolicy Policy { get; private set; } = BalancingPolicy.Default;
 
@@ -24,6 +25,8 @@ internal sealed class PolicyInForce
         var profiles = ProfileShards.Resolve(Policy.Profiles, view.Map);
         _usages = profiles.SelectMany(profile => profile.Shards).Distinct()
             .ToDictionary(shard => shard, shard => KnownUsage.Of(profiles, shard)!);
+        _tenantUsages = Policy.AllTenants().ToDictionary(
+            tenant => TenantRules.IdOf(tenant.Name), tenant => KnownUsage.OfTenant(Policy.Profiles, tenant.Name));
         _read = now;
     }
 
@@ -36,4 +39,7 @@ internal sealed class PolicyInForce
 
     public SeriesView WithUsage(SeriesView view) =>
         view with { Usage = _usages.GetValueOrDefault((int)view.Id.Value) };
+
+    public SeriesView WithTenantUsage(SeriesView view) =>
+        view with { Usage = _tenantUsages.GetValueOrDefault((int)view.Id.Value) };
 }

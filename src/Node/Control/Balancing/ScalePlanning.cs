@@ -49,7 +49,8 @@ internal sealed class ScalePlanning(LoadKeeper loads)
 
     /// <summary>Null if scaling is off.</summary>
     public ScaleOutlook? Plan(
-        MetaView view, ControllerRound round, IReadOnlyList<SeriesView> series, Func<QuantileForecast> forecast)
+        MetaView view, ControllerRound round, IReadOnlyList<SeriesView> series, Func<QuantileForecast> forecast,
+        TenantRound tenants)
     {
         var (snapshot, policy) = (round.Snapshot, round.Snapshot.Policy);
         if (policy.Scaling.Mode == ScalingMode.Off || snapshot.Nodes.All(node => node.State == NodeState.Down))
@@ -65,7 +66,7 @@ internal sealed class ScalePlanning(LoadKeeper loads)
         else if (policy.Scaling.Mode == ScalingMode.Recommend && IsCurrent(view, round))
             return _last;
         _samples.AddCosts(view, snapshot, round.AtMs);
-        return _last = OutlookOf(view, round);
+        return _last = OutlookOf(view, round, tenants);
     }
 
     /// <summary>Called each second on every node.</summary>
@@ -93,7 +94,7 @@ internal sealed class ScalePlanning(LoadKeeper loads)
     private bool IsCurrent(MetaView view, ControllerRound round) => _last is { IsCalibrated: true }
         && _last.Input.Nodes + _last.Unusable == view.Nodes.Length && round.AtMs - _last.AtMs < 60_000;
 
-    private ScaleOutlook OutlookOf(MetaView view, ControllerRound round)
+    private ScaleOutlook OutlookOf(MetaView view, ControllerRound round, TenantRound tenants)
     {
         var (snapshot, record, policy) = (round.Snapshot, view.Scaling, round.Snapshot.Policy);
         var leaving = record.Operation is { Stage: ScaleStage.Draining } drain ? drain.Node : 0;
@@ -104,8 +105,10 @@ internal sealed class ScalePlanning(LoadKeeper loads)
         var (startup, fill) = (record.StartupSeconds ?? policy.Scaling.StartupSeconds, FillSeconds(snapshot));
         var lead = startup + (fill * (record.FillFactor ?? 1)) + policy.Scaling.MarginSeconds;
         var zones = snapshot.Nodes.Where(node => !node.IsLeaving).DistinctBy(node => node.Zone).Count();
-        var input = new ScaleInput(DemandOf(round), nodes - unusable, lead, policy)
+        var input = new ScaleInput(DemandOf(round, tenants.Corrections), nodes - unusable, lead, policy)
         {
+            ThrottledTenant = tenants.Throttled,
+            HasUnusedReservations = tenants.Corrections.HasUnusedReservations,
             PlacementNodes = Math.Max(
                 Math.Max(view.ReplicaCount, zones), Math.Min(view.InitialNodes, ProtectedNodes)),
         };
@@ -119,14 +122,14 @@ internal sealed class ScalePlanning(LoadKeeper loads)
         };
     }
 
-    private NodeDemand DemandOf(ControllerRound round)
+    private NodeDemand DemandOf(ControllerRound round, TenantCorrections tenants)
     {
         if (!_samples.IsCalibrated)
             return NodeDemand.None;
         var ageSeconds = Math.Max(0, (round.AtMs / 1000.0) - ((_known.Step + 1) * loads.StepSeconds));
         return _samples.MedianSizing(_step?.Peak).Demand(
-            _step?.Ops is { } ops ? ops with { AgeSeconds = ageSeconds } : null, _samples.CurrentOps,
-            _step?.RecentPeakOps ?? 0, _step?.Peak);
+            _step?.Ops is { } ops ? ops with { AgeSeconds = ageSeconds } : null,
+            Math.Max(0, _samples.CurrentOps + tenants.ShortfallOps), _step?.RecentPeakOps ?? 0, _step?.Peak);
     }
 
     private StepForecast ForecastStep(

@@ -3,6 +3,7 @@ using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Routing;
+using ShardStore.Node.Shards.Tenants;
 
 namespace ShardStore.Node.Coordination.Cluster;
 
@@ -22,6 +23,9 @@ public sealed class MetaGroup(
     public bool IsLeader => consensus.IsLeader;
 
     public int LeaderNode => consensus.LeaderNode;
+
+    /// <summary>Supplies <see cref="MetaView.Tenants"/>.</summary>
+    public Func<TenantUse> ReadTenants { get; set; } = () => TenantUse.None;
 
     /// <summary>Proposes here or at the leader. <paramref name="done"/> is called on the loop, exactly once.</summary>
     public void Propose(MetaCommand command, Action<MetaResult> done)
@@ -64,6 +68,7 @@ public sealed class MetaGroup(
         Policy = state.Policy,
         Policies = [.. state.Policies.Values],
         Learning = state.Learning,
+        Tenants = ReadTenants(),
         Models = state.Models,
         Recommendations = [.. state.Recommendations.Values],
         ModelBytes = state.ModelBytes,

@@ -14,7 +14,11 @@ public sealed class TenantExchange
     /// <summary>The window over which latencies and the use of shards are measured.</summary>
     private const long WindowMicros = 3_000_000;
 
+    private const int RecentAnswers = 4;
+    private const long CurrentMicros = 5_000_000;
+
     private readonly MetadataAccess _node;
+    private readonly Queue<TenantTotalRow[]> _recent = [];
     private Dictionary<Tenant, TenantSampler> _samplers = [];
     private PolicyRecord? _policy;
     private TenantLedger? _ledger;
@@ -28,6 +32,7 @@ public sealed class TenantExchange
     {
         _node = node;
         node.Questions.Serve(TenantReport.Question, Answer);
+        node.Meta.ReadTenants = Use;
     }
 
     /// <summary>Returns the bytes in each database of a shard that this node leads, or null if they are not known yet.
@@ -37,16 +42,13 @@ public sealed class TenantExchange
     /// <summary>When the totals last arrived, on the monotonic clock. Any thread may read it.</summary>
     public long? UpdatedMicros => Volatile.Read(ref _updatedMicros) is >= 0 and var micros ? micros : null;
 
-    /// <summary>Which shards the tenants use. Only the controller knows it. Any thread may read it.</summary>
-    internal TenantShardRow[] Shards { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
-
     private TenantDirectory Directory => _node.Host.Tenants.Directory;
 
     public void Tick(long nowMicros)
     {
         ReadPolicy(nowMicros);
         if (!_node.Meta.IsLeader || !Directory.HasTenants)
-            (_ledger, Shards) = (null, []);
+            _ledger = null;
         if (!Directory.HasTenants || nowMicros < _nextMicros)
             return;
         _nextMicros = nowMicros + PeriodMicros;
@@ -57,6 +59,20 @@ public sealed class TenantExchange
                 controller, TenantReport.Question, report, answer => Publish(number, report, answer.Value),
                 timeoutSeconds: 1);
         }
+    }
+
+    private TenantUse Use()
+    {
+        ReadPolicy(_node.Host.NowMicros);
+        if (!Directory.HasTenants)
+            return TenantUse.None;
+        var rows = _node.Host.NowMicros - UpdatedMicros < CurrentMicros ? _recent.SelectMany(rows => rows) : [];
+        var totals = rows.GroupBy(row => row.Tenant).ToDictionary(
+            same => same.Key,
+            same => new TenantTotals(
+                TenantRates.Mean([.. same.Select(row => row.Rates)]), default, same.Last().StoredBytes,
+                same.Last().Nodes));
+        return new TenantUse(totals, [.. _ledger?.Shards ?? []]) { Local = Directory.All };
     }
 
     private void ReadPolicy(long nowMicros)
@@ -80,7 +96,6 @@ public sealed class TenantExchange
             shards = [.. Directory.All.SelectMany(
                 tenant => _samplers[tenant].CloseWindow(nowMicros),
                 (tenant, part) => new TenantShardRow(part.Shard, tenant.Id, part.Units))];
-            Shards = [.. _ledger?.Shards ?? []];
         }
         var rates = Directory.All.Select(tenant => new TenantRateRow(tenant.Id, _samplers[tenant].TakeRates(nowMicros)))
             .Where(row => row.Rates != default);
@@ -106,6 +121,9 @@ public sealed class TenantExchange
         if (totals is null || number < _answered)
             return;
         _answered = number;
+        _recent.Enqueue(totals);
+        if (_recent.Count > RecentAnswers)
+            _recent.Dequeue();
         var own = report.Rates.ToDictionary(row => row.Tenant, row => row.Rates);
         foreach (var (bytes, id, nodes, rates) in totals)
             Directory.Find(id)?.Totals = new TenantTotals(rates, own.GetValueOrDefault(id), bytes, nodes);

@@ -39,8 +39,5 @@ internal readonly record struct TenantRateRow(int Tenant, TenantRates Rates);
 
 internal readonly record struct TenantBytesRow(int Shard, int Tenant, long Bytes);
 
-/// <summary>The units per second that a tenant has sent to a shard.</summary>
-internal readonly record struct TenantShardRow(int Shard, int Tenant, float Units);
-
 [StructLayout(LayoutKind.Sequential, Pack = 4)]
 internal readonly record struct TenantTotalRow(long StoredBytes, int Tenant, int Nodes, TenantRates Rates);

@@ -125,7 +125,7 @@ internal sealed class AlertBoard
         {
             foreach (var alert in holding)
             {
-                var key = new AlertKey(alert.Kind, alert.Node, alert.Shard);
+                var key = new AlertKey(alert.Kind, alert.Node, alert.Shard, alert.Tenant);
                 var began = _since.GetValueOrDefault(key, alert.SinceUnixMs > 0 ? alert.SinceUnixMs : unixMs);
                 since.TryAdd(key, began);
                 alerts.Add(alert with { SinceUnixMs = began });
@@ -135,5 +135,5 @@ internal sealed class AlertBoard
         return alerts;
     }
 
-    private readonly record struct AlertKey(string Kind, string? Node, int? Shard);
+    private readonly record struct AlertKey(string Kind, string? Node, int? Shard, string? Tenant);
 }

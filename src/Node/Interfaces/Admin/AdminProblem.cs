@@ -39,6 +39,9 @@ internal sealed class AdminProblem(int status, string kind, string title, string
     public static AdminProblem UnknownNode(string field, string name, IEnumerable<string> known) => new(
         404, "unknown-node", "No such node", $"{field} '{name}': is not a node; nodes are {Listed(known)}");
 
+    public static AdminProblem UnknownTenant(string name, IEnumerable<string> known) => new(
+        404, "unknown-tenant", "No such tenant", $"tenant '{name}': is not in the policy; tenants are {Listed(known)}");
+
     public static AdminProblem UnknownShard(string shard, ShardMap map)
     {
         var isRetired = int.TryParse(shard, NumberStyles.None, CultureInfo.InvariantCulture, out var id)

@@ -184,6 +184,7 @@ internal sealed class AdminRoutes
         var migrations = new MigrationEndpoints(context);
         var policy = new PolicyEndpoints(context);
         var learning = new LearningEndpoints(context);
+        var tenants = new TenantEndpoints(context);
         var models = new ModelEndpoints(context);
         return
         [
@@ -209,6 +210,8 @@ internal sealed class AdminRoutes
             View("GET", $"{Api}/policy/versions",
                 "List recent policy versions and what each one changed.", policy.VersionsAsync),
             View("GET", $"{Api}/policy/versions/{{version}}", "Get one policy version.", policy.VersionAsync),
+            View("GET", $"{Api}/tenants", "List the tenants with their use and quotas.", tenants.AllAsync),
+            View("GET", $"{Api}/tenants/{{name}}", "Get one tenant with its forecast.", tenants.OneAsync),
             View("GET", $"{Api}/learning", "Get the state of the tuning agent.", learning.GetAsync),
             View("GET", $"{Api}/model", "Get the active forecast model and the shadow model.", models.GetAsync),
             Operate("PUT", $"{Api}/model", "Load a model as the shadow model.", models.PutAsync),

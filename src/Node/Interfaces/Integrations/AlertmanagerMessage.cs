@@ -64,6 +64,8 @@ internal sealed record AlertmanagerMessage
             labels["node"] = node;
         if (key.Shard is { } shard)
             labels["shard"] = $"{shard}";
+        if (key.Tenant is { } tenant)
+            labels["tenant"] = tenant;
         if (key.Migration is { } migration)
             labels["move"] = $"m{migration}";
         var annotations = new SortedDictionary<string, string>(StringComparer.Ordinal) { ["summary"] = notice.Text };

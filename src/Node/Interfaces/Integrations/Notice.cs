@@ -9,7 +9,8 @@ namespace ShardStore.Node.Interfaces.Integrations;
 /// <param name="Node">Name of the node that it is about, if any.</param>
 /// <param name="Shard">Number of the shard, if any.</param>
 /// <param name="Migration">Number of the move, if any.</param>
-internal sealed record NoticeKey(string Kind, string? Node, int? Shard, long? Migration = null);
+/// <param name="Tenant">Name of the tenant, if any.</param>
+internal sealed record NoticeKey(string Kind, string? Node, int? Shard, long? Migration = null, string? Tenant = null);
 
 /// <summary>A condition that people are told of when it begins and when it has ended.</summary>
 internal sealed record Notice(NoticeKey Key, string Severity, long SinceMs, string Text)
@@ -19,14 +20,15 @@ internal sealed record Notice(NoticeKey Key, string Severity, long SinceMs, stri
     /// <summary>What the cluster did about it; null where the text says it all.</summary>
     public string? Done { get; init; }
 
-    public static Notice Of(AlertView alert) =>
-        new(new NoticeKey(alert.Kind, alert.Node, alert.Shard), alert.Severity, alert.SinceUnixMs, alert.Text);
+    public static Notice Of(AlertView alert) => new(
+        new NoticeKey(alert.Kind, alert.Node, alert.Shard, Tenant: alert.Tenant), alert.Severity, alert.SinceUnixMs,
+        alert.Text);
 
     /// <summary>Records that the webhook was notified, so that the next controller does not notify it again.</summary>
     public EventFields ToEvent(bool isResolved) => new(
         isResolved ? EventTypes.AlertResolutionSent : EventTypes.AlertSent)
     {
-        Alert = new EventAlert(Key.Kind, Severity, Key.Shard),
+        Alert = new EventAlert(Key.Kind, Severity, Key.Shard) { Tenant = Key.Tenant },
         Node = Key.Node,
         Migration = Key.Migration,
         AtMs = SinceMs,
@@ -37,7 +39,7 @@ internal sealed record Notice(NoticeKey Key, string Severity, long SinceMs, stri
     {
         if (data is not { Alert: { } alert, AtMs: { } sinceMs })
             return null;
-        var key = new NoticeKey(alert.Kind, data.Node, alert.Shard, data.Migration);
+        var key = new NoticeKey(alert.Kind, data.Node, alert.Shard, data.Migration, alert.Tenant);
         return (new Notice(key, alert.Severity, sinceMs, ""), data.Type == EventTypes.AlertResolutionSent);
     }
 

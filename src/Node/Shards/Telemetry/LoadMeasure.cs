@@ -28,15 +28,26 @@ public sealed record LoadMeasure(LoadMetric Whole, params IReadOnlyList<LoadMetr
         new(LoadMetric.StoredBytes),
     ];
 
+    public static readonly IReadOnlyList<LoadMeasure> OfTenants =
+    [
+        new(LoadMetric.DemandUnitsPerSecond), new(LoadMetric.ServedUnitsPerSecond), new(LoadMetric.RequestMicrosP99),
+        new(LoadMetric.StoredBytes),
+    ];
+
     /// <summary>As the API and the command line spell it.</summary>
     public string Name { get; } = JsonNamingPolicy.CamelCase.ConvertName(Whole.ToString());
 
-    public static IReadOnlyList<LoadMeasure> Of(SeriesKind kind) => kind == SeriesKind.Shard ? OfShards : OfNodes;
+    public static IReadOnlyList<LoadMeasure> Of(SeriesKind kind) => kind switch
+    {
+        SeriesKind.Shard => OfShards,
+        SeriesKind.Node => OfNodes,
+        _ => OfTenants,
+    };
 
     public bool Has(LoadMetric metric) => metric == Whole || Parts.Contains(metric);
 }
 
-/// <summary>A measure of one shard or node.</summary>
+/// <summary>A measure of one shard, node or tenant.</summary>
 public readonly record struct MeasureKey(SeriesKind Kind, int Id, LoadMeasure Measure)
 {
     public SeriesKey Of(LoadMetric metric) => new(Kind, Id, metric);

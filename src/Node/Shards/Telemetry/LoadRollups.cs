@@ -10,9 +10,9 @@ namespace ShardStore.Node.Shards.Telemetry;
 /// </summary>
 public sealed class LoadRollups
 {
-    /// <summary>16,384 shards with seven metrics and 1,024 nodes with twelve need 126,976; damaged input stops here.
-    /// </summary>
-    public const int SeriesMax = 127_000;
+    /// <summary>16,384 shards with seven metrics, 1,024 nodes with twelve and 257 tenants with four need 128,004;
+    /// damaged input stops here.</summary>
+    public const int SeriesMax = 129_000;
 
     /// <summary>After a pause longer than this many buckets the older ones are not published any more.</summary>
     private const int CatchUpBucketsMax = 8;
@@ -262,8 +262,8 @@ public sealed class LoadRollups
         foreach (var (key, rings) in _series)
         {
             rings[level].DropBefore(end - Levels[level].BucketsMax);
-            // A cluster that resizes itself would otherwise reach the limit with the series of removed nodes.
-            if (key.Kind != SeriesKind.Node || HasHistory(rings))
+            // The series of removed nodes and tenants would otherwise reach the limit.
+            if (key.Kind == SeriesKind.Shard || HasHistory(rings))
                 continue;
             _series.Remove(key);
             _pastChanges.Remove(key);

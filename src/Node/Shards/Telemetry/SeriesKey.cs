@@ -5,6 +5,9 @@ public enum SeriesKind : byte
 {
     Shard = 1,
     Node = 2,
+
+    /// <summary>Releases before 1.4.0 reject a batch that contains it.</summary>
+    Tenant = 3,
 }
 
 /// <summary>What a series measures. Persisted: never renumber.</summary>
@@ -42,6 +45,11 @@ public enum LoadMetric : byte
     DiskShare = 16,
 
     StoredBytes = 17,
+
+    /// <summary>A tenant's work, including what was delayed or refused.</summary>
+    DemandUnitsPerSecond = 18,
+
+    ServedUnitsPerSecond = 19,
 }
 
 /// <summary>Names one series of load. Ordered, so that batches are the same bytes on every node.</summary>

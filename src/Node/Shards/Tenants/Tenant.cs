@@ -55,6 +55,13 @@ public readonly record struct TenantRates(
 {
     public float Demand => Served + Deferred + Refused;
 
+    public static TenantRates Mean(IReadOnlyList<TenantRates> samples)
+    {
+        var (sum, count) = (samples.Aggregate((one, other) => one.Plus(other)), samples.Count);
+        return new(
+            sum.Served / count, sum.Deferred / count, sum.Refused / count, sum.DelaySeconds / count, sum.MicrosP99);
+    }
+
     public TenantRates Plus(TenantRates other) => new(
         Served + other.Served, Deferred + other.Deferred, Refused + other.Refused, DelaySeconds + other.DelaySeconds,
         Math.Max(MicrosP99, other.MicrosP99));

@@ -31,7 +31,7 @@ internal sealed class TenantSampler(Tenant tenant, long startMicros)
     }
 
     /// <summary>Ends the longer window over which latencies and shards are measured, and returns the units per second
-    /// of the busiest shards in it.</summary>
+    /// of the busiest shards in it. Shard 0 stands for the others.</summary>
     public (int Shard, float Units)[] CloseWindow(long nowMicros)
     {
         var seconds = Math.Max(1, nowMicros - _windowMicros) / 1e6f;
@@ -50,11 +50,9 @@ internal sealed class TenantSampler(Tenant tenant, long startMicros)
         MeasureLatency(latencies);
         var before = _unitsByShard;
         _unitsByShard = units;
-        return
-        [
-            .. units.Select((sum, shard) => (Shard: shard, Units: (sum - before.ElementAtOrDefault(shard)) / seconds))
-                .Where(part => part.Units > 0).OrderByDescending(part => part.Units).Take(ShardsMax),
-        ];
+        var used = units.Select((sum, id) => (Shard: id, Units: (sum - before.ElementAtOrDefault(id)) / seconds))
+            .Where(part => part.Units > 0).OrderByDescending(part => part.Units).ToArray();
+        return used.Length <= ShardsMax ? used : [.. used[..ShardsMax], (0, used[ShardsMax..].Sum(part => part.Units))];
     }
 
     private void MeasureLatency(LatencyCounts sums)

@@ -21,6 +21,7 @@ namespace ShardStore.Node.Interfaces.Admin.Contracts;
 [JsonSerializable(typeof(ContinuousBackupView))]
 [JsonSerializable(typeof(ContinuousBackupRequest))]
 [JsonSerializable(typeof(ScalingView))]
+[JsonSerializable(typeof(IReadOnlyList<TenantView>))]
 [JsonSerializable(typeof(RemovalView))]
 [JsonSerializable(typeof(RecoveryView))]
 [JsonSerializable(typeof(RecoveryRequest))]

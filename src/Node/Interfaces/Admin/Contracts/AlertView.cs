@@ -13,6 +13,7 @@ public sealed record AlertView
     public required string Text { get; init; }
     public string? Node { get; init; }
     public int? Shard { get; init; }
+    public string? Tenant { get; init; }
 
     /// <summary>What was measured and the limit it broke, in the unit that the text names.</summary>
     public double? Value { get; init; }

@@ -3,7 +3,7 @@ namespace ShardStore.Node.Interfaces.Admin.Contracts;
 /// <summary>GET /api/v1/series: the history of one measure. Null values were not measured.</summary>
 public sealed record SeriesView
 {
-    /// <summary>shard or node.</summary>
+    /// <summary>shard, node or tenant.</summary>
     public required string Kind { get; init; }
 
     public required int Id { get; init; }

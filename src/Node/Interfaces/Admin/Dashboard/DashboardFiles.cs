@@ -14,7 +14,8 @@ internal static class DashboardFiles
     /// <summary>All of these serve the same document, which loads the module that routes.js names.</summary>
     private static readonly string[] s_pagePaths =
     [
-        "/", "/nodes/{name?}", "/shards/{id?}", "/balancing", "/workload", "/backups", "/events", "/runbook/{alert?}",
+        "/", "/nodes/{name?}", "/shards/{id?}", "/balancing", "/workload", "/tenants/{name?}", "/backups", "/events",
+        "/runbook/{alert?}",
     ];
 
     public static void Map(IEndpointRouteBuilder routes)

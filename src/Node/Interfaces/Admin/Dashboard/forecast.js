@@ -50,7 +50,7 @@ export async function showShardForecast(id, nowMs) {
  * @param {import('./series.js').Series | undefined} past
  * @param {number[][]} quantiles
  * @returns {Line[]} */
-function linesOf({ startUnixMs, stepSeconds }, past, quantiles) {
+export function linesOf({ startUnixMs, stepSeconds }, past, quantiles) {
   const [low, median, high] = quantiles.map(values => pointsOf({ startUnixMs, stepSeconds, values }));
   return [
     { name: 'measured', color: 'past', points: past ? pointsOf(past) : [] },

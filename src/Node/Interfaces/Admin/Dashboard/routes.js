@@ -14,6 +14,10 @@ export const ROUTES = [
   },
   { path: '/balancing', name: 'Balancing and scaling', load: () => import('./pages/balancing.js') },
   { path: '/workload', name: 'Workload', load: () => import('./pages/workload.js') },
+  {
+    path: '/tenants', name: 'Tenants', load: () => import('./pages/tenants.js'),
+    loadOne: () => import('./pages/tenant.js'),
+  },
   { path: '/backups', name: 'Backups', load: () => import('./pages/backups.js') },
   { path: '/events', name: 'Events', load: () => import('./pages/events.js') },
   { path: '/runbook', load: () => import('./pages/runbook.js') },
@@ -23,7 +27,7 @@ const [, section, parameter = ''] = location.pathname.split('/');
 
 export const currentRoute = ROUTES.find(route => route.path === `/${section.toLowerCase()}`) ?? ROUTES[0];
 
-/** The names of nodes, shards and alerts need no escaping, so the parameter stays encoded. */
+/** The parameter stays encoded, as the paths of the API need it. */
 export async function loadPage() {
   const load = (parameter && currentRoute.loadOne) || currentRoute.load;
   return (await load()).default(parameter);

@@ -11,7 +11,7 @@ namespace ShardStore.Node.Interfaces.Admin.Endpoints;
 internal sealed record SeriesQuery(SeriesKind Kind, LoadMeasure Measure, int? Id, int StepSeconds, int Points)
 {
     public const string Help =
-        "Get the load history: ?kind=shard|node&metric=readsPerSecond|…&id=NUMBER&step=SECONDS&points=COUNT"
+        "Get the load history: ?kind=shard|node|tenant&metric=readsPerSecond|…&id=NUMBER&step=SECONDS&points=COUNT"
         + "&last=SECONDS&ago=SECONDS&top=COUNT";
 
     private const int PointsUsual = 120;
@@ -40,9 +40,9 @@ internal sealed record SeriesQuery(SeriesKind Kind, LoadMeasure Measure, int? Id
         if (http.Request.Query.ContainsKey("last") && http.Request.Query.TryGetValue("step", out var step))
             throw AdminProblem.BadQuery("step", step.ToString(), "omitted if last is given");
         var kind = Query.Word(http, "kind", Kinds) ?? SeriesKind.Shard;
-        var id = Query.Number(http, "id", 0, (1, int.MaxValue));
+        var id = Query.Number(http, "id", -1, (kind == SeriesKind.Tenant ? 0 : 1, int.MaxValue));
         return new SeriesQuery(
-            kind, MeasureOf(http, kind), id == 0 ? null : (int)id, Step(http, loads),
+            kind, MeasureOf(http, kind), id < 0 ? null : (int)id, Step(http, loads),
             (int)Query.Number(http, "points", PointsUsual, (1, PointsMax)))
         {
             LastSeconds = (int)Query.Number(http, "last", 0, (1, LastSecondsMax)),

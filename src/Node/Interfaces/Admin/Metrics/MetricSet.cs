@@ -19,6 +19,7 @@ internal sealed class MetricSet(string prefix = "shardstore_")
         ClusterMetrics.Write(set, reading, figures, context.AlertsOf(reading));
         ForecastMetrics.Write(set, reading, context.Source.LatestRound);
         ScalingMetrics.Write(set, reading, context.Source.LatestRound);
+        TenantMetrics.Write(set, reading, context.Source.LatestRound);
         return set.Counter("admin_logins_refused_total", "Failed logins to the admin API.")
             .Sample(context.Gate.Logins.Refused);
     }

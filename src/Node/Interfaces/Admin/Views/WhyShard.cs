@@ -11,9 +11,16 @@ internal sealed class WhyShard(ClusterReading reading, ControllerRound round, Sh
 {
     private BalancingPolicy Policy => round.Snapshot.Policy;
 
+    private ShardLoad? Load => round.Snapshot.Shards.FirstOrDefault(load => load.Id.Value == shard.Id);
+
     public IEnumerable<string> Sentences()
     {
         yield return Place();
+        if (Load?.Tenants is { Largest: [_, ..] } mix)
+        {
+            yield return FormattableString.Invariant(
+                $"It serves {TenantMix.Describe(mix.Largest)}, which gives it a weight of {mix.Importance:0.##}.");
+        }
         var migrations = reading.View.Migrations.Where(migration => migration.Shard == shard.Id).ToArray();
         if (migrations.LastOrDefault() is { IsOver: false } running)
         {
@@ -41,8 +48,7 @@ internal sealed class WhyShard(ClusterReading reading, ControllerRound round, Sh
     {
         var copies = string.Join(", ", shard.Replicas.Select(replica => reading.NameOf(replica.Node)));
         var leader = shard.LeaderNode == 0 ? "has no leader" : $"is led by {reading.NameOf(shard.LeaderNode)}";
-        var load = round.Snapshot.Shards.FirstOrDefault(load => load.Id.Value == shard.Id);
-        var demand = load is null ? "" : $", and receives {Phrases.Rate(load.Demand.OpsPerSecond)}";
+        var demand = Load is not { } load ? "" : $", and receives {Phrases.Rate(load.Demand.OpsPerSecond)}";
         return $"Shard {shard.Id} {leader}, has replicas on {copies}{demand}.";
     }
 

@@ -1,0 +1,98 @@
+using System.Numerics.Tensors;
+using ShardStore.Balancer.Forecasting;
+
+namespace ShardStore.Balancer;
+
+/// <summary>
+/// Adds what is known about tenants to the forecasts of shards and of the cluster. Those are made from the requests
+/// that were served, so they already contain each tenant's served work. This replaces that part by the tenant's own
+/// demand, which includes its profiles and what was delayed, and ends at its maximum. A peak that the history has shown
+/// before is in both terms, and therefore counts once.
+/// </summary>
+/// <param name="tenants">Their forecasts all begin with the same step.</param>
+/// <param name="opsPerUnit">Converts units into the cluster's average requests.</param>
+public sealed class TenantCorrections(IReadOnlyList<TenantLoad> tenants, double opsPerUnit)
+{
+    private static readonly int s_width = ForecastLevels.Count;
+
+    /// <summary>What the cluster must be able to serve now beyond what it does. Unit: ops/s.</summary>
+    public double ShortfallOps => opsPerUnit * tenants.Sum(tenant => tenant.Shortfall);
+
+    public bool HasUnusedReservations => tenants.Any(tenant => tenant.Rules.ReservedUnits > tenant.Demand);
+
+    /// <summary>Gives each shard its part of the corrections. An unused reservation overloads no shard.</summary>
+    public ForecastRound OfShards(ForecastRound round, ReadOnlySpan<(int Id, int Slots)> shards)
+    {
+        var (sums, fractions) = (new Dictionary<long, double[]>(), new double[shards.Length]);
+        SeriesForecast? grid = null;
+        foreach (var tenant in tenants)
+        {
+            if (tenant.Correction(ForecastLevels.StepsMax, floor: 0) is not { } correction)
+                continue;
+            grid = tenant.Forecasts!.Demand.Result;
+            tenant.Spread.Fill(shards, fractions);
+            for (var i = 0; i < shards.Length; i++)
+            {
+                if (!sums.TryGetValue(shards[i].Id, out var sum))
+                    sums[shards[i].Id] = sum = new double[correction.Length];
+                TensorPrimitives.MultiplyAdd(correction, opsPerUnit * fractions[i], sum, sum);
+            }
+        }
+        return grid is null ? round : round with
+        {
+            Series =
+            [
+                .. round.Series.Select(shard =>
+                    shard with { Forecast = Plus(shard.Forecast, OnStepsOf(shard, sums[shard.Id.Value], grid)) }),
+            ],
+        };
+    }
+
+    /// <summary>Also raises each tenant to its reservation. Beyond a tenant's forecast, its present state lasts.
+    /// </summary>
+    /// <param name="total">The requests of all shards, on the same steps as the tenants' forecasts.</param>
+    public QuantileForecast OfCluster(QuantileForecast total)
+    {
+        if (tenants.Count == 0)
+            return total;
+        var sums = new double[total.Values.Length];
+        foreach (var tenant in tenants)
+        {
+            var correction = tenant.Correction(total.Steps, tenant.Rules.ReservedUnits);
+            if (correction is null && tenant.Forecasts is not null)
+                continue;
+            for (var i = 0; i < sums.Length; i++)
+                sums[i] += opsPerUnit * (i < correction?.Length ? correction[i] : tenant.Shortfall);
+        }
+        return Plus(total, sums);
+    }
+
+    /// <summary>A shard with little history is forecast in shorter steps.</summary>
+    private static double[] OnStepsOf(SeriesForecast shard, double[] correction, SeriesForecast grid)
+    {
+        var values = new double[shard.Forecast.Values.Length];
+        for (var step = 0; step < shard.Forecast.Steps; step++)
+        {
+            var seconds = ((shard.StartUnixMs - grid.StartUnixMs) / 1e3) + ((step + 0.5) * shard.Forecast.StepSeconds);
+            var row = (int)Math.Clamp(seconds / grid.Forecast.StepSeconds, 0, ForecastLevels.StepsMax - 1);
+            correction.AsSpan(row * s_width, s_width).CopyTo(values.AsSpan(step * s_width));
+        }
+        return values;
+    }
+
+    /// <summary>The median stays as it is computed, and no other quantile may cross it.</summary>
+    private static QuantileForecast Plus(QuantileForecast forecast, double[] values)
+    {
+        TensorPrimitives.Add(values, forecast.Values, values);
+        TensorPrimitives.Max(values, 0, values);
+        for (var median = ForecastLevels.MedianColumn; median < values.Length; median += s_width)
+        {
+            var first = median - ForecastLevels.MedianColumn;
+            for (var i = median - 1; i >= first; i--)
+                values[i] = Math.Min(values[i], values[i + 1]);
+            for (var i = median + 1; i < first + s_width; i++)
+                values[i] = Math.Max(values[i], values[i - 1]);
+        }
+        return forecast with { Values = values };
+    }
+}

@@ -1,0 +1,66 @@
+using System.Numerics.Tensors;
+using ShardStore.Balancer.Forecasting;
+using ShardStore.Balancer.Scaling;
+
+namespace ShardStore.Balancer;
+
+/// <summary>What one round knows about a tenant. Rates are in units per second.</summary>
+/// <param name="Rules">From the policy.</param>
+/// <param name="Spread">Where its work goes.</param>
+/// <param name="Demand">What it asks for now, including what is delayed or refused.</param>
+/// <param name="Served">What it gets now.</param>
+public sealed record TenantLoad(TenantRules Rules, TenantSpread Spread, double Demand, double Served)
+{
+    /// <summary>Null if its history does not end with that of the shards.</summary>
+    public TenantForecasts? Forecasts { get; init; }
+
+    /// <summary>How much more than it gets now the cluster must be able to serve.</summary>
+    internal double Shortfall => Math.Max(Rules.ReservedUnits, Math.Min(Demand, Ceiling)) - Served;
+
+    private double Ceiling => Rules.UnitsMax > 0 ? Rules.UnitsMax : double.PositiveInfinity;
+
+    /// <summary>For each step and quantile, how much its permitted demand exceeds what its history of served work
+    /// predicts. Null if the two are the same.</summary>
+    /// <param name="steps">Fewer are returned if the history is too short to be repeated.</param>
+    /// <param name="floor">The demand counts as at least this much.</param>
+    internal double[]? Correction(int steps, double floor)
+    {
+        if (Forecasts is not var (demand, served)
+            || (ReferenceEquals(demand, served) && floor == 0 && Rules.UnitsMax == 0))
+            return null;
+        var values = TotalDemand.Extend(demand.History, demand.Result.Forecast, steps);
+        var expected = ReferenceEquals(demand, served) ? [.. values]
+            : TotalDemand.Extend(served.History, served.Result.Forecast, steps);
+        var both = values.AsSpan(0, Math.Min(values.Length, expected.Length));
+        TensorPrimitives.Max(both, floor, both);
+        TensorPrimitives.Min(both, Ceiling, both);
+        TensorPrimitives.Subtract(both, expected.AsSpan(0, both.Length), both);
+        return both.ContainsAnyExcept(0) ? [.. both] : null;
+    }
+}
+
+/// <summary>The forecast of a tenant's demand, with its profiles, and that of its served work, without them. They are
+/// the same object if nothing distinguishes them.</summary>
+public sealed record TenantForecasts(TenantForecast Demand, TenantForecast Served)
+{
+    /// <summary>Forecasts all tenants in one round of the forecaster.</summary>
+    /// <param name="series">The two histories of each tenant, under the tenant's id.</param>
+    /// <param name="forecaster">Used for nothing else.</param>
+    public static Dictionary<int, TenantForecasts> Of(
+        IReadOnlyList<(SeriesView Demand, SeriesView Served)> series, DemandForecaster forecaster)
+    {
+        SeriesView[] views =
+        [
+            .. series.SelectMany<(SeriesView Demand, SeriesView Served), SeriesView>(pair =>
+                pair.Demand.Usage is null && pair.Demand.History.Values.SequenceEqual(pair.Served.History.Values)
+                    ? [pair.Demand]
+                    : [pair.Demand, pair.Served with { Id = new SeriesId(~pair.Demand.Id.Value) }]),
+        ];
+        var results = views.Zip(forecaster.Forecast(views, ForecastLevels.StepsMax).Series)
+            .ToDictionary(each => each.First.Id.Value, each => new TenantForecast(each.First, each.Second));
+        return series.Select(pair => pair.Demand.Id.Value).ToDictionary(
+            id => (int)id, id => new TenantForecasts(results[id], results.GetValueOrDefault(~id, results[id])));
+    }
+}
+
+public sealed record TenantForecast(SeriesView History, SeriesForecast Result);

@@ -1,0 +1,53 @@
+using ShardStore.Balancer;
+using ShardStore.Balancer.Forecasting;
+
+namespace ShardStore.Node.Control.Balancing;
+
+/// <summary>What the controller expects of a tenant. Times are Unix milliseconds.</summary>
+public sealed record TenantOutlook(TenantRules Rules)
+{
+    /// <summary>In units per second. Null before the first step of its history.</summary>
+    public SeriesForecast? Demand { get; init; }
+
+    /// <summary>The highest median of the demand within the policy's horizon.</summary>
+    public (double Units, long AtMs)? Peak { get; init; }
+
+    /// <summary>When the demand rises above its maximum. Null if it does not, or is above it already.</summary>
+    public long? UnitsMaxAtMs { get; init; }
+
+    public double? GrowthBytesPerSecond { get; init; }
+
+    /// <summary>When the data reaches its quota. Null if it does not, or has reached it already.</summary>
+    public long? BytesMaxAtMs { get; init; }
+
+    internal static TenantOutlook Of(TenantLoad tenant, long unixMs, double horizonMinutes)
+    {
+        if (tenant.Forecasts?.Demand is not var (series, result))
+            return new TenantOutlook(tenant.Rules);
+        var (forecast, unitsMax) = (result.Forecast, tenant.Rules.UnitsMax);
+        var steps = Enumerable.Range(0, forecast.Steps)
+            .Select(step => (
+                Units: forecast.At(step + 1, 0.5),
+                AtMs: Math.Max(unixMs, result.StartUnixMs + (long)(1000 * step * forecast.StepSeconds))))
+            .Where((step, index) => index == 0 || step.AtMs <= unixMs + (60_000 * horizonMinutes)).ToArray();
+        var isBelow = unitsMax > 0 && Math.Max(tenant.Demand, series.History.Values[^1]) <= unitsMax;
+        return new TenantOutlook(tenant.Rules)
+        {
+            Demand = result,
+            Peak = steps.MaxBy(step => step.Units),
+            UnitsMaxAtMs = steps.Where(step => isBelow && step.Units > unitsMax).Min(step => (long?)step.AtMs),
+        };
+    }
+
+    /// <summary>The trend that reaches the quota first counts, or else the longest one.</summary>
+    internal TenantOutlook WithStorage(StorageTrend[] trends, long storedBytes, long unixMs)
+    {
+        if (trends.Length == 0)
+            return this;
+        var room = Rules.BytesMax - storedBytes;
+        var (growth, seconds) = trends.OrderByDescending(trend => trend.ReachSeconds)
+            .Select(trend => (trend.BytesPerSecond, Seconds: room > 0 ? trend.SecondsToGrow(room) : null))
+            .MinBy(each => each.Seconds ?? double.PositiveInfinity);
+        return this with { GrowthBytesPerSecond = growth, BytesMaxAtMs = unixMs + (long?)(1000 * seconds) };
+    }
+}
