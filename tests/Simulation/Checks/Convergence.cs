@@ -1,5 +1,6 @@
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Hosting;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
 using ShardStore.Storage;
@@ -138,11 +139,21 @@ public sealed class Convergence(SimulatedCluster cluster)
         var voters = configuration.Voters.Select(voter => voter.Value).Order().ToArray();
         if (members.Length > 0 && !voters.SequenceEqual(members))
             return $"group {id}: voters {string.Join(',', voters)}, on record {string.Join(',', members)}";
-        if (members.Length == 0 && !voters.SequenceEqual(holders.Select(n => BootstrapLayout.MetaReplica(n).Value)))
+        if (members.Length == 0 && !AreMetadataVoters([.. configuration.Voters.Select(ReplicaHost.NodeOf)], holders))
             return $"the metadata group has the voters {string.Join(',', voters)}";
         return configuration.VotersOutgoing.Length > 0 || (members.Length > 0 && configuration.Learners.Length > 0)
             ? $"group {id}: a change of members is not finished: {configuration}"
             : null;
+    }
+
+    /// <summary>All members vote, unless only one voter in each of three zones can survive a zone.</summary>
+    private bool AreMetadataVoters(int[] voters, int[] members)
+    {
+        var meta = cluster.Present.First().Core!.Meta.State;
+        var zones = members.CountBy(node => meta.Nodes[node].Zone).Select(zone => zone.Value).ToArray();
+        return zones.Length == 3 && 2 * zones.Max() >= members.Length && meta.ReplicaCount <= 3
+            ? voters.Length == 3 && voters.Intersect(members).DistinctBy(node => meta.Nodes[node].Zone).Count() == 3
+            : voters.Order().SequenceEqual(members);
     }
 
     // Whichever node a client asks, it is sent to who leads the shard.
