@@ -3,7 +3,7 @@ using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using ShardStore.Cli.Bench;
+using ShardStore.Cli.Tools.Bench;
 
 namespace ShardStore.Load;
 

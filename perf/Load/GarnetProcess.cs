@@ -1,4 +1,4 @@
-using ShardStore.Cli.Bench;
+using ShardStore.Cli.Tools.Bench;
 using ShardStore.Perf;
 
 namespace ShardStore.Load;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using ShardStore.Cli.Bench;
+using ShardStore.Cli.Tools.Bench;
 
 namespace ShardStore.Load;
 

@@ -1,4 +1,4 @@
-using ShardStore.Cli.Bench;
+using ShardStore.Cli.Tools.Bench;
 
 namespace ShardStore.Load;
 

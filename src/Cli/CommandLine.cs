@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using ShardStore.Cli.Access;
 using ShardStore.Cli.Certs;
 using ShardStore.Cli.Ctl;
+using ShardStore.Cli.Tools;
 using ShardStore.Client;
 using ShardStore.Node;
 using ShardStore.Node.Interfaces.Admin;

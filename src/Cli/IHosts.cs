@@ -1,5 +1,5 @@
-using ShardStore.Cli.Demo;
 using ShardStore.Cli.Dev;
+using ShardStore.Cli.Tools.Demo;
 using ShardStore.Node;
 
 namespace ShardStore.Cli;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using ShardStore.Cli.Bench;
+using ShardStore.Cli.Files;
 using ShardStore.Cli.Tests.Evaluate;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Tests.Admin;

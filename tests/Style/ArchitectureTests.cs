@@ -58,6 +58,13 @@ public class ArchitectureTests
                 $"src/{project} references {package}, which belongs to src/{PackageOwners.GetValueOrDefault(package)}");
     }
 
+    [Fact]
+    public void Only_the_command_line_knows_the_tools_for_demonstrations_and_measurements() => Assert.Equal(
+        ["src/Cli/CommandLine.cs", "src/Cli/Hosts.cs", "src/Cli/IHosts.cs"],
+        SourceTree.Files.Where(file => file.IsIn("src") && !file.IsIn("src/Cli/Tools"))
+            .Where(file => file.Lines.Any(line => Regex.IsMatch(line, @"\bCli\.Tools\b|\bTools\.[A-Z]")))
+            .Select(file => file.Path).Order(StringComparer.Ordinal));
+
     /// <summary>It does so in a layer of its own, from what was copied before.</summary>
     [Fact]
     public void An_image_restores_packages_with_all_project_files_of_the_program()

@@ -1,5 +1,5 @@
-using ShardStore.Cli.Bench;
-using ShardStore.Cli.Demo;
+using ShardStore.Cli.Tools.Bench;
+using ShardStore.Cli.Tools.Demo;
 
 namespace ShardStore.Scenarios.Compare;
 

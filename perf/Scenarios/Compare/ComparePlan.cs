@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using ShardStore.Balancer;
-using ShardStore.Cli.Demo;
+using ShardStore.Cli.Tools.Demo;
 using ShardStore.Scenarios.Foresight;
 
 namespace ShardStore.Scenarios.Compare;

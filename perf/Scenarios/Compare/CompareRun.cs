@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using ShardStore.Balancer;
-using ShardStore.Cli.Demo;
+using ShardStore.Cli.Tools.Demo;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 

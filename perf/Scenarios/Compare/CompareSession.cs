@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ShardStore.Balancer;
-using ShardStore.Cli.Bench;
+using ShardStore.Cli.Files;
 using ShardStore.Perf;
 using ShardStore.Tests.Nodes;
 

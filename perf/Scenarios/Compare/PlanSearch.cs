@@ -1,5 +1,5 @@
-using ShardStore.Cli.Bench;
-using ShardStore.Cli.Demo;
+using ShardStore.Cli.Files;
+using ShardStore.Cli.Tools.Demo;
 using ShardStore.Scenarios.Foresight;
 
 namespace ShardStore.Scenarios.Compare;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using ShardStore.Cli.Bench;
-using ShardStore.Cli.Demo;
+using ShardStore.Cli.Tools.Bench;
+using ShardStore.Cli.Tools.Demo;
 using ShardStore.Resp;
 
 namespace ShardStore.Scenarios.Compare;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using ShardStore.Cli.Bench;
+using ShardStore.Cli.Files;
 
 namespace ShardStore.Scenarios.Compare;
 

@@ -1,4 +1,4 @@
-using ShardStore.Cli.Bench;
+using ShardStore.Cli.Files;
 
 namespace ShardStore.Scenarios.Foresight;
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ShardStore.Cli.Bench;
+using ShardStore.Cli.Files;
 using ShardStore.Perf;
 
 namespace ShardStore.Scenarios.Foresight;

@@ -1,5 +1,5 @@
 using ShardStore.Balancer;
-using ShardStore.Cli.Demo;
+using ShardStore.Cli.Tools.Demo;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Scenarios.Compare;
 using ShardStore.Scenarios.Foresight;

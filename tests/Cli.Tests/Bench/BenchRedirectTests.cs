@@ -1,5 +1,5 @@
 using System.Text;
-using ShardStore.Cli.Bench;
+using ShardStore.Cli.Tools.Bench;
 using ShardStore.Client.Tests;
 using ShardStore.Resp;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using ShardStore.Cli.Bench;
+using ShardStore.Cli.Tools.Bench;
 using ShardStore.Client;
 using ShardStore.Client.Tests;
 using ShardStore.Tests;

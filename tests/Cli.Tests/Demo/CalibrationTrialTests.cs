@@ -1,4 +1,4 @@
-using ShardStore.Cli.Demo;
+using ShardStore.Cli.Tools.Demo;
 
 namespace ShardStore.Cli.Tests.Demo;
 

@@ -1,4 +1,4 @@
-using ShardStore.Cli.Demo;
+using ShardStore.Cli.Tools.Demo;
 using ShardStore.Node.ClusterState.Metadata;
 
 namespace ShardStore.Cli.Tests.Demo;

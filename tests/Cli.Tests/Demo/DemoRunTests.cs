@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
-using ShardStore.Cli.Demo;
+using ShardStore.Cli.Tools.Demo;
 using ShardStore.Node;
 using ShardStore.Tests;
 

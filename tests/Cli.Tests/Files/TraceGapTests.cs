@@ -1,4 +1,4 @@
-using ShardStore.Cli.Bench;
+using ShardStore.Cli.Files;
 using ShardStore.Cli.Tests.Evaluate;
 
 namespace ShardStore.Cli.Tests.Files;

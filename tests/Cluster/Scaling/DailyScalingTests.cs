@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using ShardStore.Balancer;
-using ShardStore.Cli.Demo;
-using ShardStore.Cli.Demo.Scaling;
+using ShardStore.Cli.Tools.Demo;
+using ShardStore.Cli.Tools.Demo.Scaling;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Interfaces.Admin.Contracts;

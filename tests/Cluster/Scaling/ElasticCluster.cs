@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using ShardStore.Cli.Demo.Scaling;
 using ShardStore.Cli.Dev;
+using ShardStore.Cli.Tools.Demo.Scaling;
 using ShardStore.Node.Control.Scaling;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;

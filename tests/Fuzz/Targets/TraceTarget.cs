@@ -1,5 +1,5 @@
 using System.Text;
-using ShardStore.Cli.Bench;
+using ShardStore.Cli.Files;
 
 namespace ShardStore.Fuzz.Targets;
 

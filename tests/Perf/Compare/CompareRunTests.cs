@@ -1,5 +1,5 @@
 using ShardStore.Balancer;
-using ShardStore.Cli.Demo;
+using ShardStore.Cli.Tools.Demo;
 using ShardStore.Scenarios.Compare;
 using ShardStore.Tests;
 using Xunit;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using ShardStore.Cli.Bench;
+using ShardStore.Cli.Files;
 using ShardStore.Scenarios.Compare;
 using ShardStore.Scenarios.Foresight;
 using ShardStore.Tests;

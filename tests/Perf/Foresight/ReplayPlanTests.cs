@@ -1,5 +1,5 @@
 using System.Globalization;
-using ShardStore.Cli.Bench;
+using ShardStore.Cli.Files;
 using ShardStore.Scenarios.Foresight;
 using Xunit;
 

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using ShardStore.Cli;
-using ShardStore.Cli.Demo;
 using ShardStore.Cli.Dev;
+using ShardStore.Cli.Tools.Demo;
 using ShardStore.Node;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Interfaces.Server;

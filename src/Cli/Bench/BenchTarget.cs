@@ -1,7 +1,0 @@
-namespace ShardStore.Cli.Bench;
-
-/// <summary>The cluster that a load goes to, and where its outcomes are counted.</summary>
-/// <param name="Topology">Who owns which slot.</param>
-/// <param name="Tally">Errors and redirects.</param>
-/// <param name="ReplyTimeoutMs">Longest wait for the replies of one batch.</param>
-internal sealed record BenchTarget(BenchTopology Topology, BenchTally Tally, int ReplyTimeoutMs);
