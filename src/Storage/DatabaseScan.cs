@@ -12,6 +12,14 @@ internal sealed class DatabaseScan(Predicate<KeySpace> isWanted) : IRecordVisito
         return new KeyCounts(keys.Count, keys.Count(record => record.Stamp.ExpireAtMs != 0));
     }
 
+    public static long[] Measure(IKeyValueStore store)
+    {
+        long[] bytes = new long[Databases.CountMax];
+        foreach (var (stamp, key, value) in Read(store, space => space.Kind == KeySpace.User))
+            bytes[stamp.Space.Database] += key.Length + value.Length + RecordTag.OwnedBytes(stamp.Sequence, value);
+        return bytes;
+    }
+
     public static void Swap(IKeyValueStore store, int one, int other, ulong version)
     {
         var records = Read(store, one).Concat(Read(store, other)).ToList();

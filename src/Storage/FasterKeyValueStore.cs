@@ -46,7 +46,9 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         _newest = newest;
         _map = newest?.Map;
         _isPunchDue = newest is not null;
-        Use(log, new ShardRecords(log, newest?.Counters ?? default));
+        StoreCounters counters = newest?.Counters ?? default;
+        long[]? databaseBytes = counters.KeyCount == 0 ? new long[Databases.CountMax] : newest?.DatabaseBytes;
+        Use(log, new ShardRecords(log, counters, databaseBytes));
     }
 
     public required DeletionHistory Deletions { get; init; }
@@ -84,6 +86,15 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     }
 
     public KeyCounts CountOf(int database) => _records.Counters.CountOf(Stored(Databases.KeysOf(database)).Database);
+
+    public long[]? MeasureDatabases()
+    {
+        var (sizes, map) = (_records.Sizes, _map);
+        sizes.Request();
+        long[]? stored = sizes.Snapshot();
+        return stored is null || map is null ? stored
+            : [.. stored.Select((_, database) => stored[map.Stored(Databases.KeysOf(database)).Database])];
+    }
 
     public void Swap(int one, int other, ulong version) =>
         _map = (_map ?? DatabaseMap.Unswapped).Swap(one, other, version);
@@ -130,7 +141,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         string directory = StoreFiles.Generation(_directory, generation);
         DurableFile.CreateDirectory(directory);
         ShardLog log = ShardLog.Create(directory, generation, shape, _budget);
-        ShardRecords records = new(log, default);
+        ShardRecords records = new(log, default, new long[Databases.CountMax]);
         if (_records.Counters.RecordCount > KeyCount)
             _scanner.CopyTo(records, KeySpace.Session);
         Invariant.Check(records.Counters.KeyCount == 0, "no key survives the clearing of a store");
@@ -219,7 +230,8 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
             return false;
         Invariant.Check(_log.TailAddress >= _checkpointed.Tail, "a checkpoint covers the previous one");
         Invariant.Check(KeyCount <= _records.Counters.RecordCount, "every key has a record");
-        _run = CheckpointRun.Begin(_directory, _log, _newest, state, (_records.Counters, _map, Deletions.Write()));
+        _run = CheckpointRun.Begin(
+            _directory, _log, _newest, state, (_records.Counters, _map, Deletions.Write(), _records.Sizes.Snapshot()));
         (_checkpointed, _clearedBytes) = ((_log.BeginAddress, _log.TailAddress), 0);
         return true;
     }
@@ -285,7 +297,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         _records = records;
         _scanner = new LogScanner(log, records);
         _keys = new KeyScanner(log, _options.ScanRandomReadBytesMax);
-        _maintenance = new LogMaintenance(log, _budget);
+        _maintenance = new LogMaintenance(log, _budget, records.Sizes);
         _checkpointed = (log.BeginAddress, log.TailAddress);
     }
 

@@ -95,6 +95,11 @@ public interface IKeyValueStore : IRecordReader, IRecordWriter, IDisposable
 
     KeyCounts CountOf(int database) => DatabaseScan.Count(this, database);
 
+    /// <summary>For each database, the bytes of its keys, of their values and of the pages that those own. Null means
+    /// that the store has to measure them first, which its <see cref="Maintenance"/> then does. Any thread may call it.
+    /// </summary>
+    long[]? MeasureDatabases() => DatabaseScan.Measure(this);
+
     /// <summary>The store does not change it, but saves it with every checkpoint.</summary>
     DeletionHistory Deletions { get; }
 

@@ -21,8 +21,8 @@ public interface IStoreMaintenance
     /// <summary>Whether <see cref="RunStep"/> has work to do. An idle store is compacted more thoroughly.</summary>
     bool HasWork(bool isIdle);
 
-    /// <summary>Compacts or indexes about one page of the log, which may have to be read from disk. Corruption is
-    /// reported through <see cref="IKeyValueStore.Damage"/>.</summary>
+    /// <summary>Compacts, indexes or measures about one page of the log, which may have to be read from disk.
+    /// Corruption is reported through <see cref="IKeyValueStore.Damage"/>.</summary>
     void RunStep(bool isIdle);
 
     /// <summary>Starts to write the log's full pages to disk, so that the next checkpoint need not. They stay in

@@ -50,6 +50,8 @@ internal sealed class LazyStore(Func<FasterKeyValueStore> open, DeletionHistory 
 
     public KeyCounts CountOf(int database) => _store?.CountOf(database) ?? default;
 
+    public long[]? MeasureDatabases() => _store is { } store ? store.MeasureDatabases() : new long[Databases.CountMax];
+
     public int? LengthOf(KeySpace space, ReadOnlySpan<byte> key) => _store?.LengthOf(space, key);
 
     public long PrefetchIndex(KeySpace space, ReadOnlySpan<byte> key) => _store?.PrefetchIndex(space, key) ?? 0;

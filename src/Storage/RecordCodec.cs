@@ -72,6 +72,10 @@ internal readonly record struct RecordHeader(byte Format, RecordStamp Stamp, uin
         return RecordHash.Crc(stamp, storedKey[1..], value) == crc;
     }
 
+    /// <inheritdoc cref="RecordTag.OwnedBytes"/>
+    public long OwnedBytes(ReadOnlySpan<byte> stored) =>
+        Format == RecordCodec.FormatWhole ? RecordTag.OwnedBytes(Stamp.Sequence, stored[RecordCodec.HeaderBytes..]) : 0;
+
     private static bool TryReadHead(ReadOnlySpan<byte> storedKey, ReadOnlySpan<byte> stored, RecordStamp stamp,
         uint crc, out RecordHeader header)
     {

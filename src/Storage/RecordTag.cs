@@ -14,4 +14,17 @@ public static class RecordTag
     public static ulong Add(byte tag, ulong version) => ((ulong)tag << Shift) | version;
 
     public static ulong Raise(ulong sequence, ulong versionMin) => Math.Max(sequence, Add(Of(sequence), versionMin));
+
+    /// <summary>A value with a tag begins with the size of the pages that belong to it, in unsigned LEB128.</summary>
+    public static long OwnedBytes(ulong sequence, ReadOnlySpan<byte> value)
+    {
+        long bytes = 0;
+        for (int i = 0; Of(sequence) != 0 && i < value.Length; i++)
+        {
+            bytes |= (value[i] & 0x7FL) << (7 * i);
+            if (value[i] < 0x80)
+                break;
+        }
+        return bytes;
+    }
 }

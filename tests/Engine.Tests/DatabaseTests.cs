@@ -21,8 +21,12 @@ public sealed class DatabaseTests
         var bytesBefore = _shard.Leader.Store.LiveBytes;
         In(2, $"{command} {value ?? s_pairs}", "pexpire k 5000", "hpexpire k 4000 fields 1 7");
         var content = In(2, "dump k", "pttl k");
+        var addedBytes = _shard.Leader.Store.LiveBytes - bytesBefore;
+        // The keys of the pages are not counted.
+        Assert.InRange(_shard.Leader.Store.MeasureDatabases()![2], 0.95 * addedBytes, addedBytes);
 
         Assert.Equal([":0", ":1", ":1", ":0"], In(2, "move k 1", "copy k k db 0", "move k 49", "dbsize"));
+        Assert.Equal(0, _shard.Leader.Store.MeasureDatabases()![2]);
 
         foreach (var database in (int[])[0, 49])
         {

@@ -62,7 +62,8 @@ internal sealed class ScriptedShard
         {
         }
 
-        protected internal override string? Authorize(CommandSpec spec, ArgumentList arguments, bool isDryRun) => null;
+        protected internal override string? Authorize(
+            CommandSpec spec, ArgumentList arguments, int database, bool isDryRun) => null;
 
         protected internal override bool TryExecute(CommandSpec spec, ArgumentList arguments, RespWriter reply) =>
             false;

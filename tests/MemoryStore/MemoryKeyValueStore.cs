@@ -6,6 +6,7 @@ public sealed class MemoryKeyValueStore : IKeyValueStore
 {
     private readonly MemoryCheckpoints _checkpoints;
     private readonly MemoryRecords _records = new();
+    private readonly long[] _databaseBytes = new long[Databases.CountMax];
     private StoreCounters _counters;
     private CheckpointState? _pendingState;
     private byte[] _pendingBytes = [];
@@ -37,6 +38,8 @@ public sealed class MemoryKeyValueStore : IKeyValueStore
     }
 
     public KeyCounts CountOf(int database) => _counters.CountOf(database);
+
+    public long[]? MeasureDatabases() => [.. _databaseBytes];
 
     public IStoreReader OpenReader() => new MemoryStoreReader(this);
 
@@ -163,8 +166,15 @@ public sealed class MemoryKeyValueStore : IKeyValueStore
         if (record.Stamp.ExpireAtMs != 0)
             EarliestExpiryMs = Math.Min(EarliestExpiryMs, record.Stamp.ExpireAtMs);
         _counters.Add(record.Stamp, record.Crc, record.Key.Length, record.Value.Length);
+        _databaseBytes[record.Stamp.Space.Database] += SizeOf(record);
     }
 
-    private void Uncount(MemoryRecord record) =>
+    private void Uncount(MemoryRecord record)
+    {
         _counters.Remove(record.Stamp, record.Crc, record.Key.Length, record.Value.Length);
+        _databaseBytes[record.Stamp.Space.Database] -= SizeOf(record);
+    }
+
+    private static long SizeOf(MemoryRecord record) => record.Stamp.Space.Kind != KeySpace.User ? 0
+        : record.Key.Length + record.Value.Length + RecordTag.OwnedBytes(record.Stamp.Sequence, record.Value);
 }

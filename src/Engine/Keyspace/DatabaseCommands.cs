@@ -52,12 +52,11 @@ public static class DatabaseCommands
 
     private static string? FindOutOfRange(CommandSpec spec, ArgumentList arguments, int count)
     {
-        if (ShardCommands.Table.Unwrap(spec, ref arguments) is not { } inner || !inner.Has(CommandFlags.NamesDatabase))
+        if (ShardCommands.Table.Unwrap(spec, ref arguments) is not { } inner)
             return null;
-        for (var i = inner.Keys.Length + 1; i < arguments.Count; i++)
+        for (var named = new NamedDatabases(inner, arguments); named.MoveToNumber(out var number);)
         {
-            var isDatabase = inner.Name != "copy" || Token.Is(arguments[i - 1], "DB"u8);
-            if (isDatabase && Token.TryInteger(arguments[i], out var number) && (number < 0 || number >= count))
+            if (number < 0 || number >= count)
                 return OutOfRange(number, count);
         }
         return null;

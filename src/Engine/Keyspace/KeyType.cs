@@ -21,7 +21,7 @@ public static class KeyTypes
 
     /// <summary>The size of a value including its pages, from the key's record.</summary>
     public static long ValueBytes(ulong sequence, ReadOnlySpan<byte> stored) =>
-        stored.Length + (Of(sequence) == KeyType.String ? 0 : Collection.PageBytesOf(stored));
+        stored.Length + RecordTag.OwnedBytes(sequence, stored);
 
     extension(RecordBuffer record)
     {

@@ -41,6 +41,9 @@ public static class Features
 
     public static Feature Databases { get; } = new(CommandLevel.Release13, "Clients may use other databases than 0.");
 
+    public static Feature DatabaseRules { get; } = new(
+        CommandLevel.Release14, "Access rules may restrict a user to some databases.");
+
     public static Feature ExpiryConflicts { get; } = new(
         CommandLevel.Release14,
         "A write across shards is repeated if a hash field or a listed key that it has read expires meanwhile.");

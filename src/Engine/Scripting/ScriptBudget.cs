@@ -49,4 +49,6 @@ public sealed record ScriptAttempt
     public string? MemoryRefusal { get; init; }
 
     public string? DiskRefusal { get; init; }
+
+    public FullDatabases FullDatabases { get; init; } = FullDatabases.None;
 }

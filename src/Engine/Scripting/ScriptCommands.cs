@@ -63,7 +63,8 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
         if (ReadArguments(call) is { } error)
             throw call.State.Raise(call.State.Tagged("err", error));
         var spec = Resolve(_arguments.List) ?? throw call.Failure("Invalid command passed to redis.acl_check_cmd()");
-        return spec.TakesCount(_arguments.Count) ? run.Call.Authorize(spec, _arguments.List, isDryRun: true) is null
+        return spec.TakesCount(_arguments.Count)
+            ? run.Call.Authorize(spec, _arguments.List, context.Keys.Database, isDryRun: true) is null
             : throw call.Failure("Wrong number of args for redis.acl_check_cmd()");
     }
 
@@ -104,7 +105,7 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
             return "ERR Wrong number of args calling Redis command from script";
         if (RedisScriptCommands.IsForbidden(spec))
             return NotAllowed;
-        if (run.Call.Authorize(spec, arguments, isDryRun: false) is { } denial)
+        if (run.Call.Authorize(spec, arguments, context.Keys.Database, isDryRun: false) is { } denial)
             return denial;
         if (_isReadOnly && (spec.IsWrite || spec.Name is "publish" or "spublish"))
             return "ERR Write commands are not allowed from read-only scripts.";
@@ -125,7 +126,7 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
         if (spec.Level > context.Level)
             run.Reject($"ERR '{spec.Name}' {CommandLevel.Requirement(spec.Level)}");
         CheckKeys(spec, arguments);
-        if (CheckRoom(spec) is { } refusal)
+        if (CheckRoom(spec, arguments) is { } refusal)
             return refusal;
         ExecuteOnShard(spec, arguments);
         return null;
@@ -170,10 +171,12 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
         }
     }
 
-    /// <summary>A script that has begun to write may finish even above maxmemory, as in Redis. On a full disk it must
-    /// not, and it must not be left half done either.</summary>
-    private string? CheckRoom(CommandSpec spec)
+    /// <summary>A script that has begun to write may finish even above maxmemory, as in Redis. On a full disk or
+    /// above a quota it must not, and it must not be left half done either.</summary>
+    private string? CheckRoom(CommandSpec spec, ArgumentList arguments)
     {
+        if (run.Attempt.FullDatabases.RefusalOf(spec, arguments, context.Keys.Database) is { } refusal)
+            run.Fail(refusal);
         if (spec.Has(CommandFlags.DenyOutOfMemory) && _diskRefusal is not null)
             run.Fail(_diskRefusal);
         if (spec.Has(CommandFlags.DenyOutOfMemory))

@@ -158,6 +158,12 @@ public sealed class TransactionRun : IKeyEvents, ILuaSpeculation
         _context.ScriptRun?.Begin(request.Script!, attempt, startMicros);
         request.Script?.Range = new ShardRange(0, 0, HashSlot.Count - 1);
         Keys.Buffer.OnBuffered ??= CheckWrite;
+        // Unlike a refusal of the batch, this costs the requests of other tenants nothing.
+        if (attempt.FullDatabases.RefusalOf(request.Spec, request.Arguments.List, request.Database) is { } refusal)
+        {
+            request.Reply.WriteError(refusal);
+            return true;
+        }
         try
         {
             CommandExecutor.Execute(request.Spec, _context, request.Arguments.List);

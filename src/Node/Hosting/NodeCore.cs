@@ -68,6 +68,7 @@ public sealed class NodeCore
         _crossings = new CrossingReporter(first.Clock, Meta, Crossings);
         _reporter = new NodeReporter(first.Clock, Meta, founding.Self);
         Tenants = new TenantExchange(Metadata);
+        StorageQuotas.Attach(Hosts, Tenants);
         var tally = new LeaderTally();
         Loops = [.. Hosts.All.Select(host => NewLoop(host, founding, tally, legacy))];
         _scrubs = new ScrubRounds(first, [.. Loops.Select(loop => loop.Scrub.Scrubber)]);

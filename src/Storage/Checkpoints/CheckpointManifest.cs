@@ -19,7 +19,8 @@ internal sealed record CheckpointManifest
     /// <summary>Appends the counts and the map of the databases, once the store has used another one than 0.</summary>
     private const byte DatabasesVersion = 3;
 
-    /// <summary>Also appends the <see cref="DeletionHistory"/>, once that has been started.</summary>
+    /// <summary>Also appends the <see cref="DeletionHistory"/>, once that has been started, and the sizes of the
+    /// databases if they are known.</summary>
     private const byte DeletionsVersion = 4;
 
     /// <summary>FASTER's addresses have 48 bits.</summary>
@@ -36,6 +37,10 @@ internal sealed record CheckpointManifest
     public required StoreCounters Counters { get; init; }
     public DatabaseMap? Map { get; init; }
     public byte[] Deletions { get; init; } = [];
+
+    /// <summary>By stored number. Null if they are unknown.</summary>
+    public long[]? DatabaseBytes { get; init; }
+
     public required int PageBytes { get; init; }
     public required long SegmentBytes { get; init; }
     public required long IndexBytes { get; init; }
@@ -85,6 +90,8 @@ internal sealed record CheckpointManifest
         {
             writer.Write(Deletions.Length);
             writer.Write(Deletions);
+            writer.Write(DatabaseBytes is not null);
+            Array.ForEach(DatabaseBytes ?? [], writer.Write);
         }
         writer.Flush();
         writer.Write(Crc32C.Compute(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));
@@ -128,8 +135,12 @@ internal sealed record CheckpointManifest
         };
         if (bytes[sizeof(uint)] >= DatabasesVersion)
             manifest = manifest.ReadDatabases(reader);
-        return bytes[sizeof(uint)] >= DeletionsVersion
-            ? manifest with { Deletions = reader.ReadBytes(ReadCount(reader, 1)) } : manifest;
+        return bytes[sizeof(uint)] < DeletionsVersion ? manifest : manifest with
+        {
+            Deletions = reader.ReadBytes(ReadCount(reader, 1)),
+            DatabaseBytes = reader.ReadBoolean()
+                ? [.. Enumerable.Range(0, Databases.CountMax).Select(_ => reader.ReadInt64())] : null,
+        };
     }
 
     private static void CheckEnvelope(string file, byte[] bytes)

@@ -23,7 +23,7 @@ internal sealed class CheckpointRun
 
     /// <summary>When this returns the checkpoint's content is fixed.</summary>
     public static CheckpointRun Begin(string directory, ShardLog log, CheckpointManifest? before,
-        CheckpointState state, (StoreCounters Counters, DatabaseMap? Map, byte[] Deletions) content)
+        CheckpointState state, (StoreCounters Counters, DatabaseMap? Map, byte[] Deletions, long[]? Sizes) content)
     {
         CheckpointRun run = new(directory, log, before);
         long begin = log.BeginAddress;
@@ -37,6 +37,7 @@ internal sealed class CheckpointRun
             Counters = content.Counters.Snapshot(),
             Map = content.Map,
             Deletions = content.Deletions,
+            DatabaseBytes = content.Sizes,
             PageBytes = log.Shape.PageBytes,
             SegmentBytes = log.Shape.SegmentBytes,
             IndexBytes = log.Shape.IndexBytes,

@@ -5,7 +5,7 @@ namespace ShardStore.Storage.Faster;
 /// <summary>Reclaims dead space: it copies the live records at the beginning of the log to its end, and then moves the
 /// beginning past them. The files shrink when the next checkpoint no longer needs them. Only the read-only part of the
 /// log can be compacted, and a checkpoint makes all of it read-only.</summary>
-internal sealed class LogCompactor(ShardLog log, StoreBudget budget)
+internal sealed class LogCompactor(ShardLog log, StoreBudget budget, DatabaseSizes sizes)
 {
     /// <summary>Whether the log is larger than its live records times a factor, plus the store's slack.</summary>
     public bool Exceeds(double factor, in StoreCounters counters) => log.BeginAddress < log.ReadOnlyAddress
@@ -34,7 +34,7 @@ internal sealed class LogCompactor(ShardLog log, StoreBudget budget)
             }
             if (record.Info.Invalid || record.Info.Tombstone || StoredKey.IsPad(record.Key) || !log.IsNewest(record))
                 continue;
-            record.ReadHeader(log.Directory);
+            sizes.Measure(record, record.ReadHeader(log.Directory));
             log.Upsert(record.Key, record.Value);
         }
         log.ShiftBegin(Math.Min(walk.Next, log.ReadOnlyAddress));

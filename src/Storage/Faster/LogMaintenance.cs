@@ -5,7 +5,7 @@ namespace ShardStore.Storage.Faster;
 /// <summary>Decides when a log is compacted and when its index grows. Writes pay for both in small steps, so that the
 /// work keeps up with any load. What remains after deletes, or when the writes stop, is left to <see cref="Step"/>.
 /// </summary>
-internal sealed class LogMaintenance(ShardLog log, StoreBudget budget)
+internal sealed class LogMaintenance(ShardLog log, StoreBudget budget, DatabaseSizes sizes)
 {
     // The size of the log relative to its live records at which compaction starts.
     private const double IdleFactor = 1.5;
@@ -17,7 +17,7 @@ internal sealed class LogMaintenance(ShardLog log, StoreBudget budget)
     private const int IndexedPerByte = 8;
     private const int StepsPerWriteMax = 4;
 
-    private readonly LogCompactor _compactor = new(log, budget);
+    private readonly LogCompactor _compactor = new(log, budget, sizes);
     private readonly IndexGrowth _growth = new(log);
     private long _tailSeen = log.TailAddress;
     private long _compactionOwed;
@@ -41,12 +41,14 @@ internal sealed class LogMaintenance(ShardLog log, StoreBudget budget)
     }
 
     public bool HasWork(in StoreCounters counters, bool isIdle) =>
-        NeedsCompaction(counters, isIdle) || (isIdle && _growth.HasWork);
+        NeedsCompaction(counters, isIdle) || sizes.HasWork || (isIdle && _growth.HasWork);
 
     public void Step(in StoreCounters counters, bool isIdle, CheckpointManifest? newest)
     {
         if (NeedsCompaction(counters, isIdle))
             _compactor.Step(newest);
+        else if (sizes.HasWork)
+            sizes.Step(newest);
         else if (_growth.HasWork)
             _growth.Step(newest);
         _tailSeen = log.TailAddress;

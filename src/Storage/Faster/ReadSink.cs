@@ -10,6 +10,10 @@ internal sealed class ReadSink
     private bool _onlyIfTagged;
 
     public RecordHeader Header { get; private set; }
+
+    /// <inheritdoc cref="RecordTag.OwnedBytes"/>
+    public long OwnedBytes { get; private set; }
+
     public bool IsDamaged { get; private set; }
     public Status Status { get; set; }
 
@@ -41,6 +45,7 @@ internal sealed class ReadSink
         Header = header;
         if (IsDamaged)
             return;
+        OwnedBytes = header.OwnedBytes(stored);
         ReadOnlySpan<byte> value = stored[RecordCodec.HeaderBytes..];
         if (header.Format == RecordCodec.FormatPart && !PartInto.IsEmpty)
         {

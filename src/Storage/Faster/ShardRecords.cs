@@ -2,7 +2,7 @@ namespace ShardStore.Storage.Faster;
 
 /// <summary>Records of clients over the log: stamps, checks and counters, and long values in parts. Every write looks
 /// at the old record first, to take it out of the counters.</summary>
-internal sealed class ShardRecords(ShardLog log, in StoreCounters counters)
+internal sealed class ShardRecords(ShardLog log, in StoreCounters counters, long[]? databaseBytes)
 {
     /// <summary>Hashing a longer key twice would cost more than the cache misses.</summary>
     private const int PrefetchedKeyBytesMax = 128;
@@ -14,6 +14,8 @@ internal sealed class ShardRecords(ShardLog log, in StoreCounters counters)
     private byte[] _part = [];
 
     public StoreCounters Counters => _counters;
+
+    public DatabaseSizes Sizes { get; } = new(log, databaseBytes);
 
     public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)
     {
@@ -47,9 +49,15 @@ internal sealed class ShardRecords(ShardLog log, in StoreCounters counters)
         for (int part = 0; part < parts; part++)
             PutPart(stamp, key, value, part);
         ReadOnlySpan<byte> stored = parts == 0 ? Whole(stamp, crc, value) : Head(stamp, crc, value.Length, key);
+        ReadOnlySpan<byte> storedKey = KeyOf(stamp.Space, key);
+        bool wasAwaited = Sizes.Awaits(storedKey);
         _sink.Begin(tagged, onlyIfTagged: true);
-        bool replaces = log.Replace(KeyOf(stamp.Space, key), stored, _sink);
+        bool replaces = log.Replace(storedKey, stored, _sink);
         RecordHeader old = _sink.Header;
+        long size = key.Length + value.Length + (parts == 0 ? RecordTag.OwnedBytes(stamp.Sequence, value) : 0);
+        // A record that was overwritten in place is still ahead of the measurement.
+        if (!wasAwaited || !Sizes.Awaits(storedKey))
+            Sizes.Add(stamp.Space, replaces && !wasAwaited ? size - SizeOfOld(key) : size);
         for (int part = parts; part < old.Parts; part++)
             DeletePart(stamp.Space, key, part);
         if (replaces)
@@ -63,12 +71,17 @@ internal sealed class ShardRecords(ShardLog log, in StoreCounters counters)
         StoreLimits.Check(space, key.Length);
         if (!TryFindHeader(space, key, out RecordHeader old))
             return false;
-        log.Delete(KeyOf(space, key));
+        ReadOnlySpan<byte> storedKey = KeyOf(space, key);
+        if (!Sizes.Awaits(storedKey))
+            Sizes.Add(space, -SizeOfOld(key));
+        log.Delete(storedKey);
         for (int part = 0; part < old.Parts; part++)
             DeletePart(space, key, part);
         _counters.Remove(old.Stamp, old.Crc, key.Length, old.ValueBytes);
         return true;
     }
+
+    private long SizeOfOld(ReadOnlySpan<byte> key) => key.Length + _sink.Header.ValueBytes + _sink.OwnedBytes;
 
     private bool TryFindHeader(KeySpace space, ReadOnlySpan<byte> key, out RecordHeader header)
     {

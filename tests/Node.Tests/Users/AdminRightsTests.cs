@@ -8,6 +8,7 @@ public sealed class AdminRightsTests
 {
     [Theory]
     [InlineData("+@all", AdminRoles.All)]
+    [InlineData("+@all db=1", AdminRoles.View | AdminRoles.Operate)]
     [InlineData("+@admin", AdminRoles.All)]
     [InlineData("+admin", AdminRoles.All)]
     [InlineData("+admin|view", AdminRoles.View)]

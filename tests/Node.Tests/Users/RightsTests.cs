@@ -13,7 +13,8 @@ public sealed class RightsTests
     {
         var user = UserRules.Apply(
             new User("app"),
-            ["on", "%R~r*", "~a?[0-9]*", "&news*", "+@read", "+set", "+@pubsub", "+select|0", "(+incr ~n*)"],
+            ["on", "%R~r*", "~a?[0-9]*", "&news*", "+@read", "+set", "+@pubsub", "+select|0", "(+incr ~n*)",
+                "db=0,1"],
             AllCommands.Table, out _)!;
         var rights = RightsOf(user);
         RespArguments[] requests =
@@ -33,7 +34,7 @@ public sealed class RightsTests
         {
             var refused = 0;
             for (var i = 0; i < requests.Length; i++)
-                refused += rights.Check(specs[i], requests[i].List).IsNone ? 0 : 1;
+                refused += rights.Check(specs[i], requests[i].List, DatabaseSet.Of(1)).IsNone ? 0 : 1;
             return refused;
         }
     }
@@ -45,6 +46,7 @@ public sealed class RightsTests
         Assert.True(RightsOf(Of("(allkeys allchannels allcommands)")).HasAll);
         Assert.False(RightsOf(Of("~*", "&*", "+@all", "-debug")).HasAll);
         Assert.False(RightsOf(Of("~*", "+@all")).HasAll);
+        Assert.False(RightsOf(Of("~*", "&*", "+@all", "db=0")).HasAll);
         Assert.False(RightsOf(Of("%R~*", "&*", "+@all")).HasAll);
     }
 

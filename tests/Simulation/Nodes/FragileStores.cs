@@ -137,6 +137,8 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
         public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into) =>
             store.TryRead(space, key, into);
 
+        public long[]? MeasureDatabases() => store.MeasureDatabases();
+
         public IStoreReader OpenReader() => new Reader(owner, store.OpenReader());
 
         public void Put(

@@ -176,7 +176,14 @@ public sealed record SetLearning(JsonElement Learning) : MetaCommand;
 
 /// <summary>Who may use the cluster from now on: the rules of each user by name. Refused unless it takes the place of
 /// version <paramref name="Replaces"/>; the result's id is the new one.</summary>
-public sealed record SetUsers(ImmutableSortedDictionary<string, string> Rules, long Replaces) : MetaCommand;
+public sealed record SetUsers(ImmutableSortedDictionary<string, string> Rules, long Replaces) : MetaCommand
+{
+    /// <summary>An older release disables a user whose rules it cannot read. Stored rules always have their databases
+    /// between two other words, and no pattern contains a blank.</summary>
+    public override Feature? RequiredFeature() => Rules.Values.Any(rules =>
+        rules.Contains(" db=", StringComparison.Ordinal) || rules.Contains(" resetdbs ", StringComparison.Ordinal))
+        ? Features.DatabaseRules : null;
+}
 
 /// <summary>What a proposer hears. <paramref name="Id"/> is the migration's where one was started, of a swap
 /// that of the half which was named first.</summary>

@@ -317,6 +317,7 @@ public sealed class ConnectionSession
         if (_account is not { } account)
             return;
         if ((!account.IsOn && !_isHeld) || Subscriptions?.AreAllowedBy(account.Rights) == false
+            || (Tracking?.Mode == TrackingMode.Broadcast && !account.Rights.MayTrackPrefixes)
             || (IsMonitor && !Monitors.IsAllowedBy(account.Rights)))
             Kill();
     }

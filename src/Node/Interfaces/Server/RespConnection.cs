@@ -104,6 +104,9 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         Post();
     }
 
+    public bool MayHear(ReadOnlySpan<byte> channel, int database) =>
+        Session.Account?.Rights.MayHear(channel, database) == true;
+
     public bool TryDisconnect()
     {
         var wasOpen = !IsAborted;

@@ -35,6 +35,9 @@ public sealed class TransactionState
     /// <summary>A command was refused while queuing: EXEC will be, too.</summary>
     public bool IsBroken { get; private set; }
 
+    /// <summary>The database of the last SELECT in the queue, in which the next command would run.</summary>
+    public int? SelectedDatabase { get; set; }
+
     public IReadOnlyList<QueuedCommand> Queue => _queue;
 
     /// <summary>Of the arguments in the queue.</summary>
@@ -121,6 +124,7 @@ public sealed class TransactionState
     {
         IsOpen = false;
         IsBroken = false;
+        SelectedDatabase = null;
         (_queue, _spareQueue) = (_spareQueue ?? [], null);
         QueuedBytes = QueueMemoryBytes = 0;
         Unwatch();

@@ -37,7 +37,10 @@ internal static class AdminRights
             var named = Find(rule[1..]);
             roles = rule[0] == '+' ? roles | named : roles & ~named;
         }
-        return roles == AdminRoles.None ? roles : roles | AdminRoles.View;
+        if (roles != AdminRoles.None)
+            roles |= AdminRoles.View;
+        // A backup contains all databases.
+        return rules.HasAllDatabases ? roles : roles & ~AdminRoles.Backup;
     }
 }
 

@@ -6,6 +6,7 @@ namespace ShardStore.Node.Interfaces.Users;
 public enum RefusalKind
 {
     None,
+    Database,
     Command,
     Key,
     Channel,
@@ -17,6 +18,8 @@ public enum RefusalKind
 /// <param name="Index">Argument that it is about.</param>
 public readonly record struct Refusal(RefusalKind Kind, int Index)
 {
+    public const string NoDatabase = "No permissions to access database";
+
     public static readonly Refusal None;
 
     /// <summary>What was refused, where it came within another command.</summary>
@@ -24,9 +27,10 @@ public readonly record struct Refusal(RefusalKind Kind, int Index)
 
     public bool IsNone => Kind == RefusalKind.None;
 
-    /// <summary>The error to answer, in Redis' words.</summary>
+    /// <summary>The error to answer, in the words of Redis or Valkey.</summary>
     public string Tell(CommandSpec spec) => Kind switch
     {
+        RefusalKind.Database => "NOPERM " + NoDatabase,
         RefusalKind.Command => $"NOPERM this user has no permissions to run the '{(Inner ?? spec).Name}' command",
         RefusalKind.Key => "NOPERM this user has no permissions to access one of the keys used as arguments",
         _ => "NOPERM this user has no permissions to access one of the channels used as arguments",

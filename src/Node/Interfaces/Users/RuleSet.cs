@@ -3,8 +3,8 @@ using ShardStore.Engine;
 
 namespace ShardStore.Node.Interfaces.Users;
 
-/// <summary>Which commands, keys and channels go together: what Redis calls a selector. Text is Latin-1, a character a
-/// byte.</summary>
+/// <summary>Which commands, keys, channels and databases go together: what Redis calls a selector. Text is Latin-1, a
+/// character a byte.</summary>
 internal sealed record RuleSet
 {
     public static readonly RuleSet Nothing = new();
@@ -17,9 +17,11 @@ internal sealed record RuleSet
 
     public ImmutableArray<KeyPattern> Keys { get; init; } = [];
     public ImmutableArray<string> Channels { get; init; } = [];
+    public DatabaseSet Databases { get; init; } = DatabaseSet.All;
 
     public bool HasAllKeys => Keys is [{ Pattern: "*", Permissions: KeyPermissions.All }];
     public bool HasAllChannels => Channels is ["*"];
+    public bool HasAllDatabases => Databases == DatabaseSet.All;
 
     public string TellCommands() => string.Join(' ', Commands.Prepend(StartsWithAll ? "+@all" : "-@all"));
 
@@ -27,10 +29,13 @@ internal sealed record RuleSet
 
     public string TellChannels() => string.Join(' ', Channels.Select(channel => "&" + channel));
 
-    /// <summary>As in Redis' ACL files: reading it gives the same rules, whatever was there before.</summary>
+    /// <summary>As in Redis' ACL files: reading it gives the same rules, whatever was there before. The default
+    /// alldbs is left out, because older releases cannot read it.</summary>
     public override string ToString() => string.Join(' ', ((string[])
-        [TellKeys(), HasAllChannels ? "" : "resetchannels", TellChannels(), TellCommands()])
-        .Where(part => part.Length > 0));
+    [
+        TellKeys(), HasAllChannels ? "" : "resetchannels", TellChannels(), HasAllDatabases ? "" : Databases.ToString(),
+        TellCommands(),
+    ]).Where(part => part.Length > 0));
 
     /// <summary>A rule takes the place of those that it makes pointless: the same one, and those about its parts.
     /// </summary>

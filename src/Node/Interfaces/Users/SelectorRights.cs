@@ -9,6 +9,9 @@ namespace ShardStore.Node.Interfaces.Users;
 /// allocated to check one.</summary>
 internal sealed class SelectorRights
 {
+    private const CommandCategories DataCategories =
+        CommandCategories.Keyspace | CommandCategories.Read | CommandCategories.Write;
+
     private readonly ulong[] _commands = new ulong[CommandTable.OrdinalMax / 64];
     private readonly FrozenDictionary<int, byte[][]> _firstArguments;
     private readonly (byte[] Pattern, KeyPermissions Permissions)[] _keys;
@@ -24,7 +27,8 @@ internal sealed class SelectorRights
         _firstArguments = firstArguments.ToFrozenDictionary();
         HasAllKeys = rules.HasAllKeys;
         HasAllChannels = rules.HasAllChannels;
-        HasAll = rules.StartsWithAll && rules.Commands.IsEmpty && HasAllKeys && HasAllChannels;
+        Databases = rules.Databases;
+        HasAll = rules.StartsWithAll && rules.Commands.IsEmpty && HasAllKeys && HasAllChannels && rules.HasAllDatabases;
         _keys = [.. rules.Keys.Select(key => (Encoding.Latin1.GetBytes(key.Pattern), key.Permissions))];
         _channels = [.. rules.Channels.Select(Encoding.Latin1.GetBytes)];
     }
@@ -32,9 +36,12 @@ internal sealed class SelectorRights
     public bool HasAll { get; }
     public bool HasAllKeys { get; }
     public bool HasAllChannels { get; }
+    public DatabaseSet Databases { get; }
 
-    public Refusal Check(CommandSpec spec, ArgumentList arguments)
+    public Refusal Check(CommandSpec spec, ArgumentList arguments, DatabaseSet selected)
     {
+        if (Databases != DatabaseSet.All && CheckDatabases(spec, arguments, selected) is { IsNone: false } refusal)
+            return refusal;
         if (!MaySend(spec, arguments))
             return new Refusal(RefusalKind.Command, 0);
         if (spec.Has(CommandFlags.PubSub))
@@ -68,6 +75,27 @@ internal sealed class SelectorRights
         (spec.Categories & category) != 0 || spec.Name == name
         || (spec.Name.Length > name.Length && spec.Name[name.Length] == '|'
             && spec.Name.StartsWith(name, StringComparison.Ordinal));
+
+    /// <summary>The databases that a command uses without naming them.</summary>
+    private static DatabaseSet ImpliedDatabases(CommandSpec spec, DatabaseSet selected) => spec.Name switch
+    {
+        "flushall" or "monitor" or "sync" or "slowlog|get" or "commandlog|get" => DatabaseSet.All,
+        "cluster|countkeysinslot" or "cluster|getkeysinslot" => selected,
+        "swapdb" or "spublish" or "ssubscribe" or "sunsubscribe" => DatabaseSet.None,
+        _ => (spec.Categories & DataCategories) != 0 || spec.Keys.Length > 0 ? selected : DatabaseSet.None,
+    };
+
+    private Refusal CheckDatabases(CommandSpec spec, ArgumentList arguments, DatabaseSet selected)
+    {
+        if (!Databases.Covers(ImpliedDatabases(spec, selected)))
+            return new Refusal(RefusalKind.Database, 0);
+        foreach (var (index, database) in new NamedDatabases(spec, arguments))
+        {
+            if (!Databases.Covers(DatabaseSet.Of(database)))
+                return new Refusal(RefusalKind.Database, index);
+        }
+        return Refusal.None;
+    }
 
     private void Apply(bool isAllowed, string name, CommandTable table, Dictionary<int, byte[][]> firstArguments)
     {

@@ -2,7 +2,8 @@ using ShardStore.Engine;
 
 namespace ShardStore.Node.Interfaces.Users;
 
-/// <summary>Reads the rules about commands, keys and channels, in Redis' grammar and with its errors.</summary>
+/// <summary>Reads the rules about commands, keys, channels and databases, with the grammar and errors of Redis and
+/// Valkey.</summary>
 internal static class SelectorRules
 {
     public const string Syntax = "Syntax error";
@@ -35,6 +36,16 @@ internal static class SelectorRules
             case "nocommands" or "-@all":
                 rules = rules.WithAllCommands(false);
                 return null;
+            case "alldbs":
+                rules = rules with { Databases = DatabaseSet.All };
+                return null;
+            case "resetdbs":
+                rules = rules with { Databases = DatabaseSet.None };
+                return null;
+            case var rule when rule.StartsWith(DatabaseSet.Prefix, StringComparison.Ordinal):
+                var error = DatabaseSet.Parse(rule[DatabaseSet.Prefix.Length..], out var databases);
+                rules = rules with { Databases = databases };
+                return error;
         }
         return word.Length == 0 ? Syntax : word[0] switch
         {

@@ -26,6 +26,8 @@ internal sealed record User(string Name)
 
     public bool IsOpen => IsOn && NeedsNoPassword;
 
+    public bool HasDatabaseRules => !Root.HasAllDatabases || Selectors.Any(selector => !selector.HasAllDatabases);
+
     public static bool IsValidName(string name) =>
         name.Length > 0 && !name.Any(c => c is ' ' or '\0' or >= '\t' and <= '\r');
 

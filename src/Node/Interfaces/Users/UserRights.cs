@@ -16,7 +16,7 @@ public sealed class UserRights
         _table = table;
         _selectors = [.. user.Selectors.Prepend(user.Root).Select(rules => new SelectorRights(rules, table))];
         HasAll = _selectors.Any(selector => selector.HasAll);
-        HasAllKeys = _selectors.Any(selector => selector.HasAllKeys);
+        MayTrackPrefixes = !user.HasDatabaseRules;
         AdminRoles = user.Selectors.Aggregate(
             AdminRights.Of(user.Root), (roles, rules) => roles | AdminRights.Of(rules));
     }
@@ -24,21 +24,25 @@ public sealed class UserRights
     /// <summary>Nothing else needs to be asked.</summary>
     public bool HasAll { get; }
 
-    public bool HasAllKeys { get; }
+    /// <summary>Tracking knows a key only by its name, so a broadcast reveals the keys of all databases.</summary>
+    public bool MayTrackPrefixes { get; }
 
     public AdminRoles AdminRoles { get; }
 
+    /// <summary>For a command that may run in any database.</summary>
+    public Refusal Check(CommandSpec spec, ArgumentList arguments) => Check(spec, arguments, DatabaseSet.All);
+
     /// <summary>The command of a wrapper must be allowed as if it came alone.</summary>
-    public Refusal Check(CommandSpec spec, ArgumentList arguments)
+    public Refusal Check(CommandSpec spec, ArgumentList arguments, DatabaseSet selected)
     {
-        var refusal = CheckOne(spec, arguments);
+        var refusal = CheckOne(spec, arguments, selected);
         if (!refusal.IsNone || spec.InnerAt == 0)
             return refusal;
         var inner = arguments;
         // One that cannot be carried out is refused for that.
         if (_table.Unwrap(spec, ref inner) is not { } called)
             return refusal;
-        refusal = CheckOne(called, inner);
+        refusal = CheckOne(called, inner, selected);
         return refusal.IsNone ? refusal : refusal with
         {
             Index = refusal.Index + spec.InnerAt,
@@ -46,12 +50,34 @@ public sealed class UserRights
         };
     }
 
-    /// <summary>Whether a list of keys may have it.</summary>
-    public bool MaySee(ReadOnlySpan<byte> key)
+    public bool HasAllKeysIn(DatabaseSet databases)
     {
         foreach (var selector in _selectors)
         {
-            if (selector.HasAllKeys || selector.MayUse(key, KeyPermissions.Any))
+            if (selector.HasAllKeys && selector.Databases.Covers(databases))
+                return true;
+        }
+        return false;
+    }
+
+    /// <summary>Whether a list of the keys in these databases may have it.</summary>
+    public bool MaySee(ReadOnlySpan<byte> key, DatabaseSet databases)
+    {
+        foreach (var selector in _selectors)
+        {
+            if (selector.Databases.Covers(databases)
+                && (selector.HasAllKeys || selector.MayUse(key, KeyPermissions.Any)))
+                return true;
+        }
+        return false;
+    }
+
+    /// <summary>Whether a keyspace notification on this channel may be delivered.</summary>
+    public bool MayHear(ReadOnlySpan<byte> channel, int database)
+    {
+        foreach (var selector in _selectors)
+        {
+            if (selector.Databases.Covers(DatabaseSet.Of(database)) && selector.MayListen(channel, isPattern: false))
                 return true;
         }
         return false;
@@ -67,12 +93,12 @@ public sealed class UserRights
         return false;
     }
 
-    private Refusal CheckOne(CommandSpec spec, ArgumentList arguments)
+    private Refusal CheckOne(CommandSpec spec, ArgumentList arguments, DatabaseSet selected)
     {
         var worst = Refusal.None;
         foreach (var selector in _selectors)
         {
-            var refusal = selector.Check(spec, arguments);
+            var refusal = selector.Check(spec, arguments, selected);
             if (refusal.IsNone)
                 return refusal;
             if (refusal.Kind > worst.Kind || (refusal.Kind == worst.Kind && refusal.Index > worst.Index))

@@ -151,9 +151,10 @@ public sealed class ChannelBoard
     {
         byte[]? resp2 = null;
         byte[]? resp3 = null;
+        var database = KeyEvents.DatabaseOf(words.Channel);
         foreach (var listener in listeners)
         {
-            if (!Receives(listener, kind))
+            if (!Receives(listener, kind) || (database is { } source && !listener.MayHear(words.Channel, source)))
                 continue;
             var head = listener.Protocol >= 3 ? resp3 ??= words.Write(3) : resp2 ??= words.Write(2);
             if (words.IsLarge)
@@ -178,6 +179,8 @@ public sealed class ChannelBoard
         private readonly ReadOnlySpan<byte> _pattern = pattern;
         private readonly ReadOnlySpan<byte> _channel = channel;
         private readonly ReadOnlySpan<byte> _message = message;
+
+        public ReadOnlySpan<byte> Channel => _channel;
 
         /// <summary>The bytes of the message are not part of <see cref="Write"/>, but of <see cref="WriteTail"/>.
         /// </summary>
@@ -213,6 +216,9 @@ public interface ISubscriber
     int Protocol { get; }
 
     bool IsStandalone => false;
+
+    /// <summary>Whether it may receive the keyspace notifications of a database on a channel. Any thread.</summary>
+    bool MayHear(ReadOnlySpan<byte> channel, int database) => true;
 
     /// <summary>Any thread; never blocks. The bytes are shared and never change. Who does not keep up is closed.
     /// </summary>

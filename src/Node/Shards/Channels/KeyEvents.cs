@@ -1,5 +1,7 @@
+using System.Buffers.Text;
 using System.Text;
 using ShardStore.Engine;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Shards.Channels;
 
@@ -49,6 +51,12 @@ public sealed class KeyEvents : IKeyEvents
         Interlocked.Increment(ref _expiredCount);
         Notify(database, KeyEventKinds.Expired, "expired"u8, key);
     }
+
+    /// <summary>The database whose notifications a channel carries, or null for any other channel.</summary>
+    internal static int? DatabaseOf(ReadOnlySpan<byte> channel) =>
+        (channel.StartsWith("__keyspace@"u8) || channel.StartsWith("__keyevent@"u8))
+        && Utf8Parser.TryParse(channel["__keyspace@"u8.Length..], out int database, out _)
+        && database is >= 0 and < Databases.CountMax ? database : null;
 
     internal void Reset() => Interlocked.Exchange(ref _expiredCount, 0);
 

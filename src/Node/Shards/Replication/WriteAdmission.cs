@@ -5,8 +5,9 @@ using ShardStore.Raft;
 
 namespace ShardStore.Node.Shards.Replication;
 
-/// <summary>Refuses writes above maxmemory, and before a disk is full: those that this node's disk has no room for, and
-/// those that most of the shard's copies have no room for, which would only wait. Owned by the loop.</summary>
+/// <summary>Refuses writes above maxmemory or a tenant's quota, and before a disk is full: those that this node's disk
+/// has no room for, and those that most of the shard's copies have no room for, which would only wait. Owned by the
+/// loop.</summary>
 public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock clock, HeapLimits heap)
 {
     private const string ByOthers = "MISCONF the disks of most replicas of this shard are nearly full; writes are "
@@ -22,6 +23,9 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock 
 
     /// <summary>Other nodes that said that their disk is nearly full.</summary>
     public IReadOnlySet<int> LowNodes { get; set; } = new HashSet<int>();
+
+    /// <summary>Those of the tenants that have reached their storage quota.</summary>
+    public FullDatabases FullDatabases { get; set; } = FullDatabases.None;
 
     /// <summary>The limits of the node with the least memory, which must be able to apply every write.</summary>
     public HeapLimits SmallestHeap { get; private set; } = heap;
@@ -44,7 +48,7 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock 
     /// <summary>Null when the write may be proposed by <paramref name="group"/>, which leads here.</summary>
     public string? RefusalOf(ClientRequest request, ReplicaGroup group) =>
         (IsOutOfMemory(request) ? MemoryLimit.Refusal : DiskRefusalOf(group)) is { } refusal
-        && NeedsRoom(request) ? refusal : null;
+        && NeedsRoom(request) ? refusal : QuotaRefusalOf(request);
 
     public string? DiskRefusalOf(ReplicaGroup group)
     {
@@ -56,6 +60,9 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock 
     private static bool NeedsRoom(ClientRequest request) =>
         request.IsWrite && !request.Forwarding.MayHaveRun
         && ShardCommands.MayGrow(request.Spec, request.Arguments.List);
+
+    private string? QuotaRefusalOf(ClientRequest request) => request.IsWrite && !request.Forwarding.MayHaveRun
+        ? FullDatabases.RefusalOf(request.Spec, request.Arguments.List, request.Database) : null;
 
     private bool IsOutOfMemory(ClientRequest request) => memory.IsReached && (!memory.CanEvict || HasWaited(request));
 

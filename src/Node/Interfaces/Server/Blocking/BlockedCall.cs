@@ -1,6 +1,7 @@
 using System.Text;
 using ShardStore.Engine;
 using ShardStore.Node.Coordination.Forwarding;
+using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Node.Shards.Routing;
 using ShardStore.Resp;
@@ -298,7 +299,8 @@ internal sealed class BlockedCall : IRequestOwner
     {
         PrepareAttempt(isLast);
         // The user may have lost a permission during the wait.
-        if (_session.Account?.Rights.Check(_request.Spec, _arguments.List) is { IsNone: false } refusal)
+        if (_session.Account?.Rights.Check(_request.Spec, _arguments.List, DatabaseSet.Of(Database))
+            is { IsNone: false } refusal)
             _attempt.Fail(refusal.Tell(_request.Spec));
         else
             _session.Server.Route(_attempt, Retries);

@@ -11,21 +11,25 @@ internal static class AccessCheck
     /// <summary>Null when it may; else the error to answer.</summary>
     public static string? Refuse(ConnectionSession session, CommandSpec spec, ArgumentList arguments)
     {
-        var refusal = Check(session.Account!.Rights, spec, arguments, session.Transaction.IsOpen);
+        var database = session.Transaction.SelectedDatabase ?? session.Database;
+        var refusal = Check(session.Account!.Rights, spec, arguments, database, session.Transaction.IsOpen);
         if (refusal.IsNone)
             return null;
+        if (refusal.Kind == RefusalKind.Database
+            && DatabaseCommands.CheckRange(spec, arguments, session.Server.Live.DatabaseCount) is { } outOfRange)
+            return outOfRange;
         Note(session, refusal, spec, arguments);
         return refusal.Tell(spec);
     }
 
     /// <summary>As <see cref="Refuse"/>, for a command that was queued when the user may have had other rules.
     /// </summary>
-    public static string? RefuseQueued(ConnectionSession session, QueuedCommand command)
+    public static string? RefuseQueued(ConnectionSession session, QueuedCommand command, int database)
     {
         if (session.Account is not { Rights.HasAll: false })
             return null;
         var arguments = command.Arguments.List;
-        var refusal = Check(session.Account.Rights, command.Spec, arguments, isNested: true);
+        var refusal = Check(session.Account.Rights, command.Spec, arguments, database, isNested: true);
         if (refusal.IsNone)
             return null;
         Note(session, refusal, command.Spec, arguments);
@@ -34,6 +38,7 @@ internal static class AccessCheck
             {
                 RefusalKind.Command => "no permission to execute the command or subcommand",
                 RefusalKind.Key => "no permission to touch the specified keys",
+                RefusalKind.Database => "no permission to access the database",
                 _ => "no permission to access one of the channels used as arguments",
             };
     }
@@ -42,17 +47,19 @@ internal static class AccessCheck
         Note(session, RefusalKind.Login, command, user);
 
     /// <summary>A nested command is part of a transaction or a script.</summary>
-    public static Refusal Check(UserRights rights, CommandSpec spec, ArgumentList arguments, bool isNested)
+    public static Refusal Check(
+        UserRights rights, CommandSpec spec, ArgumentList arguments, int database, bool isNested)
     {
-        var refusal = rights.Check(spec, arguments);
+        var selected = DatabaseSet.Of(database);
+        var refusal = rights.Check(spec, arguments, selected);
         // KEYS answers for all keys then; alone, the forbidden ones are left out.
-        return refusal.IsNone && isNested && spec.Name is "keys" or "scan" && !rights.HasAllKeys
+        return refusal.IsNone && isNested && spec.Name is "keys" or "scan" && !rights.HasAllKeysIn(selected)
             ? new Refusal(RefusalKind.Key, 1) : refusal;
     }
 
     public static string SubjectOf(Refusal refusal, CommandSpec spec, ArgumentList arguments) =>
-        refusal.Kind == RefusalKind.Command ? (refusal.Inner ?? spec).Name
-            : Encoding.Latin1.GetString(arguments[refusal.Index]);
+        refusal is { Kind: RefusalKind.Command } or { Kind: RefusalKind.Database, Index: 0 }
+            ? (refusal.Inner ?? spec).Name : Encoding.Latin1.GetString(arguments[refusal.Index]);
 
     public static void Note(
         ConnectionSession session, RefusalKind kind, string about, string user, string? context = null) =>

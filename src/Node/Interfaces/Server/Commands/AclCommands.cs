@@ -125,7 +125,8 @@ internal static class AclCommands
             request.Fail($"ERR Command '{RespErrorText.Show(command[0])}' not found");
         else if (!spec.TakesCount(command.Count))
             request.Fail(RespErrorText.WrongArity(spec.Name));
-        else if (new UserRights(account.User, AllCommands.Table).Check(spec, command) is { IsNone: false } refusal)
+        else if (new UserRights(account.User, AllCommands.Table).Check(spec, command, DatabaseSet.Of(session.Database))
+            is { IsNone: false } refusal)
             Tell(request, refusal, spec, command);
         else
             ConnectionCommands.Ok(request);
@@ -134,8 +135,11 @@ internal static class AclCommands
     private static void Tell(ClientRequest request, Refusal refusal, CommandSpec spec, ArgumentList command)
     {
         var about = RespErrorText.Show(command[refusal.Index]);
-        request.Reply.WriteBulk("This user has no permissions to " + refusal.Kind switch
+        var user = refusal.Kind == RefusalKind.Database
+            ? "User " + RespErrorText.Show(request.Arguments[2]) : "This user";
+        request.Reply.WriteBulk($"{user} has no permissions to " + refusal.Kind switch
         {
+            RefusalKind.Database => $"access database {about}",
             RefusalKind.Command => $"run the '{(refusal.Inner ?? spec).Name}' command",
             RefusalKind.Key => $"access the '{about}' key",
             _ => $"access the '{about}' channel",

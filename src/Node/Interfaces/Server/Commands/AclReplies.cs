@@ -22,7 +22,9 @@ internal static class AclReplies
             request.Complete();
             return;
         }
-        reply.WriteMapHeader(6);
+        // Some clients read the fields by their position, so only a user with such rules has the one for databases.
+        var hasDatabases = user.HasDatabaseRules;
+        reply.WriteMapHeader(hasDatabases ? 7 : 6);
         reply.WriteBulk("flags"u8);
         reply.WriteSetHeader(user.NeedsNoPassword ? 2 : 1);
         reply.WriteBulk(user.IsOn ? "on" : "off");
@@ -32,13 +34,13 @@ internal static class AclReplies
         reply.WriteArrayHeader(user.Passwords.Length);
         foreach (var password in user.Passwords)
             reply.WriteBulk(password.ToString());
-        WriteRules(reply, user.Root);
+        WriteRules(reply, user.Root, hasDatabases);
         reply.WriteBulk("selectors"u8);
         reply.WriteArrayHeader(user.Selectors.Length);
         foreach (var selector in user.Selectors)
         {
-            reply.WriteMapHeader(3);
-            WriteRules(reply, selector);
+            reply.WriteMapHeader(hasDatabases ? 4 : 3);
+            WriteRules(reply, selector, hasDatabases);
         }
         request.Complete();
     }
@@ -99,7 +101,7 @@ internal static class AclReplies
         reply.WriteBulk(entry.Client);
     }
 
-    private static void WriteRules(RespWriter reply, RuleSet rules)
+    private static void WriteRules(RespWriter reply, RuleSet rules, bool hasDatabases)
     {
         reply.WriteBulk("commands"u8);
         reply.WriteBulk(Encoding.Latin1.GetBytes(rules.TellCommands()));
@@ -107,6 +109,10 @@ internal static class AclReplies
         reply.WriteBulk(Encoding.Latin1.GetBytes(rules.TellKeys()));
         reply.WriteBulk("channels"u8);
         reply.WriteBulk(Encoding.Latin1.GetBytes(rules.TellChannels()));
+        if (!hasDatabases)
+            return;
+        reply.WriteBulk("databases"u8);
+        reply.WriteBulk(rules.Databases == DatabaseSet.None ? "" : rules.Databases.ToString());
     }
 
     private static void Write(ClientRequest request, IEnumerable<string> lines)

@@ -37,6 +37,9 @@ internal static class TransactionCommands
             request.Fail(error);
             return;
         }
+        if (request.Spec.Name == "select"
+            && ConnectionCommands.CheckSelect(session, request.Spec, request.Arguments.List, out var database) is null)
+            session.Transaction.SelectedDatabase = database;
         if (command is not null && request.Spec.Name == "info")
         {
             StatusReportCommand.Queue(session, request, command);

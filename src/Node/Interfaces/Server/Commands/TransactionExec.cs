@@ -1,3 +1,4 @@
+using System.Text;
 using ShardStore.Engine;
 using ShardStore.Node.Interfaces.Server.FanOuts;
 using ShardStore.Node.Interfaces.Server.Scripting;
@@ -80,8 +81,9 @@ internal static class TransactionExec
     {
         if (request.Connection.Called.Name != "exec" || !request.Reply.Written.StartsWith("-OOM "u8))
             return;
+        var refusal = Encoding.UTF8.GetString(request.Reply.Written[1..^2]);
         request.Reply.Clear();
-        request.Reply.WriteError(RespErrorText.ExecAbortedBy(MemoryLimit.Refusal));
+        request.Reply.WriteError(RespErrorText.ExecAbortedBy(refusal));
     }
 
     /// <summary>On the connection, before it sends the reply of EXEC: does what had to wait for the shard, unless the
@@ -101,13 +103,14 @@ internal static class TransactionExec
         DeferredCommands? deferred = null;
         var firstDeferred = DeferredCommands.FirstPosition(queue, hasWatches);
         var lastScript = queue.FindLastIndex(static command => command.Spec.IsScript || command.Spec.InnerAt > 0);
+        var database = request.Database;
         request.Arguments.Add(queue.Count);
         // A transaction that the replies of its local commands have made too large is refused when it is submitted.
         for (var i = 0; i < queue.Count && request.Arguments.ByteCount <= ReplicaHostOptions.CommandBytesMax; i++)
         {
             // A later script may be the one that is loaded here. Like EVAL, that only fills the cache.
             var mayDefer = i >= firstDeferred && (i > lastScript || queue[i].Spec.Name != "script|load");
-            if (!TryAddCommand(session, request, queue[i], mayDefer))
+            if (!TryAddCommand(session, request, queue[i], mayDefer, ref database))
                 (deferred ??= new(session, request)).Add(i, queue[i]);
         }
         if (deferred is null)
@@ -118,12 +121,12 @@ internal static class TransactionExec
 
     /// <summary>Returns false if it has added only a placeholder.</summary>
     private static bool TryAddCommand(
-        ConnectionSession session, ClientRequest request, QueuedCommand command, bool mayDefer)
+        ConnectionSession session, ClientRequest request, QueuedCommand command, bool mayDefer, ref int database)
     {
         var arguments = request.Arguments;
-        var refusal = AccessCheck.RefuseQueued(session, command)
+        var refusal = AccessCheck.RefuseQueued(session, command, database)
             ?? DatabaseCommands.CheckRange(command.Spec, command.Arguments.List, session.Server.Live.DatabaseCount);
-        if (refusal is null && command.Spec.Name == "select" && TryAddSelect(session, request, command))
+        if (refusal is null && command.Spec.Name == "select" && TryAddSelect(session, request, command, ref database))
             return true;
         if (refusal is null && command.Spec.Scope != CommandScope.Connection)
         {
@@ -150,12 +153,13 @@ internal static class TransactionExec
 
     /// <summary>The connection changes its database only if the transaction runs, so its next command must wait.
     /// </summary>
-    private static bool TryAddSelect(ConnectionSession session, ClientRequest request, QueuedCommand select)
+    private static bool TryAddSelect(
+        ConnectionSession session, ClientRequest request, QueuedCommand select, ref int selected)
     {
         if (!Features.Databases.IsEnabledAt(session.Map.Level)
             || ConnectionCommands.CheckSelect(session, select.Spec, select.Arguments.List, out var database) != null)
             return false;
-        DatabaseCommands.AddSelect(request.Arguments, database);
+        DatabaseCommands.AddSelect(request.Arguments, selected = database);
         (request.Connection.Afterwards ??= []).Add(() => session.Database = database);
         session.Hold();
         return true;
@@ -163,7 +167,7 @@ internal static class TransactionExec
 
     private static RespWriter AnswerHere(ConnectionSession session, QueuedCommand command, ClientRequest request)
     {
-        if (AccessCheck.RefuseQueued(session, command) is not { } refusal)
+        if (AccessCheck.RefuseQueued(session, command, session.Database) is not { } refusal)
             return RunHere(session, command, request.Reply.Protocol);
         var reply = new RespWriter();
         reply.WriteError(refusal);

@@ -73,7 +73,7 @@ internal sealed class ShardFanOut(
 
     protected override void Merge(RespWriter reply)
     {
-        if (_rights is { HasAllKeys: false } rights)
+        if (_rights is { } rights && !rights.HasAllKeysIn(DatabaseSet.Of(Parent.Database)))
             Parts.ForEach(part => RemoveHiddenKeys(part, rights));
         merge(this, reply);
     }
@@ -109,7 +109,7 @@ internal sealed class ShardFanOut(
             var start = at;
             var length = (int)ReadNumber(reply, ref at);
             at += length + 2;
-            if (!rights.MaySee(reply.AsSpan(at - 2 - length, length)))
+            if (!rights.MaySee(reply.AsSpan(at - 2 - length, length), DatabaseSet.Of(part.Database)))
                 continue;
             kept.WriteRaw(reply.AsSpan(start..at));
             count++;

@@ -24,7 +24,7 @@ internal sealed class SplitTransaction(ConnectionSession session, ClientRequest 
         foreach (var command in Session.Transaction.Take().Queue)
         {
             var part = AddPart(command.Spec, command.Arguments.List);
-            if (AccessCheck.RefuseQueued(Session, command) is { } refusal)
+            if (AccessCheck.RefuseQueued(Session, command, Session.Database) is { } refusal)
                 part.Fail(refusal);
             else
                 CommandDispatcher.ExecuteGuarded(Session, part);

@@ -88,16 +88,19 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
         base.Finish();
     }
 
-    protected override string? Authorize(CommandSpec spec, ArgumentList arguments, bool isDryRun)
+    protected override string? Authorize(CommandSpec spec, ArgumentList arguments, int database, bool isDryRun)
     {
         var rights = _account?.Rights ?? UserRights.None;
-        var refusal = rights.HasAll ? Refusal.None : AccessCheck.Check(rights, spec, arguments, isNested: true);
+        var refusal = rights.HasAll ? Refusal.None
+            : AccessCheck.Check(rights, spec, arguments, database, isNested: true);
         if (refusal.IsNone && !isDryRun)
             session.Server.Options.KeyUses?.OnScriptCommand(request, spec, arguments);
         if (refusal.IsNone)
             return null;
         if (!isDryRun && DeferredBytes < LoggedBytesMax)
             NoteRefusal(refusal.Kind, AccessCheck.SubjectOf(refusal, spec, arguments));
+        if (refusal.Kind == RefusalKind.Database)
+            return "ERR ACL failure in script: " + Refusal.NoDatabase;
         return "ERR The user executing the script " + refusal.Kind switch
         {
             RefusalKind.Command => "can't run this command or subcommand",

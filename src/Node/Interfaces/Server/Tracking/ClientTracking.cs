@@ -1,4 +1,5 @@
 using ShardStore.Engine;
+using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Resp;
 
@@ -93,7 +94,8 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
 
     public bool Wants(ChangeSource source, ReadOnlySpan<byte> key) =>
         source != (IsStandalone ? ChangeSource.Follower : ChangeSource.OtherNode)
-        && _connection?.Session.Account?.Rights is { } rights && (rights.HasAllKeys || rights.MaySee(key));
+        && _connection?.Session.Account?.Rights is { } rights
+        && rights.MaySee(key, mode == TrackingMode.Broadcast ? DatabaseSet.All : DatabaseSet.None);
 
     /// <summary>A follower does not know the writer, but on the standalone port the leader's report arrives too.
     /// </summary>

@@ -92,6 +92,8 @@ internal static class TrackingCommands
             added.Count > 0 && mode != TrackingMode.Broadcast, "ERR PREFIX option requires BCAST mode to be enabled");
         CommandException.ThrowIf(session.Tracking is { } current && current.Mode != mode,
             "ERR You can't switch the tracking mode before disabling tracking for this client");
+        CommandException.ThrowIf(mode == TrackingMode.Broadcast && session.Account?.Rights.MayTrackPrefixes != true,
+            "NOPERM BCAST reports the keys of all databases, but this user is restricted to some; omit BCAST");
         byte[][] prefixes = [.. (session.Tracking?.Prefixes ?? []).Union(
             mode == TrackingMode.Broadcast ? added.DefaultIfEmpty([]) : [], new KeyComparer())];
         CommandException.ThrowIf(prefixes.Length > PrefixesMax, $"ERR at most {PrefixesMax} prefixes can be tracked");
