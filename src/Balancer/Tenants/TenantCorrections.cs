@@ -18,7 +18,10 @@ public sealed class TenantCorrections(IReadOnlyList<TenantLoad> tenants, double 
     /// <summary>What the cluster must be able to serve now beyond what it does. Unit: ops/s.</summary>
     public double ShortfallOps => opsPerUnit * tenants.Sum(tenant => tenant.Shortfall);
 
-    public bool HasUnusedReservations => tenants.Any(tenant => tenant.Rules.ReservedUnits > tenant.Demand);
+    public bool HasUnusedReservations =>
+        tenants.Any(tenant => tenant.IsMeasured && tenant.Rules.ReservedUnits > tenant.Demand);
+
+    public bool AreAllMeasured => tenants.All(tenant => tenant.IsMeasured);
 
     /// <summary>Gives each shard its part of the corrections. An unused reservation overloads no shard.</summary>
     public ForecastRound OfShards(ForecastRound round, ReadOnlySpan<(int Id, int Slots)> shards)

@@ -14,8 +14,12 @@ public sealed record TenantLoad(TenantRules Rules, TenantSpread Spread, double D
     /// <summary>Null if its history does not end with that of the shards.</summary>
     public TenantForecasts? Forecasts { get; init; }
 
+    /// <summary>False in the first seconds of a tenant or a controller, when both rates are 0. The tenant may be using
+    /// its reservation already, so that must not be added to the load.</summary>
+    public bool IsMeasured { get; init; } = true;
+
     /// <summary>How much more than it gets now the cluster must be able to serve.</summary>
-    internal double Shortfall => Math.Max(Rules.ReservedUnits, Math.Min(Demand, Ceiling)) - Served;
+    internal double Shortfall => IsMeasured ? Math.Max(Rules.ReservedUnits, Math.Min(Demand, Ceiling)) - Served : 0;
 
     private double Ceiling => Rules.UnitsMax > 0 ? Rules.UnitsMax : double.PositiveInfinity;
 

@@ -1,3 +1,5 @@
+using Xunit;
+
 namespace ShardStore.Balancer.Tests;
 
 public sealed class TenantTests

@@ -82,6 +82,20 @@ public sealed class TenantPlanningTests
         Assert.EndsWith("including the reservations of tenants", Scaling.Target.Reason);
     }
 
+    [Fact]
+    public void A_reservation_that_is_in_use_never_counts_twice()
+    {
+        Run(minutes: 2);
+        SetPolicy(""", "reservedUnits": 2000""");
+        for (var second = 0; second < 5; second++)
+        {
+            _cluster.Decide();
+            Assert.Equal(3000 / OpsPerNode, Scaling.Input.Demand.Now, tolerance: 0.1);
+            Assert.Equal(3000 / OpsPerNode, Scaling.Input.Demand.Forecast.At(1, 0.5), tolerance: 0.1);
+            Serve();
+        }
+    }
+
     [Theory]
     [InlineData(0, 2000, 4, ScaleCause.Throttled)]
     [InlineData(1000, 1500, 3, ScaleCause.Placement)]

@@ -43,7 +43,7 @@ internal sealed class ScalePlanning(LoadKeeper loads)
     private const double MoveSeconds = 2;
 
     private readonly SizingSamples _samples = new();
-    private (long Step, long Samples, long Policy) _known;
+    private (long Step, long Samples, long Policy, bool HasTenantRates) _known;
     private StepForecast? _step;
     private ScaleOutlook? _last;
 
@@ -60,7 +60,7 @@ internal sealed class ScalePlanning(LoadKeeper loads)
         }
         _samples.AddLoad(snapshot);
         var known = (series.Select(shard => shard.History.LastStep).DefaultIfEmpty().Max(),
-            series.Sum(shard => (long)shard.History.Count), policy.Version);
+            series.Sum(shard => (long)shard.History.Count), policy.Version, tenants.Corrections.AreAllMeasured);
         if (known != _known)
             (_known, _step) = (known, series.Count > 0 ? ForecastStep(snapshot, series, forecast) : null);
         else if (policy.Scaling.Mode == ScalingMode.Recommend && IsCurrent(view, round))

@@ -28,16 +28,17 @@ internal sealed class TenantHistory(LoadKeeper loads, long unixMs)
             loads.Add(key with { Metric = LoadMetric.StoredBytes }, unixMs, totals.StoredBytes);
     }
 
-    /// <summary>The mean units per second of the last seconds.</summary>
-    public (double Demand, double Served) Present(int tenant) => Rates(tenant, 1, PresentSeconds).ToArray() is
-        [_, ..] seconds ? (seconds.Average(rates => rates.Demand), seconds.Average(rates => rates.Served)) : default;
+    /// <summary>The mean units per second of the last seconds, if any were measured.</summary>
+    public (double Demand, double Served)? Present(int tenant) => Rates(tenant, 1, PresentSeconds).ToArray() is
+        [_, ..] seconds ? (seconds.Average(rates => rates.Demand), seconds.Average(rates => rates.Served)) : null;
 
     /// <summary>Whether the cluster has recently served less than the tenant wanted and was allowed. Its real demand
     /// is then unknown. At its maximum, more demand would not count anyway.</summary>
     public bool WasThrottled(TenantRules tenant, double seconds)
     {
         var id = TenantRules.IdOf(tenant.Name);
-        return Rates(id, 60, seconds).Append(Present(id)).Any(rates => rates.Demand > ThrottledRatio * rates.Served
+        return Rates(id, 60, seconds).Append(Present(id) ?? default).Any(rates =>
+            rates.Demand > ThrottledRatio * rates.Served
             && (tenant.UnitsMax == 0 || rates.Served < AtMaximumShare * tenant.UnitsMax));
     }
 

@@ -61,8 +61,12 @@ internal sealed class TenantPlanning(LoadKeeper loads, DemandSeries shardSeries)
         foreach (var (id, rules) in tenants)
         {
             _spreads[id].Observe([.. rows[id]]);
-            var (demand, served) = history.Present(id);
-            all.Add(new(rules, _spreads[id], demand, served) { Forecasts = forecasts.GetValueOrDefault(id) });
+            var present = history.Present(id);
+            all.Add(new TenantLoad(rules, _spreads[id], present?.Demand ?? 0, present?.Served ?? 0)
+            {
+                IsMeasured = present is not null,
+                Forecasts = forecasts.GetValueOrDefault(id),
+            });
             var outlook = TenantOutlook.Of(all[^1], unixMs, policy.Policy.Triggers.HorizonMinutes);
             outlooks.Add(rules.HasDatabases && view.Tenants.Totals.TryGetValue(id, out var totals)
                 ? outlook.WithStorage(history.StorageTrends(id), totals.StoredBytes, unixMs)
