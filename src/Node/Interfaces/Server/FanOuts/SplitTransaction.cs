@@ -13,7 +13,7 @@ internal sealed class SplitTransaction(ConnectionSession session, ClientRequest 
 
     /// <summary>A client that uses WATCH certainly relies on atomicity.</summary>
     public static bool IsAllowed(ConnectionSession session) =>
-        session.IsStandalone && session.Server.Live.SplitsTransactions && !session.Transaction.HasWatches;
+        session.IsStandalone && session.SplitsTransactions && !session.Transaction.HasWatches;
 
     /// <summary>Other commands behave differently outside a transaction, or wait for the ones before them.</summary>
     public static bool Covers(QueuedCommand command) =>
@@ -24,7 +24,7 @@ internal sealed class SplitTransaction(ConnectionSession session, ClientRequest 
         foreach (var command in Session.Transaction.Take().Queue)
         {
             var part = AddPart(command.Spec, command.Arguments.List);
-            if (AccessCheck.RefuseQueued(Session, command) is { } refusal)
+            if (AccessCheck.RefuseQueued(Session, command, Session.Database) is { } refusal)
                 part.Fail(refusal);
             else
                 CommandDispatcher.ExecuteGuarded(Session, part);
