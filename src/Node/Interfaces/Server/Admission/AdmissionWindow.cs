@@ -33,6 +33,7 @@ internal sealed class AdmissionWindow(Func<long> wallMs)
     private const double WritePerReadLatency = 2.5;
 
     private const long ProbePeriodMs = 4_000;
+    private const int DrainIntervals = 3;
     private const long QuietMicros = 1_000_000;
     private const long OverdueMicrosMin = 100_000;
 
@@ -50,6 +51,7 @@ internal sealed class AdmissionWindow(Func<long> wallMs)
     private long _periodEndMicros;
     private long _probeStartMicros = long.MaxValue;
     private bool _isProbing;
+    private int _drainedIntervals;
 
     // The units in flight that were admitted in this epoch and in the one before. Older ones are overdue.
     private long _recentUnits;
@@ -138,8 +140,9 @@ internal sealed class AdmissionWindow(Func<long> wallMs)
 
     private void EndInterval(long nowMicros)
     {
-        // With the smallest window there is no queue left to drain.
-        if (_limit <= UnitsMin && Lateness > 1)
+        // Replies that stay late with the smallest window show that the disk or the network has become slower.
+        _drainedIntervals = _limit <= UnitsMin && Lateness > 1 ? _drainedIntervals + 1 : 0;
+        if (_drainedIntervals > DrainIntervals)
             (_ofPeriod, _ofLastPeriod) = (Fastest.None, Fastest.None);
         else if (nowMicros >= _periodEndMicros)
             (_ofLastPeriod, _ofPeriod) = (_ofPeriod, Fastest.None);
@@ -153,7 +156,7 @@ internal sealed class AdmissionWindow(Func<long> wallMs)
         TargetMicros = (long)Math.Min(Math.Max(wanted, unavoidable), TargetMicrosMax);
         Lateness = _sampledUnits == 0 ? 0 : (double)_sampledMicros / _sampledUnits / TargetMicros;
         Resize();
-        if (_wasFull && unavoidable > wanted && !_isProbing)
+        if (_wasFull && !_isProbing)
             _probeStartMicros = nowMicros + (1000 * (ProbePeriodMs - (wallMs() % ProbePeriodMs)));
         (_sampledUnits, _sampledMicros, _wasFull, _ofInterval) = (0, 0, false, Fastest.None);
         _intervalEndMicros = nowMicros + (2 * TargetMicros);

@@ -1,0 +1,207 @@
+using System.Collections.Immutable;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Interfaces.Server.Admission;
+using ShardStore.Resp;
+using ShardStore.Simulation.Clients;
+using ShardStore.Simulation.Nodes;
+using Xunit;
+
+namespace ShardStore.Simulation.Tests;
+
+/// <summary>The tenant slow is delayed above its maximum, and the tenant strict gets errors. The keys a and b are in
+/// different shards.</summary>
+public sealed class TenantRateTests
+{
+    private const int UnitsMax = 400;
+    private const long Second = 1_000_000;
+    private const string Throttled = "SHARDSTORE.THROTTLED tenant 'strict' exceeds its 400 units/s; retry later";
+
+    private readonly CalmCluster _calm = new();
+
+    public TenantRateTests()
+    {
+        var users = ImmutableSortedDictionary.CreateRange(
+            ((string[])["default", "slow", "strict"]).Select(name => KeyValuePair.Create(name, "on nopass ~* +@all")));
+        Cluster.Node(1).OnLoop(core => core.Meta.Propose(new SetUsers(users, Replaces: 0), _ => { }));
+        SetMaximum(UnitsMax);
+    }
+
+    private SimulatedCluster Cluster => _calm.Cluster;
+
+    [Fact]
+    public void A_maximum_follows_the_load_to_another_node_although_the_controller_fails()
+    {
+        var controller = Cluster.Nodes.First(node => node.Core!.Meta.IsLeader);
+        var others = Cluster.Nodes.Where(node => node != controller).ToArray();
+        var before = new Load(Connect(others[0], "slow"), "GET a");
+        _calm.Run(2 * Second);
+        Assert.InRange(RateOf(2 * Second, before), 0.9 * UnitsMax, 1.1 * UnitsMax);
+
+        before.Stop();
+        controller.Crash(losesPower: false, "failover");
+        var after = new Load(Connect(others[1], "slow"), "GET a");
+        _calm.Run(5 * Second);
+        Assert.InRange(RateOf(2 * Second, after), 0.9 * UnitsMax, 1.1 * UnitsMax);
+    }
+
+    /// <summary>The tenant always waits somewhere in its transactions, which use the keys of the other client.
+    /// </summary>
+    [Fact]
+    public void A_maximum_holds_through_failovers_moves_and_splits_and_blocks_no_transaction()
+    {
+        const string transfer = "MULTI;INCR a;DECR b;EXEC";
+        const double unitsPerCommand = (2 + (2 * RequestUnits.Write)) / 4.0;
+        Load[] slow = [.. ((int[])[1, 1, 2]).Select(node => new Load(Connect(Cluster.Node(node), "slow"), transfer))];
+        var (moves, reshards) = (new MovePlan(Cluster), new ReshardPlan(Cluster));
+        var other = new Load(Connect(Cluster.Node(1), "default"), "MULTI;INCR b;DECR a;EXEC", depth: 1);
+        _calm.Run(2 * Second);
+        moves.Start();
+        reshards.Start();
+        foreach (var victim in (SimulatedNode[])[Cluster.Node(3), Cluster.Node(4)])
+        {
+            victim.Crash(losesPower: false, "failover");
+            Assert.InRange(RateOf(3 * Second, slow) * unitsPerCommand, 0, 1.35 * UnitsMax);
+            victim.Start();
+            Assert.InRange(RateOf(3 * Second, slow) * unitsPerCommand, 0, 1.35 * UnitsMax);
+        }
+        moves.Stop();
+        reshards.Stop();
+        _calm.WaitUntil(() => _calm.IsAtRest);
+        _calm.Run(2 * Second);
+        Assert.InRange(RateOf(3 * Second, slow) * unitsPerCommand, 0.9 * UnitsMax, 1.1 * UnitsMax);
+        Assert.InRange(RateOf(Second, other), 4, double.MaxValue);
+
+        Load[] all = [.. slow, other];
+        Array.ForEach(all, load => load.Stop());
+        _calm.WaitUntil(() => all.All(load => load.Connection.IsIdle));
+        var balances = Call(other.Connection, "GET a", "GET b");
+        Assert.Equal(0, balances.Sum(text => int.Parse(text!, provider: null)));
+        var state = Cluster.Node(1).Core!.Meta.State;
+        Assert.Contains(state.Reshards.Records.Values, each => each.Stage == ReshardStage.Done);
+        Assert.Contains(state.Migrations.Values, each => each.Stage == MigrationStage.Done);
+    }
+
+    [Fact]
+    public void A_tenant_in_debt_can_log_in_and_check_health_and_resumes_when_its_maximum_is_lifted()
+    {
+        var waiting = Connect(Cluster.Node(1), "slow");
+        Call(waiting, $"SETRANGE a {4 << 20} x", "GET a");
+        waiting.Send(["GET", "b"], _ => { });
+        var startMicros = _calm.World.NowMicros;
+        Assert.Equal(["PONG", "OK"], Call(Connect(Cluster.Node(1), "slow"), "PING", "SELECT 1"));
+        Assert.Equal(["OK"], Call(Connect(Cluster.Node(1), "default"), "SET b 1"));
+        Assert.InRange(_calm.World.NowMicros - startMicros, 0, Second);
+        _calm.Run(2 * Second);
+        Assert.False(waiting.IsIdle);
+
+        SetMaximum(0);
+        Assert.True(waiting.IsIdle);
+    }
+
+    [Fact]
+    public void Errors_never_hit_the_state_of_a_connection_or_a_part_of_a_transaction()
+    {
+        var client = Connect(Cluster.Node(1), "strict");
+        Assert.DoesNotContain(Throttled, Call(client, ["MULTI", .. Enumerable.Repeat("INCR a", 200), "EXEC"]));
+
+        var replies = Call(client, "GET a", "SELECT 0", "MULTI", "INCR a", "INCR a", "EXEC", "PING");
+        Assert.Equal([Throttled, "OK", "OK", Throttled, Throttled], replies[..5]);
+        Assert.StartsWith("EXECABORT", replies[5], StringComparison.Ordinal);
+        Assert.Equal("PONG", replies[6]);
+
+        // Refused requests add no debt, so a client that keeps trying still gets its rate.
+        var load = new Load(client, "GET a", depth: 8);
+        _calm.Run(4 * Second);
+        Assert.InRange(RateOf(2 * Second, load), 0.9 * UnitsMax, 1.1 * UnitsMax);
+        load.Stop();
+        _calm.Run(Second);
+        Assert.Equal(["200"], Call(client, "GET a"));
+    }
+
+    [Fact]
+    public void A_light_client_on_another_node_shortens_the_queues_of_bulk_loads()
+    {
+        var node = Cluster.Node(1);
+        SetMaximum(0);
+        var watch = node.Server!.Admission.Watch;
+        Assert.True(IsBulkOnlyAfterWaiting());
+        Call(Connect(Cluster.Node(2), "default"), "GET a");
+        Assert.False(IsBulkOnlyAfterWaiting());
+        _calm.Run(BulkWatch.LightMemoryMicros + Second);
+        Assert.True(IsBulkOnlyAfterWaiting());
+
+        bool IsBulkOnlyAfterWaiting()
+        {
+            watch.OnWaiting(node.Clock.Reading);
+            _calm.Run(Second / 2);
+            return watch.IsBulkOnly(node.Clock.Reading);
+        }
+    }
+
+    private static ClientConnection Connect(SimulatedNode node, string user)
+    {
+        var connection = new ClientConnection(node, isStandalone: true);
+        connection.Configure("AUTH", user, "any");
+        return connection;
+    }
+
+    private void SetMaximum(int unitsMax)
+    {
+        var policy = new SetPolicy($$"""
+            {"tenants": [{"name": "slow", "users": ["slow"], "unitsMax": {{unitsMax}} },
+                {"name": "strict", "users": ["strict"], "unitsMax": {{unitsMax}}, "excess": "error"}]}
+            """);
+        Cluster.Node(1).OnLoop(core => core.Meta.Propose(policy, result => Assert.True(result.Ok, result.Error)));
+        _calm.Run(Second);
+    }
+
+    private string?[] Call(ClientConnection connection, params string[] lines)
+    {
+        var replies = new List<string?>();
+        foreach (var line in lines)
+            connection.Send(line.Split(' '), reply => replies.Add(reply?.Text));
+        _calm.WaitUntil(() => connection.IsIdle);
+        return [.. replies];
+    }
+
+    /// <summary>Returns the replies per second that are not errors.</summary>
+    private double RateOf(long micros, params Load[] loads)
+    {
+        var before = loads.Sum(load => load.Served);
+        _calm.Run(micros);
+        return (loads.Sum(load => load.Served) - before) * 1e6 / micros;
+    }
+
+    /// <summary>Keeps a number of copies of some commands in progress.</summary>
+    private sealed class Load
+    {
+        private readonly string[][] _commands;
+        private bool _isStopped;
+
+        public Load(ClientConnection connection, string commands, int depth = 16)
+        {
+            (Connection, _commands) = (connection, [.. commands.Split(';').Select(line => line.Split(' '))]);
+            for (var i = 0; i < depth; i++)
+                Send();
+        }
+
+        public ClientConnection Connection { get; }
+
+        public int Served { get; private set; }
+
+        public void Stop() => _isStopped = true;
+
+        private void Send()
+        {
+            foreach (var command in _commands)
+                Connection.Send(command, reply => OnReply(reply, isLast: command == _commands[^1]));
+        }
+
+        private void OnReply(RespReply? reply, bool isLast)
+        {
+            Served += reply is { IsError: false } ? 1 : 0;
+            if (isLast && !_isStopped && Connection.IsOpen)
+                Send();
+        }
+    }
+}
