@@ -47,7 +47,9 @@ internal sealed class AdmissionWindow(Func<long> wallMs)
 
     private Fastest _ofInterval = Fastest.None;
     private Fastest _ofPeriod = Fastest.None;
-    private Fastest _ofLastPeriod = Fastest.None;
+
+    // It starts at zero, because the first requests may already meet a queue.
+    private Fastest _ofLastPeriod;
     private long _periodEndMicros;
     private long _probeStartMicros = long.MaxValue;
     private bool _isProbing;
@@ -144,7 +146,7 @@ internal sealed class AdmissionWindow(Func<long> wallMs)
         _drainedIntervals = _limit <= UnitsMin && Lateness > 1 ? _drainedIntervals + 1 : 0;
         if (_drainedIntervals > DrainIntervals)
             (_ofPeriod, _ofLastPeriod) = (Fastest.None, Fastest.None);
-        else if (nowMicros >= _periodEndMicros)
+        else if (nowMicros >= _periodEndMicros && _ofPeriod != Fastest.None)
             (_ofLastPeriod, _ofPeriod) = (_ofPeriod, Fastest.None);
         if (_ofPeriod == Fastest.None)
             _periodEndMicros = nowMicros + (ProbePeriodMs * 1000);
