@@ -66,14 +66,13 @@ public sealed class TenantRateTests
         }
         moves.Stop();
         reshards.Stop();
-        _calm.WaitUntil(() => _calm.IsAtRest);
-        _calm.Run(2 * Second);
+        _calm.Run(4 * Second);
         Assert.InRange(RateOf(3 * Second, slow) * unitsPerCommand, 0.9 * UnitsMax, 1.1 * UnitsMax);
         Assert.InRange(RateOf(Second, other), 4, double.MaxValue);
 
         Load[] all = [.. slow, other];
         Array.ForEach(all, load => load.Stop());
-        _calm.WaitUntil(() => all.All(load => load.Connection.IsIdle));
+        _calm.WaitUntil(() => all.All(load => load.Connection.IsIdle) && _calm.IsAtRest);
         var balances = Call(other.Connection, "GET a", "GET b");
         Assert.Equal(0, balances.Sum(text => int.Parse(text!, provider: null)));
         var state = Cluster.Node(1).Core!.Meta.State;
@@ -84,8 +83,9 @@ public sealed class TenantRateTests
     [Fact]
     public void A_tenant_in_debt_can_log_in_and_check_health_and_resumes_when_its_maximum_is_lifted()
     {
+        SetMaximum(20);
         var waiting = Connect(Cluster.Node(1), "slow");
-        Call(waiting, $"SETRANGE a {4 << 20} x", "GET a");
+        Call(waiting, $"SETRANGE a {128 << 10} x", "GET a");
         waiting.Send(["GET", "b"], _ => { });
         var startMicros = _calm.World.NowMicros;
         Assert.Equal(["PONG", "OK"], Call(Connect(Cluster.Node(1), "slow"), "PING", "SELECT 1"));
