@@ -39,7 +39,7 @@ internal static class ColumnHelp
             ("demand", "The same, plus an estimate of what delayed clients would have sent."),
             ("max, reserved", "The maximum and the reserved units per second."),
             ("peak", "The highest demand that is forecast within the policy's horizon."),
-            ("p99", "The 99th percentile of request latency on the slowest node."),
+            ("p99", "The 99th percentile of request latency on the slowest node, without the delay."),
             ("delay", "The time for which its connections are delayed per second, summed over all of them."),
             ("stored, quota", "The size of one replica of its databases, and its limit."),
             ("full at", "When the data is expected to reach the quota."),
