@@ -36,4 +36,5 @@ public enum ControlKind : byte
     TraceTransactions = 31,
     ReleaseClients = 40,
     ReportTenants = 41,
+    HasLightClients = 45,
 }
