@@ -42,6 +42,10 @@ internal static class RecordCodec
         Crc32C.Finish(Crc32C.Append(
             Crc32C.Append(Crc32C.Seed, head[..(HeaderBytes + 8)]), storedKey));
 
+    /// <inheritdoc cref="RecordTag.OwnedBytes"/>
+    public static long OwnedBytes(in RecordHeader header, ReadOnlySpan<byte> stored) =>
+        header.Format == FormatWhole ? RecordTag.OwnedBytes(header.Stamp.Sequence, stored[HeaderBytes..]) : 0;
+
     public static int PartsOf(int valueBytes) =>
         valueBytes <= PartBytesMax ? 0 : (valueBytes + PartBytesMax - 1) / PartBytesMax;
 }
@@ -71,10 +75,6 @@ internal readonly record struct RecordHeader(byte Format, RecordStamp Stamp, uin
         header = new RecordHeader((byte)format, stamp, crc, value.Length, 0);
         return RecordHash.Crc(stamp, storedKey[1..], value) == crc;
     }
-
-    /// <inheritdoc cref="RecordTag.OwnedBytes"/>
-    public long OwnedBytes(ReadOnlySpan<byte> stored) =>
-        Format == RecordCodec.FormatWhole ? RecordTag.OwnedBytes(Stamp.Sequence, stored[RecordCodec.HeaderBytes..]) : 0;
 
     private static bool TryReadHead(ReadOnlySpan<byte> storedKey, ReadOnlySpan<byte> stored, RecordStamp stamp,
         uint crc, out RecordHeader header)

@@ -73,7 +73,8 @@ public abstract class ScriptCall
     internal void Use(int slot) => Slots = (Math.Min(Slots.Lowest, slot), Math.Max(Slots.Highest, slot));
 
     /// <summary>Returns null if the user may call the command, and otherwise the error.</summary>
-    protected internal abstract string? Authorize(CommandSpec spec, ArgumentList arguments, int database, bool isDryRun);
+    protected internal abstract string? Authorize(
+        CommandSpec spec, ArgumentList arguments, int database, bool isDryRun);
 
     /// <summary>Executes a command that does not run on a shard. Returns false if that is not supported.</summary>
     /// <exception cref="CommandException">The command fails for a reason that Redis does not have.</exception>

@@ -46,8 +46,10 @@ internal sealed class DatabaseSizes(ShardLog log, long[]? known)
     /// </summary>
     public void Measure(in RawRecord record, in RecordHeader header)
     {
-        if (record.IsKey && Awaits(record.Address))
-            Add(header.Stamp.Space, record.Key.Length - 1 + header.ValueBytes + header.OwnedBytes(record.Value));
+        if (!record.IsKey || !Awaits(record.Address))
+            return;
+        long valueBytes = header.ValueBytes + RecordCodec.OwnedBytes(header, record.Value);
+        Add(header.Stamp.Space, record.Key.Length - 1 + valueBytes);
     }
 
     /// <summary>Measures one page, which may have to be read from disk.</summary>

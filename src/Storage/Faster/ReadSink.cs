@@ -45,7 +45,7 @@ internal sealed class ReadSink
         Header = header;
         if (IsDamaged)
             return;
-        OwnedBytes = header.OwnedBytes(stored);
+        OwnedBytes = RecordCodec.OwnedBytes(header, stored);
         ReadOnlySpan<byte> value = stored[RecordCodec.HeaderBytes..];
         if (header.Format == RecordCodec.FormatPart && !PartInto.IsEmpty)
         {
