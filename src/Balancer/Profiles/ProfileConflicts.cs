@@ -89,7 +89,7 @@ internal static class ProfileConflicts
                 if (Overlap(earlier[i].Spans, later[j].Spans))
                 {
                     throw new PolicyException(later[j].Path, $"'{later[j].Name}' overlaps with "
-                        + $"'{earlier[i].Name}' ({earlier[i].Path}) for the same shard or tenant; keep only one of them");
+                        + $"'{earlier[i].Name}' ({earlier[i].Path}) for the same load; keep only one of them");
                 }
             }
         }

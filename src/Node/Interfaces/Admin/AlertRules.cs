@@ -59,7 +59,9 @@ internal static class AlertRules
             yield return alert;
         foreach (var alert in BalancingAlerts.Of(reading, round).Concat(ScalingViews.Alerts(reading, round?.Scaling)))
             yield return alert;
-        foreach (var alert in round is null ? [] : OfForecast(reading, round).Concat(TenantViews.Alerts(reading, round)))
+        foreach (var alert in round is null ? [] : TenantViews.Alerts(reading, round))
+            yield return alert;
+        foreach (var alert in round is null ? [] : OfForecast(reading, round))
             yield return alert;
     }
 
