@@ -64,8 +64,8 @@ internal sealed record SessionArguments
             && parsed.MoveMegabytes == 0 && parsed.Ramps == 0 && parsed.Shortages.Count == 0
             && parsed.TenantTrials.Count == 0 && !parsed.Foresight && !parsed.Compare)
         {
-            problem = "none of --nemesis, --failover, --soak, --move-speed, --ramp, --scarce, --tenants, --foresight and "
-                + $"--compare is given; {Usage}";
+            problem = "none of --nemesis, --failover, --soak, --move-speed, --ramp, --scarce, --tenants, "
+                + $"--foresight and --compare is given; {Usage}";
         }
         if (problem.Length == 0 && parsed.Record && parsed.Ramps + parsed.Shortages.Count + parsed.TenantTrials.Count > 0)
             problem = $"--record: --ramp, --scarce and --tenants only print what they find; {Usage}";
