@@ -5,9 +5,6 @@ namespace ShardStore.Engine;
 /// <summary>The commands that run on a shard. Only these can appear in a log entry.</summary>
 public static class ShardCommands
 {
-    /// <summary>The release of Redis whose behavior the commands follow.</summary>
-    public const string RedisVersion = "7.0.15";
-
     /// <summary>The longest key that a store accepts.</summary>
     public const int KeyBytesMax = 65_535;
 
@@ -16,6 +13,9 @@ public static class ShardCommands
 
     /// <summary>The latest expiry time of a hash field. Unit: Unix milliseconds.</summary>
     public const long FieldExpireAtMsMax = FieldExpiryCommands.ExpireAtMsMax;
+
+    /// <summary>The newest release of Redis whose core commands and reply fields are implemented.</summary>
+    public static Version RedisVersion { get; } = new(8, 0, 5);
 
     public static CommandTable Table { get; } = new(
         extended: null, ("string", StringCommands.All), ("string", RangeCommands.All), ("string", CounterCommands.All),

@@ -29,7 +29,7 @@ internal static class BloomCommands
 
     private static void Reserve(ShardContext context, ArgumentList arguments)
     {
-        var (options, filter) = (BloomOptions.OfReserve(arguments), Open(context, arguments[1]));
+        var (options, filter) = (BloomOptions.OfReserve(arguments, context.Level), Open(context, arguments[1]));
         CommandException.ThrowIf(filter.LayerCount > 0, "ERR item exists");
         Create(filter, arguments[1], options);
         context.Reply.WriteOk();

@@ -15,7 +15,7 @@ internal readonly record struct BloomOptions(double ErrorRate, long Capacity, in
     public BloomLayer FirstLayer =>
         BloomLayer.For(Capacity, Math.Min(ErrorRate, ErrorRateMax) * (Expansion == 0 ? 1 : BloomFilter.Tightening));
 
-    public static BloomOptions OfReserve(ArgumentList arguments)
+    public static BloomOptions OfReserve(ArgumentList arguments, int level)
     {
         Token.CheckCount(arguments, 7, "bf.reserve");
         var rate = Score.Parse(arguments[2], Features.BloomFilters.Level, "ERR bad error rate");
@@ -24,6 +24,8 @@ internal readonly record struct BloomOptions(double ErrorRate, long Capacity, in
         CommandException.ThrowIf(capacity is < 1 or > CapacityMax, "ERR capacity must be in the range [1, 1073741824]");
         var isFixed = Token.IndexOf(arguments, 4, "NONSCALING"u8) >= 0;
         var at = Token.IndexOf(arguments, 4, "EXPANSION"u8) + 1;
+        var expected = 4 + (isFixed ? 1 : 0) + (at > 0 ? 2 : 0);
+        CommandException.ThrowIf(arguments.Count > expected && Features.SurplusArguments.IsEnabledAt(level));
         if (at == 0)
             return new(rate, capacity, isFixed ? 0 : Default.Expansion);
         CommandException.ThrowIf(at == arguments.Count, "ERR no expansion");

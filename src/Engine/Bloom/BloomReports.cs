@@ -34,7 +34,7 @@ internal static class BloomReports
             first++;
         if (first == s_fields.Length)
         {
-            WriteValkeyField(reply, filter, arguments[2]);
+            WriteValkeyField(context, filter, arguments[2]);
             return;
         }
         var (count, hasLabels) = (isWhole ? s_fields.Length : 1, isWhole || reply.Protocol >= 3);
@@ -53,15 +53,15 @@ internal static class BloomReports
         }
     }
 
-    private static void WriteValkeyField(RespWriter reply, BloomFilter filter, ReadOnlySpan<byte> option)
+    private static void WriteValkeyField(ReadContext context, BloomFilter filter, ReadOnlySpan<byte> option)
     {
         var scales = filter.Expansion > 0;
         if (Token.Is(option, "ERROR"u8))
-            reply.WriteScore(filter[0].ErrorRate / (scales ? BloomFilter.Tightening : 1));
+            context.WriteScore(filter[0].ErrorRate / (scales ? BloomFilter.Tightening : 1));
         else if (scales && Token.Is(option, "TIGHTENING"u8))
-            reply.WriteScore(BloomFilter.Tightening);
+            context.WriteScore(BloomFilter.Tightening);
         else if (scales && Token.Is(option, "MAXSCALEDCAPACITY"u8))
-            reply.WriteInteger(BloomOptions.ScaledCapacity(filter[0], filter.Expansion));
+            context.Reply.WriteInteger(BloomOptions.ScaledCapacity(filter[0], filter.Expansion));
         else
             throw new CommandException("Invalid information value");
     }

@@ -39,6 +39,9 @@ public enum CommandFlags
     /// COMMAND does not list it.</summary>
     Unsupported = 1 << 18,
 
+    /// <summary>Reports how its key has been used, which only the key's leader knows.</summary>
+    ReportsUsage = 1 << 22,
+
     /// <summary>Runs Lua code, so whether it writes is known only afterwards.</summary>
     Script = 1 << 26,
     /// <summary>An argument may be the number of a database.</summary>

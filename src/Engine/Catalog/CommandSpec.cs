@@ -35,9 +35,6 @@ public record CommandSpec(string Name, int Arity, CommandFlags Flags, string Sum
 
     public CommandSpec[] Subcommands { get; init; } = [];
 
-    /// <summary>The lines that a HELP subcommand prints.</summary>
-    public string[] Usages { get; private init; } = [];
-
     /// <summary>For a command that wraps another one, the index at which that one begins.</summary>
     public int InnerAt { get; init; }
 
@@ -48,8 +45,6 @@ public record CommandSpec(string Name, int Arity, CommandFlags Flags, string Sum
     /// <summary>Older releases have a fixed arity for the command, so they must not get its optional arguments.
     /// </summary>
     public bool HadFixedArity { get; init; }
-
-    public string Since { get; init; } = "1.0.0";
 
     /// <summary>The table fills in the group of the row's family, unless the row names another.</summary>
     public string Group { get; init; } = "";
@@ -72,8 +67,8 @@ public record CommandSpec(string Name, int Arity, CommandFlags Flags, string Sum
     /// <summary>The first argument is the only key.</summary>
     public bool HasSingleKey => Keys is [{ Index: 1, Last: 0, IsFixed: true }];
 
-    public static CommandSpec Help(string container, params string[] usages) =>
-        new(container + "|help", 2, CommandFlags.Loading | CommandFlags.Stale) { Group = "server", Usages = usages };
+    public static CommandSpec Help(string container) =>
+        new(container + "|help", 2, CommandFlags.Loading | CommandFlags.Stale) { Group = "server" };
 
     public bool Has(CommandFlags flag) => (Flags & flag) != 0;
 

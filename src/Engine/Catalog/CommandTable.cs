@@ -23,7 +23,15 @@ public sealed class CommandTable
         List<CommandSpec> all = [.. extended?.WithSubcommands ?? []];
         var ordinal = all.Count;
         foreach (var (group, rows) in families)
-            all.AddRange(rows.Select(row => Complete(row, group)).SelectMany(row => row.Subcommands.Prepend(row)));
+        {
+            foreach (var row in rows.Select(row => Complete(row, group)))
+            {
+                all.AddRange(row.Subcommands.Prepend(row));
+                // The server may add a subcommand to a container of the engine.
+                if (row.Name.Split('|') is [var name, _] && all.FindIndex(each => each.Name == name) is var at)
+                    all[at] = all[at] with { Subcommands = [.. all[at].Subcommands, row] };
+            }
+        }
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(ordinal, OrdinalMax);
         WithSubcommands = all;
         var byName = all.Where(row => !row.Name.Contains('|')).ToDictionary(row => row.Name, StringComparer.Ordinal);

@@ -37,6 +37,21 @@ internal static class CollectionRows
 
     public static CommandSpec On(this CommandSpec row, params KeySpec[] keys) => row with { Keys = keys };
 
+    /// <summary>Limits the number of arguments of a command whose arity is only a minimum.</summary>
+    public static CommandSpec AtMost(this CommandSpec row, int count)
+    {
+        return row.OnKeys is { } read ? row with { OnKeys = Checked(read) }
+            : row with { OnShard = Checked(row.OnShard!) };
+
+        Action<T, ArgumentList> Checked<T>(Action<T, ArgumentList> handler)
+            where T : ReadContext => (context, arguments) =>
+        {
+            if (Features.SurplusArguments.IsEnabledAt(context.Level))
+                Token.CheckCount(arguments, count, row.Name);
+            handler(context, arguments);
+        };
+    }
+
     /// <summary>Makes commands wait for a feature.</summary>
     public static CommandSpec[] Gate(this Feature feature, params CommandSpec[] rows) =>
         Array.ConvertAll(rows, row => row with { Level = feature.Level });

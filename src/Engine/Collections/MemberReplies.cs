@@ -128,6 +128,6 @@ internal readonly struct MemberReplies(ReadContext context, Collection collectio
         if (collection.Type == KeyType.Hash)
             context.WriteElement(Fields[rank].Value);
         else
-            context.Reply.WriteScore(Score.Decode(collection.Elements[rank].Value), isScoreText);
+            context.WriteScore(Score.Decode(collection.Elements[rank].Value), isScoreText);
     }
 }

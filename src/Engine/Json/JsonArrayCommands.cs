@@ -37,8 +37,9 @@ internal static class JsonArrayCommands
     {
         Token.CheckCount(arguments, 4, "json.arrpop");
         using var call = JsonCall.Begin(context, arguments);
-        // RedisJSON also pops the last element if the index is not a number.
-        var index = arguments.Count > 3 && Token.TryInteger(arguments[3], out var given) ? given : -1;
+        // Older releases pop the last element if the index is not a number, such as a second path.
+        var index = arguments.Count > 3 && (Features.SurplusArguments.IsEnabledAt(context.Level)
+            || Token.TryInteger(arguments[3], out _)) ? Index(arguments[3]) : -1;
         call.Edit(arguments[1], new Removal(index), "json.arrpop"u8);
     }
 

@@ -8,12 +8,12 @@ namespace ShardStore.Engine;
 internal static class JsonInspectCommands
 {
     public static CommandSpec[] All => Features.Json.Gate(
-        Read("json.type", -2, Slow, Type, "Get the types of JSON values"),
-        Read("json.strlen", -2, Slow, StringLength, "Get the lengths of JSON strings"),
-        Read("json.arrlen", -2, Slow, ArrayLength, "Get the lengths of JSON arrays"),
+        Read("json.type", -2, Slow, Type, "Get the types of JSON values").AtMost(3),
+        Read("json.strlen", -2, Slow, StringLength, "Get the lengths of JSON strings").AtMost(3),
+        Read("json.arrlen", -2, Slow, ArrayLength, "Get the lengths of JSON arrays").AtMost(3),
         Read("json.arrindex", -4, Slow, IndexOf, "Find a value in JSON arrays"),
-        Read("json.objlen", -2, Slow, ObjectLength, "Count the members of JSON objects"),
-        Read("json.objkeys", -2, Slow, Names, "Get the names in JSON objects"),
+        Read("json.objlen", -2, Slow, ObjectLength, "Count the members of JSON objects").AtMost(3),
+        Read("json.objkeys", -2, Slow, Names, "Get the names in JSON objects").AtMost(3),
         new("json.debug", -2, CommandFlags.None, "Measure JSON values")
         {
             Subcommands =
@@ -23,8 +23,7 @@ internal static class JsonInspectCommands
                     Measure("fields", (call, value) =>
                         call.Reply.WriteInteger(value.IsContainer ? ShapeOf(call, value).Values : 1)),
                     Measure("depth", (call, value) => call.Reply.WriteInteger(ShapeOf(call, value).Depth))),
-                CommandSpec.Help(
-                    "json.debug", "MEMORY <key> [<path>]", "FIELDS <key> [<path>]", "DEPTH <key> [<path>]"),
+                CommandSpec.Help("json.debug"),
             ],
         });
 
@@ -143,7 +142,7 @@ internal static class JsonInspectCommands
                 context.Reply.WriteInteger(0);
             else
                 context.Reply.WriteArrayHeader(0);
-        }, summary: "").On(KeySpec.Key(2, KeyPermissions.Read));
+        }, summary: "").On(KeySpec.Key(2, KeyPermissions.Read)).AtMost(4);
 
     private static (int Values, int Depth) ShapeOf(JsonCall call, JsonItem value)
     {

@@ -13,7 +13,7 @@ internal static class JsonReadCommands
         Read("json.get", -2, Slow, Get, "Get values of a JSON document"),
         Read("json.mget", -3, Slow, GetMany, "Get the values at one path from several JSON documents")
             .On(new KeySpec(1, KeyPermissions.Read) { Last = -2 }),
-        Read("json.resp", -2, Slow, GetAsResp, "Get JSON values as nested arrays"));
+        Read("json.resp", -2, Slow, GetAsResp, "Get JSON values as nested arrays").AtMost(3));
 
     /// <summary>Writes an integer reply if the number fits into one, and otherwise a double.</summary>
     public static void WriteNumber(RespWriter reply, ReadOnlySpan<byte> text)

@@ -11,9 +11,9 @@ internal static class JsonWriteCommands
         Write("json.mset", -4, Grows, SetMany, "Set values in several JSON documents of one shard")
             .On(KeySpec.KeysFrom(1, KeyPermissions.Write, step: 3)),
         Write("json.merge", 4, Grows, Merge, "Apply a JSON merge patch"),
-        Write("json.del", -2, Slow, Delete, "Delete JSON values"),
-        Write("json.forget", -2, Slow, Delete, "Delete JSON values"),
-        Write("json.clear", -2, Slow, Clear, "Empty JSON containers and set numbers to zero"));
+        Write("json.del", -2, Slow, Delete, "Delete JSON values").AtMost(3),
+        Write("json.forget", -2, Slow, Delete, "Delete JSON values").AtMost(3),
+        Write("json.clear", -2, Slow, Clear, "Empty JSON containers and set numbers to zero").AtMost(3));
 
     private static void Set(ShardContext context, ArgumentList arguments)
     {

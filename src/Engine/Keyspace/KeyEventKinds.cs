@@ -38,6 +38,8 @@ public interface IKeyEvents
     /// <summary>Unlike the notifications, it also hears of the entries that other replicas proposed.</summary>
     IKeyWatcher? Watcher => null;
 
+    IKeyUsage? Usage => null;
+
     /// <summary>Whether any of these kinds would be delivered.</summary>
     bool Wants(KeyEventKinds kinds);
 

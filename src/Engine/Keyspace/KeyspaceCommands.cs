@@ -56,17 +56,14 @@ internal static class KeyspaceCommands
         new("object|encoding", 3, CommandFlags.ReadOnly) { Keys = [Key(2, KeyPermissions.Any)], OnKeys = Encoding },
         new("object|refcount", 3, CommandFlags.ReadOnly)
             { Keys = [Key(2, KeyPermissions.Any)], OnKeys = ReferenceCount },
-        new("object|idletime", 3, CommandFlags.ReadOnly | CommandFlags.Unsupported)
-            { Keys = [Key(2, KeyPermissions.Any)], OnKeys = Untracked },
-        new("object|freq", 3, CommandFlags.ReadOnly | CommandFlags.Unsupported)
-            { Keys = [Key(2, KeyPermissions.Any)], OnKeys = Untracked },
-        CommandSpec.Help("object", "ENCODING <key>", "REFCOUNT <key>") with { Categories = CommandCategories.Keyspace },
+        .. UsageCommands.All,
+        CommandSpec.Help("object") with { Categories = CommandCategories.Keyspace },
     ];
 
     private static CommandSpec[] MemoryCommands =>
     [
         new("memory|usage", -3, CommandFlags.ReadOnly) { Keys = [Key(2, KeyPermissions.Any)], OnKeys = Usage },
-        CommandSpec.Help("memory", "USAGE <key> [SAMPLES <count>]"),
+        CommandSpec.Help("memory"),
     ];
 
     private static void Delete(ShardContext context, ArgumentList arguments)
@@ -197,14 +194,6 @@ internal static class KeyspaceCommands
     {
         if (context.Keys.TryRead(arguments[2]))
             context.Reply.WriteInteger(1);
-        else
-            context.Reply.WriteNull();
-    }
-
-    private static void Untracked(ReadContext context, ArgumentList arguments)
-    {
-        if (context.Keys.TryRead(arguments[2]))
-            context.Reply.WriteError("ERR the access time and frequency of a key are not available");
         else
             context.Reply.WriteNull();
     }

@@ -19,6 +19,9 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
     internal ScanCursors Cursors { get; } = new(seed);
     internal ulong RandomCursor { get; set; }
 
+    /// <summary>Null unless the keys are those of a replica on this node.</summary>
+    internal IKeyEvents? NodeEvents { get; set; }
+
     /// <summary>Is set only while a <see cref="ScriptBatch"/> runs a request with scripts.</summary>
     internal ScriptRun? ScriptRun { get; set; }
 

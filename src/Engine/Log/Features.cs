@@ -102,6 +102,18 @@ public static class Features
     public static Feature StreamLag { get; } = new(
         CommandLevel.Release13, "The lag of a consumer group returns to zero after unread entries were trimmed.");
 
+    public static Feature ConsumerActivity { get; } = new(
+        CommandLevel.Release14, "Streams record when each consumer was last active, and nodes report Redis 8.0.");
+
+    public static Feature ShortestScores { get; } = new(
+        CommandLevel.Release14, "Writes, transactions and scripts print scores with the fewest digits, as reads do.");
+
+    public static Feature SurplusArguments { get; } = new(
+        CommandLevel.Release14, "JSON and Bloom filter commands that write reject surplus arguments.");
+
+    public static Feature KeyUsage { get; } = new(
+        CommandLevel.Release14, "Scripts, and transactions that write, may use OBJECT FREQ and OBJECT IDLETIME.");
+
     public static Feature OrderedHashes { get; } = new(
         CommandLevel.Release13, "Hashes of up to 512 fields keep their order also in transactions and scripts.");
 

@@ -61,7 +61,7 @@ public sealed class ShardStateMachine
     public ShardIntents Intents { get; }
 
     /// <summary>Receives the keyspace notifications of the entries that this replica proposed.</summary>
-    public IKeyEvents? Events { get; set; }
+    public IKeyEvents? Events { get => _context.NodeEvents; set => _context.NodeEvents = value; }
 
     /// <summary>Highest leader time applied; part of every checkpoint. Unit: Unix milliseconds.</summary>
     public long ClockMs { get; private set; }

@@ -78,14 +78,16 @@ internal sealed class CollectionLoader(ReadContext context, Collection collectio
         _group.Store(name);
     }
 
-    public override void OnConsumer(ReadOnlySpan<byte> name, long seenMs)
+    public override void OnConsumer(ReadOnlySpan<byte> name, long seenMs) => OnConsumer(name, seenMs, seenMs);
+
+    public override void OnConsumer(ReadOnlySpan<byte> name, long seenMs, long activeMs)
     {
         CheckName(name);
         (_consumer, _mayBeReleased) = (0, name.IsEmpty && context.HasNewerOptions);
         if (_mayBeReleased && seenMs == 0)
             return;
         Require(_group.FindConsumer(name) is null);
-        _consumer = _group.AddConsumer(name, seenMs).Number;
+        _consumer = _group.AddConsumer(name, seenMs, activeMs, context.Level).Number;
     }
 
     public override void OnPending(StreamId id, long deliveredMs, long deliveryCount)

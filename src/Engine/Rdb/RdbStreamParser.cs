@@ -79,9 +79,10 @@ internal ref struct RdbStreamParser(RdbType encoding, RdbVisitor visitor, RdbRea
             Require(pending.TryAdd(ReadRawId(), (ReadTime(), (long)_reader.ReadLength())));
         for (var consumers = _reader.ReadLength(); consumers > 0; consumers--)
         {
-            visitor.OnConsumer(_reader.ReadString(), ReadTime());
             if (encoding >= RdbType.StreamWithActivity)
-                ReadTime();
+                visitor.OnConsumer(_reader.ReadString(), ReadTime(), ReadTime());
+            else
+                visitor.OnConsumer(_reader.ReadString(), ReadTime());
             ReadOwned(pending, _reader.ReadLength());
         }
         // XNACK leaves entries without an owner. Here they belong to a consumer with an empty name.

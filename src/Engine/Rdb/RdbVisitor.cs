@@ -37,6 +37,9 @@ public class RdbVisitor
     /// <summary>A consumer of the last group.</summary>
     public virtual void OnConsumer(ReadOnlySpan<byte> name, long seenMs) { }
 
+    /// <summary>The same for the encodings that also have the time of the last delivery.</summary>
+    public virtual void OnConsumer(ReadOnlySpan<byte> name, long seenMs, long activeMs) => OnConsumer(name, seenMs);
+
     /// <summary>A pending entry of the last consumer.</summary>
     public virtual void OnPending(StreamId id, long deliveredMs, long deliveryCount) { }
 }

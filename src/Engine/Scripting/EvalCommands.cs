@@ -7,15 +7,15 @@ internal static class EvalCommands
 {
     public static CommandSpec[] All =>
     [
-        Row("eval", "2.6.0", "Execute a Lua script"),
-        Row("evalsha", "2.6.0", "Execute a Lua script by its SHA-1 digest"),
-        Row("eval_ro", "7.0.0", "Execute a read-only Lua script"),
-        Row("evalsha_ro", "7.0.0", "Execute a read-only Lua script by its SHA-1 digest"),
-        Row("fcall", "7.0.0", "Call a function"),
-        Row("fcall_ro", "7.0.0", "Call a read-only function"),
+        Row("eval", "Execute a Lua script"),
+        Row("evalsha", "Execute a Lua script by its SHA-1 digest"),
+        Row("eval_ro", "Execute a read-only Lua script"),
+        Row("evalsha_ro", "Execute a read-only Lua script by its SHA-1 digest"),
+        Row("fcall", "Call a function"),
+        Row("fcall_ro", "Call a read-only function"),
     ];
 
-    private static CommandSpec Row(string name, string since, string summary)
+    private static CommandSpec Row(string name, string summary)
     {
         var isReadOnly = name.EndsWith("_ro", StringComparison.Ordinal);
         var notANumber = name is "fcall" or "fcall_ro" ? "ERR Bad number of keys provided" : RespErrorText.NotAnInteger;
@@ -24,7 +24,6 @@ internal static class EvalCommands
             Keys = [KeySpec.KeysCountedAt(2, isReadOnly ? KeyPermissions.Read : KeyPermissions.All)],
             OnShard = (context, arguments) => Run(context, arguments, isReadOnly, notANumber),
             Level = CommandLevel.Release12,
-            Since = since,
         };
     }
 

@@ -60,12 +60,15 @@ internal static class RedisLibrary
             ("breakpoint", _ => false), ("debug", call => call.Return())));
         (redis["REPL_NONE"], redis["REPL_AOF"], redis["REPL_SLAVE"], redis["REPL_REPLICA"]) = (0, 1, 2, 2);
         redis["REPL_ALL"] = ReplicateAll;
+        redis.Metatable = LuaTable.Library(("__index", FindVersion));
         return redis;
     }
 
     private static LuaTable CreateLoadGlobals()
     {
         var redis = WithConstants(LuaTable.Library(("register_function", FunctionRegistration.Register), ("log", Log)));
+        redis["REDIS_VERSION"] = ShardCommands.RedisVersion.ToString();
+        redis["REDIS_VERSION_NUM"] = NumberOf(ShardCommands.RedisVersion);
         redis.Metatable = s_strict;
         return new LuaTable { IsReadOnly = true, Metatable = s_strict, ["redis"] = redis, ["server"] = redis };
     }
@@ -73,17 +76,20 @@ internal static class RedisLibrary
     private static LuaTable WithConstants(LuaTable redis)
     {
         (redis["LOG_DEBUG"], redis["LOG_VERBOSE"], redis["LOG_NOTICE"], redis["LOG_WARNING"]) = (0, 1, 2, LogLevelMax);
-        (redis["REDIS_VERSION"], redis["REDIS_VERSION_NUM"]) = WithNumber(ShardCommands.RedisVersion);
-        (redis["VALKEY_VERSION"], redis["VALKEY_VERSION_NUM"]) = WithNumber(ValkeyVersion);
+        (redis["VALKEY_VERSION"], redis["VALKEY_VERSION_NUM"]) = (ValkeyVersion, NumberOf(Version.Parse(ValkeyVersion)));
         redis["SERVER_NAME"] = "valkey";
         return redis;
     }
 
-    private static (string Text, int Number) WithNumber(string text)
+    private static int NumberOf(Version version) => (version.Major << 16) | (version.Minor << 8) | version.Build;
+
+    /// <summary>The version is a setting, so the table that all scripts share cannot hold it.</summary>
+    private static LuaValue FindVersion(LuaCall call) => call[2].String switch
     {
-        var version = Version.Parse(text);
-        return (text, (version.Major << 16) | (version.Minor << 8) | version.Build);
-    }
+        "REDIS_VERSION" => RunOf(call).Call.RedisVersion.ToString(),
+        "REDIS_VERSION_NUM" => NumberOf(RunOf(call).Call.RedisVersion),
+        _ => default(LuaValue),
+    };
 
     private static ScriptRun RunOf(LuaCall call) => (ScriptRun)call.State.Host!;
 

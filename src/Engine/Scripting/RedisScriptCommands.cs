@@ -11,13 +11,12 @@ internal static class RedisScriptCommands
 
     private static readonly HashSet<string> s_missing = Words("""
         arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop
-        arring arscan arseek arset lastsave migrate trimslots vadd vcard vdim vemb vgetattr vinfo vismember
+        arring arscan arseek arset migrate trimslots vadd vcard vdim vemb vgetattr vinfo vismember
         vlinks vrandmember vrange vrem vsetattr vsim xidmprecord
         cluster|addslots cluster|addslotsrange cluster|bumpepoch cluster|cancelslotmigrations
         cluster|count-failure-reports cluster|delslots cluster|delslotsrange cluster|failover cluster|flushslot
         cluster|flushslots cluster|forget cluster|getslotmigrations cluster|meet cluster|migrateslots cluster|migration
-        cluster|myshardid cluster|replicate cluster|saveconfig cluster|set-config-epoch cluster|setslot
-        cluster|syncslots command|getkeysandflags memory|doctor memory|malloc-stats memory|purge memory|stats
+        cluster|replicate cluster|saveconfig cluster|set-config-epoch cluster|setslot cluster|syncslots
         """);
 
     /// <summary>The prefixes of the commands that the official modules add, as in JSON.SET.</summary>

@@ -54,6 +54,8 @@ public abstract class ScriptCall
 
     protected internal virtual int DatabaseCount => DatabaseCommands.DefaultCount;
 
+    protected internal virtual Version RedisVersion => ShardCommands.RedisVersion;
+
     protected internal abstract CommandTable Commands { get; }
 
     protected internal abstract ScriptMemory Memory { get; }
@@ -68,12 +70,23 @@ public abstract class ScriptCall
     {
         EffectsCommand.Begin(Effects, version);
         (_deferred, DeferredBytes, Slots, AwaitedIntent) = (null, 0, (HashSlot.Count, -1), null);
+        OnRunBegun();
     }
 
     internal void Use(int slot) => Slots = (Math.Min(Slots.Lowest, slot), Math.Max(Slots.Highest, slot));
 
     /// <summary>Returns null if the user may call the command, and otherwise the error.</summary>
     protected internal abstract string? Authorize(CommandSpec spec, ArgumentList arguments, bool isDryRun);
+
+    /// <summary>Hears of each command that a script is allowed to call.</summary>
+    protected internal virtual void OnCommand(int database, CommandSpec spec, ArgumentList arguments)
+    {
+    }
+
+    /// <summary>Whatever an earlier run has done no longer counts.</summary>
+    protected virtual void OnRunBegun()
+    {
+    }
 
     /// <summary>Executes a command that does not run on a shard. Returns false if that is not supported.</summary>
     /// <exception cref="CommandException">The command fails for a reason that Redis does not have.</exception>

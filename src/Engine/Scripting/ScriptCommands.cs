@@ -70,14 +70,17 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
     private static string NotSupported(string command) =>
         $"{NotAllowed}: '{command.Replace('|', ' ')}' is not supported";
 
-    /// <summary>Numbers get 17 digits, so that no precision is lost.</summary>
+    /// <summary>Unlike tostring, this loses no precision.</summary>
+    private string TextOf(double number) =>
+        double.IsNaN(number) ? LuaNumber.Format(number, precision: 17) : Score.ToText(number, context.Level);
+
     private string? ReadArguments(LuaCall call)
     {
         call.Meter.Charge(StepsPerCommand);
         _arguments.Clear();
         for (var i = 1; i <= call.Count; i++)
         {
-            if ((call[i].IsNumber ? LuaNumber.Format(call[i].Number, precision: 17) : call[i].String) is not { } text)
+            if ((call[i].IsNumber ? TextOf(call[i].Number) : call[i].String) is not { } text)
                 return "ERR Lua redis lib command arguments must be strings or integers";
             call.Meter.Charge(10 + text.Length);
             run.Writes.CheckEffects(addedBytes: _arguments.ByteCount + text.Length);
@@ -106,6 +109,7 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
             return NotAllowed;
         if (run.Call.Authorize(spec, arguments, isDryRun: false) is { } denial)
             return denial;
+        run.Call.OnCommand(context.Keys.Database, spec, arguments);
         if (_isReadOnly && (spec.IsWrite || spec.Name is "publish" or "spublish"))
             return "ERR Write commands are not allowed from read-only scripts.";
         if (spec.Has(CommandFlags.Unsupported))

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using System.Text;
 using ShardStore.Resp;
 
 namespace ShardStore.Engine;
@@ -35,9 +36,12 @@ internal static class Score
             : throw new CommandException(error);
     }
 
-    /// <summary>Writes 17 significant digits, as Redis 7.0 does.</summary>
-    public static void WriteScore(this RespWriter reply, double score, bool asText = false) =>
-        reply.WriteDouble(Format(score, stackalloc byte[TextBytesMax]), asText);
+    public static void WriteScore(this ReadContext context, double score, bool asText = false) =>
+        context.Reply.WriteDouble(Format(score, context.Level, stackalloc byte[TextBytesMax]), asText);
+
+    /// <summary>The text of a number that a script passes to a command.</summary>
+    public static string ToText(double number, int level) =>
+        Encoding.ASCII.GetString(Format(number, level, stackalloc byte[TextBytesMax]));
 
     public static void WriteDouble(this RespWriter reply, ReadOnlySpan<byte> text, bool asText = false)
     {
@@ -65,13 +69,17 @@ internal static class Score
         return BitConverter.Int64BitsToDouble(order < 0 ? order & long.MaxValue : ~order);
     }
 
-    private static ReadOnlySpan<byte> Format(double score, Span<byte> into)
+    /// <summary>Older releases write 17 significant digits, as Redis 7.0 does.</summary>
+    private static ReadOnlySpan<byte> Format(double score, int level, Span<byte> into)
     {
         if (double.IsInfinity(score))
             return score < 0 ? "-inf"u8 : "inf"u8;
         int length;
-        if (double.IsInteger(score) && Math.Abs(score) < 1e17)
+        var isShortest = Features.ShortestScores.IsEnabledAt(level);
+        if (double.IsInteger(score) && (isShortest ? Math.Abs(score) <= 1L << 62 : Math.Abs(score) < 1e17))
             ((long)score).TryFormat(into, out length, provider: CultureInfo.InvariantCulture);
+        else if (isShortest)
+            length = ShortestText.Write(score, into);
         else
             score.TryFormat(into, out length, "g17", CultureInfo.InvariantCulture);
         return into[..length];

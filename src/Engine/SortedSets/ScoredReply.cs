@@ -15,7 +15,7 @@ internal readonly struct ScoredReply(ReadContext context, bool withScores)
             context.Reply.WriteArrayHeader(2);
         context.WriteElement(member);
         if (withScores)
-            context.Reply.WriteScore(score);
+            context.WriteScore(score);
     }
 
     public void Write(ScoredMembers members, RankRange range)

@@ -77,7 +77,7 @@ internal static class SortedSetCommands
         if (changed > 0)
             members.Collection.Save(arguments[1], options.Increments ? "zincr"u8 : "zadd"u8);
         if (options.Increments)
-            WriteScore(context.Reply, result);
+            WriteScore(context, result);
         else
             context.Reply.WriteInteger(options.CountsChanged ? changed : members.Count - before);
     }
@@ -102,15 +102,15 @@ internal static class SortedSetCommands
     {
         var members = ScoredMembers.Open(context, arguments[1]);
         for (var i = 2; i < arguments.Count; i++)
-            WriteScore(context.Reply, members.ScoreOf(arguments[i]));
+            WriteScore(context, members.ScoreOf(arguments[i]));
     }
 
-    private static void WriteScore(RespWriter reply, double? score)
+    private static void WriteScore(ReadContext context, double? score)
     {
         if (score is null)
-            reply.WriteNull();
+            context.Reply.WriteNull();
         else
-            reply.WriteScore(score.Value);
+            context.WriteScore(score.Value);
     }
 
     private static CommandSpec Ranking(string name, bool isReversed, string summary) =>
@@ -128,7 +128,7 @@ internal static class SortedSetCommands
                 context.Reply.WriteArrayHeader(2);
             context.Reply.WriteInteger(isReversed ? members.Count - 1 - rank : rank);
             if (withScore)
-                context.Reply.WriteScore(members.ScoreAt(rank));
+                context.WriteScore(members.ScoreAt(rank));
         }
         else if (withScore)
         {

@@ -137,7 +137,7 @@ internal static class ClaimCommands
             var previous = group.FindDelivery(id);
             if (previous is null ? !_isForced : !previous.Value.IsIdleFor(IdleMsMin, _context.NowMs))
                 return;
-            _consumer ??= group.Touch(_context, _arguments[1], _arguments[3]);
+            _consumer ??= group.Touch(_context, _arguments[1], _arguments[3], isActive: true);
             var deliveries = _deliveryCount >= 0 ? _deliveryCount
                 : IsIdOnly ? previous?.Count ?? 1 : previous?.NextCount(_context) ?? 2;
             group.Assign(new Delivery(id, _consumer.Value.Number, _timeMs, deliveries));
@@ -151,6 +151,7 @@ internal static class ClaimCommands
         public readonly void End(bool hasOtherChanges)
         {
             _context.Reply.InsertArrayHeader(ReplyStart, Count);
+            hasOtherChanges |= Count == 0 && group.TryNoteAttempt(_context, _arguments[1], _arguments[3]);
             if (hasOtherChanges || Count + Deleted.Count > 0)
                 group.Stream.Save(_arguments[1]);
         }

@@ -6,6 +6,9 @@ namespace ShardStore.Engine;
 /// <see cref="Store"/>, and everything else as it changes.</summary>
 internal struct ConsumerGroup(StreamValue stream, long number)
 {
+    /// <summary>A consumer that polls more often does not rewrite the stream each time.</summary>
+    private const long AttemptStepMs = 50;
+
     public StreamId LastDeliveredId { get; set; }
 
     /// <summary>The entries that were ever added up to the last delivered one, or <see cref="StreamValue.Unknown"/>.
@@ -87,27 +90,42 @@ internal struct ConsumerGroup(StreamValue stream, long number)
     {
         var value = Consumers.Tree[rank].Value;
         var at = 0;
-        return new Consumer(stream, Varint.Read(value, ref at), Varint.Read(value, ref at));
+        var (consumer, seenMs) = (Varint.Read(value, ref at), Varint.Read(value, ref at));
+        var activeMs = at < value.Length ? Varint.Read(value, ref at) : seenMs;
+        return new Consumer(stream, consumer, seenMs) { ActiveMs = activeMs };
     }
 
-    public readonly Consumer AddConsumer(ReadOnlySpan<byte> name, long seenMs)
+    public readonly Consumer AddConsumer(ReadOnlySpan<byte> name, long seenMs, long activeMs, int level)
     {
-        var consumer = new Consumer(stream, stream.NewNumber(), seenMs);
-        Consumers.Set(Consumers.Key(name), consumer.Number, seenMs);
+        var consumer = new Consumer(stream, stream.NewNumber(), seenMs) { ActiveMs = activeMs };
+        StoreConsumer(name, consumer, level);
         Consumers.Tree.Set(stream.Names(consumer.Number).Key([]), name);
         return consumer;
     }
 
-    /// <summary>Records that a consumer is active, and creates it if necessary.</summary>
-    public readonly Consumer Touch(ShardContext context, ReadOnlySpan<byte> key, ReadOnlySpan<byte> name)
+    /// <summary>Records that a consumer was seen, and creates it if necessary. It is active if it receives entries.
+    /// </summary>
+    public readonly Consumer Touch(ShardContext context, ReadOnlySpan<byte> key, ReadOnlySpan<byte> name, bool isActive)
     {
-        if (FindConsumer(name) is { } consumer)
+        var known = FindConsumer(name);
+        var activeMs = isActive ? context.NowMs : known?.ActiveMs ?? Consumer.Never;
+        if (known is { } consumer)
         {
-            Consumers.Set(Consumers.Key(name), consumer.Number, context.NowMs);
+            StoreConsumer(name, consumer with { SeenMs = context.NowMs, ActiveMs = activeMs }, context.Level);
             return consumer;
         }
         context.Notify(KeyEventKinds.Stream, "xgroup-createconsumer"u8, key);
-        return AddConsumer(name, context.NowMs);
+        return AddConsumer(name, context.NowMs, activeMs, context.Level);
+    }
+
+    /// <summary>Records a read or claim that has found nothing. Returns true if the stream must be saved.</summary>
+    public readonly bool TryNoteAttempt(ShardContext context, ReadOnlySpan<byte> key, ReadOnlySpan<byte> name)
+    {
+        if (!Features.ConsumerActivity.IsEnabledAt(context.Level)
+            || context.NowMs - FindConsumer(name)?.SeenMs < AttemptStepMs)
+            return false;
+        Touch(context, key, name, isActive: false);
+        return true;
     }
 
     public readonly void RemoveConsumer(Consumer consumer, ReadOnlySpan<byte> name)
@@ -161,6 +179,12 @@ internal struct ConsumerGroup(StreamValue stream, long number)
         return Pending.Tree.Remove(Pending.Key(id));
     }
 
+    private readonly void StoreConsumer(ReadOnlySpan<byte> name, Consumer consumer, int level)
+    {
+        ReadOnlySpan<long> fields = [consumer.Number, consumer.SeenMs, consumer.ActiveMs];
+        Consumers.Set(Consumers.Key(name), Features.ConsumerActivity.IsEnabledAt(level) ? fields : fields[..^1]);
+    }
+
     private readonly void Disown(Delivery delivery)
     {
         var owned = stream.OwnedBy(delivery.Consumer);
@@ -172,6 +196,11 @@ internal struct ConsumerGroup(StreamValue stream, long number)
 
 internal readonly record struct Consumer(StreamValue Stream, long Number, long SeenMs)
 {
+    public const long Never = -1;
+
+    /// <summary>When it last received an entry. Older releases store only <see cref="SeenMs"/> for that.</summary>
+    public long ActiveMs { get; init; }
+
     /// <summary>The IDs of its pending entries.</summary>
     public TreeSection Owned => Stream.OwnedBy(Number);
 

@@ -16,9 +16,7 @@ internal static class GroupCommands
             Subcommand("destroy", 4, Destroy),
             Subcommand("createconsumer", 5, CreateConsumer, Grows),
             Subcommand("delconsumer", 5, DeleteConsumer),
-            CommandSpec.Help("xgroup", "CREATE <key> <group> <id|$> [MKSTREAM] [ENTRIESREAD <count>]",
-                "CREATECONSUMER <key> <group> <consumer>", "DELCONSUMER <key> <group> <consumer>",
-                "DESTROY <key> <group>", "SETID <key> <group> <id|$> [ENTRIESREAD <count>]") with { Group = "stream" },
+            CommandSpec.Help("xgroup") with { Group = "stream" },
         ],
     };
 
@@ -68,7 +66,7 @@ internal static class GroupCommands
         context.Reply.WriteInteger(isNew ? 1 : 0);
         if (!isNew)
             return;
-        group.Touch(context, arguments[2], arguments[4]);
+        group.Touch(context, arguments[2], arguments[4], isActive: false);
         group.Stream.Save(arguments[2]);
     }
 

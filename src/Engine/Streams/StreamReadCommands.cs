@@ -5,11 +5,15 @@ using static ShardStore.Engine.KeySpec;
 
 namespace ShardStore.Engine;
 
-/// <summary>XREAD and XREADGROUP. One that finds nothing changes nothing, so it does not wake other clients.</summary>
+/// <summary>XREAD and XREADGROUP.</summary>
 public static class StreamReadCommands
 {
     /// <summary>Returns the last ID of each of its streams.</summary>
     public const string LastIdsName = "shardstore.lastids";
+
+    /// <summary>Marks the later attempts of a blocked XREADGROUP. If they find nothing they change nothing, or the
+    /// waiting clients would keep waking each other.</summary>
+    public static ReadOnlySpan<byte> RetryOption => "SHARDSTORE.RETRY"u8;
 
     internal const int GroupKeywordFrom = 4;
 
@@ -43,7 +47,7 @@ public static class StreamReadCommands
     private ref struct Reading(ReadContext context, ArgumentList arguments, bool isGroup)
     {
         private readonly ArgumentList _arguments = arguments;
-        private readonly StreamReadOptions _options = new(arguments, isGroup, context.HasNewerOptions);
+        private readonly StreamReadOptions _options = new(arguments, isGroup, context.Level);
         private readonly ReadContext _context = context;
         private readonly int _replyStart = context.Reply.Length;
         private StreamEntryWriter _entries = new(context);
@@ -80,9 +84,14 @@ public static class StreamReadCommands
                 var group = OpenGroup(i, out var after);
                 var first = group.Stream.RankAfter(group.LastDeliveredId);
                 var idle = after == StreamId.Max ? FindIdle(Keys[i], group) : null;
+                var name = _arguments[_options.GroupAt + 1];
                 if (after == StreamId.Max && first == group.Stream.Count && idle is null)
+                {
+                    if (!_options.IsRetry && group.TryNoteAttempt(shard, Keys[i], name))
+                        group.Stream.Save(Keys[i]);
                     continue;
-                var consumer = group.Touch(shard, Keys[i], _arguments[_options.GroupAt + 1]);
+                }
+                var consumer = group.Touch(shard, Keys[i], name, isActive: after == StreamId.Max);
                 if (after == StreamId.Max && _options.ClaimMs is not null)
                     Claim(Keys[i], group, consumer, idle);
                 else if (after == StreamId.Max)

@@ -6,7 +6,7 @@ namespace ShardStore.Engine;
 /// <summary>[GROUP group consumer] [COUNT count] [BLOCK ms] [CLAIM ms] [NOACK] STREAMS key ... id ...</summary>
 internal readonly struct StreamReadOptions
 {
-    public StreamReadOptions(ArgumentList arguments, bool isGroup, bool acceptsClaim = true)
+    public StreamReadOptions(ArgumentList arguments, bool isGroup, int level = CommandLevel.Current)
     {
         var at = 1;
         for (; at + 1 >= arguments.Count || !Token.Is(arguments[at], "STREAMS"u8); at++)
@@ -23,7 +23,7 @@ internal readonly struct StreamReadOptions
             {
                 Count = Token.Integer(arguments[++at]) is > 0 and var count ? count : long.MaxValue;
             }
-            else if (values > 0 && acceptsClaim && Token.Is(word, "CLAIM"u8))
+            else if (values > 0 && Features.NewerCommands.IsEnabledAt(level) && Token.Is(word, "CLAIM"u8))
             {
                 ThrowIf(!isGroup, "ERR The CLAIM option is only supported by XREADGROUP. You called XREAD instead.");
                 ClaimMs = Token.Integer(arguments[++at], error: "ERR min-idle-time is not an integer or out of range");
@@ -33,6 +33,10 @@ internal readonly struct StreamReadOptions
             {
                 ThrowIf(!isGroup, "ERR The GROUP option is only supported by XREADGROUP. You called XREAD instead.");
                 (GroupAt, at) = (at + 1, at + 2);
+            }
+            else if (Features.ConsumerActivity.IsEnabledAt(level) && Token.Is(word, StreamReadCommands.RetryOption))
+            {
+                IsRetry = true;
             }
             else
             {
@@ -57,6 +61,8 @@ internal readonly struct StreamReadOptions
     public long? ClaimMs { get; }
 
     public bool SkipsAcknowledgment { get; }
+
+    public bool IsRetry { get; }
 
     /// <summary>The index of the group's name, which the consumer's follows.</summary>
     public int GroupAt { get; }

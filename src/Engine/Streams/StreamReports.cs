@@ -14,8 +14,7 @@ internal static class StreamReports
             Subcommand("stream", -3, Stream),
             Subcommand("groups", 3, Groups),
             Subcommand("consumers", 4, Consumers),
-            CommandSpec.Help("xinfo", "CONSUMERS <key> <group>", "GROUPS <key>", "STREAM <key> [FULL [COUNT <count>]]")
-                with { Group = "stream" },
+            CommandSpec.Help("xinfo") with { Group = "stream" },
         ],
     };
 
@@ -79,10 +78,12 @@ internal static class StreamReports
             WritePosition(context, group);
             WritePending(context, group, owner: null, countMax);
             reply.WriteBulk("consumers"u8);
-            WriteNamed(context, group.Consumers, fields: 4, rank =>
+            WriteNamed(context, group.Consumers, fields: HasActivity(context) ? 5 : 4, rank =>
             {
                 var consumer = group.ConsumerAt(rank);
                 reply.Field("seen-time"u8, consumer.SeenMs);
+                if (HasActivity(context))
+                    reply.Field("active-time"u8, consumer.ActiveMs);
                 WritePending(context, group, consumer, countMax);
             });
         });
@@ -100,13 +101,20 @@ internal static class StreamReports
     private static void Consumers(ReadContext context, ArgumentList arguments, StreamValue stream)
     {
         var group = ConsumerGroup.OfSubcommand(stream, arguments);
-        WriteNamed(context, group.Consumers, fields: 3, rank =>
+        WriteNamed(context, group.Consumers, fields: HasActivity(context) ? 4 : 3, rank =>
         {
             var consumer = group.ConsumerAt(rank);
             context.Reply.Field("pending"u8, consumer.Owned.Count);
             context.Reply.Field("idle"u8, Math.Max(context.NowMs - consumer.SeenMs, 0));
+            if (HasActivity(context))
+            {
+                context.Reply.Field("inactive"u8,
+                    consumer.ActiveMs == Consumer.Never ? -1 : Math.Max(context.NowMs - consumer.ActiveMs, 0));
+            }
         });
     }
+
+    private static bool HasActivity(ReadContext context) => Features.ConsumerActivity.IsEnabledAt(context.Level);
 
     /// <summary>Writes an array with a map for each group or consumer, whose first field is the name.</summary>
     private static void WriteNamed(ReadContext context, TreeSection section, int fields, Action<long> writeRest)

@@ -7,7 +7,7 @@ namespace ShardStore.Engine;
 /// <code>
 /// entries    ID                  -> the fields and values, each preceded by its length
 /// names      0, name             -> a group: its number, last delivered ID and count of entries read
-///            group, name         -> a consumer: its number and the time at which it was last seen
+///            group, name         -> a consumer: its number, and the times at which it was last seen and active
 ///            consumer            -> its name
 /// pending    group, ID           -> the consumer, the time of the last delivery and the number of deliveries
 /// owned      consumer, ID        -> nothing

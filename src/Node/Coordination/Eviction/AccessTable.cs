@@ -15,6 +15,9 @@ public sealed class AccessTable(MemoryLimit limit)
     /// <summary>64 MiB.</summary>
     private const int EntriesMax = 1 << 23;
 
+    /// <summary>512 KiB, which stays in the processor's cache.</summary>
+    private const int RecentEntries = 1 << 16;
+
     private const int InitialCounter = 5;
     private const int CounterShift = 40;
     private const int TagShift = 48;
@@ -23,14 +26,30 @@ public sealed class AccessTable(MemoryLimit limit)
     private volatile ulong[] _entries = [];
     private ulong _draws;
 
+    /// <summary>A key that is not in the table may have been used elsewhere until this time.</summary>
+    private long _completeSinceMs;
+
     public bool IsOn => _entries.Length > 0;
 
-    public bool CountsReads => IsOn && limit.Policy.Order != EvictionOrder.LeastRecentlyModified;
+    /// <summary>Eviction depends on the reads.</summary>
+    public bool CountsReads => IsOn && (IsByFrequency || limit.Policy.Order == EvictionOrder.LeastRecentlyUsed);
+
+    public bool RecordsReads => IsOn && limit.Policy.Order != EvictionOrder.LeastRecentlyModified;
+
+    public bool IsByFrequency => limit.Policy.Order == EvictionOrder.LeastFrequentlyUsed;
 
     /// <summary>Monotonic, and updated at each tick.</summary>
     public long NowMs { get; set; }
 
-    public void TurnOff() => _entries = [];
+    /// <summary>For the policies that do not need the table. It then serves only OBJECT IDLETIME.</summary>
+    public void KeepRecentOnly()
+    {
+        if (_entries.Length != RecentEntries)
+            (_completeSinceMs, _entries) = (NowMs, new ulong[RecentEntries]);
+    }
+
+    /// <summary>Keys may have arrived without being written here, as they do in a checkpoint.</summary>
+    public void NoteUnseenKeys() => _completeSinceMs = NowMs;
 
     /// <summary>Doubling copies each bucket to both of its successors, where the misplaced entries age away.</summary>
     public void Reserve(long keys)
@@ -39,6 +58,8 @@ public sealed class AccessTable(MemoryLimit limit)
         var size = BitOperations.RoundUpToPowerOf2((uint)Math.Clamp(2 * keys, EntriesMin, EntriesMax));
         if (size <= old.Length)
             return;
+        if (old.Length == 0)
+            NoteUnseenKeys();
         var grown = new ulong[size];
         for (var at = 0; old.Length > 0 && at < size; at += old.Length)
             old.CopyTo(grown, at);
@@ -69,13 +90,25 @@ public sealed class AccessTable(MemoryLimit limit)
     {
         var bucket = BucketOf(key, out var tag);
         if (PlaceOf(bucket, tag) is >= 0 and var place)
-            bucket[place] = 0;
+            bucket[place] &= TimeMask;
     }
 
     public (long IdleMs, int Counter)? Find(ReadOnlySpan<byte> key)
     {
         var bucket = BucketOf(key, out var tag);
         return PlaceOf(bucket, tag) is >= 0 and var place ? (IdleMsOf(bucket[place]), CounterOf(bucket[place])) : null;
+    }
+
+    /// <summary>A key that the table has forgotten has been idle for longer than all others of its bucket.</summary>
+    public long IdleMsAtLeast(ReadOnlySpan<byte> key)
+    {
+        var bucket = BucketOf(key, out var tag);
+        if (PlaceOf(bucket, tag) is >= 0 and var place)
+            return IdleMsOf(bucket[place]);
+        var idleMs = 0L;
+        foreach (var entry in bucket)
+            idleMs = Math.Max(idleMs, IdleMsOf(entry));
+        return Math.Min(idleMs, NowMs - _completeSinceMs);
     }
 
     private static ulong Mix(ulong value)
@@ -95,8 +128,11 @@ public sealed class AccessTable(MemoryLimit limit)
         return -1;
     }
 
+    /// <summary>A free entry has no tag, and counts as the oldest.</summary>
     private static int OldestOf(Span<ulong> bucket)
     {
+        if (PlaceOf(bucket, tag: 0) is >= 0 and var free)
+            return free;
         var oldest = 0;
         for (var place = 1; place < bucket.Length; place++)
             oldest = (bucket[place] & TimeMask) < (bucket[oldest] & TimeMask) ? place : oldest;
@@ -126,7 +162,7 @@ public sealed class AccessTable(MemoryLimit limit)
 
     private int Incremented(int counter, ulong tag)
     {
-        if (limit.Policy.Order != EvictionOrder.LeastFrequentlyUsed || counter == byte.MaxValue)
+        if (!IsByFrequency || counter == byte.MaxValue)
             return counter;
         var odds = ((ulong)Math.Max(0, counter - InitialCounter) * (ulong)limit.LfuLogFactor) + 1;
         return Mix(++_draws + tag) % odds == 0 ? counter + 1 : counter;

@@ -60,11 +60,11 @@ public sealed class EvictionCoordinator
         if (IsOn && _limit.Policy.Order is not (EvictionOrder.Random or EvictionOrder.SoonestExpiry))
             Accesses.Reserve(_loops.Sum(loop => loop.KeyCount));
         else
-            Accesses.TurnOff();
+            Accesses.KeepRecentOnly();
         _limit.CanEvict = IsOn && (!_limit.Policy.IsVolatile || _loops.Any(loop => loop.ExpiringCount > 0));
+        Uses.SendToLeaders();
         if (!IsOn)
             return;
-        Uses.SendToLeaders();
         var pressure = _pressure.Next(_limit.StoredBytes - _loops.Sum(loop => loop.OutdatedBytes), nowMicros);
         if (TryWriteAnnouncement(_message ??= new FrameBuffer(), pressure))
         {

@@ -9,13 +9,15 @@ namespace ShardStore.Node.Coordination.Eviction;
 /// <summary>Decides which commands count as a use of their keys, and records that in the <see cref="AccessTable"/>.
 /// Only a leader evicts, so the reads that a follower serves are also sent to the leader, once per tick. Thread-safe.
 /// <code>key-checksum*</code></summary>
-public sealed class KeyUses
+public sealed class KeyUses : IKeyUsage
 {
-    /// <summary>For one leader and tick. Further reads are not reported.</summary>
+    /// <summary>For one thread, leader and tick. Further reads are not reported.</summary>
     private const int UnsentBytesMax = 256 << 10;
 
-    private readonly Lock _gate = new();
-    private readonly Dictionary<int, FrameBuffer> _unsent = [];
+    /// <summary>The messages by leader. A thread locks one of these, so that the loops rarely share a lock.</summary>
+    private readonly Dictionary<int, FrameBuffer>[] _unsent =
+        [.. Enumerable.Range(0, Environment.ProcessorCount).Select(_ => new Dictionary<int, FrameBuffer>())];
+
     private readonly AccessTable _table;
     private readonly IClusterView _cluster;
     private readonly PeerMessenger _messenger;
@@ -30,10 +32,17 @@ public sealed class KeyUses
 
     public void OnDeleted(ReadOnlySpan<byte> key) => _table.Forget(key);
 
+    public void OnCleared() => _table.NoteUnseenKeys();
+
+    public long? IdleSecondsOf(ReadOnlySpan<byte> key) =>
+        _table.IsByFrequency ? null : _table.IdleMsAtLeast(key) / 1000;
+
+    public long? FrequencyOf(ReadOnlySpan<byte> key) => _table.IsByFrequency ? _table.Find(key)?.Counter ?? 0 : null;
+
     /// <summary>Records a request that this node has executed.</summary>
     public void OnServed(ClientRequest request)
     {
-        if (_table.CountsReads && (request.Spec is TransactionStep { Kind: StepKind.Fetch }
+        if (_table.RecordsReads && (request.Spec is TransactionStep { Kind: StepKind.Fetch }
             || (request.Slot >= 0 && (request.KeysFound > 0 || request.IsWrite))))
             Add(request, request.Spec, request.Arguments.List);
     }
@@ -42,19 +51,22 @@ public sealed class KeyUses
     /// </summary>
     public void OnScriptCommand(ClientRequest request, CommandSpec spec, ArgumentList arguments)
     {
-        if (_table.CountsReads)
+        if (_table.RecordsReads)
             Add(request, spec, arguments);
     }
 
     internal void SendToLeaders()
     {
-        lock (_gate)
+        foreach (var unsent in _unsent)
         {
-            foreach (var (node, message) in _unsent)
+            lock (unsent)
             {
-                if (message.Length > 0 && !_messenger.IsBackedUp(node))
-                    _messenger.Send(node, MessageTopic.KeysRead, message.Written, isUrgent: false);
-                message.Reset();
+                foreach (var (node, message) in unsent)
+                {
+                    if (message.Length > 0 && !_messenger.IsBackedUp(node))
+                        _messenger.Send(node, MessageTopic.KeysRead, message.Written, isUrgent: false);
+                    message.Reset();
+                }
             }
         }
     }
@@ -68,9 +80,16 @@ public sealed class KeyUses
         _ => true,
     });
 
-    private void Add(ClientRequest request, CommandSpec spec, ArgumentList arguments) => ShardCommands.VisitKeys(
-        spec, arguments, (Uses: this, Request: request),
-        static (state, command, key) => state.Uses.AddKey(state.Request, command, key));
+    private void Add(ClientRequest request, CommandSpec spec, ArgumentList arguments)
+    {
+        if (spec.HasSingleKey)
+        {
+            AddKey(request, spec, arguments[1]);
+            return;
+        }
+        ShardCommands.VisitKeys(spec, arguments, (Uses: this, Request: request),
+            static (state, command, key) => state.Uses.AddKey(state.Request, command, key));
+    }
 
     private void AddKey(ClientRequest request, CommandSpec spec, ReadOnlySpan<byte> key)
     {
@@ -79,16 +98,17 @@ public sealed class KeyUses
         // A write command may leave a key unchanged. If it has changed the key, that has just been recorded.
         var checksum = AccessTable.ChecksumOf(key);
         _table.Touch(checksum, oncePerTick: spec.IsWrite);
-        if (request.IsWrite || !request.Options.ReadOnlyConnection)
+        if (request.IsWrite || request.Slot < 0)
             return;
         var map = _cluster.Map;
         if (!Features.FollowerKeyUses.IsEnabledAt(map.Level)
             || map.ShardOfSlot(request.Slot)?.LeaderNode is not (> 0 and var leader) || leader == _cluster.SelfNode)
             return;
-        lock (_gate)
+        var unsent = _unsent[Environment.CurrentManagedThreadId % _unsent.Length];
+        lock (unsent)
         {
-            if (!_unsent.TryGetValue(leader, out var message))
-                _unsent[leader] = message = new FrameBuffer();
+            if (!unsent.TryGetValue(leader, out var message))
+                unsent[leader] = message = new FrameBuffer();
             if (message.Length < UnsentBytesMax)
                 message.WriteNumber(checksum);
         }

@@ -106,7 +106,7 @@ internal sealed class BatchRules
     {
         Forwarding: { MayCrossShards: true, RunsAlone: false },
         Spec.Name: not (WatchCommand.Name or WatchCommand.OlderName),
-    };
+    } && !request.Spec.Has(CommandFlags.ReportsUsage);
 
     private static bool HandsOver(ClientRequest write) => s_handOvers.Contains(write.Spec.Name)
         || write.Connection.Afterwards is not null

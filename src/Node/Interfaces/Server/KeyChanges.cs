@@ -26,6 +26,7 @@ internal sealed class KeyChanges(IClusterView cluster, BlockedClients blocked, K
     {
         blocked.OnCleared();
         Tracking.InvalidateAll();
+        uses?.OnCleared();
     }
 
     /// <summary>Another node reports a key that a client of the standalone port has asked it about.</summary>

@@ -38,7 +38,7 @@ public sealed class ServerState
         Blocked = new BlockedClients(cluster);
         (Awaited, Questions) = (new AwaitedKeys(cluster, options.Gateway?.Messenger), new StandaloneQuestions(this));
         Live.Events.Watcher = KeyChanges = new KeyChanges(cluster, Blocked, options.KeyUses);
-        Live.Events.Relay = options.Relay;
+        (Live.Events.Relay, Live.Events.Usage) = (options.Relay, options.KeyUses);
         Entries = new EntryMeter(NowMicros);
         (Monitors, Moves, KeyTraffic) = (new Monitors(this), new MoveNotices(this), new KeyTraffic(Clock));
         options.ClusterParameters?.ApplyTo(Config);

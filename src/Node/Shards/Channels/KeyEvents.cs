@@ -20,6 +20,8 @@ public sealed class KeyEvents : IKeyEvents
 
     public IKeyWatcher? Watcher { get; set; }
 
+    public IKeyUsage? Usage { get; set; }
+
     /// <summary>notify-keyspace-events.</summary>
     public KeyEventKinds Kinds
     {

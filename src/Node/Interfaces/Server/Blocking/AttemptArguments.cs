@@ -33,6 +33,16 @@ internal static class AttemptArguments
         return true;
     }
 
+    /// <summary>Inserts the option before the word STREAMS, which precedes the keys and their IDs.</summary>
+    public static RespArguments AsGroupRetry(ArgumentList call, WaitPlan plan)
+    {
+        var (retry, streamsAt) = (new RespArguments(), call.Count - (2 * plan.KeyCount) - 1);
+        retry.AddAll(call.Slice(0, streamsAt));
+        retry.Add(StreamReadCommands.RetryOption);
+        retry.AddAll(call.Slice(streamsAt));
+        return retry;
+    }
+
     public static RespArguments WithLastIds(ArgumentList call, WaitPlan plan, RespWriter lastIds)
     {
         var resolved = new RespArguments();

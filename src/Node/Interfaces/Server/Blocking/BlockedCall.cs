@@ -122,7 +122,7 @@ internal sealed class BlockedCall : IRequestOwner
             call._waits[i] = session.Server.Awaited.Enter(key, destination: IsMove(command) ? arguments[2] : key);
         }
         call.Clients.Add(call);
-        call.PrepareAttempt(isLast: false);
+        call.PrepareAttempt(call._arguments, isLast: false);
         session.Submit(call._attempt, target);
         return true;
     }
@@ -296,7 +296,8 @@ internal sealed class BlockedCall : IRequestOwner
 
     private void Retry(bool isLast)
     {
-        PrepareAttempt(isLast);
+        var isMarked = _plan.GroupAt > 0 && Features.ConsumerActivity.IsEnabledAt(_session.Server.Cluster.Map.Level);
+        PrepareAttempt(isMarked ? AttemptArguments.AsGroupRetry(_arguments.List, _plan) : _arguments, isLast);
         // The user may have lost a permission during the wait.
         if (_session.Account?.Rights.Check(_request.Spec, _arguments.List) is { IsNone: false } refusal)
             _attempt.Fail(refusal.Tell(_request.Spec));
@@ -304,15 +305,15 @@ internal sealed class BlockedCall : IRequestOwner
             _session.Server.Route(_attempt, Retries);
     }
 
-    private void PrepareAttempt(bool isLast)
+    private void PrepareAttempt(RespArguments call, bool isLast)
     {
         _attempt.Arguments.Clear();
         if (IsOnce && !isLast)
-            AttemptArguments.WriteOpenAttempt(_arguments.List, _attempt.Arguments);
+            AttemptArguments.WriteOpenAttempt(call.List, _attempt.Arguments);
         else if (NeedsConfirmation)
-            AttemptArguments.WriteDelivery(_deliveryId, _arguments.List, _attempt.Arguments);
-        else if (!AttemptArguments.TryWriteLastIdsQuery(_arguments.List, _plan, _attempt.Arguments))
-            _attempt.Arguments.AddAll(_arguments.List);
+            AttemptArguments.WriteDelivery(_deliveryId, call.List, _attempt.Arguments);
+        else if (!AttemptArguments.TryWriteLastIdsQuery(call.List, _plan, _attempt.Arguments))
+            _attempt.Arguments.AddAll(call.List);
         ResolveAttempt();
     }
 

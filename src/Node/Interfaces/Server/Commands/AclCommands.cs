@@ -40,9 +40,7 @@ internal static class AclCommands
                     request.Reply.WriteBulk(Encoding.Latin1.GetBytes(session.Account!.Name));
                     request.Complete();
                 }),
-                CommandSpec.Help("acl", "CAT [<category>]", "DELUSER <username> [<username> ...]",
-                    "DRYRUN <username> <command> [<arg> ...]", "GETUSER <username>", "GENPASS [<bits>]", "LIST",
-                    "LOG [<count> | RESET]", "SETUSER <username> <attribute> [<attribute> ...]", "USERS", "WHOAMI"),
+                CommandSpec.Help("acl"),
             ],
         },
     ];

@@ -18,7 +18,7 @@ internal static class BuiltInModules
         Subcommands =
         [
             ServerCommand.Row("module|list", 2, CommandFlags.Admin | CommandFlags.NoScript, List),
-            CommandSpec.Help("module", "LIST"),
+            CommandSpec.Help("module"),
         ],
     };
 

@@ -41,11 +41,7 @@ internal static class ClientCommands
                 Row("client|trackinginfo", 2, Flags, TrackingCommands.Report),
                 Row("client|caching", 3, Flags, TrackingCommands.Caching),
                 Row("client|getredir", 2, Flags, TrackingCommands.GetRedirect),
-                CommandSpec.Help("client", "GETNAME", "ID", "INFO", "KILL <option> ...", "LIST [options ...]",
-                    "NO-EVICT (ON|OFF)", "NO-TOUCH (ON|OFF)", "REPLY (ON|OFF|SKIP)", "SETINFO <option> <value>",
-                    "TRACKING (ON|OFF) [options ...]", "TRACKINGINFO", "CACHING (YES|NO)", "GETREDIR",
-                    "SETNAME <name>", "UNBLOCK <id> [TIMEOUT|ERROR]", "MAINT_NOTIFICATIONS (ON|OFF)") with
-                    { Categories = CommandCategories.Connection },
+                CommandSpec.Help("client") with { Categories = CommandCategories.Connection },
             ],
         },
     ];

@@ -40,9 +40,7 @@ internal static class ClusterCommands
                 Unsupported("cluster|reset", -2, Flags,
                     "ERR CLUSTER RESET is not supported; use 'shardstore ctl remove' to remove a node") with
                     { Categories = Administration },
-                CommandSpec.Help("cluster", "COUNTKEYSINSLOT <slot>", "GETKEYSINSLOT <slot> <count>", "INFO",
-                    "KEYSLOT <key>", "LINKS", "MYID", "NODES", "REPLICAS <node-id>", "SHARDS", "SLOTS",
-                    "SLOT-STATS SLOTSRANGE <start> <end> | ORDERBY <metric> [LIMIT <count>] [ASC|DESC]"),
+                CommandSpec.Help("cluster"),
             ],
         },
     ];

@@ -27,8 +27,7 @@ internal static class CommandCommands
         Row("command|docs", -2, Flags, Docs),
         Row("command|list", -2, Flags, Names),
         Row("command|getkeys", -3, Flags, GetKeys),
-        CommandSpec.Help("command", "(no subcommand)", "COUNT", "LIST", "INFO [<command-name> ...]",
-            "DOCS [<command-name> ...]", "GETKEYS <full-command>"),
+        CommandSpec.Help("command"),
     ];
 
     private static void List(ConnectionSession session, ClientRequest request)

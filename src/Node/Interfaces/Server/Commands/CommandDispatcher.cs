@@ -156,6 +156,9 @@ internal static class CommandDispatcher
             ClientScriptCall.Submit(session, request, target);
             return;
         }
+        // The leader must first hear of the reads that this node's followers have just served.
+        if (request.Spec.Has(CommandFlags.ReportsUsage))
+            session.Server.Options.KeyUses?.SendToLeaders();
         request.IsWrite = request.Spec.IsWrite;
         var mayBlock = request.Spec is BlockingCommand or { InnerAt: > 0 };
         if (!mayBlock || !BlockedCall.TryStart(session, request, target))

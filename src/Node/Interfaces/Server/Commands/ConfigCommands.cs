@@ -27,7 +27,7 @@ internal static class ConfigCommands
                 Unsupported("config|rewrite", 2, Flags,
                     "ERR CONFIG REWRITE is not supported; to keep a parameter across restarts, set the node option of "
                     + "the same name on the command line, in the environment or in the configuration file"),
-                CommandSpec.Help("config", "GET <pattern>", "SET <directive> <value>", "RESETSTAT"),
+                CommandSpec.Help("config"),
             ],
         },
     ];

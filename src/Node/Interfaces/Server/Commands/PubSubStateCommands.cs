@@ -32,8 +32,7 @@ internal static class PubSubStateCommands
                     Names(session, request, ChannelKind.Sharded)),
                 Row("pubsub|shardnumsub", -2, Flags, static (session, request) =>
                     Counts(session, request, ChannelKind.Sharded)),
-                CommandSpec.Help("pubsub", "CHANNELS [<pattern>]", "NUMPAT", "NUMSUB [<channel> ...]",
-                    "SHARDCHANNELS [<pattern>]", "SHARDNUMSUB [<shardchannel> ...]"),
+                CommandSpec.Help("pubsub"),
             ],
         },
     ];

@@ -26,7 +26,7 @@ internal static class SlowLogCommands
                     session.Server.SlowLog.Clear();
                     ConnectionCommands.Ok(request);
                 }),
-                CommandSpec.Help("slowlog", "GET [<count>]", "LEN", "RESET"),
+                CommandSpec.Help("slowlog"),
             ],
         },
         new("commandlog", -2, Flags, "Inspect the logs of slow commands, large requests and large replies")
@@ -40,7 +40,7 @@ internal static class SlowLogCommands
                     log.Clear();
                     ConnectionCommands.Ok(request);
                 }),
-                CommandSpec.Help("commandlog", "GET <count> <type>", "LEN <type>", "RESET <type>"),
+                CommandSpec.Help("commandlog"),
             ],
         },
         new("latency", -2, Flags, "Report command latencies")
@@ -51,8 +51,7 @@ internal static class SlowLogCommands
                 Row("latency|history", 3, Flags, History),
                 Row("latency|reset", -2, Flags, Reset),
                 Row("latency|histogram", -2, Flags, Histogram),
-                CommandSpec.Help(
-                    "latency", "HISTOGRAM [COMMAND ...]", "HISTORY <event>", "LATEST", "RESET [<event> ...]"),
+                CommandSpec.Help("latency"),
             ],
         },
     ];

@@ -13,7 +13,6 @@ internal static class FunctionCommands
 {
     public static CommandSpec Container => new("function", -2, CommandFlags.None, "Manage the cluster's Lua functions")
     {
-        Since = "7.0.0",
         Subcommands =
         [
             Writing("function|load", -3, Load),
@@ -24,10 +23,7 @@ internal static class FunctionCommands
             Reading("function|dump", 2, Dump),
             Reading("function|stats", 2, Stats),
             Row("function|kill", 2, CommandFlags.NoScript, ScriptCacheCommands.Kill(isFunction: true)),
-            CommandSpec.Help(
-                "function", "DELETE <library>", "DUMP", "FLUSH [ASYNC|SYNC]", "KILL",
-                "LIST [LIBRARYNAME <pattern>] [WITHCODE]", "LOAD [REPLACE] <code>",
-                "RESTORE <payload> [FLUSH|APPEND|REPLACE]", "STATS") with { Group = "scripting" },
+            CommandSpec.Help("function") with { Group = "scripting" },
         ],
     };
 

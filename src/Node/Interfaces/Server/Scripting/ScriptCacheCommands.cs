@@ -11,7 +11,6 @@ internal static class ScriptCacheCommands
 {
     public static CommandSpec Container => new("script", -2, CommandFlags.None, "Manage the cluster's Lua scripts")
     {
-        Since = "2.6.0",
         Subcommands =
         [
             Row("script|load", 3, CommandFlags.NoScript | CommandFlags.Stale, Load),
@@ -20,8 +19,7 @@ internal static class ScriptCacheCommands
             Row("script|kill", 2, CommandFlags.NoScript, Kill(isFunction: false)),
             Unsupported("script|debug", 3, CommandFlags.NoScript,
                 "ERR SCRIPT DEBUG is not supported; use redis.log to trace a script"),
-            CommandSpec.Help("script", "EXISTS <sha1> [<sha1> ...]", "FLUSH [ASYNC|SYNC]", "KILL", "LOAD <script>")
-                with { Group = "scripting" },
+            CommandSpec.Help("script") with { Group = "scripting" },
         ],
     };
 
