@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.Globalization;
 using System.Text;
 
 namespace ShardStore.Resp;
@@ -50,6 +51,16 @@ public sealed class RespWriter(int capacityBytes = 128) : RespBuffer(capacityByt
     /// <summary>In RESP2 a boolean is the integer 1 or 0.</summary>
     public void WriteBoolean(bool value) =>
         WriteRaw(Protocol >= 3 ? (value ? "#t\r\n"u8 : "#f\r\n"u8) : value ? ":1\r\n"u8 : ":0\r\n"u8);
+
+    /// <summary>Writes a finite number with up to three decimals, as a double in RESP3.</summary>
+    public void WriteDecimal(double value)
+    {
+        var text = value.ToString("0.###", CultureInfo.InvariantCulture);
+        if (Protocol >= 3)
+            WriteLine((byte)',', text);
+        else
+            WriteBulk(text);
+    }
 
     public void WriteNull() => WriteRaw(Protocol >= 3 ? "_\r\n"u8 : "$-1\r\n"u8);
 

@@ -30,6 +30,8 @@ internal static class ServerSettings
             "Whether the standalone port gives up atomicity across shards for speed, in MULTI, MGET, MSET and DEL."),
         Parameter("pipeline-order", "order", "one of shard, queues, strict",
             "Which pipelined commands on the standalone port wait for earlier ones on other shards."),
+        Parameter("redis-version", "version", "auto, or a version from 7.0 to 8.0",
+            "Redis version that the node reports, for programs that depend on an older one."),
         Parameter("notify-keyspace-events", "letters", "any of the letters KEAg$lshzxetmdn, such as Ex or KEA",
             "Keyspace notifications to publish. The letters have the same meaning as in Redis."),
         Parameter("timeout", "s", "a whole number from 0 to 2147483647",

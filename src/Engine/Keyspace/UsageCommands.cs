@@ -12,7 +12,7 @@ internal static class UsageCommands
             "ERR An LFU maxmemory policy is selected, idle time not tracked. Use OBJECT FREQ instead.")),
         Row("object|freq", static (usage, key) => usage.FrequencyOf(key) ?? throw new CommandException(
             "ERR An LFU maxmemory policy is not selected, access frequency not tracked. "
-            + "Set maxmemory-policy to allkeys-lfu or volatile-lfu, or run 'shardstore ctl keys hot'.")),
+            + "Set maxmemory-policy to allkeys-lfu or volatile-lfu, or run 'shardstore ctl hotkeys'.")),
     ];
 
     private static CommandSpec Row(string name, Func<IKeyUsage, ReadOnlySpan<byte>, long> measure)

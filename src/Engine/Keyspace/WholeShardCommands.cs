@@ -45,7 +45,7 @@ public static class WholeShardCommands
             + context.Keys.Buffer.CountAddedKeys(context.Keys.Database, context.Keys.Record));
 
     /// <summary>Returns the numbers of keys and of expiring keys for each database up to the last that has keys. Older
-    /// releases have only the first pair.</summary>
+    /// releases have only the first pair. The average TTL of each follows the array, unless it is unknown.</summary>
     private static void KeyCount(ShardContext context, ArgumentList arguments)
     {
         var store = context.Keys.Store;
@@ -58,6 +58,12 @@ public static class WholeShardCommands
             context.Reply.WriteInteger(keys);
             context.Reply.WriteInteger(expiring);
         }
+        if (store is not { ExpiringCount: > 0, IsInMemory: true })
+            return;
+        var sample = new TtlSample(context.NowMs, counts.Count);
+        store.ScanKeys(default, TtlSample.Records, sample);
+        for (var database = 0; database < counts.Count; database++)
+            context.Reply.WriteInteger(sample.AverageMsOf(database));
     }
 
     private static void FlushDatabase(ShardContext context, ArgumentList arguments)

@@ -18,6 +18,7 @@ public sealed class ClusterParameters(MetadataAccess access, ILogger log)
         {
             "maxmemory" or "maxmemory-policy" or "maxmemory-samples" or "lfu-log-factor" or "lfu-decay-time"
                 or "split-transactions" or "pipeline-order" => true,
+            "redis-version" => Features.ConsumerActivity.IsEnabledAt(access.Routing.Map.Level),
             "notify-keyspace-events" => isStandalone,
             _ => false,
         };

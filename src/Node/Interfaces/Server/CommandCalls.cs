@@ -20,6 +20,8 @@ public sealed class CommandCalls
     private const int FirstSpan = 4;
     private const int Fields = FirstSpan + Spans;
 
+    private static readonly double[] s_percentiles = [50, 99, 99.9];
+
     private readonly long[]?[] _parts = new long[]?[NodeOptions.LoopsMax];
 
     public long CallsOf(CommandSpec spec) => Sum(spec, Calls);
@@ -60,6 +62,15 @@ public sealed class CommandCalls
                 + $"rejected_calls={refused},failed_calls={failed}");
         }
     }
+
+    /// <summary>A percentile is the end of its span, so it is up to twice the true time.</summary>
+    internal IEnumerable<string> PercentileLines() =>
+        from totals in Totals()
+        let spans = SpansOf(totals.Spec)
+        where spans.Count > 0
+        select $"latency_percentiles_usec_{totals.Spec.Name}:" + string.Join(',', s_percentiles.Select(percent =>
+            string.Create(CultureInfo.InvariantCulture,
+                $"p{percent}={spans.Find(span => 100.0 * span.Count >= percent * spans[^1].Count).EndMicros:F3}")));
 
     /// <summary>Each span that has answers: its end in microseconds, and the answers up to there.</summary>
     internal List<(long EndMicros, long Count)> SpansOf(CommandSpec spec)

@@ -1,12 +1,14 @@
 using ShardStore.Engine;
 using ShardStore.Node.Interfaces.Server.Blocking;
+using ShardStore.Node.Interfaces.Server.Commands;
 using ShardStore.Node.Interfaces.Server.Scripting;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Interfaces.Server;
 
 /// <summary>Delays a connection's next command until the cluster is in the state that a single server would be in: the
-/// clients that waited for its pushes are served, and its scripts are known. Owned by the connection's loop.</summary>
+/// clients that waited for its pushes are served, and its scripts are known. It also enforces CLIENT PAUSE. Owned by
+/// the connection's loop.</summary>
 internal sealed class CommandPrerequisites(RespConnection connection)
 {
     /// <summary>After this time, no further step is started for the same command.</summary>
@@ -23,6 +25,8 @@ internal sealed class CommandPrerequisites(RespConnection connection)
     /// </summary>
     public bool AreMet(CommandSpec command, ArgumentList arguments, bool isIdle)
     {
+        if (_session.Server.Pause.IsOn && IsPaused(AllCommands.Table.Resolve(arguments) ?? command))
+            return false;
         if (command.Name == "exec" && _deadlineMicros == 0)
             PushedKeys.NoteWatches(_session);
         if (_session.Pushed is { } pushed && !AreWaitersServed(pushed, command, arguments, isIdle))
@@ -39,6 +43,21 @@ internal sealed class CommandPrerequisites(RespConnection connection)
         "script" when arguments.Count > 2 && Token.Is(arguments[1], "EXISTS"u8) => arguments.Slice(2),
         _ => default,
     };
+
+    private bool IsPaused(CommandSpec command)
+    {
+        _isBusy = true;
+        if (_session.Server.Pause.TryHold(_session, command, Resume))
+            return true;
+        _isBusy = false;
+        return false;
+    }
+
+    private void Resume()
+    {
+        _isBusy = false;
+        connection.Post();
+    }
 
     private bool AreWaitersServed(PushedKeys pushed, CommandSpec command, ArgumentList arguments, bool isIdle)
     {
@@ -72,11 +91,7 @@ internal sealed class CommandPrerequisites(RespConnection connection)
         if (nowMicros > _deadlineMicros)
             return false;
         _isBusy = true;
-        step(subject, () =>
-        {
-            _isBusy = false;
-            connection.Post();
-        });
+        step(subject, Resume);
         return true;
     }
 }

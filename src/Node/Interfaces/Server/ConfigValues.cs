@@ -20,10 +20,14 @@ public sealed class ConfigValues
     private readonly SortedDictionary<string, ConfigRow> _rows = new(StringComparer.OrdinalIgnoreCase);
     private readonly Lock _gate = new();
 
-    public ConfigValues(RespServerOptions options, LiveSettings live, AccessLog access)
+    public ConfigValues(RespServerOptions options, LiveSettings live, AccessLog access, ServerState? server = null)
     {
         ConfigRow[] rows =
-            [.. Fixed(options), .. Live(live, access), .. Memory(live.Memory), .. Refusing(), .. RedisOnly()];
+        [
+            .. Fixed(options), .. Live(live, access), .. Memory(live.Memory), .. Refusing(), .. RedisOnly(),
+            .. DurabilityParameters.Rows(() => server?.FollowersInMajority ?? 0), RedisVersions.Row(live),
+            new("availability-zone", () => server?.Zone ?? ""),
+        ];
         foreach (var row in rows)
             _rows.Add(row.Name, row);
         if (Set([.. options.Parameters], isRunning: false) is { } error)
@@ -73,8 +77,6 @@ public sealed class ConfigValues
     private static IEnumerable<ConfigRow> Fixed(RespServerOptions options) =>
         new Dictionary<string, string>
         {
-            ["appendonly"] = "yes",
-            ["appendfsync"] = "always",
             ["cluster-enabled"] = "yes",
             ["cluster-require-full-coverage"] = "no",
             ["cluster-preferred-endpoint-type"] = "ip",
@@ -162,8 +164,6 @@ public sealed class ConfigValues
 
     private static IEnumerable<ConfigRow> Refusing() =>
     [
-        ConfigRow.Only("save", "", "there are no RDB snapshots; every write is logged, and 'shardstore ctl backup' "
-            + "makes a backup"),
         ConfigRow.Only("replica-read-only", "yes", "replicas accept writes only from their leader"),
         ConfigRow.Only("slave-read-only", "yes", "replicas accept writes only from their leader"),
         ConfigRow.Only("stream-node-max-entries", "100", "it is fixed, because all replicas must trim alike"),

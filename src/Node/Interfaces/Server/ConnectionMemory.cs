@@ -13,6 +13,8 @@ internal sealed class ConnectionMemory(
     private readonly ClientCharge _buffers = new(session.Server.Memory.Buffers, session);
     private byte[] _rest = [];
     private int _restBytes;
+    private long _bufferBytes;
+    private long _requestBytes;
     private long _claimedBytes;
     private long _claimedRequestBytes;
 
@@ -32,6 +34,19 @@ internal sealed class ConnectionMemory(
     /// <summary>What is in use, and not merely kept for reuse.</summary>
     public long HeldBytes => requests.HeldBytes + _restBytes + replies.Length + session.StateCharge.Bytes;
 
+    /// <summary>Any thread may read this, because each number is a single field or a sum of some.</summary>
+    public ConnectionUsage Usage => new()
+    {
+        InputBytes = _restBytes,
+        FreeInputBytes = Math.Max(0, _rest.Length - _restBytes),
+        RequestBytes = _requestBytes,
+        ReplyCapacity = replies.Writer.Capacity,
+        ReplyBytes = replies.Writer.Length,
+        QueuedReplies = replies.FullCount,
+        UnsentBytes = Math.Max(0, replies.Length),
+        TotalBytes = _bufferBytes + _requestBytes + replies.SharedBytes + session.StateCharge.Bytes,
+    };
+
     private long BufferBytes => requests.BufferBytes + _rest.Length + replies.OwnBytes + pushes.SpareBytes
         + session.BufferBytes;
 
@@ -44,6 +59,7 @@ internal sealed class ConnectionMemory(
             Trim();
             bytes = BufferBytes;
         }
+        _bufferBytes = bytes;
         var fits = session.TryKeep() && _buffers.TrySet(bytes, replies.SharedBytes);
         Claim(HeldBytes, requests.StartedBytes);
         return fits;
@@ -54,7 +70,7 @@ internal sealed class ConnectionMemory(
     {
         if (isIdle && BufferBytes > ClientCharge.FreeBytes)
             Trim();
-        _buffers.Settle(BufferBytes, replies.SharedBytes);
+        _buffers.Settle(_bufferBytes = BufferBytes, replies.SharedBytes);
         session.StateCharge.Settle(session.StateBytes);
         pushes.Settle();
         Claim(HeldBytes, requests.StartedBytes);
@@ -87,9 +103,29 @@ internal sealed class ConnectionMemory(
     {
         if (bytes != _claimedBytes)
             _node.Add(bytes - _claimedBytes);
+        _requestBytes = requestBytes;
         requestBytes = requestBytes > ClientMemory.SmallRequestBytesMax ? requestBytes : 0;
         if (requestBytes != _claimedRequestBytes)
             _node.AddRequests(requestBytes - _claimedRequestBytes);
         (_claimedBytes, _claimedRequestBytes) = (bytes, requestBytes);
     }
+}
+
+/// <summary>The memory of a connection, as CLIENT LIST reports it.</summary>
+internal readonly record struct ConnectionUsage
+{
+    public int InputBytes { get; init; }
+    public int FreeInputBytes { get; init; }
+    public long RequestBytes { get; init; }
+
+    /// <summary>The size of the buffer that receives replies, and how much of it is filled.</summary>
+    public int ReplyCapacity { get; init; }
+
+    public int ReplyBytes { get; init; }
+
+    /// <summary>The number of full buffers that wait to be sent.</summary>
+    public int QueuedReplies { get; init; }
+
+    public long UnsentBytes { get; init; }
+    public long TotalBytes { get; init; }
 }

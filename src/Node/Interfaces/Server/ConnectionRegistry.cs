@@ -20,6 +20,8 @@ internal sealed class ConnectionRegistry
     public bool HasFollowUps => Volatile.Read(ref _followUps) > 0;
     public IEnumerable<RespConnection> Open => _open.Values.OrderBy(connection => connection.Session.Id);
 
+    public IEnumerable<ConnectionSession> Sessions => _open.Select(static each => each.Value.Session);
+
     public bool HasStandalone => _open.Any(each => each.Value.IsStandalone);
 
     /// <summary>While this is true, the listeners close new connections without reading from them.</summary>

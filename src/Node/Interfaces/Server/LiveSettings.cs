@@ -27,6 +27,9 @@ public sealed class LiveSettings(KeyEvents events, MemoryLimit memory)
     /// <summary>databases. It is set only when the node starts.</summary>
     public int DatabaseCount { get; set; } = DatabaseCommands.DefaultCount;
 
+    /// <summary>redis-version; null means the newest that the cluster supports.</summary>
+    public Version? RedisVersion { get; set; }
+
     /// <summary>split-transactions.</summary>
     public bool SplitsTransactions { get; set; }
 

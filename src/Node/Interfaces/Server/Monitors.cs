@@ -30,21 +30,32 @@ internal sealed class Monitors(ServerState server)
         server.Interests?.Update();
     }
 
-    /// <summary>As in Redis, administrative commands are left out, and passwords are never shown.</summary>
     public void Report(ConnectionSession session, CommandSpec spec, ArgumentList arguments)
     {
+        if (LineOf(session.Database, session.Remote, spec, arguments) is { } line)
+            Publish(line, isForwarded: false);
+    }
+
+    /// <summary>As in Redis, administrative commands are left out, and passwords are never shown.</summary>
+    public byte[]? LineOf(int database, string caller, CommandSpec spec, ArgumentList arguments)
+    {
         if (spec.Categories.HasFlag(CommandCategories.Admin))
-            return;
+            return null;
         var (seconds, micros) = Math.DivRem(server.Options.Time(), 1_000_000);
         var line = new StringBuilder();
-        line.Append(CultureInfo.InvariantCulture, $"+{seconds}.{micros:D6} [{session.Database} {session.Remote}]");
+        line.Append(CultureInfo.InvariantCulture, $"+{seconds}.{micros:D6} [{database} {caller}]");
         var visible = Secrets.VisibleCount(arguments, server.Scripts);
         for (var i = 0; i < arguments.Count && line.Length < LineCharsMax; i++)
             AppendQuoted(line, i < visible ? arguments[i] : Secrets.Placeholder);
         line.Append(line.Length < LineCharsMax ? "\r\n" : " \"(truncated)\"\r\n");
-        var bytes = Encoding.ASCII.GetBytes(line.ToString());
-        Show(bytes, isRemote: false);
-        server.Interests?.SendToMonitors(bytes);
+        return Encoding.ASCII.GetBytes(line.ToString());
+    }
+
+    /// <summary>What another node's client has caused is shown only on the standalone port.</summary>
+    public void Publish(byte[] line, bool isForwarded)
+    {
+        Show(line, isForwarded);
+        server.Interests?.SendToMonitors(line);
     }
 
     public void Show(byte[] line, bool isRemote)

@@ -125,7 +125,8 @@ internal sealed class RequestPipeline(RespConnection connection, ServerState ser
             _nextCommand = AllCommands.Table.Find(request.Arguments[0]);
         WaitsForIdle = !WaitsForIdle && CommandDispatcher.NeedsIdle(_session, _nextCommand);
         if (!WaitsForIdle && _nextCommand is { } next
-            && (_session.Pushed is not null || _session.Transaction.HasWatches || next.Group == "scripting"))
+            && (_session.Pushed is not null || _session.Transaction.HasWatches || next.Group == "scripting"
+                || server.Pause.IsOn))
             WaitsForIdle = !_prerequisites.AreMet(next, request.Arguments.List, IsEmpty);
         if (!WaitsForIdle)
             Start(request, hasSuccessor: !input.IsEmpty);

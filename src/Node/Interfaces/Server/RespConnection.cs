@@ -68,6 +68,8 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
     public IEventLoop Loop { get; }
     public bool IsSecure { get; }
     public bool IsGone => _isGone;
+    public int Descriptor => _socket.Descriptor;
+    public ConnectionUsage Usage => _held.Usage;
     public ReplyBudget ReplyBudget => _limits.Replies;
 
     /// <summary>The connection is closed or about to be.</summary>

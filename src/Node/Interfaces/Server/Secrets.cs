@@ -66,7 +66,7 @@ internal static class Secrets
     private static int InnerAt(CommandSpec spec) => spec.Name switch
     {
         "acl|dryrun" => 3,
-        "command|getkeys" => 2,
+        "command|getkeys" or "command|getkeysandflags" => 2,
         _ => spec.InnerAt,
     };
 

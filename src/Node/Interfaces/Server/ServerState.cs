@@ -33,7 +33,7 @@ public sealed class ServerState
         (Options, Router, Cluster) = (options, router, cluster);
         Users = options.Users ?? UserDirectory.Alone(AllCommands.Table, options.Password);
         Live = options.Live;
-        Config = new ConfigValues(options, Live, Users.Log);
+        Config = new ConfigValues(options, Live, Users.Log, this);
         Channels = Live.Events.Channels;
         Blocked = new BlockedClients(cluster);
         (Awaited, Questions) = (new AwaitedKeys(cluster, options.Gateway?.Messenger), new StandaloneQuestions(this));
@@ -44,7 +44,7 @@ public sealed class ServerState
         options.ClusterParameters?.ApplyTo(Config);
         if (options.Gateway is { } gateway)
             (gateway.Hooks, Interests) = (new ForwardingHooks(this), new PeerInterests(this, gateway.Messenger));
-        Memory = new ClientMemory(options.Limits);
+        (Memory, Pause) = (new ClientMemory(options.Limits), new ClientPause(options.Timers));
         Users.Accounts.Changed += () =>
         {
             foreach (var connection in Connections.Open)
@@ -79,6 +79,7 @@ public sealed class ServerState
     internal KeyChanges KeyChanges { get; }
     internal MoveNotices Moves { get; }
     internal Monitors Monitors { get; }
+    internal ClientPause Pause { get; }
     internal PeerInterests? Interests { get; }
     internal Strangers Strangers { get; } = new();
     internal ConnectionRegistry Connections { get; } = new();
@@ -97,6 +98,18 @@ public sealed class ServerState
     public long CommandCount => Calls.Total;
     public long ConnectionCount => Interlocked.Read(ref _connectionCount);
     public long RejectedCount => Interlocked.Read(ref _rejectedCount);
+
+    /// <summary>The release of Redis by which clients choose their features. It rises only when an upgrade is
+    /// finalized, because the newer replies wait for that.</summary>
+    internal Version RedisVersion => Live.RedisVersion ?? (Features.ConsumerActivity.IsEnabledAt(Cluster.Map.Level)
+        ? ShardCommands.RedisVersion : RedisVersions.Oldest);
+
+    /// <summary>It is empty until the node has joined its cluster.</summary>
+    internal string Zone => Cluster.Map.Node(Cluster.SelfNode)?.Zone ?? "";
+
+    /// <summary>Every acknowledged write is on at least this many replicas besides its leader.</summary>
+    internal int FollowersInMajority => Cluster.Map.Shards
+        .Select(shard => shard.Replicas.Count(replica => replica.IsVoter) / 2).DefaultIfEmpty(0).Min();
 
     /// <summary>The cluster's data must not be used, because an older cluster may have the real data.</summary>
     public bool IsSuspended => _isSuspended;
@@ -136,6 +149,7 @@ public sealed class ServerState
         Interlocked.Exchange(ref _rejectedCount, 0);
         Calls.Reset();
         Errors.Reset();
+        Users.Log.ResetCounts();
         Traffic.Reset();
         KeyTraffic.Reset();
         Live.Events.Reset();

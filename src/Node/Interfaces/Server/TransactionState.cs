@@ -12,6 +12,9 @@ public sealed class QueuedCommand(CommandSpec spec, RespArguments arguments)
 
     /// <summary>Replaces the handler of a command that had to ask the shards when it was queued.</summary>
     public Action<RespWriter>? WriteReply { get; set; }
+
+    /// <summary>EXEC answers the command without a shard.</summary>
+    public bool IsLocal => Spec.Scope == CommandScope.Connection || WriteReply is not null;
 }
 
 /// <summary>MULTI and WATCH of one connection. The list of watched keys is replaced when the watches end, so that

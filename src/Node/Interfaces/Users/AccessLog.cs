@@ -10,6 +10,8 @@ public sealed class AccessLog
     private const int ObjectLengthMax = 128;
     private readonly Lock _gate = new();
     private readonly LinkedList<Entry> _entries = [];
+    private readonly long[] _counts = new long[Enum.GetValues<RefusalKind>().Length];
+    private long _nextId;
 
     public Entry[] Entries
     {
@@ -23,6 +25,11 @@ public sealed class AccessLog
     /// <summary>Entries that are kept; acllog-max-len.</summary>
     public int LengthMax { get; set; } = 128;
 
+    /// <summary>The number of refusals, including those that are no longer in the log.</summary>
+    internal long CountOf(RefusalKind kind) => Volatile.Read(ref _counts[(int)kind]);
+
+    internal void ResetCounts() => Array.Clear(_counts);
+
     internal void Add(RefusalKind kind, string context, string about, string user, Func<string> client)
     {
         about = about.Length > ObjectLengthMax ? about[..ObjectLengthMax] : about;
@@ -34,8 +41,15 @@ public sealed class AccessLog
                 && entry.Context == context && entry.Age.TotalSeconds < SameSeconds);
             if (same is not null)
                 _entries.Remove(same);
+            var nowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+            _counts[(int)kind]++;
             _entries.AddFirst(new Entry(
-                (same?.Count ?? 0) + 1, kind, context, about, user, Stopwatch.GetTimestamp(), client()));
+                (same?.Count ?? 0) + 1, kind, context, about, user, Stopwatch.GetTimestamp(), client())
+            {
+                Id = same?.Id ?? _nextId++,
+                CreatedUnixMs = same?.CreatedUnixMs ?? nowMs,
+                UpdatedUnixMs = nowMs,
+            });
             while (_entries.Count > LengthMax)
                 _entries.RemoveLast();
         }
@@ -50,6 +64,9 @@ public sealed class AccessLog
     public sealed record Entry(
         long Count, RefusalKind Kind, string Context, string About, string User, long At, string Client)
     {
+        public long Id { get; init; }
+        public long CreatedUnixMs { get; init; }
+        public long UpdatedUnixMs { get; init; }
         public TimeSpan Age => Stopwatch.GetElapsedTime(At);
     }
 }

@@ -9,6 +9,9 @@ internal interface IClientSocket
     (EndPoint? Remote, EndPoint? Local) EndPoints { get; }
     bool IsSecure { get; }
 
+    /// <summary>The file descriptor, or -1 if there is none.</summary>
+    int Descriptor => -1;
+
     /// <summary>There may be bytes to receive, or the end of the stream.</summary>
     bool IsReadable { get; }
 

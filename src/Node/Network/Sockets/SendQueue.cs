@@ -32,6 +32,9 @@ internal sealed class SendQueue(ReplyBudget budget, Action<byte[], int> countSha
     /// <summary>The size of the queued messages that other connections may have too.</summary>
     public long SharedBytes { get; private set; }
 
+    /// <summary>The number of buffers and messages that wait before <see cref="Writer"/>.</summary>
+    public int FullCount => _full.Count;
+
     /// <summary>Drops the memory that is kept for reuse.</summary>
     public void Trim()
     {

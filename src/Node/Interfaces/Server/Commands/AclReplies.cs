@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using ShardStore.Engine;
 using ShardStore.Node.Interfaces.Users;
@@ -82,7 +81,7 @@ internal static class AclReplies
 
     private static void Write(RespWriter reply, AccessLog.Entry entry)
     {
-        reply.WriteMapHeader(7);
+        reply.WriteMapHeader(10);
         reply.WriteBulk("count"u8);
         reply.WriteInteger(entry.Count);
         reply.WriteBulk("reason"u8);
@@ -94,9 +93,15 @@ internal static class AclReplies
         reply.WriteBulk("username"u8);
         reply.WriteBulk(Encoding.Latin1.GetBytes(entry.User));
         reply.WriteBulk("age-seconds"u8);
-        reply.WriteBulk(entry.Age.TotalSeconds.ToString("0.###", CultureInfo.InvariantCulture));
+        reply.WriteDecimal(entry.Age.TotalSeconds);
         reply.WriteBulk("client-info"u8);
         reply.WriteBulk(entry.Client);
+        reply.WriteBulk("entry-id"u8);
+        reply.WriteInteger(entry.Id);
+        reply.WriteBulk("timestamp-created"u8);
+        reply.WriteInteger(entry.CreatedUnixMs);
+        reply.WriteBulk("timestamp-last-updated"u8);
+        reply.WriteInteger(entry.UpdatedUnixMs);
     }
 
     private static void WriteRules(RespWriter reply, RuleSet rules)

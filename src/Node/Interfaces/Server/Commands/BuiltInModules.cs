@@ -1,5 +1,6 @@
 using ShardStore.Engine;
 using ShardStore.Node.Shards.Requests;
+using ShardStore.Resp;
 
 namespace ShardStore.Node.Interfaces.Server.Commands;
 
@@ -25,12 +26,21 @@ internal static class BuiltInModules
     public static IEnumerable<string> ReportLines(ConnectionSession session) => Enabled(session)
         .Select(name => $"module:name={name},ver={Release},api=1,filters=0,usedby=[],using=[],options=[]");
 
+    public static bool Has(ReadOnlySpan<byte> module, CommandSpec command) =>
+        Token.Is(module, "ReJSON"u8) ? command.Group == "json" : Token.Is(module, "bf"u8) && command.Group == "bf";
+
     private static string[] Enabled(ConnectionSession session) =>
         [.. s_modules.Where(each => each.Feature.IsEnabledAt(session.Map.Level)).Select(each => each.Name)];
 
     private static void List(ConnectionSession session, ClientRequest request)
     {
-        var (reply, names) = (request.Reply, Enabled(session));
+        WriteList(session, request.Reply);
+        request.Complete();
+    }
+
+    public static void WriteList(ConnectionSession session, RespWriter reply)
+    {
+        var names = Enabled(session);
         reply.WriteArrayHeader(names.Length);
         foreach (var name in names)
         {
@@ -44,6 +54,5 @@ internal static class BuiltInModules
             reply.WriteBulk("args"u8);
             reply.WriteArrayHeader(0);
         }
-        request.Complete();
     }
 }

@@ -31,6 +31,8 @@ internal static class ClientCommands
                 Row("client|list", -2, Flags, List) with { Categories = Administration },
                 Row("client|kill", -3, Flags, ClientKill.Run) with { Categories = Administration },
                 Row("client|unblock", -3, Flags, Unblock) with { Categories = Administration },
+                Row("client|pause", -3, Flags, Pause) with { Categories = Administration },
+                Row("client|unpause", 2, Flags, Unpause) with { Categories = Administration },
                 Row("client|no-evict", 3, Flags, static (session, request) =>
                     SetSwitch(request, value => session.IsNoEvict = value)) with { Categories = Administration },
                 Row("client|no-touch", 3, Flags, static (session, request) =>
@@ -68,17 +70,22 @@ internal static class ClientCommands
             + (session.IsReadOnly ? "r" : "") + (session.IsNoEvict ? "e" : "") + (session.IsNoTouch ? "T" : "");
         var listens = session.Subscriptions;
         var queued = session.Transaction.IsOpen ? session.Transaction.Queue.Count : -1;
+        var held = session.Connection?.Usage ?? default;
         return string.Create(CultureInfo.InvariantCulture,
-            $"id={session.Id} addr={session.Remote} laddr={session.Local} fd={session.Id} name={session.Name} "
+            $"id={session.Id} addr={session.Remote} laddr={session.Local} fd={session.Connection?.Descriptor ?? -1} "
+            + $"name={session.Name} "
             + $"age={(now - session.CreatedMicros) / 1_000_000} idle={(now - session.LastUsedMicros) / 1_000_000} "
             + $"flags={(flags.Length == 0 ? "N" : flags)} db={session.Database} "
             + $"sub={listens?.CountOf(SubscriptionKind.Channel) ?? 0} "
             + $"psub={listens?.CountOf(SubscriptionKind.Pattern) ?? 0} "
-            + $"ssub={listens?.CountOf(SubscriptionKind.Sharded) ?? 0} multi={queued} qbuf=0 qbuf-free=0 "
-            + $"argv-mem=0 multi-mem=0 rbs=1024 rbp=0 obl=0 oll=0 omem=0 tot-mem=0 events=r "
+            + $"ssub={listens?.CountOf(SubscriptionKind.Sharded) ?? 0} multi={queued} "
+            + $"watch={session.Transaction.Watched.Count} qbuf={held.InputBytes} qbuf-free={held.FreeInputBytes} "
+            + $"argv-mem={held.RequestBytes} multi-mem={session.Transaction.QueueMemoryBytes} "
+            + $"rbs={held.ReplyCapacity} obl={held.ReplyBytes} oll={held.QueuedReplies} omem={held.UnsentBytes} "
+            + $"tot-mem={held.TotalBytes} events={(held.UnsentBytes > 0 ? "rw" : "r")} "
             + $"cmd={session.LastCommand} user={session.Account?.Name ?? "default"} "
             + $"redir={session.Tracking?.RedirectId ?? -1} resp={session.Protocol} "
-            + $"lib-name={session.LibraryName} lib-ver={session.LibraryVersion}\n");
+            + $"lib-name={session.LibraryName} lib-ver={session.LibraryVersion} io-thread={session.LoopIndex}\n");
     }
 
     private static void Id(ConnectionSession session, ClientRequest request)
@@ -163,6 +170,29 @@ internal static class ClientCommands
             request.Reply.WriteInteger(wasBlocked ? 1 : 0);
         }
         request.Complete();
+    }
+
+    /// <summary>CLIENT PAUSE timeout [WRITE|ALL].</summary>
+    private static void Pause(ConnectionSession session, ClientRequest request)
+    {
+        var arguments = request.Arguments;
+        var holdsReads = arguments.Count == 3 || Token.Is(arguments[3], "ALL"u8);
+        var error = arguments.Count > 4 ? RespErrorText.Syntax
+            : holdsReads || Token.Is(arguments[3], "WRITE"u8) ? ServerCommands.CheckTimeout(arguments[2])
+            : "ERR CLIENT PAUSE mode must be WRITE or ALL";
+        if (error is not null)
+        {
+            request.Fail(error);
+            return;
+        }
+        session.Server.Pause.Begin(Token.Integer(arguments[2]), holdsReads);
+        ConnectionCommands.Ok(request);
+    }
+
+    private static void Unpause(ConnectionSession session, ClientRequest request)
+    {
+        session.Server.Pause.End();
+        ConnectionCommands.Ok(request);
     }
 
     private static void SetSwitch(ClientRequest request, Action<bool> set)

@@ -29,6 +29,8 @@ internal static class ClusterCommands
                     Tell(request, () => request.Reply.WriteVerbatim(
                         ClusterText.Info(session.Server.Cluster, session.Server.IsSuspended)))),
                 Row("cluster|myid", 2, Flags, MyId),
+                // In CLUSTER NODES each node is a master, and so forms a shard in the sense of Redis.
+                Row("cluster|myshardid", 2, Flags, MyId),
                 Row("cluster|keyslot", 3, Flags, KeySlot),
                 KeysInSlotRow("cluster|countkeysinslot", 3, listsKeys: false),
                 KeysInSlotRow("cluster|getkeysinslot", 4, listsKeys: true),

@@ -26,7 +26,8 @@ internal static class CommandCommands
         Row("command|info", -2, Flags, Info),
         Row("command|docs", -2, Flags, Docs),
         Row("command|list", -2, Flags, Names),
-        Row("command|getkeys", -3, Flags, GetKeys),
+        Row("command|getkeys", -3, Flags, static (_, request) => GetKeys(request, withFlags: false)),
+        Row("command|getkeysandflags", -3, Flags, static (_, request) => GetKeys(request, withFlags: true)),
         CommandSpec.Help("command"),
     ];
 
@@ -89,9 +90,10 @@ internal static class CommandCommands
             return;
         }
         var names = new List<string>();
-        foreach (var spec in AllCommands.Table.Listed)
+        foreach (var spec in AllCommands.Table.WithSubcommands.Where(static spec => spec.IsListed))
         {
             var isIn = !isFiltered
+                || (Token.Is(arguments[3], "MODULE"u8) && BuiltInModules.Has(arguments[4], spec))
                 || (Token.Is(arguments[3], "PATTERN"u8)
                     && Glob.IsMatch(arguments[4], Encoding.ASCII.GetBytes(spec.Name)))
                 || (Token.Is(arguments[3], "ACLCAT"u8)
@@ -105,7 +107,7 @@ internal static class CommandCommands
         request.Complete();
     }
 
-    private static void GetKeys(ConnectionSession session, ClientRequest request)
+    private static void GetKeys(ClientRequest request, bool withFlags)
     {
         var arguments = request.Arguments.List.Slice(2);
         var spec = AllCommands.Table.Resolve(arguments);
@@ -121,12 +123,18 @@ internal static class CommandCommands
                 ? "ERR Invalid number of arguments specified for command" : "ERR The command has no key arguments");
             return;
         }
-        var keys = new List<int>();
-        foreach (var (index, _) in spec.KeysOf(arguments))
-            keys.Add(index);
+        var keys = new List<(int Index, KeySpec Spec)>();
+        foreach (var key in spec.KeysOf(arguments))
+            keys.Add(key);
         request.Reply.WriteArrayHeader(keys.Count);
-        foreach (var index in keys)
+        foreach (var (index, found) in keys)
+        {
+            if (withFlags)
+                request.Reply.WriteArrayHeader(2);
             request.Reply.WriteBulk(arguments[index]);
+            if (withFlags)
+                KeySpecReplies.WriteFlags(request.Reply, spec, found, found.NeedsOf?.Invoke(arguments) ?? found.Needs);
+        }
         request.Complete();
     }
 

@@ -8,9 +8,6 @@ namespace ShardStore.Node.Interfaces.Server.Commands;
 /// <summary>What a connection is asked, and its modes.</summary>
 internal static class ConnectionCommands
 {
-    /// <summary>What we claim to speak: clients choose features by it.</summary>
-    public const string RedisVersion = ShardCommands.RedisVersion;
-
     private const CommandFlags Open = CommandFlags.Loading | CommandFlags.Stale | CommandFlags.Fast
         | CommandFlags.NoScript;
     private const CommandFlags BeforeLogin = Open | CommandFlags.NoAuthentication;

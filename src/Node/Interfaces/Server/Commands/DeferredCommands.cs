@@ -18,7 +18,7 @@ internal sealed class DeferredCommands(ConnectionSession session, ClientRequest 
         var precedesData = false;
         for (var i = queue.Count - 1; i >= 0 && !hasWatches; i--)
         {
-            if (queue[i].Spec.Scope != CommandScope.Connection)
+            if (!queue[i].IsLocal)
                 precedesData = true;
             else if (precedesData && (IsAboutTracking(queue[i])
                 || queue[i].Spec.Name is "config|set" or "client|no-touch" or "auth" or "hello"))

@@ -153,11 +153,12 @@ internal static class LoginCommands
 
     private static void WriteHello(ConnectionSession session, RespWriter reply)
     {
-        reply.WriteMapHeader(7);
+        var zone = session.Server.Zone;
+        reply.WriteMapHeader(zone.Length > 0 ? 8 : 7);
         reply.WriteBulk("server"u8);
         reply.WriteBulk("redis"u8);
         reply.WriteBulk("version"u8);
-        reply.WriteBulk(ConnectionCommands.RedisVersion);
+        reply.WriteBulk(session.Server.RedisVersion.ToString());
         reply.WriteBulk("proto"u8);
         reply.WriteInteger(session.Protocol);
         reply.WriteBulk("id"u8);
@@ -167,7 +168,11 @@ internal static class LoginCommands
         reply.WriteBulk("role"u8);
         reply.WriteBulk("master"u8);
         reply.WriteBulk("modules"u8);
-        reply.WriteArrayHeader(0);
+        BuiltInModules.WriteList(session, reply);
+        if (zone.Length == 0)
+            return;
+        reply.WriteBulk("availability_zone"u8);
+        reply.WriteBulk(zone);
     }
 
     /// <summary>What a client says of itself; of the password only what it is compared by.</summary>

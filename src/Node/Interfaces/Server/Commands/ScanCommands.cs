@@ -19,10 +19,10 @@ internal static class ScanCommands
     public static CommandSpec[] All =>
     [
         Row("scan", -2, CommandFlags.ReadOnly | CommandFlags.NoMulti | CommandFlags.AllShards, Scan,
-            "Incrementally iterate the keys") with { Since = "2.8.0" },
+            "Incrementally iterate the keys"),
     ];
 
-    /// <summary>On the connection: picks the shard and asks it for a page.</summary>
+    /// <summary>Runs on the connection.</summary>
     private static void Scan(ConnectionSession session, ClientRequest request)
     {
         var arguments = request.Arguments.List;
@@ -31,7 +31,7 @@ internal static class ScanCommands
             request.Fail(RespErrorText.InvalidCursor);
             return;
         }
-        var error = ScanOptions.TryParse(arguments, out _);
+        var error = ScanOptions.TryParse(arguments, out var options);
         if (error != null)
         {
             request.Fail(error);
@@ -40,42 +40,11 @@ internal static class ScanCommands
         // A cursor that this release did not return starts again, so that no key is missed.
         if ((cursor & BySlot) == 0 || cursor >> ScanCursors.TokenBits >= ShardMap.SlotCount)
             cursor = 0;
-        var slot = (int)(cursor >> ScanCursors.TokenBits);
-        var own = ShardFanOut.OwnShards(session, NodeWideCommands.SweepTime);
-        if (own.FirstOrDefault(range => range.LastSlot >= slot) is not { Id: > 0 } shard)
-        {
-            WritePage(request.Reply, 0, "*0\r\n"u8);
-            request.Complete();
-            return;
-        }
-        var command = new RespArguments();
-        command.Add("shardstore.scan"u8);
-        command.Add(shard.FirstSlot == slot ? (long)(cursor & TokenMask) : 0);
-        command.AddAll(arguments.Slice(2));
         session.Hold();
-        new ShardFanOut(session, request, command, (shards, reply) => MergePage(shards, reply, shard, own[^1].LastSlot))
-        {
-            Slot = Math.Max(slot, shard.FirstSlot),
-        }.Start(shard);
+        new ScanFanOut(session, request, options, WriteCursor)
+            .Start((int)(cursor >> ScanCursors.TokenBits), (long)(cursor & TokenMask));
     }
 
-    /// <summary>A shard that is led elsewhere by now gives no page, and is left to its new leader.</summary>
-    private static void MergePage(ShardFanOut shards, RespWriter reply, ShardRange asked, int lastSlot)
-    {
-        var (shard, at) = (shards.Parts is [var part] ? shards.RangeOf(part) : asked, 0);
-        var page = shards.Parts.Count == 0 ? ":0\r\n*0\r\n"u8 : shards.Parts[0].Reply.Written;
-        var token = (ulong)FanOut.ReadNumber(page, ref at);
-        var cursor = token != 0 ? CursorAt(shard.FirstSlot) | token
-            : shard.LastSlot < lastSlot ? CursorAt(shard.LastSlot + 1) : 0;
-        WritePage(reply, cursor, page[at..]);
-    }
-
-    private static ulong CursorAt(int slot) => ((ulong)slot << ScanCursors.TokenBits) | BySlot;
-
-    private static void WritePage(RespWriter reply, ulong cursor, ReadOnlySpan<byte> keys)
-    {
-        reply.WriteArrayHeader(2);
-        reply.WriteBulkInteger((long)cursor);
-        reply.WriteRaw(keys);
-    }
+    private static void WriteCursor(RespWriter reply, int slot, long token) => reply.WriteBulkInteger(
+        slot == ShardMap.SlotCount ? 0 : ((long)slot << ScanCursors.TokenBits) | (long)BySlot | token);
 }

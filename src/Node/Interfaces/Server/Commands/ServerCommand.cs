@@ -33,6 +33,7 @@ public static class AllCommands
         ("connection", [.. ConnectionCommands.All, .. ClientCommands.All, .. LoginCommands.All]),
         ("server", [.. ServerCommands.All, .. ConfigCommands.All, .. SlowLogCommands.All]),
         ("server", [.. CommandCommands.All, .. AclCommands.All, .. SyncCommands.All, BuiltInModules.Container]),
+        ("server", [.. PersistenceCommands.All, .. MemoryCommands.All]),
         ("cluster", ClusterCommands.All),
         ("scripting", [ScriptCacheCommands.Container, FunctionCommands.Container]),
         ("pubsub", [.. PubSubCommands.All, .. PubSubStateCommands.All]));

@@ -78,7 +78,7 @@ internal static class ServerCommands
             request.Fail(error);
             return;
         }
-        request.Reply.WriteInteger(FollowersInMajority(session));
+        request.Reply.WriteInteger(session.Server.FollowersInMajority);
         request.Complete();
     }
 
@@ -98,16 +98,13 @@ internal static class ServerCommands
         }
         request.Reply.WriteArrayHeader(2);
         request.Reply.WriteInteger(1);
-        request.Reply.WriteInteger(FollowersInMajority(session));
+        request.Reply.WriteInteger(session.Server.FollowersInMajority);
         request.Complete();
     }
 
-    private static string? CheckTimeout(ReadOnlySpan<byte> text) =>
+    public static string? CheckTimeout(ReadOnlySpan<byte> text) =>
         !Token.TryInteger(text, out var timeoutMs) ? "ERR timeout is not an integer or out of range"
         : timeoutMs < 0 ? "ERR timeout is negative" : null;
-
-    private static int FollowersInMajority(ConnectionSession session) => session.Server.Cluster.Map.Shards
-        .Select(shard => shard.Replicas.Count(replica => replica.IsVoter) / 2).DefaultIfEmpty(0).Min();
 
     private static void TestHyperLogLog(ConnectionSession session, ClientRequest request)
     {
@@ -120,7 +117,7 @@ internal static class ServerCommands
     private static void LolWut(ConnectionSession session, ClientRequest request)
     {
         request.Reply.WriteVerbatim(string.Create(
-            CultureInfo.InvariantCulture, $"ShardStore, speaking Redis ver. {ConnectionCommands.RedisVersion}\n"));
+            CultureInfo.InvariantCulture, $"ShardStore, speaking Redis ver. {session.Server.RedisVersion}\n"));
         request.Complete();
     }
 }

@@ -51,6 +51,8 @@ internal static class SlowLogCommands
                 Row("latency|history", 3, Flags, History),
                 Row("latency|reset", -2, Flags, Reset),
                 Row("latency|histogram", -2, Flags, Histogram),
+                Row("latency|doctor", 2, Flags, LatencyReports.Diagnose),
+                Row("latency|graph", 3, Flags, LatencyReports.Draw),
                 CommandSpec.Help("latency"),
             ],
         },

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
+using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Shards.Channels;
-using ShardStore.Storage;
 
 namespace ShardStore.Node.Interfaces.Server.Commands;
 
@@ -9,7 +9,7 @@ namespace ShardStore.Node.Interfaces.Server.Commands;
 internal static class StatusReport
 {
     public static string Build(
-        ConnectionSession session, Func<string, bool, bool> isWanted, KeyCounts[]? keyspace)
+        ConnectionSession session, Func<string, bool, bool> isWanted, DatabaseKeys[]? keyspace)
     {
         var server = session.Server;
         var text = new StringBuilder(2048);
@@ -18,19 +18,20 @@ internal static class StatusReport
             if (isWanted(name, inDefault))
                 Append(text, name, lines());
         }
-        Section("server", () => ServerLines(server, session));
-        Section("clients", () => ClientLines(server));
-        Section("memory", () => MemoryLines(server));
-        Section("persistence", PersistenceLines);
-        Section("stats", () => StatLines(server));
-        Section("replication", () => ReplicationLines(server, session.IsStandalone));
-        Section("cpu", CpuLines);
-        Section("modules", () => BuiltInModules.ReportLines(session));
-        Section("commandstats", () => server.Calls.Lines(), inDefault: false);
-        Section("errorstats", () => server.Errors.Lines());
-        Section("cluster", () => [session.IsStandalone ? "cluster_enabled:0" : "cluster_enabled:1"]);
+        Section("Server", () => ServerLines(server, session));
+        Section("Clients", () => ClientLines(server));
+        Section("Memory", () => new MemoryReport(server).Lines());
+        Section("Persistence", () => PersistenceCommands.ReportLines(server));
+        Section("Stats", () => StatLines(server));
+        Section("Replication", () => ReplicationLines(server, session.IsStandalone));
+        Section("CPU", CpuLines);
+        Section("Modules", () => BuiltInModules.ReportLines(session));
+        Section("Commandstats", () => server.Calls.Lines(), inDefault: false);
+        Section("Errorstats", () => server.Errors.Lines());
+        Section("Latencystats", () => server.Calls.PercentileLines(), inDefault: false);
+        Section("Cluster", () => [session.IsStandalone ? "cluster_enabled:0" : "cluster_enabled:1"]);
         if (keyspace is { } counts)
-            Section("keyspace", () => KeyspaceLines(counts));
+            Section("Keyspace", () => KeyspaceLines(counts));
         return text.ToString();
     }
 
@@ -38,37 +39,46 @@ internal static class StatusReport
     {
         if (text.Length > 0)
             text.Append("\r\n");
-        text.Append("# ").Append(char.ToUpperInvariant(name[0])).Append(name.AsSpan(1)).Append("\r\n");
+        text.Append("# ").Append(name).Append("\r\n");
         foreach (var line in lines)
             text.Append(line).Append("\r\n");
     }
 
     private static IEnumerable<string> ServerLines(ServerState server, ConnectionSession session) =>
     [
-        "redis_version:" + ConnectionCommands.RedisVersion,
+        "redis_version:" + server.RedisVersion,
         "redis_git_sha1:00000000",
         "redis_git_dirty:0",
         session.IsStandalone ? "redis_mode:standalone" : "redis_mode:cluster",
         "server_name:shardstore",
         "os:" + Environment.OSVersion.VersionString,
         "arch_bits:64",
+        "multiplexing_api:epoll",
         "process_id:" + Number(Environment.ProcessId),
         "run_id:" + server.RunId,
-        "tcp_port:" + (session.IsStandalone ? session.Local.Split(':')[^1] : Number(server.Port)),
+        "tcp_port:" + PortOf(session),
+        "server_time_usec:" + Number(server.Options.Time()),
         "uptime_in_seconds:" + Number((long)server.Uptime.TotalSeconds),
         "uptime_in_days:" + Number((long)server.Uptime.TotalDays),
-        "hz:10",
         "executable:" + Environment.ProcessPath,
-        "config_file:",
+        "availability_zone:" + server.Zone,
     ];
+
+    /// <summary>A script that another node has forwarded has no connection here.</summary>
+    private static string PortOf(ConnectionSession session) =>
+        session is { IsStandalone: true, Connection: not null } ? session.Local.Split(':')[^1]
+        : Number((session.IsStandalone ? session.Server.Options.StandaloneListen?.Port : null) ?? session.Server.Port);
 
     private static IEnumerable<string> ClientLines(ServerState server) =>
     [
         "connected_clients:" + Number(server.Connections.Count),
-        "cluster_connections:0",
+        "cluster_connections:" + Number(server.Cluster.Map.Nodes.Count(node => node.Number != server.Cluster.SelfNode
+            && server.Options.Gateway?.Messenger.IsConnected(node.Number) == true)),
         "maxclients:" + Number(server.Options.Limits.ConnectionsMax),
         "blocked_clients:" + Number(server.Blocked.Count),
         "tracking_clients:" + Number(server.KeyChanges.Tracking.Clients.Count()),
+        "pubsub_clients:" + Number(server.Connections.Sessions.Count(static each => each.IsListening)),
+        "watching_clients:" + Number(server.Connections.Sessions.Count(static each => each.Transaction.HasWatches)),
         "client_bytes_max:" + Number(server.Options.Limits.HeldBytesMax),
         "clients_bytes:" + Number(server.Memory.Bytes),
         "clients_bytes_max:" + Number(server.Memory.BytesMax),
@@ -78,47 +88,6 @@ internal static class StatusReport
         "clients_buffer_bytes_max:" + Number(server.Memory.Buffers.BytesMax),
         "reply_bytes:" + Number(server.Options.Limits.Replies.Bytes),
         "reply_bytes_max:" + Number(server.Options.Limits.Replies.BytesMax),
-    ];
-
-    private static IEnumerable<string> MemoryLines(ServerState server)
-    {
-        // The stores take their memory at once and touch it as they fill: what was never touched is not used.
-        var resident = Environment.WorkingSet;
-        var heap = Math.Min(resident, GC.GetTotalMemory(forceFullCollection: false));
-        // Monitoring divides used_memory by maxmemory, so it must be the number that the limit is compared with.
-        var used = server.Live.Memory.StoredBytes;
-        return
-        [
-            "used_memory:" + Number(used),
-            "used_memory_human:" + Megabytes(used),
-            "used_memory_rss:" + Number(resident),
-            "used_memory_rss_human:" + Megabytes(resident),
-            "used_memory_peak:" + Number(server.Live.Memory.PeakBytes),
-            "total_system_memory:" + Number(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes),
-            "used_memory_dataset:" + Number(used),
-            "number_of_cached_scripts:" + Number(server.Scripts.ScriptCount),
-            "number_of_functions:" + Number(server.Scripts.State.Functions.Count),
-            "number_of_libraries:" + Number(server.Scripts.State.Libraries.Count),
-            "maxmemory:" + Number(server.Live.Memory.BytesMax),
-            "maxmemory_human:" + Megabytes(server.Live.Memory.BytesMax),
-            "maxmemory_policy:" + server.Live.Memory.Policy.Name,
-            "allocator_allocated:" + Number(heap),
-            "mem_fragmentation_ratio:" + Decimal((double)resident / heap),
-            "mem_clients_normal:" + Number(server.Memory.Bytes),
-            "mem_allocator:dotnet",
-        ];
-    }
-
-    private static IEnumerable<string> PersistenceLines() =>
-    [
-        "loading:0",
-        "async_loading:0",
-        "rdb_changes_since_last_save:0",
-        "rdb_bgsave_in_progress:0",
-        "rdb_last_bgsave_status:ok",
-        "aof_enabled:1",
-        "aof_rewrite_in_progress:0",
-        "aof_last_write_status:ok",
     ];
 
     private static IEnumerable<string> StatLines(ServerState server) =>
@@ -138,6 +107,13 @@ internal static class StatusReport
         "total_internal_errors:" + Number(server.Live.Failures.Count),
         "evicted_keys:" + Number(server.Live.Memory.EvictedCount),
         "tracking_total_keys:" + Number(server.KeyChanges.Tracking.KeyCount),
+        "tracking_total_prefixes:" + Number(server.KeyChanges.Tracking.Clients.Sum(each => each.Prefixes.Length)),
+        "acl_access_denied_auth:" + Number(server.Users.Log.CountOf(RefusalKind.Login)),
+        "acl_access_denied_cmd:" + Number(server.Users.Log.CountOf(RefusalKind.Command)),
+        "acl_access_denied_key:" + Number(server.Users.Log.CountOf(RefusalKind.Key)),
+        "acl_access_denied_channel:" + Number(server.Users.Log.CountOf(RefusalKind.Channel)),
+        "latest_fork_usec:0",
+        "total_forks:0",
         "forwarded_requests:" + Number(server.Options.Gateway?.ForwardedCount ?? 0),
         "replica_reads:" + Number(server.Options.Gateway?.ReplicaReadCount ?? 0),
         "forwarded_retries:" + Number(server.Options.Gateway?.RetryCount ?? 0),
@@ -181,15 +157,14 @@ internal static class StatusReport
         ];
     }
 
-    private static IEnumerable<string> KeyspaceLines(KeyCounts[] counts) =>
+    private static IEnumerable<string> KeyspaceLines(DatabaseKeys[] counts) =>
         counts.Index().Where(each => each.Item.Keys > 0).Select(each =>
-            $"db{each.Index}:keys={Number(each.Item.Keys)},expires={Number(each.Item.Expiring)},avg_ttl=0");
+            $"db{each.Index}:keys={Number(each.Item.Keys)},expires={Number(each.Item.Expiring)},"
+            + $"avg_ttl={Number(each.Item.AverageTtlMs)}");
 
     private static string Number(long value) => value.ToString(CultureInfo.InvariantCulture);
 
     private static string Decimal(double value) => value.ToString("F2", CultureInfo.InvariantCulture);
-
-    private static string Megabytes(long bytes) => Decimal(bytes / 1048576.0) + "M";
 
     private static string Seconds(TimeSpan time) => time.TotalSeconds.ToString("F6", CultureInfo.InvariantCulture);
 }

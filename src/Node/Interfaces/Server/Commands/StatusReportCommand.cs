@@ -1,69 +1,52 @@
-using ShardStore.Node.Interfaces.Server.FanOuts;
+using ShardStore.Engine;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Resp;
-using ShardStore.Storage;
 
 namespace ShardStore.Node.Interfaces.Server.Commands;
 
 /// <summary>INFO [section …]. The keyspace section needs the shards' counts; the others are known here.</summary>
-internal static class StatusReportCommand
+internal sealed class StatusReportCommand
 {
-    private static readonly string[] Everything = ["all", "everything"];
+    private const string Keyspace = "keyspace";
+
+    private readonly HashSet<string> _wanted = new(StringComparer.OrdinalIgnoreCase);
+
+    private StatusReportCommand(ArgumentList arguments)
+    {
+        for (var i = 1; i < arguments.Count; i++)
+            _wanted.Add(RespErrorText.Show(arguments[i]));
+        if (_wanted.Count == 0)
+            _wanted.Add("default");
+    }
 
     public static void Run(ConnectionSession session, ClientRequest request) =>
-        Gather(session, request, report => request.Reply.WriteVerbatim(report()));
+        Prepare(session, request, write => write(request.Reply));
 
-    /// <summary>The keys are counted now, because counting them in the transaction would lock all shards.</summary>
-    public static void Queue(ConnectionSession session, ClientRequest request, QueuedCommand queued)
+    /// <inheritdoc cref="PrepareReply"/>
+    public static void Prepare(ConnectionSession session, ClientRequest request, Action<Action<RespWriter>> answer)
     {
-        session.Hold();
-        queued.WriteReply = static reply => reply.WriteError("ERR INFO failed to count the keys");
-        Gather(session, request, report =>
+        var command = new StatusReportCommand(request.Arguments.List);
+        if (command.IsWanted(Keyspace, inDefault: true))
         {
-            queued.WriteReply = reply => reply.WriteVerbatim(report());
-            request.Reply.WriteSimple("QUEUED");
-        });
-    }
-
-    private static void Gather(ConnectionSession session, ClientRequest request, Action<Func<string>> answer)
-    {
-        var wanted = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
-        for (var i = 1; i < request.Arguments.Count; i++)
-            wanted.Add(RespErrorText.Show(request.Arguments[i]));
-        if (wanted.Count == 0)
-            wanted.Add("default");
-        var isDefault = wanted.Contains("default");
-        var isAll = wanted.Overlaps(Everything);
-        bool IsWanted(string name, bool inDefault) => isAll || wanted.Contains(name) || (isDefault && inDefault);
-        if (!IsWanted("keyspace", true))
-        {
-            answer(() => StatusReport.Build(session, IsWanted, null));
-            request.Complete();
+            KeyCensus.Take(session, request, keys => answer(reply => command.Write(session, keys, reply)));
             return;
         }
-        var command = new RespArguments();
-        command.Add("shardstore.keycount"u8);
-        // Clients send INFO when they connect, and monitoring needs it most while a shard is unavailable.
-        new ShardFanOut(session, request, command, Merge) { OmitsUnavailable = true }
-            .Start(ShardFanOut.OwnShards(session));
-
-        void Merge(ShardFanOut shards, RespWriter reply)
-        {
-            var counts = CountKeys(shards);
-            answer(() => StatusReport.Build(session, IsWanted, counts));
-        }
+        answer(reply => command.Write(session, keys: null, reply));
+        request.Complete();
     }
 
-    private static KeyCounts[] CountKeys(ShardFanOut shards)
+    /// <summary>A script cannot wait for the shards, so its report has no keyspace section.</summary>
+    public static void RunInScript(ConnectionSession session, ArgumentList arguments, RespWriter reply)
     {
-        var databases = new KeyCounts[Databases.CountMax];
-        foreach (var part in shards.Parts)
-        {
-            var at = 0;
-            var reply = part.Reply.Written;
-            foreach (ref var counts in databases.AsSpan(0, (int)FanOut.ReadNumber(reply, ref at) / 2))
-                counts = counts.Plus(FanOut.ReadNumber(reply, ref at), FanOut.ReadNumber(reply, ref at));
-        }
-        return databases;
+        var command = new StatusReportCommand(arguments);
+        CommandException.ThrowIf(
+            command._wanted.Contains(Keyspace), "ERR INFO keyspace is not allowed from script; use DBSIZE instead");
+        command.Write(session, keys: null, reply);
     }
+
+    private bool IsWanted(string section, bool inDefault) => _wanted.Contains(section) || _wanted.Contains("all")
+        || _wanted.Contains("everything") || (inDefault && _wanted.Contains("default"));
+
+    private void Write(ConnectionSession session, DatabaseKeys[]? keys, RespWriter reply) =>
+        reply.WriteVerbatim(StatusReport.Build(session, IsWanted, keys));
 }

@@ -37,11 +37,8 @@ internal static class TransactionCommands
             request.Fail(error);
             return;
         }
-        if (command is not null && request.Spec.Name == "info")
-        {
-            StatusReportCommand.Queue(session, request, command);
+        if (command is not null && EarlyReplies.TryQueue(session, request, command))
             return;
-        }
         request.Reply.WriteSimple("QUEUED");
         request.Complete();
     }

@@ -125,7 +125,7 @@ internal static class TransactionExec
             ?? DatabaseCommands.CheckRange(command.Spec, command.Arguments.List, session.Server.Live.DatabaseCount);
         if (refusal is null && command.Spec.Name == "select" && TryAddSelect(session, request, command))
             return true;
-        if (refusal is null && command.Spec.Scope != CommandScope.Connection)
+        if (refusal is null && !command.IsLocal)
         {
             arguments.Add(command.Arguments.Count);
             arguments.Add(command.Spec.Name == "scan" ? WholeShardCommands.ScanAllName : command.Arguments[0]);
@@ -193,7 +193,7 @@ internal static class TransactionExec
         var map = session.Map;
         foreach (var command in session.Transaction.Queue)
         {
-            if (command.Spec.Scope == CommandScope.Connection)
+            if (command.IsLocal)
                 continue;
             var found = ShardTarget.OfAllSlots(map);
             if (command.Spec.Scope == CommandScope.Shard

@@ -1,3 +1,5 @@
+using System.Collections.Frozen;
+using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using ShardStore.Engine;
@@ -17,13 +19,33 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
     /// <summary>Log messages are dropped once a script has deferred this much, which is about 500 of them.</summary>
     private const int LoggedBytesMax = 256 << 10;
 
+    /// <summary>MONITOR shows this much of the commands of a request's scripts, which is about 20,000 short ones.
+    /// </summary>
+    private const int MonitoredBytesMax = 1 << 20;
+
+    /// <summary>These commands reply at once, change nothing, and do not depend on the state of the connection.
+    /// </summary>
+    private static readonly FrozenSet<string> s_immediate =
+    [
+        "ping", "echo", "time", "wait", "waitaof", "lastsave", "lolwut", "cluster|keyslot", "pubsub|numsub",
+        "pubsub|shardnumsub", "pubsub|numpat", "pubsub|channels", "pubsub|shardchannels", "slowlog|get", "slowlog|len",
+        "commandlog|get", "commandlog|len", "command|count", "command|getkeys", "command|getkeysandflags",
+        "memory|doctor", "memory|malloc-stats", "memory|purge",
+    ];
+
     private readonly Account? _account = session.Account;
+
+    // These do not count as deferred bytes, so that a monitor cannot make a script exceed its limits.
+    private List<byte[]>? _monitored;
+    private int _monitoredBytes;
 
     public string UserName => _account?.Name ?? "";
 
     protected override CommandTable Commands => AllCommands.Table;
 
     protected override int DatabaseCount => session.Server.Live.DatabaseCount;
+
+    protected override Version RedisVersion => session.Server.RedisVersion;
 
     protected override ScriptMemory Memory => ScriptDirectory.Memory;
 
@@ -63,6 +85,9 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
         request.IsWrite = true;
         request.Script!.Range = shard.Range;
         session.Submit(request, target);
+        // A monitor must see the script's commands before the next ones of the pipeline.
+        if (session.Server.Monitors.IsWatched)
+            session.Hold();
     }
 
     public override void SetRunning(bool isRunning)
@@ -85,7 +110,22 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
         var (lowest, highest) = (Math.Min(Slots.Lowest, routed), Math.Max(Slots.Highest, routed));
         if (lowest < highest && !session.MayCrossShards)
             session.Server.Options.Crossings.Add(lowest, highest);
+        foreach (var line in CollectionsMarshal.AsSpan(_monitored))
+            session.Server.Monitors.Publish(line, isForwarded: session.Connection is null);
         base.Finish();
+    }
+
+    protected override void OnRunBegun() => (_monitored, _monitoredBytes) = (null, 0);
+
+    protected override void OnCommand(int database, CommandSpec spec, ArgumentList arguments)
+    {
+        var monitors = session.Server.Monitors;
+        if (!monitors.IsWatched || _monitoredBytes >= MonitoredBytesMax
+            || monitors.LineOf(database, "lua", spec, arguments) is not { } line)
+            return;
+        (_monitored ??= []).Add(line);
+        if ((_monitoredBytes += line.Length) >= MonitoredBytesMax)
+            _monitored.Add(monitors.LineOf(database, "lua", spec, new ArgumentList("(truncated)"u8, [11]))!);
     }
 
     protected override string? Authorize(CommandSpec spec, ArgumentList arguments, bool isDryRun)
@@ -106,7 +146,6 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
         };
     }
 
-    /// <summary>These commands reply at once and do not depend on the state of the connection.</summary>
     protected override bool TryExecute(CommandSpec spec, ArgumentList arguments, RespWriter reply)
     {
         if (spec.Name is "publish" or "spublish")
@@ -119,8 +158,12 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
             Defer(send, message.ByteCount);
             return true;
         }
-        if (spec.Name is not ("ping" or "echo" or "time" or "cluster|keyslot" or "pubsub|numsub"
-            or "pubsub|shardnumsub" or "pubsub|numpat" or "pubsub|channels" or "pubsub|shardchannels"))
+        if (spec.Name == "info")
+        {
+            StatusReportCommand.RunInScript(session, arguments, reply);
+            return true;
+        }
+        if (!s_immediate.Contains(spec.Name))
             return false;
         var inner = new ClientRequest(DetachedOwner.Instance);
         inner.Prepare(reply.Protocol);

@@ -16,6 +16,8 @@ internal sealed class ScriptCache
 
     public ICollection<string> Digests => _byDigest.Keys;
 
+    public long SourceBytes => Volatile.Read(ref _bytes);
+
     public EvalScript? Find(ReadOnlySpan<char> digest) =>
         _byDigest.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(digest, out var script) ? script : null;
 

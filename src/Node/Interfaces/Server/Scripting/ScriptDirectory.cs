@@ -44,6 +44,8 @@ public sealed class ScriptDirectory
 
     internal RunningScripts Running { get; } = new();
 
+    internal long CachedBytes => _cache.SourceBytes;
+
     internal int ScriptCount => _cache.Digests.Union(_state.Scripts.Keys).Count();
 
     private bool IsSupported => _access is null || _access.Routing.Map.Level >= CommandLevel.Release12;
