@@ -130,6 +130,7 @@ public sealed class EveryCommandTests : IAsyncLifetime
             return;
         }
         var isRefused = !spec.IsListed || spec.Name is "exec" or "discard" or "client|caching" or "sync" or "swapdb"
+            || spec.Name is "object|freq" or "latency|graph"
             || (route.IsMulti && (spec.Has(CommandFlags.NoMulti) || spec.Name is "acl|setuser" or "acl|deluser"))
             || s_needCode.Contains(spec.Name) || (route.IsMulti && spec.Name == "script|flush")
             || (route.IsFollower && spec.InnerAt > 0);
@@ -138,10 +139,10 @@ public sealed class EveryCommandTests : IAsyncLifetime
         Assert.True(isRefused == result.StartsWith('-'), what);
         // Versions and hashes differ from call to call, and RESP3 has types of its own.
         if (!isRefused && spec.Scope == CommandScope.Shard && route.Name != "resp3"
-            && !spec.Name.StartsWith("shardstore.", Ordinal) && spec.Name != "memory|usage")
+            && !spec.Name.StartsWith("shardstore.", Ordinal) && spec.Name is not ("memory|usage" or "object|idletime"))
         {
             // Each route has its own keys, which were created at different times.
-            result = Regex.Replace(result.Replace(call.KeyPrefix, "", Ordinal), @"(?<=(time|idle)"", :)\d+", "");
+            result = Regex.Replace(result.Replace(call.KeyPrefix, "", Ordinal), @"(?<=(time|idle|ctive)"", :)\d+", "");
             expected.TryAdd(spec.Name, result);
             Assert.True(expected[spec.Name] == result, $"{what}; expected {expected[spec.Name]}");
         }

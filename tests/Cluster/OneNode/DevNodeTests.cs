@@ -39,7 +39,7 @@ public sealed class DevNodeTests(DevNode node) : IClassFixture<DevNode>
         { "SET answer 42", "+OK" },
         { "OBJECT ENCODING answer", "\"int\"" },
         { "OBJECT REFCOUNT answer", ":1" },
-        { "OBJECT IDLETIME answer", "-ERR the access time and frequency of a key are not available" },
+        { "OBJECT IDLETIME nothing", "nil" },
         { "OBJECT ENCODING none", "nil" },
         { "MEMORY USAGE none", "nil" },
         { "TYPE answer", "+string" },
@@ -80,7 +80,7 @@ public sealed class DevNodeTests(DevNode node) : IClassFixture<DevNode>
         var info = client.Call("INFO");
         string[] fields =
         [
-            "redis_version:7.", "redis_mode:cluster", "run_id:", "tcp_port:", "loading:0", "role:master",
+            "redis_version:8.", "redis_mode:cluster", "run_id:", "tcp_port:", "loading:0", "role:master",
             "connected_slaves:", "master_replid:", "master_repl_offset:", "cluster_enabled:1", "used_memory:",
             "db0:keys=2,expires=0,avg_ttl=",
         ];

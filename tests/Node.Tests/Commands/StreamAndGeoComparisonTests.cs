@@ -72,6 +72,9 @@ public sealed class StreamAndGeoComparisonTests : IAsyncLifetime
         @"(?<=(idle|radix-tree-\w+)""[,:] ):\d+|:\d{13}\b|(?<=\[""\d+-\d+"", ""[^""]*"", ):\d+"
         + @"|(?<=""(lag|entries-read)""[,:] )[^,\]}]+");
 
+    /// <summary>The fields that Redis 7.2 added.</summary>
+    private static readonly Regex s_activity = new(@", ""(inactive|active-time)""[,:] :-?\d+");
+
     private readonly Random _random = new(s_seed);
     private readonly LocalCluster _cluster = LocalCluster.Start();
     private RedisProcess _redis = null!;
@@ -114,7 +117,8 @@ public sealed class StreamAndGeoComparisonTests : IAsyncLifetime
             [.. new[] { "restore", "copy", "0", dump[1..^1], "replace" }.Select(Encoding.Latin1.GetBytes)]));
 
         static string Describe(RespClient client, string key) => Regex.Replace(
-            client.Call($"xinfo stream {key} full count 0"), @"(radix-tree-\w+|lag)""[,:] [^,\]}]+", "");
+            s_activity.Replace(client.Call($"xinfo stream {key} full count 0"), ""),
+            @"(radix-tree-\w+|lag)""[,:] [^,\]}]+", "");
     }
 
     [ToolFact(RedisProcess.Path)]
@@ -179,9 +183,26 @@ public sealed class StreamAndGeoComparisonTests : IAsyncLifetime
 
     private void Compare(string line)
     {
-        var (expected, actual) = (_theirs.Call(line), _ours.Call(line));
-        if (expected != actual && s_varying.Replace(expected, "?") != s_varying.Replace(actual, "?"))
+        var actual = s_activity.Replace(_ours.Call(line), "");
+        if (!actual.StartsWith('-'))
+            CreateConsumers(line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        var expected = _theirs.Call(line);
+        if (expected != actual && Stable(expected) != Stable(actual))
             Assert.Fail($"SHARDSTORE_TEST_SEED={s_seed}: {line}\n  redis {expected}\n  ours  {actual}");
+
+        static string Stable(string reply) => RedisProcess.WithShortestScores(s_varying.Replace(reply, "?"));
+    }
+
+    /// <summary>Since Redis 7.2, a read or claim creates its consumer even if it finds nothing.</summary>
+    private void CreateConsumers(string[] words)
+    {
+        if (words is ["xclaim" or "xautoclaim", var key, var group, var consumer, ..])
+            _theirs.Call($"xgroup createconsumer {key} {group} {consumer}");
+        if (words is not ["xreadgroup", ..])
+            return;
+        var (streams, groupAt) = (words[(Array.LastIndexOf(words, "streams") + 1)..], Array.IndexOf(words, "group"));
+        foreach (var stream in streams[..(streams.Length / 2)])
+            _theirs.Call($"xgroup createconsumer {stream} {words[groupAt + 1]} {words[groupAt + 2]}");
     }
 
     private string ValueOf(char letter) => letter switch

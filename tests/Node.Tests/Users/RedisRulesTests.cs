@@ -109,5 +109,5 @@ public sealed class RedisRulesTests
         || name.Trim('"') is "hexpire" or "hpexpire" or "hexpireat" or "hpexpireat" or "httl" or "hpttl"
             or "hexpiretime" or "hpexpiretime" or "hpersist"
         || name is "\"client|setinfo\"" or "\"client|no-touch\"" or "\"client|maint_notifications\""
-            or "\"cluster|slot-stats\"";
+            or "\"cluster|slot-stats\"" or "\"cluster|myshardid\"";
 }

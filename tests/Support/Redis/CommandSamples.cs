@@ -70,7 +70,8 @@ internal static class CommandSamples
         "increx K byint 2 ubound 11 saturate", "hsetex H ex 1000 fields 1 1 2", "hgetex H ex 1000 fields 1 1",
         "hgetdel H fields 1 1", "xdelex X acked ids 1 1", "xackdel X 1 ids 1 1", "xnack X 1 fail ids 1 1",
         "xcfgset X idmp-maxsize 1", "clusterscan 0-{a}-0 match no* count 5", "commandlog get 1 slow",
-        "commandlog len large-reply", "commandlog reset large-request", "replconf capa eof",
+        "commandlog len large-reply", "commandlog reset large-request", "replconf capa eof", "client pause 0 write",
+        "command getkeysandflags mset a 1", "latency graph nothing",
     ];
 
     private static readonly string[] s_badArguments =

@@ -18,6 +18,11 @@ internal sealed class RedisProcess : IDisposable
 
     public int Port { get; }
 
+    /// <summary>Redis 7.0 prints 17 digits, and later versions the fewest that give the same number.</summary>
+    public static string WithShortestScores(string reply) => Regex.Replace(
+        reply, @"(?<=["",])-?\d+(\.\d+(e[+-]\d+)?|e[+-]\d+|\d{17})\b",
+        number => double.Parse(number.Value, provider: null).ToString("R", provider: null));
+
     public static Task<RedisProcess> StartAsync(params string[] options) => StartProgramAsync(Path, options);
 
     public static async Task<RedisProcess> StartProgramAsync(string program, params string[] options)
