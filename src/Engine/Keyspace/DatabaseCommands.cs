@@ -25,7 +25,7 @@ public static class DatabaseCommands
             { Keys = [KeySpec.Key(1, KeyPermissions.All)], OnShard = Move, Level = Features.Databases.Level },
         new("swapdb", 3, Write | CommandFlags.AllShards | CommandFlags.ArbitraryKeys, "Swap two databases")
         {
-            OnShard = Swap, Level = Features.Databases.Level, Since = "4.0.0",
+            OnShard = Swap, Level = Features.Databases.Level,
             Group = "server", Categories = CommandCategories.Keyspace | CommandCategories.Dangerous,
         },
     ];

@@ -76,7 +76,8 @@ internal static class RedisLibrary
     private static LuaTable WithConstants(LuaTable redis)
     {
         (redis["LOG_DEBUG"], redis["LOG_VERBOSE"], redis["LOG_NOTICE"], redis["LOG_WARNING"]) = (0, 1, 2, LogLevelMax);
-        (redis["VALKEY_VERSION"], redis["VALKEY_VERSION_NUM"]) = (ValkeyVersion, NumberOf(Version.Parse(ValkeyVersion)));
+        redis["VALKEY_VERSION"] = ValkeyVersion;
+        redis["VALKEY_VERSION_NUM"] = NumberOf(Version.Parse(ValkeyVersion));
         redis["SERVER_NAME"] = "valkey";
         return redis;
     }

@@ -2,8 +2,8 @@ using System.Globalization;
 
 namespace ShardStore.Engine;
 
-/// <summary>Prints a finite number other than zero as Redis has done since 7.2: with the fewest digits that identify it,
-/// and with an exponent only if it would otherwise need many zeros or decimals.</summary>
+/// <summary>Prints a finite number other than zero as Redis has done since 7.2: with the fewest digits that identify
+/// it, and with an exponent only if it would otherwise need many zeros or decimals.</summary>
 internal static class ShortestText
 {
     private const int TextBytesMax = 32;

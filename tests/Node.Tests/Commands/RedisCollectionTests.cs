@@ -54,7 +54,7 @@ public sealed class RedisCollectionTests
         if (line.Split(' ') is ["sort", var key, "by", "none", ..] && redis.Call($"type {key}") == "+set")
             line = line.Replace("by none", "alpha", StringComparison.Ordinal);
         var (expected, got) = (Call(redis, line), Call(us, line));
-        if (expected != got && RedisProcess.WithShortestScores(expected) != RedisProcess.WithShortestScores(got))
+        if (RedisProcess.WithShortestScores(line, expected) != RedisProcess.WithShortestScores(line, got))
             Assert.Fail($"{Shorten(line)}\n  redis {Shorten(expected)}\n  ours  {Shorten(got)}");
 
         static string Shorten(string text) => text.Replace(new string('p', 1500), "p...", StringComparison.Ordinal);

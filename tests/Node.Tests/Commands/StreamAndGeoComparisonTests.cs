@@ -190,7 +190,7 @@ public sealed class StreamAndGeoComparisonTests : IAsyncLifetime
         if (expected != actual && Stable(expected) != Stable(actual))
             Assert.Fail($"SHARDSTORE_TEST_SEED={s_seed}: {line}\n  redis {expected}\n  ours  {actual}");
 
-        static string Stable(string reply) => RedisProcess.WithShortestScores(s_varying.Replace(reply, "?"));
+        string Stable(string reply) => RedisProcess.WithShortestScores(line, s_varying.Replace(reply, "?"));
     }
 
     /// <summary>Since Redis 7.2, a read or claim creates its consumer even if it finds nothing.</summary>

@@ -19,8 +19,8 @@ public sealed class AccessTableTests
                 table.Forget(KeyOf(i));
         }
 
-        Assert.DoesNotContain(Enumerable.Range(0, keyCount), i => table.IdleMsAtLeast(KeyOf(i)) > keyCount - i
-            && i % 3 != 0 && table.Find(KeyOf(i)) is null);
+        Assert.DoesNotContain(
+            Enumerable.Range(0, keyCount), i => i % 3 != 0 && table.IdleMsAtLeast(KeyOf(i)) > keyCount - i);
         Assert.InRange(table.IdleMsAtLeast(KeyOf(1)), 10_000, keyCount);
         table.NoteUnseenKeys();
         Assert.Equal(0, table.IdleMsAtLeast(KeyOf(1)));

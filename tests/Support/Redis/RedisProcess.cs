@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace ShardStore.Tests.Redis;
 
@@ -19,9 +20,10 @@ internal sealed class RedisProcess : IDisposable
     public int Port { get; }
 
     /// <summary>Redis 7.0 prints 17 digits, and later versions the fewest that give the same number.</summary>
-    public static string WithShortestScores(string reply) => Regex.Replace(
-        reply, @"(?<=["",])-?\d+(\.\d+(e[+-]\d+)?|e[+-]\d+|\d{17})\b",
-        number => double.Parse(number.Value, provider: null).ToString("R", provider: null));
+    public static string WithShortestScores(string command, string reply) =>
+        command[0] != 'z' ? reply : Regex.Replace(
+            reply, @"(?<=["",])-?\d+(\.\d+(e[+-]\d+)?|e[+-]\d+|\d{17})\b",
+            number => double.Parse(number.Value, provider: null).ToString("R", provider: null));
 
     public static Task<RedisProcess> StartAsync(params string[] options) => StartProgramAsync(Path, options);
 
