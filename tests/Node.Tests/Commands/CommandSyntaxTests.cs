@@ -26,7 +26,7 @@ public sealed class CommandSyntaxTests
         let nameWords = row.Name.Split('|').Length
         let call = string.Concat(CommandSamples.ValidCall(row).Skip(nameWords).Select(word => word + " "))
         where nameWords + arguments.Sum(WordsMin) < Math.Abs(row.Arity)
-            || (row.Group != "pubsub" && arguments.Any(HasKey) != row.Keys.Length > 0)
+            || (row.Group != "pubsub" && arguments.Any(HasKey) != (row.Keys.Length > 0))
             || !Regex.IsMatch(call, $"^{string.Concat(arguments.Select(PatternOf))}$", RegexOptions.IgnoreCase)
         select row.Name);
 

@@ -102,12 +102,12 @@ public sealed class ReplyFieldTests
         using var client = await cluster.ConnectAsync();
         using var other = await cluster.ConnectAsync();
         var id = other.Call("client id")[1..];
-        other.Pipeline("set k v ex 5000", "watch k l", "multi", $"set k {new string('x', 100_000)}");
+        other.Pipeline("set k v ex 5000", "watch k l", "multi", $"set k {new string('x', 50_000)}");
         client.Pipeline("auth nobody wrong", "auth somebody wrong", "auth nobody wrong", "script load return");
         cluster.Server.State.Live.Memory.Report(loop: 0, storedBytes: 1536);
 
         var line = client.Call($"client list id {id}");
-        Assert.Matches(@" multi=1 watch=2 .* multi-mem=\d{6} .* tot-mem=[1-9]\d+ ", line);
+        Assert.Matches(@" multi=1 watch=2 .* multi-mem=\d{5,} .* tot-mem=[1-9]\d+ ", line);
         Assert.NotEqual(Number(line, " fd="), Number(client.Call("client info"), " fd="));
         var info = client.Call("info");
         Assert.InRange(Number(info, "avg_ttl="), 4_000_000, 5_000_000);

@@ -9,7 +9,7 @@ internal static class CommandSamples
 {
     private static readonly string[] s_lines =
     [
-        "get K", "set K 1 ex 1000 get", "setnx N 1", "setex K 1000 1", "psetex K 1000000 1", "getset K 1", "getdel K",
+        "get K", "set K 1 get ex 1000", "setnx N 1", "setex K 1000 1", "psetex K 1000000 1", "getset K 1", "getdel K",
         "getex K px 1000000", "mget K L N", "mset K 1 L 2", "msetnx N 1", "append K 1", "strlen K", "getrange K 0 1",
         "substr K 0 1", "setrange K 1 1", "incr K", "decr K", "incrby K 2", "decrby K 2", "incrbyfloat K 0.5",
         "lcs K L idx minmatchlen 1", "setbit K 7 1", "getbit K 7", "bitcount K 0 1 bit", "bitpos K 1 0 1",
@@ -39,7 +39,7 @@ internal static class CommandSamples
         "command count", "command info get", "command docs get", "command list filterby pattern g*",
         "command getkeys mset a 1", "acl cat string", "acl deluser nobody", "acl dryrun default get a",
         "acl genpass 8", "acl getuser default", "acl list", "acl load", "acl log 1", "acl save", "acl setuser a off",
-        "acl users", "acl whoami", "client tracking on bcast prefix a", "client caching yes",
+        "acl users", "acl whoami", "client tracking on prefix a bcast", "client caching yes",
         "eval return(redis.call('incr',KEYS[1])) 1 K", "eval_ro return(redis.call('get',KEYS[1])) 1 K",
         "evalsha a 1 K", "evalsha_ro a 1 K", "fcall f 1 K", "fcall_ro f 1 K", "script load return",
         "hexpire H 1000 nx fields 1 1", "hpexpire H 1000000 fields 1 1", "hexpireat H 9999999999 fields 1 1",

@@ -99,7 +99,7 @@ public sealed class TransactionState
         foreach (var command in queue)
         {
             // The connection's own commands may still be in use: PUBLISH sends its message after the reply.
-            if (command.Spec.Scope != CommandScope.Shard || _spareCommands?.Count >= SpareCommandsMax
+            if (command.IsLocal || command.Spec.Scope != CommandScope.Shard || _spareCommands?.Count >= SpareCommandsMax
                 || command.Arguments.MemoryBytes > 2 * SpareCommandBytesMax)
                 continue;
             command.Arguments.Clear();

@@ -45,8 +45,14 @@ internal sealed class StandaloneQuestions(ServerState server)
     }
 
     /// <summary>Calls back once the clients of all nodes that wait for the key have been served.</summary>
-    public void ServeWaiters(byte[] key, Action done) =>
-        Gather(server.Awaited.Of(key).Select(static wait => wait.Node).Distinct(), s_serveWaiters, key, _ => done());
+    public void ServeWaiters(byte[] key, Action done)
+    {
+        var nodes = server.Awaited.Of(key).Select(static wait => wait.Node).Distinct();
+        if (_access is null)
+            server.Blocked.Serve(key, server.NowMs, done);
+        else
+            Gather(nodes, s_serveWaiters, key, _ => done());
+    }
 
     /// <summary>Copies a script into this node's cache if another node has it.</summary>
     public void FetchScript(byte[] digest, Action done)
