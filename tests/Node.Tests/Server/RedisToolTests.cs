@@ -17,6 +17,9 @@ public sealed class RedisToolTests(ITestOutputHelper output)
         await ExpectAsync(cluster, "a\n{t}a\n{t}b\n", "--scan");
         await ExpectAsync(cluster, "a\n{t}a\n{t}b\n", "keys", "*");
         Assert.Contains("redis_mode:cluster", await RunAsync("redis-cli", cluster, "info"), StringComparison.Ordinal);
+        Assert.Contains("key [NX|XX] [GT|LT] [CH] [INCR] score member [score member ...]",
+            await RunAsync("redis-cli", cluster, "help", "zadd"), StringComparison.Ordinal);
+        Assert.Contains("Sampled 3 keys", await RunAsync("redis-cli", cluster, "--memkeys"), StringComparison.Ordinal);
     }
 
     [Fact]
