@@ -1,3 +1,4 @@
+using System.Globalization;
 using ShardStore.Client;
 using ShardStore.Engine;
 using ShardStore.Resp;
@@ -18,7 +19,9 @@ internal sealed class CollectionComparison(StoredCollection source, RestoreTarge
     {
         foreach (var (command, reply, items) in source.Pages())
         {
-            if (source.Type == KeyType.Hash ? !await HasFieldsAsync(items) : !AreEqual(reply, await AskAsync(command)))
+            if (source.Type == KeyType.Hash ? !await HasFieldsAsync(items)
+                : source.Type == KeyType.SortedSet ? !HaveSameScores(reply, await AskAsync(command))
+                : !AreEqual(reply, await AskAsync(command)))
                 return false;
         }
         return source.Type switch
@@ -32,17 +35,33 @@ internal sealed class CollectionComparison(StoredCollection source, RestoreTarge
     /// <summary>In a list of names and values, the value of the name <paramref name="ignored"/> may differ.</summary>
     private static bool AreEqual(RespReply left, RespReply right, string? ignored = null)
     {
-        if (left.Kind != right.Kind || left.Integer != right.Integer || left.Items.Length != right.Items.Length
+        var lefts = WithoutActivity(left.Items.Span);
+        var rights = WithoutActivity(right.Items.Span);
+        if (left.Kind != right.Kind || left.Integer != right.Integer || lefts.Length != rights.Length
             || !left.Bytes.Span.SequenceEqual(right.Bytes.Span))
             return false;
-        for (var i = 0; i < left.Items.Length; i++)
+        for (var i = 0; i < lefts.Length; i++)
         {
-            if (!AreEqual(left.Items.Span[i], right.Items.Span[i], ignored)
-                && !(i % 2 == 1 && ignored is not null && left.Items.Span[i - 1].Text == ignored))
+            if (!AreEqual(lefts[i], rights[i], ignored)
+                && !(i % 2 == 1 && ignored is not null && lefts[i - 1].Text == ignored))
                 return false;
         }
         return true;
     }
+
+    /// <summary>Releases before 1.4.0 print a score with more digits.</summary>
+    private static bool HaveSameScores(RespReply left, RespReply right) => left.Items.Length == right.Items.Length
+        && Enumerable.Range(0, left.Items.Length).All(i => AreEqual(left.Items.Span[i], right.Items.Span[i])
+            || (i % 2 == 1 && NumberIn(left.Items.Span[i]) == NumberIn(right.Items.Span[i])));
+
+    private static double NumberIn(RespReply score) =>
+        double.TryParse(score.Bytes.Span, CultureInfo.InvariantCulture, out var number) ? number : double.NaN;
+
+    /// <summary>A dump has no room for the time at which a consumer was last active, and releases before 1.4.0 do not
+    /// report it.</summary>
+    private static ReadOnlySpan<RespReply> WithoutActivity(ReadOnlySpan<RespReply> items) =>
+        items is [_, _, _, _, var name, { Kind: RespReplyKind.Integer }, ..]
+        && name.Bytes.Span.SequenceEqual("active-time"u8) ? (RespReply[])[.. items[..4], .. items[6..]] : items;
 
     /// <summary>XPENDING returns idle times instead of delivery times, so the times of a page may all differ by the
     /// same amount. An idle time of 0 is also that of a delivery which is ahead of the node's clock.</summary>

@@ -39,7 +39,8 @@ public sealed class CompleteImportTests(RestoreNode node)
         Assert.Equal(before, Report());
 
         string Report() => Regex.Replace(
-            client.Call("xinfo stream s full count 0"), fitsIntoDump ? "^$" : "\"seen-time\", :\\d+", "");
+            client.Call("xinfo stream s full count 0"),
+            $"\"(active{(fitsIntoDump ? "" : "|seen")})-time\", :-?\\d+", "");
     }
 
     [Theory]

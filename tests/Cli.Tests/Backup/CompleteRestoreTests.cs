@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using ShardStore.Cli.Backup;
 using ShardStore.Engine;
 using ShardStore.Storage;
@@ -84,17 +85,20 @@ public sealed class CompleteRestoreTests(RestoreNode node)
         client.Pipeline([.. LargeStream.Commands(entryBytes: 500), "hpexpireat h 9999999999000 fields 1 b",
             "hset small a 1 b 2", "set k 1", "pexpireat s 9999999999000", "bf.insert f capacity 300000 items a"]);
         string[] reads = ["xinfo stream s full count 0", "hkeys h", "hpexpiretime h fields 2 a b", "bf.info f"];
-        var (before, backup) = (client.Pipeline(reads), await node.BackUpAsync());
+        var (before, backup) = (Read(), await node.BackUpAsync());
         client.Call("flushall");
 
         await node.RestoreAsync("", backup, "--verify");
 
-        Assert.Equal(before, client.Pipeline(reads));
+        Assert.Equal(before, Read());
         Assert.StartsWith("[:600,", client.Call("xpending s g"));
         await AssertChangesAreNoticedAsync(client, backup);
         client.Call("xack s g 590-1");
         await MarkAsFinishedAsync(backup);
         await node.RestoreAsync("s was written and acknowledged", backup, "--resume", "--verify");
+
+        string[] Read() =>
+            [.. client.Pipeline(reads).Select(reply => Regex.Replace(reply, @"active-time"", :-?\d+", ""))];
     }
 
     private async Task AssertChangesAreNoticedAsync(RespClient client, string backup)
