@@ -49,10 +49,13 @@ internal sealed class CollectionComparison(StoredCollection source, RestoreTarge
         return true;
     }
 
-    /// <summary>Releases before 1.4.0 print a score with more digits.</summary>
-    private static bool HaveSameScores(RespReply left, RespReply right) => left.Items.Length == right.Items.Length
-        && Enumerable.Range(0, left.Items.Length).All(i => AreEqual(left.Items.Span[i], right.Items.Span[i])
-            || (i % 2 == 1 && NumberIn(left.Items.Span[i]) == NumberIn(right.Items.Span[i])));
+    /// <summary>Compares two replies of ZSCAN. Releases before 1.4.0 print a score with more digits.</summary>
+    private static bool HaveSameScores(RespReply left, RespReply right) =>
+        left.Items.ToArray() is [var cursor, { Items: var lefts }]
+        && right.Items.ToArray() is [var otherCursor, { Items: var rights }]
+        && AreEqual(cursor, otherCursor) && lefts.Length == rights.Length
+        && Enumerable.Range(0, lefts.Length).All(i => AreEqual(lefts.Span[i], rights.Span[i])
+            || (i % 2 == 1 && NumberIn(lefts.Span[i]) == NumberIn(rights.Span[i])));
 
     private static double NumberIn(RespReply score) =>
         double.TryParse(score.Bytes.Span, CultureInfo.InvariantCulture, out var number) ? number : double.NaN;
