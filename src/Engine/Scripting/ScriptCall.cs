@@ -76,7 +76,8 @@ public abstract class ScriptCall
     internal void Use(int slot) => Slots = (Math.Min(Slots.Lowest, slot), Math.Max(Slots.Highest, slot));
 
     /// <summary>Returns null if the user may call the command, and otherwise the error.</summary>
-    protected internal abstract string? Authorize(CommandSpec spec, ArgumentList arguments, int database, bool isDryRun);
+    protected internal abstract string? Authorize(
+        CommandSpec spec, ArgumentList arguments, int database, bool isDryRun);
 
     /// <summary>Hears of each command that a script is allowed to call.</summary>
     protected internal virtual void OnCommand(int database, CommandSpec spec, ArgumentList arguments)
