@@ -32,7 +32,8 @@ public sealed class EveryShardCommandTests
             var written = new ReadOnlySequence<byte>(call.Reply.Written.ToArray());
             var what = $"{string.Join(' ', words)}: {Encoding.Latin1.GetString(written)}";
             Assert.True(new RespReplyReader().TryRead(ref written, out var reply) && written.IsEmpty, what);
-            Assert.True(call.Failure is null && (words != valid || !reply.IsError), what);
+            var mustSucceed = words == valid && !spec.Has(CommandFlags.ReportsUsage);
+            Assert.True(call.Failure is null && !(mustSucceed && reply.IsError), what);
             Assert.True(shard.AreEqual && (spec.IsWrite || shard.Leader.Store.ContentHash == before), what);
         }
     }

@@ -18,9 +18,9 @@ public class ScriptFailureTests
     [InlineData("redis.pcall('setrange', '{b}', 2^28, 'x')", "128 MiB of changed data")]
     [InlineData("redis.pcall('sort', '{b}jobs', 'by', '{b}*')", "BY option")]
     [InlineData("redis.call('setrange', '{b}', 9999, 'x') redis.pcall('lcs', '{b}', '{b}')", "memory for LCS")]
-    [InlineData("redis.pcall('object', 'idletime', '{b}jobs')", "'object idletime' is not supported")]
+    [InlineData("redis.pcall('object', 'idletime', '{b}jobs')", "not available across shards")]
     [InlineData("redis.pcall('SWAPDB', 0, 1)", "'swapdb' covers several shards")]
-    [InlineData("redis.pcall('LASTSAVE')", "'LASTSAVE' is not supported")]
+    [InlineData("redis.pcall('MIGRATE')", "'MIGRATE' is not supported")]
     [InlineData("redis.pcall('ts.get', '{b}')", "'ts.get' is not supported")]
     [InlineData("redis.pcall('geosearch', '{b}', 'BYPOLYGON', 3, 0, 0, 1, 1)",
         "'geosearch bypolygon' is not supported")]

@@ -72,7 +72,7 @@ public sealed class FamilyTests
             command getkeys mset a 1 b 2 -> ["a", "b"]
             command getkeys shardstore.once 1 1 1 set q 1 -> ["q"]
             command info nosuch -> [nil]
-            command info get -> [["get", :2, [+readonly, +fast], :1, :1, :1, [+@read, +@string, +@fast], [], [], []]]
+            command info asking -> [["asking", :1, [+fast], :0, :0, :0, [+@fast, +@connection], [], [], []]]
             object encoding none -> nil
             set e 12 -> +OK
             object encoding e -> "int"
@@ -88,8 +88,9 @@ public sealed class FamilyTests
     {
         await using var cluster = LocalCluster.Start(shardCount: 2);
         using var client = await cluster.ConnectAsync();
-        Assert.Matches("^{\"server\": \"redis\", \"version\": \"7.0.15\", \"proto\": :3, \"id\": :\\d+, \"mode\": "
-            + "\"cluster\", \"role\": \"master\", \"modules\": \\[\\]}$", client.Call("hello 3 setname me"));
+        Assert.Matches("^{\"server\": \"redis\", \"version\": \"8.0.5\", \"proto\": :3, \"id\": :\\d+, \"mode\": "
+            + "\"cluster\", \"role\": \"master\", \"modules\": \\[.+\\], \"availability_zone\": \"z1\"}$",
+            client.Call("hello 3 setname me"));
         Script.Run(client, "get none -> nil\nconfig get port* -> {\"port\": \"0\"}\nclient getname -> \"me\"");
         Script.Run(client, "subscribe a -> >[\"subscribe\", \"a\", :1]\nping -> +PONG");
         Assert.Equal("+OK", client.Call("client maint_notifications on moving-endpoint-type none"));

@@ -48,7 +48,7 @@ public sealed class LiveSettingTests
         var changeable = ConfigValues.Defaults().All
             .Where(pair => values.Any(
                 value => value != pair.Value && ConfigValues.Defaults().Set([new(pair.Key, value)]) is null))
-            .Select(pair => pair.Key);
+            .Select(pair => pair.Key).Except(DurabilityParameters.Rows(() => 0).Select(row => row.Name));
         Assert.Equal(
             [
                 "acllog-max-len", "busy-reply-threshold", "commandlog-execution-slower-than",
@@ -56,8 +56,8 @@ public sealed class LiveSettingTests
                 "commandlog-request-larger-than", "commandlog-slow-execution-max-len",
                 "latency-monitor-threshold", "lfu-decay-time",
                 "lfu-log-factor", "lua-time-limit", "maxmemory", "maxmemory-policy", "maxmemory-samples",
-                "notify-keyspace-events", "pipeline-order", "slowlog-log-slower-than", "slowlog-max-len",
-                "split-transactions", "timeout",
+                "notify-keyspace-events", "pipeline-order", "redis-version", "slowlog-log-slower-than",
+                "slowlog-max-len", "split-transactions", "timeout",
             ], changeable);
     }
 
@@ -83,7 +83,7 @@ public sealed class LiveSettingTests
         await using var cluster = LocalCluster.Start();
         using var client = await cluster.ConnectAsync();
         var listings = client.Call("command") + client.Call("command docs") + client.Call("command list");
-        foreach (var name in new[] { "debug", "shutdown", "config|rewrite", "cluster|reset", "object|freq" })
+        foreach (var name in new[] { "debug", "shutdown", "config|rewrite", "cluster|reset" })
         {
             Assert.DoesNotContain($"\"{name}\"", listings, StringComparison.Ordinal);
             Script.Run(client, $"command info {name} -> [nil]\nacl setuser u +@all -{name} -> +OK");

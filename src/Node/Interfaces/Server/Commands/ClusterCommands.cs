@@ -29,6 +29,8 @@ internal static class ClusterCommands
                     Tell(request, () => request.Reply.WriteVerbatim(
                         ClusterText.Info(session.Server.Cluster, session.Server.IsSuspended)))),
                 Row("cluster|myid", 2, Flags, MyId),
+                // In CLUSTER NODES each node is a master, and so forms a shard in the sense of Redis.
+                Row("cluster|myshardid", 2, Flags, MyId),
                 Row("cluster|keyslot", 3, Flags, KeySlot),
                 KeysInSlotRow("cluster|countkeysinslot", 3, listsKeys: false),
                 KeysInSlotRow("cluster|getkeysinslot", 4, listsKeys: true),
@@ -40,9 +42,7 @@ internal static class ClusterCommands
                 Unsupported("cluster|reset", -2, Flags,
                     "ERR CLUSTER RESET is not supported; use 'shardstore ctl remove' to remove a node") with
                     { Categories = Administration },
-                CommandSpec.Help("cluster", "COUNTKEYSINSLOT <slot>", "GETKEYSINSLOT <slot> <count>", "INFO",
-                    "KEYSLOT <key>", "LINKS", "MYID", "NODES", "REPLICAS <node-id>", "SHARDS", "SLOTS",
-                    "SLOT-STATS SLOTSRANGE <start> <end> | ORDERBY <metric> [LIMIT <count>] [ASC|DESC]"),
+                CommandSpec.Help("cluster"),
             ],
         },
     ];

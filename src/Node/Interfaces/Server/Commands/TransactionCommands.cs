@@ -40,11 +40,8 @@ internal static class TransactionCommands
         if (request.Spec.Name == "select"
             && ConnectionCommands.CheckSelect(session, request.Spec, request.Arguments.List, out var database) is null)
             session.Transaction.SelectedDatabase = database;
-        if (command is not null && request.Spec.Name == "info")
-        {
-            StatusReportCommand.Queue(session, request, command);
+        if (command is not null && EarlyReplies.TryQueue(session, request, command))
             return;
-        }
         request.Reply.WriteSimple("QUEUED");
         request.Complete();
     }
