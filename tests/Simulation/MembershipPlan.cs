@@ -44,8 +44,7 @@ public sealed class MembershipPlan(SimulatedCluster cluster)
         if (_isOver || !cluster.Alive.Any(node => node.Core!.Meta.State.Level > 0))
             return;
         _lost = cluster.Node(_world.Random.Next(1, cluster.Shape.InitialNodes + 1));
-        _lost.Crash(losesPower: true, "lost for good");
-        _lost.IsAbsent = true;
+        _lost.Retire("lost for good");
         _world.Counters.Count("fault: node lost for good");
     }
 

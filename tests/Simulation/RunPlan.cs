@@ -10,8 +10,11 @@ public sealed record RunPlan(int Seed)
     /// <summary>Whether shards are split and merged. By default, that happens in two seeds of five.</summary>
     public bool WithReshards { get; init; } = Seed % 5 < 2;
 
+    /// <summary>Whether the controller runs its jobs. They replace the random moves and changes of members.</summary>
+    public bool WithJobs { get; init; }
+
     /// <summary>How long clients and faults go on. Unit: virtual microseconds.</summary>
-    public long SafetyMicros { get; init; } = 10_000_000;
+    public long SafetyMicros { get => field > 0 ? field : WithJobs ? 14_000_000 : 10_000_000; init; }
 
     /// <summary>The one death of a run without faults.</summary>
     public DiskCut? Cut { get; init; }

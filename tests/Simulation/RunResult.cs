@@ -9,9 +9,11 @@ public sealed record RunResult(
 {
     public bool WithReshards { get; init; }
 
+    public bool WithJobs { get; init; }
+
     public string ReplayCommand =>
         $"dotnet run -c Release --project tests/Simulation -- --first {Seed} --seeds 1"
-        + (WithReshards ? " --reshards" : "");
+        + (WithReshards ? " --reshards" : "") + (WithJobs ? " --jobs" : "");
 
     public string Report => Failure is null
         ? $"seed {Seed}: clean, trace {TraceHash:x16}"

@@ -23,7 +23,7 @@ public sealed class SeedSession(SimulationArguments options)
             Console.WriteLine($"commit {ledger.Commit}: from seed {first}");
         for (var seed = first; MayStart(seed - first); seed++)
         {
-            var plan = new RunPlan(seed) { WithFaults = !options.Calm, Echo = _echo };
+            var plan = new RunPlan(seed) { WithFaults = !options.Calm, WithJobs = options.Jobs, Echo = _echo };
             if (options.Reshards)
                 plan = plan with { WithReshards = true };
             _running.Enqueue(Task.Run(() => Simulator.Run(plan)));

@@ -6,7 +6,7 @@ namespace ShardStore.Simulation;
 public sealed record SimulationArguments
 {
     private const string Usage = "allowed are --first SEED, --seeds COUNT, --minutes MINUTES, --threads COUNT, --calm, "
-        + "--reshards, --until-violation, --ledger FILE, --bug NAME and --crash-points";
+        + "--reshards, --jobs, --until-violation, --ledger FILE, --bug NAME and --crash-points";
 
     public const int PlantedSeeds = 1_500;
 
@@ -20,6 +20,9 @@ public sealed record SimulationArguments
 
     /// <summary>Splits and merges in every seed, or in the run of the crash points.</summary>
     public bool Reshards { get; init; }
+
+    /// <inheritdoc cref="RunPlan.WithJobs"/>
+    public bool Jobs { get; init; }
 
     /// <summary>End at the first seed that fails.</summary>
     public bool UntilViolation { get; init; }
@@ -57,6 +60,7 @@ public sealed record SimulationArguments
     {
         "--calm" => parsed with { Calm = true },
         "--reshards" => parsed with { Reshards = true },
+        "--jobs" => parsed with { Jobs = true },
         "--until-violation" => parsed with { UntilViolation = true },
         "--crash-points" => parsed with { CrashPoints = true },
         _ => null,

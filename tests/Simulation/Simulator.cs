@@ -5,6 +5,7 @@ using ShardStore.Node.Shards.Replication;
 using ShardStore.Simulation.Checks;
 using ShardStore.Simulation.Clients;
 using ShardStore.Simulation.Faults;
+using ShardStore.Simulation.Jobs;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
 using ShardStore.Tests.Histories;
@@ -28,7 +29,8 @@ public sealed class Simulator
     private readonly FaultPlan _faults;
     private readonly MovePlan _moves;
     private readonly ReshardPlan _reshards;
-    private readonly MembershipPlan _membership;
+    private readonly MembershipPlan? _membership;
+    private readonly JobPlan? _jobs;
     private readonly KeyProbe _probe;
     private readonly PlayBook _plays;
     private readonly CounterClient _counters;
@@ -44,8 +46,11 @@ public sealed class Simulator
         _withFaults = plan.WithFaults;
         var shape = ClusterShape.Draw(world.Random) with { RequestsInFlightMax = world.Chance(0.1) ? 4 : 1024 };
         var joins = plan.WithFaults && shape.Nodes > 3 && world.Chance(0.3);
-        _cluster = new SimulatedCluster(world, shape with { Joining = joins ? 1 : 0 });
-        _membership = new MembershipPlan(_cluster);
+        _cluster = new SimulatedCluster(
+            world, plan.WithJobs ? JobPlan.ShapeOf(shape) : shape with { Joining = joins ? 1 : 0 });
+        _membership = plan.WithJobs ? null : new MembershipPlan(_cluster);
+        if (plan.WithJobs)
+            _jobs = new JobPlan(_cluster, world.Chance(0.25) ? 4 : 3, Math.Max(shape.Nodes, world.Random.Next(4, 6)));
         _draw = new OperationDraw(world, registers: 6, counters: 3);
         _clients = [.. Enumerable.Range(1, Clients).Select(number =>
             new SimulatedClient(_cluster, _history, _draw, number) { UsesCollections = number <= CollectionClients })];
@@ -64,8 +69,8 @@ public sealed class Simulator
         foreach (var node in _cluster.Nodes)
         {
             WatchDisk(node, plan);
-            node.Started = started => OnStarted(started, checker);
-            node.Turned = (turned, host) =>
+            node.Started += started => OnStarted(started, checker);
+            node.Turned += (turned, host) =>
             {
                 checker.Look(turned, host);
                 _plays.OnTurn(turned);
@@ -75,11 +80,13 @@ public sealed class Simulator
         if (plan.WithFaults)
         {
             _faults.Start();
-            _membership.Start();
+            _membership?.Start();
         }
         // Eviction removes keys before their TTL, so it is limited to the runs that cannot check that time anyway.
         _cluster.Evicts = _cluster.WallClocksJump;
-        _moves.Start();
+        if (_jobs is null)
+            _moves.Start();
+        _jobs?.Start(plan.WithFaults);
         if (plan.WithReshards)
             _reshards.Start();
     }
@@ -107,6 +114,7 @@ public sealed class Simulator
             plan.Seed, failure, world.Trace.Value, world.Counters, world.NowMicros / 1e6, [.. world.LastLines])
         {
             WithReshards = plan.WithReshards,
+            WithJobs = plan.WithJobs,
         };
     }
 
@@ -180,11 +188,13 @@ public sealed class Simulator
             _faults.Heal();
         _moves.Stop();
         _reshards.Stop();
-        _membership.Stop();
+        _membership?.Stop();
+        _jobs?.Stop();
         _probe.IsOver = _counters.Stopping = _pipelines.Stopping = _transactions.Stopping = _queue.Stopping = true;
         foreach (var client in _clients)
             client.Stopping = true;
         ComeToRest();
+        _jobs?.End();
         var restMicros = _world.NowMicros;
         ReadEverything();
         _pipelines.ReadEverything();
@@ -211,7 +221,7 @@ public sealed class Simulator
         {
             _world.Events.RunUntil(_world.NowMicros + LookMicros);
             missing = _counters.IsIdle && _pipelines.IsIdle && _clients.All(client => client.IsIdle)
-                ? _membership.Missing ?? _transactions.Missing ?? convergence.Missing()
+                ? _membership?.Missing ?? _jobs?.Missing ?? _transactions.Missing ?? convergence.Missing()
                 : "clients wait for answers";
             if (missing is null)
                 return;

@@ -1,146 +1,112 @@
-using System.Threading.Channels;
-using Microsoft.Extensions.Logging;
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Transactions;
-using ShardStore.Node.Network.Clocks;
 
 namespace ShardStore.Node.Hosting;
 
 /// <summary>Runs the balancer, one round at a time: on the controller it gathers, forecasts, decides and acts, and on
 /// the other nodes it forecasts along. Between its regular rounds the controller continues as soon as a move ends or
-/// the members change, because a drain or a repair consists of many moves and the policy allows few at once.</summary>
-internal sealed class BalancingLoop(ControllerParts parts, IClock clock, ILogger logger)
+/// the members change, because a drain or a repair consists of many moves and the policy allows few at once. The first
+/// loop takes a view and proposes the results, and everything in between runs in the background.</summary>
+internal sealed class BalancingLoop(MetadataAccess cluster, ControllerSeams parts)
 {
     private const long TellPauseMs = 3_000;
 
     /// <summary>Continuing takes at most a fifth of a core, however large the cluster is.</summary>
     private const int RestPerWork = 4;
+    private const long RestMicrosMin = 20_000;
+    private const long RestMicrosMax = 1_000_000;
 
     private const int RoundsPerSlotQuery = 3;
 
-    private static readonly TimeSpan s_askTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan s_restMin = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan s_restMax = TimeSpan.FromSeconds(1);
+    /// <summary>Held during the background work, so that <see cref="Stop"/> can wait for it.</summary>
+    private readonly Lock _working = new();
 
-    private readonly Channel<bool> _wake =
-        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
-
+    private bool _isStopped;
     private bool _isSecondDue;
     private bool _hasChanged;
-
-    /// <summary>Moves that are proposed and not applied yet. The planner would not count them against its limits.
-    /// </summary>
-    private int _starting;
-
+    private long _restUntilMicros;
     private long _nextRoundMs;
     private long _nextTellMs;
     private long _rounds;
 
-    /// <summary>A second has passed. Seconds that pass during a round count as one.</summary>
-    public void NoteSecond()
-    {
-        Volatile.Write(ref _isSecondDue, true);
-        _wake.Writer.TryWrite(true);
-    }
+    public bool IsWorking { get; private set; }
 
-    public async Task RunAsync(CancellationToken stopping)
-    {
-        parts.Core.Meta.Machine.Changed += OnChanged;
-        await using var registration = stopping.Register(() => _wake.Writer.TryComplete());
-        await foreach (var _ in _wake.Reader.ReadAllAsync(CancellationToken.None))
-        {
-            try
-            {
-                await TurnAsync(stopping);
-            }
-            catch (TimeoutException)
-            {
-                ControllerLog.LoopSlow(logger, s_askTimeout.TotalSeconds);
-            }
-            catch (Exception failure)
-            {
-                ControllerLog.RoundFailed(logger, failure);
-                parts.Balancer.Failures = parts.Balancer.Failures.AfterFailure(failure);
-            }
-        }
-    }
-
-    /// <summary>On the first loop. A failed move waits for the regular round, so that it is not repeated at once.
+    /// <summary>Moves that are proposed and not applied yet. The planner would not count them against its limits.
     /// </summary>
-    private void OnChanged(MetaCommand? command)
+    public int Starting { get; private set; }
+
+    /// <summary>The node has taken a sample. Seconds that pass during a round count as one.</summary>
+    public void NoteSecond() => _isSecondDue = true;
+
+    /// <summary>A failed move waits for the regular round, so that it is not repeated at once.</summary>
+    public void OnChanged(MetaCommand? command) => _hasChanged |= cluster.Meta.IsLeader
+        && command is AdvanceMigration { Next: MigrationStage.Done }
+            or SetDraining or SetMaintenance or SetReplicaCount or ReportNode or RemoveNode or SetScaling;
+
+    public void Tick(long nowMicros)
     {
-        if (!parts.Core.Meta.IsLeader || command is not (AdvanceMigration { Next: MigrationStage.Done }
-            or SetDraining or SetMaintenance or SetReplicaCount or ReportNode or RemoveNode or SetScaling))
+        var mayPlan = Starting == 0;
+        if (IsWorking || nowMicros < _restUntilMicros || !(_isSecondDue || (mayPlan && _hasChanged)))
             return;
-        Volatile.Write(ref _hasChanged, true);
-        _wake.Writer.TryWrite(true);
+        var turn = new Turn(cluster.Meta.View(cluster.Routing.Map), _isSecondDue, mayPlan, _hasChanged);
+        (IsWorking, _isSecondDue, _hasChanged) = (true, false, _hasChanged && !mayPlan);
+        cluster.Host.Background.Run(() => Work(turn), failure => Finish(turn, failure));
     }
 
-    private async Task TurnAsync(CancellationToken stopping)
+    /// <summary>Any thread. When it returns, the models are no longer in use.</summary>
+    public void Stop()
     {
-        var isSecond = Interlocked.Exchange(ref _isSecondDue, false);
-        // Both are read before the view is taken, so that the view shows what they stand for.
-        var mayPlan = Volatile.Read(ref _starting) == 0;
-        var hasChanged = mayPlan && Interlocked.Exchange(ref _hasChanged, false);
-        if (stopping.IsCancellationRequested || !(isSecond || hasChanged))
-            return;
-        var view = await parts.Loops.AskFirstAsync(
-            () => parts.Core.Meta.View(parts.Core.Routing.Map), s_askTimeout, CancellationToken.None);
-        var (monotonicMs, unixMs) = (clock.MonotonicMicros / 1000, clock.WallMs);
-        if (!view.IsLeader)
-        {
-            Follow(view, monotonicMs, unixMs);
-            return;
-        }
-        if (isSecond)
-            Gather(view, monotonicMs, unixMs);
-        if (!mayPlan || view.Map.Shards.IsEmpty || !view.KnowsAllHolders())
-            return;
-        if (isSecond && IsTime(monotonicMs))
-            Decide(view, monotonicMs, unixMs);
-        else if (hasChanged)
-            await ContinueAsync(view, stopping);
+        lock (_working)
+            _isStopped = true;
     }
 
-    private void Decide(MetaView view, long monotonicMs, long unixMs)
+    private void Work(Turn turn)
     {
-        var round = parts.Balancer.Decide(view, monotonicMs, unixMs);
-        Propose(parts.Balancer.Due(view, round));
-        parts.Balancer.Failures = parts.Balancer.Failures.AfterSuccess();
-        if (_rounds++ % RoundsPerSlotQuery != 0)
-            return;
-        // The answers serve the following rounds.
-        parts.Core.Hosts.First.Mailbox.Post(
-            () => JointUseQuery.Ask(parts.Core.Questions, view.Map, uses => parts.Balancer.JointUses = uses));
-        parts.Core.Hosts.First.Mailbox.Post(
-            () => EntryNodeQuery.Ask(parts.Core.Questions, view.Map, entries => parts.Balancer.EntryNodes = entries));
-        foreach (var range in ShardLayouts.ToMeasure(round.Snapshot))
+        lock (_working)
         {
-            parts.Core.Hosts.First.Mailbox.Post(() => new SlotLoadQuery(parts.Core.Meta, parts.Core.Questions)
-                .BySlot(range, loads => parts.Balancer.Layouts.Note(range, loads)));
+            if (_isStopped)
+                return;
+            var (monotonicMs, unixMs) = (parts.Clock.MonotonicMicros / 1000, parts.Clock.WallMs);
+            if (turn.View.IsLeader)
+                Lead(turn, monotonicMs, unixMs);
+            else
+                Follow(turn.View, monotonicMs, unixMs);
         }
     }
 
-    private async Task ContinueAsync(MetaView view, CancellationToken stopping)
+    private void Lead(Turn turn, long monotonicMs, long unixMs)
     {
-        var beganMicros = clock.MonotonicMicros;
-        Propose(parts.Balancer.Continue(view, beganMicros / 1000, clock.WallMs));
-        var rest = TimeSpan.FromMicroseconds(RestPerWork * (clock.MonotonicMicros - beganMicros));
-        await Task.Delay(TimeSpan.FromTicks(Math.Clamp(rest.Ticks, s_restMin.Ticks, s_restMax.Ticks)), stopping)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var view = turn.View;
+        if (turn.IsSecond)
+            Gather(turn, monotonicMs, unixMs);
+        if (!turn.MayPlan || view.Map.Shards.IsEmpty || !view.KnowsAllHolders())
+            return;
+        if (turn.IsSecond && IsTime(monotonicMs))
+        {
+            turn.Round = parts.Balancer.Decide(view, monotonicMs, unixMs);
+            turn.Due.AddRange(parts.Balancer.Due(view, turn.Round));
+            parts.Balancer.Failures = parts.Balancer.Failures.AfterSuccess();
+        }
+        else if (turn.HasChanged)
+        {
+            turn.Due.AddRange(parts.Balancer.Continue(view, monotonicMs, unixMs));
+            var workMicros = parts.Clock.MonotonicMicros - (1000 * monotonicMs);
+            turn.RestMicros = Math.Clamp(RestPerWork * workMicros, RestMicrosMin, RestMicrosMax);
+        }
     }
 
-    private void Gather(MetaView view, long monotonicMs, long unixMs)
+    private void Gather(Turn turn, long monotonicMs, long unixMs)
     {
-        parts.Balancer.AddSamples(view, monotonicMs, unixMs);
-        Propose(parts.Loads.TakeBatches(unixMs).Select(batch => new AppendHistory(batch)));
+        parts.Balancer.AddSamples(turn.View, monotonicMs, unixMs);
+        turn.Due.AddRange(parts.Loads.TakeBatches(unixMs).Select(batch => new AppendHistory(batch)));
         // What was proposed needs a moment to be in the view.
-        if (monotonicMs < _nextTellMs || NodeEvents.Of(view, parts.Core.Routing.IsDown).ToArray() is not [_, ..] events)
+        if (monotonicMs < _nextTellMs
+            || NodeEvents.Of(turn.View, cluster.Routing.IsDown).ToArray() is not [_, ..] events)
             return;
-        Propose(events);
+        turn.Due.AddRange(events);
         _nextTellMs = monotonicMs + TellPauseMs;
     }
 
@@ -161,32 +127,52 @@ internal sealed class BalancingLoop(ControllerParts parts, IClock clock, ILogger
         return true;
     }
 
-    private void Propose(IEnumerable<MetaCommand> commands)
+    private void Finish(Turn turn, Exception? failure)
     {
-        foreach (var command in commands)
+        (IsWorking, _restUntilMicros) = (false, cluster.Host.NowMicros + turn.RestMicros);
+        foreach (var command in turn.Due.TakeWhile(_ => cluster.Meta.IsLeader))
         {
-            if (command is StartMigration)
-                Interlocked.Increment(ref _starting);
-            parts.Core.Hosts.First.Mailbox.Post(() =>
-            {
-                if (parts.Core.Meta.IsLeader)
-                    parts.Core.Meta.Propose(command, result => OnAnswer(command, result));
-                else
-                    OnAnswer(command, MetaResult.Undecided("this node is no longer the controller"));
-            });
+            Starting += command is StartMigration ? 1 : 0;
+            cluster.Meta.Propose(command, result => OnAnswer(command, result));
         }
+        if (failure is not null)
+        {
+            ControllerLog.RoundFailed(parts.Logger, failure);
+            parts.Balancer.Failures = parts.Balancer.Failures.AfterFailure(failure);
+        }
+        else if (turn.Round is { } round && _rounds++ % RoundsPerSlotQuery == 0)
+        {
+            AskNodes(turn.View, round);
+        }
+    }
+
+    /// <summary>The answers serve the following rounds.</summary>
+    private void AskNodes(MetaView view, ControllerRound round)
+    {
+        JointUseQuery.Ask(cluster.Questions, view.Map, uses => parts.Balancer.JointUses = uses);
+        EntryNodeQuery.Ask(cluster.Questions, view.Map, entries => parts.Balancer.EntryNodes = entries);
+        var slots = new SlotLoadQuery(cluster.Meta, cluster.Questions);
+        foreach (var range in ShardLayouts.ToMeasure(round.Snapshot))
+            slots.BySlot(range, loads => parts.Balancer.Layouts.Note(range, loads));
     }
 
     private void OnAnswer(MetaCommand command, MetaResult result)
     {
         if (command is MoveModel move)
-            ControllerLog.ModelMoved(logger, move.Step, move.Number, result.Ok ? move.Reason : result.Error);
+            ControllerLog.ModelMoved(parts.Logger, move.Step, move.Number, result.Ok ? move.Reason : result.Error);
         if (command is not StartMigration)
             return;
         if (!result.Ok)
-            ControllerLog.MoveRefused(logger, result.Error);
-        if (Interlocked.Decrement(ref _starting) == 0)
-            _wake.Writer.TryWrite(true);
+            ControllerLog.MoveRefused(parts.Logger, result.Error);
+        Starting--;
+    }
+
+    /// <summary>What the loop hands to the background, and what it gets back.</summary>
+    private sealed record Turn(MetaView View, bool IsSecond, bool MayPlan, bool HasChanged)
+    {
+        public List<MetaCommand> Due { get; } = [];
+        public ControllerRound? Round { get; set; }
+        public long RestMicros { get; set; }
     }
 }
 

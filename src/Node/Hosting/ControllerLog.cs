@@ -53,6 +53,9 @@ internal static partial class ControllerLog
     [LoggerMessage(EventId = 4006, Level = LogLevel.Error, Message = "A balancing round failed")]
     public static partial void RoundFailed(ILogger logger, Exception failure);
 
+    [LoggerMessage(EventId = 4060, Level = LogLevel.Error, Message = "A step of the automatic scaling failed")]
+    public static partial void ScalingFailed(ILogger logger, Exception failure);
+
     [LoggerMessage(EventId = 4007,
         Message = "An event loop iteration took {TurnMs} ms ({CpuMs} ms of CPU, {PausedMs} ms of garbage collection, "
             + "{CompilingMs} ms of compiling), of which {PartMs} ms were spent on: {Part}")]

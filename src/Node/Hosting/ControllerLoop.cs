@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using ShardStore.Engine;
-using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Interfaces.Server;
 using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Shards.Replication;
@@ -18,18 +17,15 @@ internal sealed class ControllerLoop(
     private readonly HashSet<ShardMeterKey> _metered = [];
     private readonly TransferShares _shares = new();
     private readonly NodeActivity _activity = new();
-    private readonly BalancingLoop _balancing = new(parts, clock, logger);
 
     public async Task RunAsync(CancellationToken stopping)
     {
-        var balancing = Task.Run(() => _balancing.RunAsync(stopping), CancellationToken.None);
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
         // Disposing the timer ends the wait without an exception; nothing is under way then that another controller
         // would miss.
         await using var registration = stopping.Register(timer.Dispose);
         while (await timer.WaitForNextTickAsync(CancellationToken.None))
             await SecondAsync();
-        await balancing;
     }
 
     private async Task SecondAsync()
@@ -45,7 +41,7 @@ internal sealed class ControllerLoop(
             parts.Core.SlotHistory.Add(clock.WallMs, traffic.TakeRequests());
             // A round of forecasts takes many seconds on a node that is short of CPU, and just then the others have to
             // hear of it: who is not heard counts as down.
-            _balancing.NoteSecond();
+            parts.Core.Hosts.First.Post(parts.Core.Balancing!.NoteSecond);
         }
         catch (TimeoutException)
         {
@@ -115,8 +111,7 @@ internal sealed class ControllerLoop(
 
 /// <summary>The parts of a node that the controller's second goes through.</summary>
 internal sealed record ControllerParts(
-    NodeCore Core, NodeLoops Loops, UtilizationFeed Feed, ClusterTelemetry Telemetry, LoadKeeper Loads,
-    BalancerService Balancer, StallWatch Stalls);
+    NodeCore Core, NodeLoops Loops, UtilizationFeed Feed, ClusterTelemetry Telemetry, StallWatch Stalls);
 
 /// <summary>Divides what a node may send of checkpoints among its loops, by how many each of them sends.</summary>
 public sealed class TransferShares

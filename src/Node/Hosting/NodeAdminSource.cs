@@ -70,7 +70,7 @@ public sealed class NodeAdminSource : IAdminSource
 
     public DepartureStage Departure => _node.Departure.Stage;
 
-    public string? ScalingWaitsBecause => _node.Autoscaler?.WaitsBecause;
+    public string? ScalingWaitsBecause => _node.Core.Scaling?.WaitsBecause;
 
     public Task<string?> StoreParametersAsync(IReadOnlyList<KeyValuePair<string, string>> pairs) =>
         _node.Resp.State.Options.ClusterParameters!.RestoreAsync(pairs, _node.Resp.State.Config);

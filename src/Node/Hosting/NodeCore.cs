@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Consensus;
 using ShardStore.Node.Control.Migration;
+using ShardStore.Node.Control.Scaling;
 using ShardStore.Node.Control.Scrubbing;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Eviction;
@@ -70,6 +71,8 @@ public sealed class NodeCore
         var tally = new LeaderTally();
         Loops = [.. Hosts.All.Select(host => NewLoop(host, founding, tally, legacy))];
         _scrubs = new ScrubRounds(first, [.. Loops.Select(loop => loop.Scrub.Scrubber)]);
+        if (founding.Controller is { } controller)
+            (Balancing, Scaling) = controller.NewJobs(Metadata);
         // Ahead of what is on each loop, which acts on the record that is published here.
         first.Ticked += Tick;
         foreach (var loop in Loops)
@@ -96,6 +99,10 @@ public sealed class NodeCore
 
     public EvictionCoordinator Eviction { get; }
     public MigrationRunner Migrations { get; }
+
+    /// <summary>Like <see cref="Scaling"/>, null without <see cref="NodeFounding.Controller"/>.</summary>
+    internal BalancingLoop? Balancing { get; }
+    internal Autoscaler? Scaling { get; }
 
     public SlotHistory SlotHistory { get; }
 
@@ -141,6 +148,8 @@ public sealed class NodeCore
         _metaMembers.Tick(nowMicros);
         _scrubs.Tick(nowMicros);
         Routing.PublishIfStale();
+        Balancing?.Tick(nowMicros);
+        Scaling?.Tick(nowMicros);
     }
 }
 
@@ -168,4 +177,7 @@ public sealed record NodeFounding
 
     /// <summary>Null: the cluster's own state is ordered by the core that shards have, too.</summary>
     public OrderSettings? Order { get; init; }
+
+    /// <summary>Null in a simulation that plans its own moves.</summary>
+    internal ControllerSeams? Controller { get; init; }
 }

@@ -80,14 +80,14 @@ public sealed class NodeRuntime : IAsyncDisposable
             Memory = live.Memory,
             Failures = live.Failures,
         });
+        Loads = new LoadKeeper(options.ForecastStepSeconds) { SeasonMs = options.ForecastSeasonMs };
+        Models = _parts.NewModels(Logger);
+        Balancer = NewBalancer();
         Core = new NodeCore(_parts.Host, [.. seams], Founding(streams));
         inbox.Attach(Core);
         stores.DeleteAllBut(Core.Hosts.Groups.Select(group => group.Identity.Directory));
         Loops = new NodeLoops(Core, events);
         Stalls = new StallLookout(Core, Committer, options.Id, Logger);
-        Loads = new LoadKeeper(options.ForecastStepSeconds) { SeasonMs = options.ForecastSeasonMs };
-        Models = _parts.NewModels(Logger);
-        Balancer = NewBalancer();
         var clients = _parts.Clients with
         {
             Live = live,
@@ -149,7 +149,6 @@ public sealed class NodeRuntime : IAsyncDisposable
     internal NodeIntegrations? Integrations { get; set; }
 
     internal IAdminSource? AdminSource { get; set; }
-    internal Autoscaler? Autoscaler { get; set; }
     internal bool HasStarted { get; private set; }
     internal bool HasFailed => Volatile.Read(ref _fatal) != 0;
 
@@ -206,6 +205,10 @@ public sealed class NodeRuntime : IAsyncDisposable
     private NodeFounding Founding(PeerStreams? streams) => _parts.Founding with
     {
         Order = OrderBy(streams),
+        Controller = new ControllerSeams(Balancer, Loads, Clock, Logger)
+        {
+            Decider = new ScaleDecider(Telemetry, ScaleProviders.Of(Options.Scaling), new ScaleTiming()),
+        },
         Directory = new DirectoryLevel(Directory.Identity!.FinalizedLevel, Directory.RaiseLevel),
         Peers = new PeerObservations
         {

@@ -24,6 +24,7 @@ internal static class NodeShutdown
             await node.Admin.DisposeAsync();
         await node.Resp.DisposeAsync();
         await node.Tasks.Controller;
+        node.Core.Balancing!.Stop();
         node.Models.Dispose();
         await node.Transport.DisposeAsync();
         await node.Tasks.PeerListener;

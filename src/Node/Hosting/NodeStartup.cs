@@ -42,7 +42,6 @@ internal static class NodeStartup
                 "admin-listen", options.AdminListen,
                 () => AdminServer.StartAsync(source, node.Logger, options.Tls.Admin ? node.Tls : null, stop));
             node.Integrations = new NodeIntegrations(options, node.Admin, node.Logger);
-            node.Autoscaler = new Autoscaler(source, ScaleProviders.Of(options.Scaling));
             return node;
         }
         catch

@@ -17,7 +17,6 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
     private RepositoryFence? _repository;
     private Task _serving = Task.CompletedTask;
     private Task _archiving = Task.CompletedTask;
-    private Task _scaling = Task.CompletedTask;
     private Task _searching = Task.CompletedTask;
     private Task _fencing = Task.CompletedTask;
 
@@ -45,8 +44,6 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
             BackgroundLoop.RestartOnFailureAsync(
                 "the check of the backup repository", () => _repository.RunAsync(node.Fence.OnRejected, stop),
                 node.Logger, stop));
-        _scaling = BackgroundLoop.RestartOnFailureAsync(
-            "automatic scaling", () => node.Autoscaler!.RunAsync(stop), node.Logger, stop);
         _fencing = BackgroundLoop.RestartOnFailureAsync(
             "the check for lost nodes", () => node.Fence.RunAsync(stop), node.Logger, stop);
         _searching = BackgroundLoop.RestartOnFailureAsync(
@@ -55,21 +52,21 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
             node.Logger, stop);
     }
 
-    /// <summary>Cancels all tasks, and waits for those that admit clients or add peers.</summary>
+    /// <summary>Cancels all tasks, and waits for those that admit clients, add peers or order nodes.</summary>
     public async Task StopAcceptingAsync()
     {
         await _stopping.CancelAsync();
+        await node.Core.Scaling!.StopAsync();
         await _serving;
         await _searching;
         await _fencing;
     }
 
-    /// <summary>Also waits for the tasks that order uploads or nodes.</summary>
+    /// <summary>Also waits for the tasks that order uploads.</summary>
     public async Task CancelAsync()
     {
         await StopAcceptingAsync();
         await _archiving;
-        await _scaling;
     }
 
     public void Dispose() => _stopping.Dispose();
@@ -80,8 +77,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
             ?? new ProcessReadings();
         var capacity = NodeCapacity.OfThisProcess(node.Identity.Number, node.Options.CapacityCores);
         var sampler = new NodeSampler(readings, node.Counters, capacity, (uint)(node.Clock.WallMs / 1000));
-        var parts = new ControllerParts(
-            node.Core, node.Loops, node.Feed, node.Telemetry, node.Loads, node.Balancer, node.Stalls.Watch);
+        var parts = new ControllerParts(node.Core, node.Loops, node.Feed, node.Telemetry, node.Stalls.Watch);
         return new ControllerLoop(parts, sampler, node.Resp.State.KeyTraffic, node.Clock, node.Logger).RunAsync(stop);
     }
 

@@ -74,7 +74,7 @@ public sealed class BugHunt(SimulationArguments options)
     private static string? RunKnownSeed(PlantedBug bug)
     {
         BugSwitch.Select(bug);
-        return Simulator.Run(bug.Seed!.Value).Failure is { } failure ? $"seed {bug.Seed}: {failure}" : null;
+        return bug.Run(bug.Seed!.Value).Failure is { } failure ? $"seed {bug.Seed}: {failure}" : null;
     }
 
     /// <summary>Outside CI, this records the seed that it finds in the patch.</summary>
@@ -82,12 +82,12 @@ public sealed class BugHunt(SimulationArguments options)
     {
         BugSwitch.Select(bug);
         var found = Enumerable.Range(options.First, options.Seeds).Chunk(options.Threads)
-            .SelectMany(seeds => seeds.AsParallel().AsOrdered().Select(seed => Simulator.Run(seed)))
+            .SelectMany(seeds => seeds.AsParallel().AsOrdered().Select(bug.Run))
             .FirstOrDefault(run => run.Failure is not null);
         if (found is null)
             return null;
         BugSwitch.Select(null);
-        if (Simulator.Run(found.Seed) is { Failure: not null } clean)
+        if (bug.Run(found.Seed) is { Failure: not null } clean)
             throw new InvalidOperationException($"a seed fails without any planted bug: {clean.Report}");
         if (options.Bug != "ci")
             bug.RecordSeed(found.Seed);

@@ -19,6 +19,9 @@ public sealed partial record PlantedBug(string Name, string Path, IReadOnlyList<
     /// <summary>The seed that found the bug when it was last recorded. Null if a test finds it.</summary>
     public int? Seed { get; private init; }
 
+    /// <summary>The seed needs the jobs of the controller.</summary>
+    public bool WithJobs { get; private init; }
+
     /// <summary>A folder in tests, and part of the name of a test in it that the bug makes fail.</summary>
     public (string Project, string Name)? Test { get; private init; }
 
@@ -50,8 +53,10 @@ public sealed partial record PlantedBug(string Name, string Path, IReadOnlyList<
         }
     }
 
+    public RunResult Run(int seed) => Simulator.Run(new RunPlan(seed) { WithJobs = WithJobs });
+
     public void RecordSeed(int seed) => File.WriteAllText(
-        Path, FoundBy().Replace(File.ReadAllText(Path), $"{FoundByLabel}seed {seed}", count: 1));
+        Path, FoundBy().Replace(File.ReadAllText(Path), $"{FoundByLabel}seed {seed}{(WithJobs ? " --jobs" : "")}", 1));
 
     private static PlantedBug Read(string path)
     {
@@ -60,7 +65,7 @@ public sealed partial record PlantedBug(string Name, string Path, IReadOnlyList<
             || FoundBy().Match(head[1]) is not { Success: true, Groups: var by })
         {
             throw new InvalidDataException(
-                $"{path} must begin with '{CasesLabel} NUMBERS', then '{FoundByLabel}seed NUMBER' or "
+                $"{path} must begin with '{CasesLabel} NUMBERS', then '{FoundByLabel}seed NUMBER [--jobs]' or "
                 + $"'{FoundByLabel}test PROJECT NAME', and then say what breaks");
         }
         var cases = Number().Matches(head[0]).Select(match => int.Parse(match.Value)).ToArray();
@@ -68,6 +73,7 @@ public sealed partial record PlantedBug(string Name, string Path, IReadOnlyList<
         return new PlantedBug(System.IO.Path.GetFileNameWithoutExtension(path), path, cases, story)
         {
             Seed = by["seed"].Success ? int.Parse(by["seed"].Value) : null,
+            WithJobs = by["jobs"].Success,
             Test = by["project"].Success ? (by["project"].Value, by["name"].Value) : null,
         };
     }
@@ -76,6 +82,7 @@ public sealed partial record PlantedBug(string Name, string Path, IReadOnlyList<
     private static partial Regex Number();
 
     [GeneratedRegex(
-        $@"^{FoundByLabel}(seed (?<seed>\d+)|test (?<project>\S+) (?<name>\S+))$", RegexOptions.Multiline)]
+        $@"^{FoundByLabel}(seed (?<seed>\d+)(?<jobs> --jobs)?|test (?<project>\S+) (?<name>\S+))$",
+        RegexOptions.Multiline)]
     private static partial Regex FoundBy();
 }

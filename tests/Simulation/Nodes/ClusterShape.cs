@@ -17,6 +17,9 @@ public sealed record ClusterShape(int Nodes, int Replicas, int Shards, AppendLog
     /// <summary>How many of the nodes, the last ones, are no initial members and join while the cluster runs.</summary>
     public int Joining { get; init; }
 
+    /// <summary>Automatic scaling decides which nodes join, so most of them never do.</summary>
+    public bool IsElastic { get; init; }
+
     /// <summary>How many requests of one connection may be in progress.</summary>
     public int RequestsInFlightMax { get; init; } = 1024;
 

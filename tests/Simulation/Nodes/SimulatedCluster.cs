@@ -35,7 +35,9 @@ public sealed class SimulatedCluster
 
     public SimulatedNode Node(int number) => _nodes[number - 1];
 
-    public int RandomNode() => World.Random.Next(1, Shape.Nodes + 1);
+    public int RandomNode() => Shape.IsElastic
+        ? Present.ElementAt(World.Random.Next(Present.Count())).Number
+        : World.Random.Next(1, Shape.Nodes + 1);
 
     /// <summary>The machines that run, or will run again.</summary>
     public IEnumerable<SimulatedNode> Present => _nodes.Where(node => !node.IsAbsent);

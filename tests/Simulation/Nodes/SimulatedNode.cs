@@ -36,7 +36,7 @@ public sealed class SimulatedNode
         _world = world;
         _network = network;
         _shape = shape;
-        Number = number;
+        (Number, Name) = (number, $"n{number}");
         network.Broken += (node, other) => (node == number ? Inbox : null)?.OnPeerDown(other);
         IsAbsent = number > shape.InitialNodes;
         Disk = new SimulatedDisk(world.Random);
@@ -48,6 +48,7 @@ public sealed class SimulatedNode
 
     public SimulatedWorld World => _world;
     public int Number { get; }
+    public string Name { get; set; }
     public SimulatedDisk Disk { get; }
     /// <summary>The machine's.</summary>
     public SimulatedClock Clock { get; }
@@ -73,6 +74,11 @@ public sealed class SimulatedNode
     public FragileStores? Stores { get; private set; }
 
     public IPeerReceiver? Inbox { get; private set; }
+
+    public IPeerTransport? Transport { get; private set; }
+
+    /// <summary>Each of them adds the seams of a job to a process that starts.</summary>
+    public List<Func<NodeFounding, NodeFounding>> Equipment { get; } = [];
 
     public bool IsAlive => Core is not null;
 
@@ -115,6 +121,13 @@ public sealed class SimulatedNode
     {
         if (IsAlive)
             Die(losesPower, why);
+    }
+
+    /// <summary>The process never starts again.</summary>
+    public void Retire(string why)
+    {
+        Crash(losesPower: true, why);
+        IsAbsent = true;
     }
 
     /// <summary>Does a piece of the process's work. False when the process died in it, inside a disk operation: then it
@@ -265,7 +278,7 @@ public sealed class SimulatedNode
         _loops = [.. Enumerable.Range(0, loops).Select(loop => new SimulatedLoop(_world, this, committer, loop))];
         var time = Time = new ClusterClock(Clock);
         var inbox = new PeerInbox([.. _loops.Select(loop => loop.Mailbox)], new ClusterTelemetry(), time);
-        var transport = new SimulatedTransport(_world, _network, this, _shape.Nodes) { Inbox = InboxOf };
+        var transport = Transport = new SimulatedTransport(_world, _network, this, _shape.Nodes) { Inbox = InboxOf };
         Stores = new FragileStores(new MemoryStoreEngine(Disk))
         {
             OnMet = () => _world.Counters.Count("damage: met by a write"),
@@ -288,7 +301,8 @@ public sealed class SimulatedNode
             Failures = live.Failures,
         });
         var seed = (ulong)_world.Random.NextInt64();
-        Core = new NodeCore(_shape.OptionsOf(Number, seed), [.. seams], Founding());
+        var founding = Equipment.Aggregate(Founding(), (known, equip) => equip(known));
+        Core = new NodeCore(_shape.OptionsOf(Number, seed), [.. seams], founding);
         foreach (var host in Core.Hosts.All)
             _loops[host.Options.Loop].Host = host;
         Server = new ClientFront(Core, NullLogger.Instance).Create(ServerOptions(live), new AccessOptions());
@@ -327,7 +341,7 @@ public sealed class SimulatedNode
         NodeCount = Number > _shape.InitialNodes ? 0 : _shape.InitialNodes,
         Shards = _shape.Shards,
         Replicas = _shape.Replicas,
-        Self = ClusterShape.RecordOf(Number, _moves),
+        Self = ClusterShape.RecordOf(Number, _moves) with { Name = Name },
         Pace = ClusterShape.Pace,
     };
 

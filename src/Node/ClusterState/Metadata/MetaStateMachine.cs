@@ -33,6 +33,9 @@ public sealed class MetaStateMachine : IGroupMachine
     /// </summary>
     public event Action<MetaCommand?>? Changed;
 
+    /// <summary>On the loop: a node cannot join yet, because automatic scaling is stopping nodes.</summary>
+    public event Action? JoinDeferred;
+
     private MetaChange Change => new(State, Store, _index, _nowMs);
 
     /// <summary>The loop reads the state all the time.</summary>
@@ -52,6 +55,10 @@ public sealed class MetaStateMachine : IGroupMachine
                 Map = State.ToShardMap(Map);
             }
             Changed?.Invoke(envelope.Command);
+        }
+        else if (!result.IsFinal && envelope.Command is AdmitNode or ReplaceNode)
+        {
+            JoinDeferred?.Invoke();
         }
         (waiting as MetaProposal)?.OnApplied(result);
         return true;

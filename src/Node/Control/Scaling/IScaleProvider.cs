@@ -10,6 +10,9 @@ internal interface IScaleProvider
     /// <summary>It appears in alerts, so it contains no secret.</summary>
     string Name { get; }
 
+    /// <summary>False if a canceled call may continue elsewhere, and stop a node that joins after it.</summary>
+    bool StopsWhenCanceled => true;
+
     /// <summary>The members of which one may be removed next.</summary>
     IEnumerable<NodeRecord> Stoppable(IReadOnlyList<NodeRecord> members) => members;
 

@@ -8,6 +8,20 @@ namespace ShardStore.Node.Control.Scaling;
 /// <summary>What the controller does next. It calls the provider only after the change is committed.</summary>
 internal sealed record ScaleStep(SetScaling? Change = null, bool CallsProvider = false, string? WaitsBecause = null);
 
+/// <summary>The waits that the policy does not set.</summary>
+internal sealed record ScaleTiming
+{
+    public long PauseMs { get; init; } = 1_000;
+    public long BackoffMsMin { get; init; } = 5_000;
+    public long BackoffMsMax { get; init; } = 600_000;
+
+    /// <summary>The pause after a drain that stalled, or that an operator stopped.</summary>
+    public long KeepMs { get; init; } = 3_600_000;
+
+    /// <summary>How long a call that stops nodes may keep another node from joining, if it can be canceled.</summary>
+    public long JoinWaitMs { get; init; } = 30_000;
+}
+
 /// <summary>
 /// The state machine of a scale operation, as a pure function of the metadata:
 /// Starting, then Filling, adds nodes. Draining, then Stopping, removes one.
@@ -22,18 +36,14 @@ internal sealed record ScaleStep(SetScaling? Change = null, bool CallsProvider =
 internal sealed class ScaleSteps(
     MetaView view, ScalingRules rules, ScaleOutlook? plan, ScaleConditions conditions, long nowMs)
 {
-    private const long BackoffMsMin = 5_000;
-    private const long BackoffMsMax = 600_000;
-
-    /// <summary>The pause after a drain that stalled, or that an operator stopped.</summary>
-    private const long KeepMs = 3_600_000;
-
-    /// <summary>How long a provider that is stopping nodes may keep others from joining.</summary>
-    private const long ClosedMsMax = 30_000;
+    /// <summary>Covers the time from a decision until its call begins.</summary>
+    private const long ClosedMarginMs = 30_000;
 
     private static readonly ScaleStep s_nothing = new();
 
     private readonly ScalingRecord _record = view.Scaling;
+
+    public ScaleTiming Timing { get; init; } = new();
 
     private int Members => view.Nodes.Length;
 
@@ -55,15 +65,16 @@ internal sealed class ScaleSteps(
         { Stage: ScaleStage.Draining } operation => WhileDraining(operation),
         { } operation => nowMs < _record.RetryAtMs ? s_nothing : Call(operation with
         {
-            ClosedUntilMs = nowMs + Math.Min(ClosedMsMax, (long)(1000 * rules.ProviderTimeoutSeconds)),
+            ClosedUntilMs = nowMs + (long)(1000 * rules.ProviderTimeoutSeconds) + ClosedMarginMs,
         }),
         _ => WhileIdle(),
     };
 
-    /// <summary>Records the outcome of a call. <paramref name="failure"/> is null if it succeeded.</summary>
-    public ScaleStep AfterCall(string? failure) => _record.Operation! switch
+    /// <summary>Records the outcome of a call. <paramref name="failure"/> is null if it succeeded. A failed
+    /// call may not have superseded that of an earlier controller, so nodes keep waiting for that one.</summary>
+    public ScaleStep AfterCall(string? failure, long earlierClosedUntilMs = 0) => _record.Operation! switch
     {
-        var operation when failure is not null => FailAndStop(operation, failure),
+        var operation when failure is not null => FailAndStop(operation, failure, earlierClosedUntilMs),
         { Stage: ScaleStage.Starting } operation => Continue(operation with { IsRequested = true, ProgressMs = nowMs }),
         { NodeName: null } => Set(_record with { Operation = null }),
         _ => Finish(Healthy),
@@ -149,7 +160,7 @@ internal sealed class ScaleSteps(
 
     private ScaleStep WhileDraining(ScaleOperation operation)
     {
-        var paused = _record with { Operation = null, KeepUntilMs = nowMs + KeepMs };
+        var paused = _record with { Operation = null, KeepUntilMs = nowMs + Timing.KeepMs };
         if (view.Nodes.FirstOrDefault(member => member.Number == operation.Node) is not { } node)
             return Continue(Enter(operation, ScaleStage.Stopping));
         if (!node.Draining)
@@ -194,11 +205,11 @@ internal sealed class ScaleSteps(
     private ScaleOperation Enter(ScaleOperation operation, ScaleStage stage) =>
         operation with { Stage = stage, StageSinceMs = nowMs, ProgressMs = nowMs, ClosedUntilMs = 0 };
 
-    private ScaleStep FailAndStop(ScaleOperation operation, string problem) => Fail(
+    private ScaleStep FailAndStop(ScaleOperation operation, string problem, long closedUntilMs = 0) => Fail(
         _record with
         {
-            Operation = Enter(operation, ScaleStage.Stopping) with { Nodes = Members },
-            RetryAtMs = nowMs + Math.Min(BackoffMsMin << Math.Min(_record.Failures, 16), BackoffMsMax),
+            Operation = Enter(operation, ScaleStage.Stopping) with { Nodes = Members, ClosedUntilMs = closedUntilMs },
+            RetryAtMs = nowMs + Math.Min(Timing.BackoffMsMin << Math.Min(_record.Failures, 16), Timing.BackoffMsMax),
         },
         problem);
 

@@ -31,7 +31,7 @@ internal sealed class StatefulSetProvider(KubernetesApi api, string name) : ISca
             if (wanted != current)
             {
                 // With the resource version from before this check, a deposed controller cannot undo a later change.
-                if (!await isCurrent())
+                if (!await isCurrent().WaitAsync(stop))
                     throw new IOException("this node is no longer the controller");
                 await PatchAsync(path, (string?)scale["metadata"]?["resourceVersion"], wanted, stop);
             }

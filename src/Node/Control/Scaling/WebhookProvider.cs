@@ -7,6 +7,8 @@ internal sealed class WebhookProvider(Uri url, string? tokenFile) : IScaleProvid
 {
     public string Name => $"the webhook at {url.GetLeftPart(UriPartial.Authority)}";
 
+    public bool StopsWhenCanceled => false;
+
     public async Task ScaleAsync(ScaleRequest request, Func<Task<bool>> isCurrent, CancellationToken stop)
     {
         using var webhook = new Webhook(url, tokenFile, Timeout.InfiniteTimeSpan);

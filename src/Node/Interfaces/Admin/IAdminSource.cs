@@ -10,6 +10,7 @@ using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Interfaces.Server;
 using ShardStore.Node.Interfaces.Server.Scripting;
 using ShardStore.Node.Interfaces.Users;
+using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Shards.Backup;
 using ShardStore.Node.Shards.Telemetry;
 
@@ -17,8 +18,24 @@ namespace ShardStore.Node.Interfaces.Admin;
 
 /// <summary>What the admin API reads and does: a running node, or what a test says. Safe from any thread; calls that
 /// wait throw <see cref="TimeoutException"/> when the node's loop does not answer.</summary>
-public interface IAdminSource : IControllerSource
+public interface IAdminSource
 {
+    IClock Clock { get; }
+
+    ClusterTelemetry Telemetry { get; }
+
+    /// <summary>Null on a node that is not the controller, and until its first decision.</summary>
+    ControllerRound? LatestRound { get; }
+
+    Task<MetaView> ViewAsync(CancellationToken cancellation);
+
+    /// <summary>Changes the cluster metadata, from any node.</summary>
+    Task<MetaResult> ProposeAsync(MetaCommand command, CancellationToken cancellation);
+
+    /// <summary>Sends a request to any member. The reply says so if the member did not answer.</summary>
+    Task<Answer<TReply>> AskAsync<TRequest, TReply>(
+        int node, Question<TRequest, TReply> question, TRequest request, CancellationToken cancellation);
+
     NodeOptions Options { get; }
 
     int SelfNode { get; }

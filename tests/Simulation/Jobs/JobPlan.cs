@@ -1,0 +1,265 @@
+using Microsoft.Extensions.Logging;
+using ShardStore.Balancer;
+using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Events;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Scaling;
+using ShardStore.Node.Coordination.Questions;
+using ShardStore.Node.Hosting;
+using ShardStore.Node.Shards.Routing;
+using ShardStore.Simulation.Nodes;
+using ShardStore.Simulation.World;
+
+namespace ShardStore.Simulation.Jobs;
+
+/// <summary>Lets the controller balance and resize the cluster under a load that changes. An operator only removes the
+/// nodes that are lost for good.</summary>
+internal sealed class JobPlan
+{
+    /// <summary>A node that joins gets a new number, so a run needs more numbers than machines.</summary>
+    private const int NodeNumbers = 12;
+    private const long QuietMicros = 1_500_000;
+
+    private static readonly ScaleTiming s_timing =
+        new() { PauseMs = 100, BackoffMsMin = 200, BackoffMsMax = 1_000, KeepMs = 1_500, JoinWaitMs = 1_000 };
+
+    /// <summary>Loads for three, four and five nodes, and one that is beyond every limit.</summary>
+    private static readonly double[] s_loads = [0.3, 0.3, 0.8, 2.4, 3.1, 4.5];
+
+    private readonly SimulatedCluster _cluster;
+    private readonly SimulatedWorld _world;
+    private readonly BalancingPolicy _policy;
+    private readonly ControllerPlay _play;
+    private readonly Dictionary<int, SimulatedSampler> _samplers = [];
+    private readonly HashSet<int> _released = [];
+    private double _cores = s_loads[0];
+    private int _busySlot;
+    private long _changedMicros;
+    private bool _hasEnded;
+
+    /// <summary>Must be called before the nodes start.</summary>
+    public JobPlan(SimulatedCluster cluster, int nodesMin, int nodesMax)
+    {
+        (_cluster, _world, _policy) = (cluster, cluster.World, PolicyOf(nodesMin, nodesMax));
+        _play = new ControllerPlay(cluster);
+        Provider = new SimulatedProvider(cluster, nodesMax);
+        foreach (var node in cluster.Nodes)
+        {
+            node.Equipment.Add(founding => Equip(node, founding));
+            node.Started += OnStarted;
+            node.Turned += (turned, _) => _play.OnTurn(turned);
+        }
+        Operate();
+    }
+
+    public static IEnumerable<string> RequiredCounts =>
+    [
+        .. ControllerPlay.Counts, "provider: stopped a node that never joined",
+        "provider: stopped a node that was removed", "joins deferred", "fault: node lost for good",
+        "replica moves done", "leader transfers done",
+        .. Enum.GetValues<CallFate>().SelectMany(
+            fate => new[] { $"provider: {ScaleRequest.ScaleOut} {fate}", $"provider: {ScaleRequest.ScaleIn} {fate}" }),
+        .. new[] { EventTypes.ScalingDone, EventTypes.ScalingCanceled, EventTypes.ScalingFailed }
+            .Select(type => $"event: {type}"),
+    ];
+
+    public SimulatedProvider Provider { get; }
+
+    /// <summary>How long a node that is about to be removed needs to disconnect its clients.</summary>
+    public long ReleaseMicros { get; set; } = 150_000;
+
+    public SimulatedNode? Controller => _cluster.Alive.FirstOrDefault(node => node.Core!.Meta.IsLeader);
+
+    /// <summary>Null once the size suits the load, and neither job has done anything for a while.</summary>
+    public string? Missing
+    {
+        get
+        {
+            if (_hasEnded)
+                return null;
+            if (Controller is not { Core: { } core } node
+                || _samplers[node.Number].Balancer.Latest?.Scaling is not { IsCalibrated: true } plan)
+                return "no controller knows the load";
+            var (state, waitsBecause) = (core.Meta.State, core.Scaling!.WaitsBecause);
+            if (state.Cluster!.Scaling is ({ Operation: not null } or { Problem: not null }) and var record)
+                return $"scaling is at {record}";
+            if (!state.Nodes.Values.Select(member => member.Name).ToHashSet().SetEquals(Provider.Machines))
+                return $"the machines are {string.Join(',', Provider.Machines)}, which are not the members";
+            // A cluster does not grow while the balancer has no use for its newest node.
+            if (plan.Target.Nodes != state.Nodes.Count && waitsBecause?.EndsWith("has no shards yet") != true)
+                return $"{state.Nodes.Count} nodes should be {plan.Target.Nodes}: {waitsBecause}";
+            return _world.NowMicros - _changedMicros < QuietMicros ? "the balancer keeps moving shards" : null;
+        }
+    }
+
+    public static ClusterShape ShapeOf(ClusterShape drawn) =>
+        drawn with { Nodes = NodeNumbers, Joining = NodeNumbers - drawn.Nodes, Shards = 4, IsElastic = true };
+
+    /// <summary>The load changes from now on.</summary>
+    public void Start(bool withFaults)
+    {
+        ChangeLoad();
+        if (!withFaults)
+            return;
+        _play.Start();
+        var failures = _world.Random.NextDouble() * 0.7;
+        Provider.FateOf = _ => _world.Chance(failures) ? (CallFate)_world.Random.Next(1, 5) : CallFate.Succeeds;
+        Provider.BootMicros = () => _world.Chance(failures)
+            ? _world.Random.Next(2_000_000, 6_000_000) : _world.Between(10_000, 500_000);
+        if (_world.Chance(0.25))
+            _world.Events.After(_world.Between(1_500_000, 8_000_000), LoseNode);
+    }
+
+    /// <summary>The load stays as it is, and nothing fails anymore.</summary>
+    public void Stop()
+    {
+        _play.IsOver = true;
+        (Provider.FateOf, Provider.BootMicros) = (_ => CallFate.Succeeds, () => 100_000);
+    }
+
+    /// <summary>The final checks need nodes that stay, so no further round runs.</summary>
+    public void End()
+    {
+        _hasEnded = true;
+        var events = Controller!.Core!.Meta.State.Events.Values;
+        foreach (var happened in events.Where(happened => happened.Kind == EventKinds.Scaling))
+            _world.Counters.Count($"event: {happened.Data!.Type}");
+    }
+
+    private static BalancingPolicy PolicyOf(int nodesMin, int nodesMax) => new()
+    {
+        Triggers = new() { HorizonMinutes = 0.05 },
+        Limits = new()
+        {
+            CooldownSeconds = 1,
+            LeaderCooldownSeconds = 0.5,
+            SettleSeconds = 0.3,
+            RepairAfterSeconds = 3 * SimulatedSampler.Speed,
+        },
+        Scaling = new()
+        {
+            Mode = ScalingMode.Automatic,
+            MinNodes = nodesMin,
+            MaxNodes = nodesMax,
+            StartupSeconds = 0.5,
+            MarginSeconds = 0,
+            ProviderTimeoutSeconds = SimulatedProvider.TimeoutSeconds,
+            ProgressTimeoutSeconds = 2,
+        },
+    };
+
+    private NodeFounding Equip(SimulatedNode node, NodeFounding founding)
+    {
+        var sampler = _samplers[node.Number] = new SimulatedSampler(node, _policy);
+        return founding with
+        {
+            Controller = new ControllerSeams(sampler.Balancer, sampler.Loads, sampler, new FailingLogger())
+            {
+                Decider = new ScaleDecider(sampler.Telemetry, Provider, s_timing),
+            },
+        };
+    }
+
+    private void OnStarted(SimulatedNode node)
+    {
+        var (core, askedMicros) = (node.Core!, (long?)null);
+        core.Meta.Machine.Changed += _samplers[node.Number].OnChanged;
+        core.Meta.Machine.Changed += command => OnChanged(core.Meta.State, command);
+        core.Meta.Machine.JoinDeferred += () => _world.Counters.Count("joins deferred");
+        core.Questions.Serve(NodeQuestions.ReleaseClients, _ =>
+        {
+            if (_world.NowMicros - (askedMicros ??= _world.NowMicros) >= ReleaseMicros)
+                _released.Add(node.Number);
+            return !_released.Contains(node.Number);
+        });
+        Sample(node);
+    }
+
+    private void Sample(SimulatedNode node) => node.Later(1_000_000 / SimulatedSampler.Speed, () =>
+    {
+        if (_hasEnded)
+            return;
+        var block = _samplers[node.Number].Sample(CoresOf);
+        foreach (var other in _cluster.Alive)
+        {
+            _cluster.Network.Send(
+                node.Number, other.Number, mayGetLost: true, lateMicros: 0, () => _samplers[other.Number].Hear(block));
+        }
+        node.OnLoop(core => core.Balancing!.NoteSecond());
+        Sample(node);
+    });
+
+    /// <summary>A tenth of the load goes to one slot.</summary>
+    private double CoresOf(ShardEntry shard) => _cores
+        * ((0.9 * (shard.Range.LastSlot - shard.Range.FirstSlot + 1) / ShardMap.SlotCount)
+            + (shard.Range.FirstSlot <= _busySlot && _busySlot <= shard.Range.LastSlot ? 0.1 : 0));
+
+    private void ChangeLoad()
+    {
+        if (_play.IsOver)
+            return;
+        (_cores, _busySlot) = (s_loads[_world.Random.Next(s_loads.Length)], _world.Random.Next(ShardMap.SlotCount));
+        _world.Note($"the load is {_cores} cores");
+        _world.Events.After(_world.Between(3_000_000, 10_000_000), ChangeLoad);
+    }
+
+    private void OnChanged(MetaState state, MetaCommand? command)
+    {
+        if (command is StartMigration or AdvanceMigration or SetScaling)
+            _changedMicros = _world.NowMicros;
+        foreach (var number in Provider.Follow(state))
+        {
+            _world.Note($"node {number} is removed");
+            if (state.Shards.Values.Any(shard => shard.Replicas.Any(replica => replica.Node == number)))
+                SimulatedWorld.Fail($"node {number} is removed, but it holds a replica");
+            if (command is not SetScaling)
+                continue;
+            if (!_released.Contains(number))
+                SimulatedWorld.Fail($"node {number} is removed before it has disconnected its clients");
+            if (state.Nodes.Count < _policy.Scaling.MinNodes)
+                SimulatedWorld.Fail($"scaling leaves {state.Nodes.Count} nodes, fewer than {_policy.Scaling.MinNodes}");
+            _world.Events.After(_world.Between(0, 500_000), () => _cluster.Node(number).Retire("it was removed"));
+        }
+    }
+
+    /// <summary>A node that leaves keeps its vote for a moment, and the metadata may not survive losing both.</summary>
+    private void LoseNode()
+    {
+        if (_play.IsOver || !_cluster.Present.All(node => node.Core?.Meta.State is
+            { FinalizedLevel: CommandLevel.Current, Removed.IsEmpty: true } state
+            && !state.Nodes.Values.Any(member => member.Draining)))
+            return;
+        _cluster.Node(_world.Random.Next(1, 4)).Retire("lost for good");
+        _world.Counters.Count("fault: node lost for good");
+    }
+
+    private void Operate()
+    {
+        if (_hasEnded)
+            return;
+        foreach (var lost in Controller?.Core!.Meta.State is { } state
+            ? _cluster.Nodes.Where(node => node.IsAbsent && IsEmptyMember(state, node.Number)) : [])
+        {
+            // Scaling would otherwise count the machine as one that is still starting.
+            Provider.Machines.Remove(lost.Name);
+            Controller!.OnLoop(core => core.Meta.Propose(new RemoveNode(lost.Number), _ => { }));
+        }
+        _world.Events.After(500_000, Operate);
+    }
+
+    private static bool IsEmptyMember(MetaState state, int node) => state.Nodes.ContainsKey(node)
+        && !state.Shards.Values.Any(shard => shard.Replicas.Any(replica => replica.Node == node));
+
+    /// <summary>A job that logs an exception has a bug.</summary>
+    private sealed class FailingLogger : ILogger
+    {
+        public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Error;
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+            Func<TState, Exception?, string> formatter) =>
+            SimulatedWorld.Fail(exception is ViolationException ? exception.Message : $"{state}: {exception}");
+    }
+}
