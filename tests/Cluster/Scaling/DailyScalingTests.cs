@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using ShardStore.Balancer;
 using ShardStore.Cli.Demo;
 using ShardStore.Cli.Demo.Scaling;
@@ -21,32 +20,6 @@ public sealed class DailyScalingTests(ITestOutputHelper output)
 
     private static long NowMs => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
-    /// <summary>The network is the scarce resource here, because its use does not depend on how busy the machine
-    /// is.</summary>
-    [LongFact]
-    public async Task The_cluster_grows_before_the_peak_and_shrinks_although_the_controller_dies_in_every_stage()
-    {
-        var day = new CompressedDay(StepSeconds: 2, PeakOps: 160);
-        await using var cluster = new ElasticCluster(ShapeOf(day.StepSeconds, cores: 2, "--capacity-network-mb", "2"));
-        await cluster.StartAsync();
-        cluster.KillControllerIn("starting", "filling", "draining", "stopping");
-        await cluster.AwaitAsync(view => view.DesiredNodes is not null);
-        // The peak lasts until the cluster has grown, and the night until it has shrunk, however slow the machine is.
-        var stop = new StrongBox<int>(CompressedDay.PeakStep * day.StepSeconds);
-        var plan = new DemoLoadPlan(
-            CompressedDay.Shards, 600, (_, at) => day.OpsAt(Math.Min(at, stop.Value)) / CompressedDay.Shards);
-
-        await ReplayAsync(cluster, day, plan, async load =>
-        {
-            await cluster.AwaitAsync(view => view.Nodes == 6);
-            Assert.InRange(load.SecondsAt(cluster.FirstRequest!.Value), 0, CompressedDay.RiseStep * day.StepSeconds);
-            stop.Value = 0;
-            // The forecast would already expect the next day.
-            await cluster.Api.SetPolicyAsync(PolicyDocument.Write(day.Policy(BalancerMode.Reactive)));
-            await cluster.AwaitAsync(view => view is { Nodes: 3, Operation: null, NodeHoursSaved: > 0 });
-        });
-    }
-
     [SoakFact]
     public async Task With_CPU_limits_six_nodes_serve_each_peak_and_three_each_night_for_three_days()
     {
@@ -57,7 +30,7 @@ public sealed class DailyScalingTests(ITestOutputHelper output)
         };
         // The plain clients and this test's polling use the rest of the CPU.
         var day = new CompressedDay(StepSeconds: 4, 0.9 * await CalibrateAsync(shape));
-        await using var cluster = new ElasticCluster(shape) { LimitsCpu = true };
+        await using var cluster = new ElasticCluster(shape);
         await cluster.StartAsync();
         string[][] kills = [[], ["starting", "draining"], ["filling", "stopping"]];
 
@@ -119,16 +92,12 @@ public sealed class DailyScalingTests(ITestOutputHelper output)
 
     private static AdminClient AdminOf(LiveCluster cluster) => new(new($"http://127.0.0.1:{cluster.AdminPorts[0]}"));
 
-    private static ClusterShape ShapeOf(int stepSeconds, double cores, params string[] more) => new()
+    private static ClusterShape ShapeOf(int stepSeconds, double cores) => new()
     {
         Shards = CompressedDay.Shards,
         CapacityCores = cores,
         Loops = 1,
         UsesProcesses = true,
-        More =
-        [
-            "--forecast-step-seconds", $"{stepSeconds}", "--forecast-season-steps", $"{CompressedDay.Steps}",
-            .. more,
-        ],
+        More = ["--forecast-step-seconds", $"{stepSeconds}", "--forecast-season-steps", $"{CompressedDay.Steps}"],
     };
 }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using ShardStore.Cli.Demo.Scaling;
 using ShardStore.Cli.Dev;
 using ShardStore.Node.Control.Scaling;
@@ -9,8 +8,8 @@ using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Scaling;
 
-/// <summary>Three initial processes, and a webhook that starts and stops further ones. It can limit the CPU of all
-/// nodes, and kill the controller in chosen stages of an operation.</summary>
+/// <summary>Three initial processes, and a webhook that starts and stops further ones. It limits the CPU of all
+/// nodes, and can kill the controller in chosen stages of an operation.</summary>
 internal sealed class ElasticCluster(ClusterShape shape) : IAsyncDisposable
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(4);
@@ -29,14 +28,9 @@ internal sealed class ElasticCluster(ClusterShape shape) : IAsyncDisposable
 
     public AdminApi Api => _api!;
 
-    public bool LimitsCpu { get; init; }
-
     public double CounterOps => _clients.Count / CounterClient.PauseSeconds;
 
     public int MostProcesses { get; private set; }
-
-    /// <summary>The timestamp of the first call of the provider.</summary>
-    public long? FirstRequest { get; private set; }
 
     private string[] Common =>
     [
@@ -96,7 +90,6 @@ internal sealed class ElasticCluster(ClusterShape shape) : IAsyncDisposable
     /// harmlessly.</summary>
     private async Task ScaleAsync(ScaleRequest request)
     {
-        FirstRequest ??= Stopwatch.GetTimestamp();
         var isOut = request.Action == ScaleRequest.ScaleOut;
         while (isOut && Initial.Count + _added.Count < request.Nodes)
         {
@@ -162,7 +155,7 @@ internal sealed class ElasticCluster(ClusterShape shape) : IAsyncDisposable
     /// day.</summary>
     private async Task LimitCpuAsync()
     {
-        foreach (var node in LimitsCpu ? (await Api.NodesAsync()).Where(node => node.ShardsLed > 0) : [])
+        foreach (var node in (await Api.NodesAsync()).Where(node => node.ShardsLed > 0))
         {
             // The process may be in the middle of a restart, and is then limited next time.
             _ = Record.Exception(() =>

@@ -4,6 +4,7 @@ using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Tests;
+using ScalingMode = ShardStore.Balancer.ScalingMode;
 
 namespace ShardStore.Node.Tests.Scaling;
 
@@ -15,15 +16,29 @@ public sealed class ScalePlanningTests
     private const float CoresPerOp = 0.001f;
 
     private readonly TestCluster _cluster = new();
-    private readonly BalancerService _balancer;
+    private BalancerService _balancer;
 
-    public ScalePlanningTests()
+    public ScalePlanningTests() => _balancer = NewBalancer(StepSeconds, seasonSteps: 1);
+
+    [Fact]
+    public void Nodes_are_requested_before_a_daily_peak_and_released_after_it()
     {
-        var loads = new LoadKeeper(StepSeconds);
-        _balancer = new BalancerService(
-            loads, new DemandSeries(loads, seasonSteps: 1), TestCluster.ModelsOf(new DemandForecaster([])),
-            new SnapshotBuilder(_cluster.Telemetry, loads, new UnconnectedTransport(), selfNode: 1),
-            _cluster.Telemetry);
+        const int daySeconds = 120;
+        _balancer = NewBalancer(stepSeconds: 2, daySeconds / 2);
+        _balancer.DefaultPolicy = new()
+        {
+            Triggers = new() { HorizonMinutes = 0.1 },
+            Scaling = new() { Mode = ScalingMode.Automatic, MaxNodes = 9, StartupSeconds = 8, MarginSeconds = 0 },
+        };
+        var targets = new int[daySeconds];
+        for (var second = 0; second < 4 * daySeconds; second++)
+        {
+            Serve(second % daySeconds is >= 80 and < 100 ? 7000 : 500);
+            targets[second % daySeconds] = Plan().Target.Nodes;
+        }
+
+        Assert.Equal(3, targets[20]);
+        Assert.All(targets[72..80], nodes => Assert.InRange(nodes, 5, 9));
     }
 
     /// <summary>Every step has the same mean in both cases. A node has room for 1,440 requests per second.</summary>
@@ -52,7 +67,7 @@ public sealed class ScalePlanningTests
     [InlineData(true)]
     public void A_new_controller_knows_the_size_in_its_first_round(bool wasController)
     {
-        _balancer.DefaultPolicy = new() { Scaling = new() { Mode = Balancer.ScalingMode.Automatic, MaxNodes = 9 } };
+        _balancer.DefaultPolicy = new() { Scaling = new() { Mode = ScalingMode.Automatic, MaxNodes = 9 } };
         if (wasController)
             Plans(ops: 100);
         for (var second = 0; second < 60; second++)
@@ -68,8 +83,20 @@ public sealed class ScalePlanningTests
     private List<ScaleOutlook> Plans(int ops) => [.. Enumerable.Range(0, 10).Select(_ =>
     {
         Serve(ops);
-        return _balancer.Decide(_cluster.ViewOf(1), _cluster.MonotonicMicros / 1000, _cluster.WallMs).Scaling!;
+        return Plan();
     })];
+
+    private ScaleOutlook Plan() =>
+        _balancer.Decide(_cluster.ViewOf(1), _cluster.MonotonicMicros / 1000, _cluster.WallMs).Scaling!;
+
+    private BalancerService NewBalancer(int stepSeconds, int seasonSteps)
+    {
+        var loads = new LoadKeeper(stepSeconds);
+        return new BalancerService(
+            loads, new DemandSeries(loads, seasonSteps), TestCluster.ModelsOf(new DemandForecaster([])),
+            new SnapshotBuilder(_cluster.Telemetry, loads, new UnconnectedTransport(), selfNode: 1),
+            _cluster.Telemetry);
+    }
 
     /// <summary>One second on nodes with two cores.</summary>
     private void Serve(float ops, bool isController = true)

@@ -23,7 +23,7 @@ internal sealed class ControllerPlay(SimulatedCluster cluster) : Play(cluster)
 
     public void Start()
     {
-        foreach (var stage in s_stages.Where(_ => World.Chance(0.3)))
+        foreach (var stage in s_stages.Where(_ => World.Chance(0.35)))
             World.Events.After(World.Between(1_000_000, 6_000_000), () => _armed.Add(stage));
     }
 

@@ -35,6 +35,8 @@ internal sealed class JobPlan
     private double _cores = s_loads[0];
     private int _busySlot;
     private long _changedMicros;
+    private int _providerFaultsLeft = 4;
+    private bool _isSteady;
     private bool _hasEnded;
 
     /// <summary>Must be called before the nodes start.</summary>
@@ -102,25 +104,23 @@ internal sealed class JobPlan
         if (!withFaults)
             return;
         _play.Start();
-        var failures = _world.Random.NextDouble() * 0.7;
-        Provider.FateOf = _ => _world.Chance(failures) ? (CallFate)_world.Random.Next(1, 5) : CallFate.Succeeds;
-        Provider.BootMicros = () => _world.Chance(failures)
-            ? _world.Random.Next(2_000_000, 6_000_000) : _world.Between(10_000, 500_000);
+        var failures = _world.Chance(0.25) ? 0 : 0.5;
+        Provider.FateOf = _ => Fails() ? (CallFate)_world.Random.Next(1, 5) : CallFate.Succeeds;
+        Provider.BootMicros = () => Fails() ? _world.Random.Next(2_000_000, 6_000_000) : _world.Between(0, 500_000);
         if (_world.Chance(0.25))
             _world.Events.After(_world.Between(1_500_000, 8_000_000), LoseNode);
+
+        bool Fails() => _world.Chance(failures) && _providerFaultsLeft-- > 0;
     }
 
-    /// <summary>The load stays as it is, and nothing fails anymore.</summary>
-    public void Stop()
-    {
-        _play.IsOver = true;
-        (Provider.FateOf, Provider.BootMicros) = (_ => CallFate.Succeeds, () => 100_000);
-    }
+    /// <summary>The load stays as it is. A cluster shrinks only while it is calm, so the few faults that are left for
+    /// the provider and the controller may still happen.</summary>
+    public void Stop() => _isSteady = true;
 
     /// <summary>The final checks need nodes that stay, so no further round runs.</summary>
     public void End()
     {
-        _hasEnded = true;
+        _hasEnded = _play.IsOver = true;
         var events = Controller!.Core!.Meta.State.Events.Values;
         foreach (var happened in events.Where(happened => happened.Kind == EventKinds.Scaling))
             _world.Counters.Count($"event: {happened.Data!.Type}");
@@ -128,6 +128,7 @@ internal sealed class JobPlan
 
     private static BalancingPolicy PolicyOf(int nodesMin, int nodesMax) => new()
     {
+        Splits = SplitMode.Off,
         Triggers = new() { HorizonMinutes = 0.05 },
         Limits = new()
         {
@@ -196,7 +197,7 @@ internal sealed class JobPlan
 
     private void ChangeLoad()
     {
-        if (_play.IsOver)
+        if (_isSteady)
             return;
         (_cores, _busySlot) = (s_loads[_world.Random.Next(s_loads.Length)], _world.Random.Next(ShardMap.SlotCount));
         _world.Note($"the load is {_cores} cores");
@@ -225,7 +226,7 @@ internal sealed class JobPlan
     /// <summary>A node that leaves keeps its vote for a moment, and the metadata may not survive losing both.</summary>
     private void LoseNode()
     {
-        if (_play.IsOver || !_cluster.Present.All(node => node.Core?.Meta.State is
+        if (_isSteady || !_cluster.Present.All(node => node.Core?.Meta.State is
             { FinalizedLevel: CommandLevel.Current, Removed.IsEmpty: true } state
             && !state.Nodes.Values.Any(member => member.Draining)))
             return;

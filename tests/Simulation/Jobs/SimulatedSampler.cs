@@ -11,8 +11,8 @@ using ShardDemand = ShardStore.Node.Shards.Telemetry.ShardDemand;
 namespace ShardStore.Simulation.Jobs;
 
 /// <summary>The balancer of one process, and the samples that it lives on. Its monotonic clock runs several times too
-/// fast, so that a few seconds hold the warm-up, many rounds and the time after which a node is down. Only the baselines
-/// forecast.</summary>
+/// fast, so that a few seconds hold the warm-up, many rounds and the time after which a node is down. Only the
+/// baselines forecast.</summary>
 internal sealed class SimulatedSampler : IClock
 {
     public const int Speed = 8;

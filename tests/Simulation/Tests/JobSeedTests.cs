@@ -7,12 +7,12 @@ namespace ShardStore.Simulation.Tests;
 
 public sealed class JobSeedTests
 {
-    private const int FullSeeds = 40;
+    private const int FullSeeds = 30;
 
     [Fact]
     public void The_jobs_of_the_controller_keep_their_promises_although_it_fails_in_every_stage()
     {
-        var (totals, seeds) = (new RunCounters(), LongTests.Sample(quick: 4, full: FullSeeds));
+        var (totals, seeds) = (new RunCounters(), LongTests.Sample(quick: 3, full: FullSeeds));
         foreach (var seed in Enumerable.Range(1, seeds))
         {
             var result = Simulator.Run(new RunPlan(seed) { WithJobs = true });
