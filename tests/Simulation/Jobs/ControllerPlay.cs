@@ -23,8 +23,13 @@ internal sealed class ControllerPlay(SimulatedCluster cluster) : Play(cluster)
 
     public void Start()
     {
-        foreach (var stage in s_stages.Where(_ => World.Chance(0.35)))
-            World.Events.After(World.Between(1_000_000, 6_000_000), () => _armed.Add(stage));
+        // The stages of scaling are rare, whereas the balancer is at work from the first second.
+        foreach (var stage in s_stages)
+        {
+            var isRare = stage.Name.StartsWith("scaling is", StringComparison.Ordinal);
+            if (World.Chance(isRare ? 0.5 : 0.3))
+                World.Events.After(isRare ? 0 : World.Between(1_000_000, 6_000_000), () => _armed.Add(stage));
+        }
     }
 
     public override void OnTurn(SimulatedNode node)

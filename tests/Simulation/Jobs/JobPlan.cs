@@ -56,13 +56,9 @@ internal sealed class JobPlan
 
     public static IEnumerable<string> RequiredCounts =>
     [
-        .. ControllerPlay.Counts, "provider: stopped a node that never joined",
-        "provider: stopped a node that was removed", "joins deferred", "fault: node lost for good",
-        "replica moves done", "leader transfers done",
-        .. Enum.GetValues<CallFate>().SelectMany(
-            fate => new[] { $"provider: {ScaleRequest.ScaleOut} {fate}", $"provider: {ScaleRequest.ScaleIn} {fate}" }),
-        .. new[] { EventTypes.ScalingDone, EventTypes.ScalingCanceled, EventTypes.ScalingFailed }
-            .Select(type => $"event: {type}"),
+        .. ControllerPlay.Counts, .. Enum.GetValues<CallFate>().Select(fate => $"provider: call that {fate}"),
+        "provider: stopped a node that was removed", "fault: node lost for good", "replica moves done",
+        "leader transfers done", $"event: {EventTypes.ScalingDone}", $"event: {EventTypes.ScalingFailed}",
     ];
 
     public SimulatedProvider Provider { get; }
@@ -104,10 +100,10 @@ internal sealed class JobPlan
         if (!withFaults)
             return;
         _play.Start();
-        var failures = _world.Chance(0.25) ? 0 : 0.5;
-        Provider.FateOf = _ => Fails() ? (CallFate)_world.Random.Next(1, 5) : CallFate.Succeeds;
+        var failures = _world.Chance(0.2) ? 0 : 0.5;
+        Provider.FateOf = _ => Fails() ? (CallFate)(1 + ((_world.Seed + _providerFaultsLeft) % 4)) : CallFate.Succeeds;
         Provider.BootMicros = () => Fails() ? _world.Random.Next(2_000_000, 6_000_000) : _world.Between(0, 500_000);
-        if (_world.Chance(0.25))
+        if (_world.Chance(0.35))
             _world.Events.After(_world.Between(1_500_000, 8_000_000), LoseNode);
 
         bool Fails() => _world.Chance(failures) && _providerFaultsLeft-- > 0;

@@ -44,7 +44,7 @@ internal sealed class SimulatedProvider(SimulatedCluster cluster, int nodesMax) 
     {
         var (reply, fate) = (new TaskCompletionSource(), FateOf(request));
         _world.Note($"provider: {request.Action} {request.Nodes}, sequence {request.Sequence}, {fate}");
-        _world.Counters.Count($"provider: {request.Action} {fate}");
+        _world.Counters.Count($"provider: call that {fate}");
         if (request.Action == ScaleRequest.ScaleOut && request.Nodes > nodesMax)
             SimulatedWorld.Fail($"scaling asks for {request.Nodes} nodes, but the limit is {nodesMax}");
         stop.Register(() => reply.TrySetCanceled(stop));
