@@ -22,7 +22,7 @@ internal enum CallFate
 internal sealed class SimulatedProvider(SimulatedCluster cluster, int nodesMax) : IScaleProvider
 {
     public const int TimeoutSeconds = 4;
-    private const long JoinPauseMicros = 200_000;
+    private const long JoinPauseMicros = 100_000;
 
     private readonly SimulatedWorld _world = cluster.World;
     private readonly Dictionary<string, SimulatedNode> _admitted = cluster.Present.ToDictionary(node => node.Name);

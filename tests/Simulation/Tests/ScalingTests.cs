@@ -82,13 +82,15 @@ public sealed class ScalingTests
         Assert.False(HasJoined);
     }
 
-    /// <summary>Returns half a second into the call that stops the fourth node.</summary>
+    /// <summary>Starts a machine during the call that stops the fourth node, after a fast call has had its effect.
+    /// </summary>
     private void JoinDuringCall(CallFate fate, bool stopsWhenCanceled)
     {
         (_jobs.Provider.FateOf, _jobs.Provider.StopsWhenCanceled) = (_ => fate, stopsWhenCanceled);
         WaitUntil(() => Controller is { Scaling.IsCalling: true, Meta.Consensus.Members.Voters.Count: 3 });
+        Run(300_000);
         _jobs.Provider.StartMachine();
-        Run(500_000);
+        Run(300_000);
     }
 
     private void Run(long micros) => _world.Events.RunUntil(_world.NowMicros + micros);
