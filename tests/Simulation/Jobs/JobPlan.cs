@@ -32,7 +32,6 @@ internal sealed class JobPlan
     private readonly ControllerPlay _play;
     private readonly Dictionary<int, SimulatedSampler> _samplers = [];
     private readonly HashSet<int> _released = [];
-    private double _cores = s_loads[0];
     private int _busySlot;
     private long _changedMicros;
     private int _providerFaultsLeft = 4;
@@ -62,6 +61,9 @@ internal sealed class JobPlan
     ];
 
     public SimulatedProvider Provider { get; }
+
+    /// <summary>The load of the whole cluster.</summary>
+    public double Cores { get; set; } = s_loads[0];
 
     /// <summary>How long a node that is about to be removed needs to disconnect its clients.</summary>
     public long ReleaseMicros { get; set; } = 150_000;
@@ -187,7 +189,7 @@ internal sealed class JobPlan
     });
 
     /// <summary>A tenth of the load goes to one slot.</summary>
-    private double CoresOf(ShardEntry shard) => _cores
+    private double CoresOf(ShardEntry shard) => Cores
         * ((0.9 * (shard.Range.LastSlot - shard.Range.FirstSlot + 1) / ShardMap.SlotCount)
             + (shard.Range.FirstSlot <= _busySlot && _busySlot <= shard.Range.LastSlot ? 0.1 : 0));
 
@@ -195,8 +197,8 @@ internal sealed class JobPlan
     {
         if (_isSteady)
             return;
-        (_cores, _busySlot) = (s_loads[_world.Random.Next(s_loads.Length)], _world.Random.Next(ShardMap.SlotCount));
-        _world.Note($"the load is {_cores} cores");
+        (Cores, _busySlot) = (s_loads[_world.Random.Next(s_loads.Length)], _world.Random.Next(ShardMap.SlotCount));
+        _world.Note($"the load is {Cores} cores");
         _world.Events.After(_world.Between(3_000_000, 10_000_000), ChangeLoad);
     }
 

@@ -20,7 +20,7 @@ public sealed class ScalingTests
     {
         var shape = ClusterShape.Draw(_world.Random) with { Nodes = 4, Loops = 1 };
         _cluster = new SimulatedCluster(_world, JobPlan.ShapeOf(shape));
-        _jobs = new JobPlan(_cluster, nodesMin: 3, nodesMax: 5);
+        _jobs = new JobPlan(_cluster, nodesMin: 3, nodesMax: 4);
         foreach (var node in _cluster.Nodes)
             node.Start();
     }
@@ -62,6 +62,18 @@ public sealed class ScalingTests
         _jobs.Controller!.OnLoop(core => core.Meta.Propose(new SetPolicy("""{ "format": 1 }"""), _ => { }));
         WaitUntil(() => HasJoined, TimeoutMicros / 2);
         Assert.True(State.Cluster!.Scaling is { Problem: null, Operation: null });
+    }
+
+    [Fact]
+    public void A_lost_node_is_replaced_only_within_the_limit()
+    {
+        _jobs.Cores = 4.5;
+        WaitUntil(() => State.FinalizedLevel > 0);
+        Run(3_000_000);
+        _cluster.Node(1).Retire("lost for good");
+
+        WaitUntil(() => HasJoined);
+        Assert.Equal([2, 3, 4, 5], State.Nodes.Keys);
     }
 
     [Theory]
