@@ -42,6 +42,10 @@ internal static class RecordCodec
         Crc32C.Finish(Crc32C.Append(
             Crc32C.Append(Crc32C.Seed, head[..(HeaderBytes + 8)]), storedKey));
 
+    /// <inheritdoc cref="RecordTag.OwnedBytes"/>
+    public static long OwnedBytes(in RecordHeader header, ReadOnlySpan<byte> stored) =>
+        header.Format == FormatWhole ? RecordTag.OwnedBytes(header.Stamp.Sequence, stored[HeaderBytes..]) : 0;
+
     public static int PartsOf(int valueBytes) =>
         valueBytes <= PartBytesMax ? 0 : (valueBytes + PartBytesMax - 1) / PartBytesMax;
 }

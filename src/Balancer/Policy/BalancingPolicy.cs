@@ -68,12 +68,18 @@ public sealed record BalancingPolicy
     /// <summary>What operators know of loads to come. Of tags, a node makes shards before it forecasts.</summary>
     public ImmutableArray<UsageProfile> Profiles { get; init; } = [];
 
+    public ImmutableArray<TenantRules> Tenants { get => field.IsDefault ? [] : field; init; } = [];
+
     /// <summary>As the agent has turned them; no part of the document.</summary>
     [JsonIgnore]
     public TuningKnobs Tuning { get => field ?? TuningKnobs.Neutral; init; } = TuningKnobs.Neutral;
 
     /// <summary>The effective threshold for CPU. Other resources always have the policy's own.</summary>
     internal double CpuThreshold => Tuning.CpuThreshold ?? Triggers.Threshold;
+
+    /// <summary>The tenants including the default one, or none if the policy lists none.</summary>
+    public IEnumerable<TenantRules> AllTenants() =>
+        Tenants.IsEmpty ? [] : Tenants.Append(TenantRules.Default).DistinctBy(tenant => tenant.Name);
 
     public bool IsQuiet(long unixMs) => QuietHours.Any(window => window.Holds((int)(unixMs / 60_000 % (24 * 60))));
 }

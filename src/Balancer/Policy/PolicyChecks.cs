@@ -125,6 +125,12 @@ public static class PolicyChecks
                     $"$.quietHours[{i}]", $"{start} to {end} is out of range; minutes must be from 0 to 1439");
             }
         }
+        TenantChecks.Check(policy.Tenants);
         ProfileChecks.Check(policy.Profiles);
+        foreach (var (i, profile) in policy.Profiles.Index())
+        {
+            if (profile.Tenant is { } name && !policy.AllTenants().Any(tenant => tenant.Name == name))
+                throw new PolicyException($"$.profiles[{i}].tenant", $"'{name}' is not listed in tenants");
+        }
     }
 }

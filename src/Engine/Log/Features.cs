@@ -41,6 +41,9 @@ public static class Features
 
     public static Feature Databases { get; } = new(CommandLevel.Release13, "Clients may use other databases than 0.");
 
+    public static Feature DatabaseRules { get; } = new(
+        CommandLevel.Release14, "Access rules may restrict a user to some databases.");
+
     public static Feature ExpiryConflicts { get; } = new(
         CommandLevel.Release14,
         "A write across shards is repeated if a hash field or a listed key that it has read expires meanwhile.");
@@ -59,6 +62,9 @@ public static class Features
 
     public static Feature GracefulRemoval { get; } = new(
         CommandLevel.Release14, "A node answers and disconnects its clients before it is removed.");
+
+    public static Feature Tenants { get; } = new(
+        CommandLevel.Release14, "The policy may define tenants, with their own shares, quotas and forecasts.");
 
     public static Feature NodeReplacement { get; } = new(
         CommandLevel.Release14, "A node that has lost its data can rejoin under its name and replace itself.");

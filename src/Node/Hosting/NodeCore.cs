@@ -68,6 +68,8 @@ public sealed class NodeCore
         };
         _crossings = new CrossingReporter(first.Clock, Meta, Crossings);
         _reporter = new NodeReporter(first.Clock, Meta, founding.Self);
+        Tenants = new TenantExchange(Metadata);
+        StorageQuotas.Attach(Hosts, Tenants);
         var tally = new LeaderTally();
         Loops = [.. Hosts.All.Select(host => NewLoop(host, founding, tally, legacy))];
         _scrubs = new ScrubRounds(first, [.. Loops.Select(loop => loop.Scrub.Scrubber)]);
@@ -98,6 +100,7 @@ public sealed class NodeCore
     internal TransactionCoordinator Transactions { get; }
 
     public EvictionCoordinator Eviction { get; }
+    public TenantExchange Tenants { get; }
     public MigrationRunner Migrations { get; }
 
     /// <summary>Like <see cref="Scaling"/>, null without <see cref="NodeFounding.Controller"/>.</summary>
@@ -137,6 +140,7 @@ public sealed class NodeCore
     {
         Questions.Tick(nowMicros);
         Eviction.Tick(nowMicros);
+        Tenants.Tick(nowMicros);
         Messenger.Flush();
         _records.PublishIfStale();
         Bootstrap.Tick(nowMicros);
