@@ -2,6 +2,7 @@ using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Shards.Replication;
+using ShardStore.Simulation.Backups;
 using ShardStore.Simulation.Checks;
 using ShardStore.Simulation.Clients;
 using ShardStore.Simulation.Faults;
@@ -23,6 +24,7 @@ public sealed class Simulator
     private readonly SimulatedWorld _world;
     private readonly long _safetyMicros;
     private readonly bool _withFaults;
+    private readonly bool _withReshards;
     private readonly SimulatedCluster _cluster;
     private readonly History _history = new();
     private readonly OperationDraw _draw;
@@ -31,6 +33,7 @@ public sealed class Simulator
     private readonly ReshardPlan _reshards;
     private readonly MembershipPlan? _membership;
     private readonly JobPlan? _jobs;
+    private readonly ArchivePlan? _archive;
     private readonly KeyProbe _probe;
     private readonly PlayBook _plays;
     private readonly CounterClient _counters;
@@ -43,7 +46,7 @@ public sealed class Simulator
     {
         _world = world;
         _safetyMicros = plan.SafetyMicros;
-        _withFaults = plan.WithFaults;
+        (_withFaults, _withReshards) = (plan.WithFaults, plan.WithReshards);
         var shape = ClusterShape.Draw(world.Random) with { RequestsInFlightMax = world.Chance(0.1) ? 4 : 1024 };
         var joins = plan.WithFaults && shape.Nodes > 3 && world.Chance(0.3);
         _cluster = new SimulatedCluster(
@@ -51,6 +54,7 @@ public sealed class Simulator
         _membership = plan.WithJobs ? null : new MembershipPlan(_cluster);
         if (plan.WithJobs)
             _jobs = new JobPlan(_cluster, world.Chance(0.25) ? 4 : 3, Math.Max(shape.Nodes, world.Random.Next(4, 6)));
+        _archive = plan.WithJobs ? new ArchivePlan(_cluster) : null;
         _draw = new OperationDraw(world, registers: 6, counters: 3);
         _clients = [.. Enumerable.Range(1, Clients).Select(number =>
             new SimulatedClient(_cluster, _history, _draw, number) { UsesCollections = number <= CollectionClients })];
@@ -87,6 +91,7 @@ public sealed class Simulator
         if (_jobs is null)
             _moves.Start();
         _jobs?.Start(plan.WithFaults);
+        _archive?.Start(plan.WithFaults);
         if (plan.WithReshards)
             _reshards.Start();
     }
@@ -190,12 +195,13 @@ public sealed class Simulator
         _reshards.Stop();
         _membership?.Stop();
         _jobs?.Stop();
+        _archive?.Heal();
         _probe.IsOver = _counters.Stopping = _pipelines.Stopping = _transactions.Stopping = _queue.Stopping = true;
         foreach (var client in _clients)
             client.Stopping = true;
         ComeToRest();
         _jobs?.End();
-        var restMicros = _world.NowMicros;
+        var (restMicros, restMs) = (_world.NowMicros, SimulatedClock.TrueMs(_world));
         ReadEverything();
         _pipelines.ReadEverything();
         _transactions.Check();
@@ -210,6 +216,9 @@ public sealed class Simulator
         _pipelines.Check();
         CountMoves();
         _reshards.Count();
+        _archive?.Check(restMs);
+        if (_archive is not null && _withFaults)
+            new DisasterPlan(_cluster, _archive).Run(_withReshards);
     }
 
     private void ComeToRest()

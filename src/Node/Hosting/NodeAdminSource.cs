@@ -62,11 +62,11 @@ public sealed class NodeAdminSource : IAdminSource
 
     public ClusterConflict? Conflict => _node.Guard.Conflict;
 
-    public ContinuousBackup Backup => _node.Backup;
+    public ContinuousBackup Backup => _node.Core.Backup;
 
-    public ArchiveProgress? BackupProgress => _node.Backup.Progress;
+    public ArchiveProgress? BackupProgress => _node.Core.Backup.Progress;
 
-    public MajorityRecovery Recovery => _node.Recovery;
+    public MajorityRecovery Recovery => _node.Core.Recovery;
 
     public DepartureStage Departure => _node.Departure.Stage;
 

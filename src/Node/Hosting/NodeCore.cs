@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Control.Consensus;
 using ShardStore.Node.Control.Migration;
+using ShardStore.Node.Control.Recovery;
 using ShardStore.Node.Control.Scaling;
 using ShardStore.Node.Control.Scrubbing;
 using ShardStore.Node.Coordination.Cluster;
@@ -37,7 +39,8 @@ public sealed class NodeCore
     {
         Hosts = new ReplicaHosts(options, seams);
         var first = Hosts.First;
-        Questions = new QuestionExchange(options.Node, first.Clock, first.Transport, first.NextSeed());
+        Questions = new QuestionExchange(
+            options.Node, first.Clock, first.Transport, first.Background, first.NextSeed());
         Meta = founding.Order is { } order
             ? DotNextConsensus.Open(first, order, Questions)
             : BuiltinConsensus.Open(first, founding.NodeCount, Questions);
@@ -75,6 +78,8 @@ public sealed class NodeCore
         _scrubs = new ScrubRounds(first, [.. Loops.Select(loop => loop.Scrub.Scrubber)]);
         if (founding.Controller is { } controller)
             (Balancing, Scaling) = controller.NewJobs(Metadata);
+        Backup = new ContinuousBackup(Hosts, Metadata, founding.Backup, founding.Self.DiskId);
+        Recovery = new MajorityRecovery(Hosts, Metadata, founding.Recovery);
         // Ahead of what is on each loop, which acts on the record that is published here.
         first.Ticked += Tick;
         foreach (var loop in Loops)
@@ -106,6 +111,9 @@ public sealed class NodeCore
     /// <summary>Like <see cref="Scaling"/>, null without <see cref="NodeFounding.Controller"/>.</summary>
     internal BalancingLoop? Balancing { get; }
     internal Autoscaler? Scaling { get; }
+
+    internal ContinuousBackup Backup { get; }
+    internal MajorityRecovery Recovery { get; }
 
     public SlotHistory SlotHistory { get; }
 
@@ -154,6 +162,7 @@ public sealed class NodeCore
         Routing.PublishIfStale();
         Balancing?.Tick(nowMicros);
         Scaling?.Tick(nowMicros);
+        Backup.Tick(nowMicros);
     }
 }
 
@@ -184,4 +193,8 @@ public sealed record NodeFounding
 
     /// <summary>Null in a simulation that plans its own moves.</summary>
     internal ControllerSeams? Controller { get; init; }
+
+    internal BackupSeams Backup { get; init; } = new();
+
+    internal RecoverySeams Recovery { get; init; } = new(() => [], _ => throw new IOException("it cannot restart"));
 }

@@ -100,8 +100,6 @@ public sealed class NodeRuntime : IAsyncDisposable
         inbox.Relay = Resp.State.Options.Relay;
         LoadRecoveredState();
         Departure = new NodeDeparture(Core, server, identity.Number);
-        Backup = new ContinuousBackup(Core.Hosts, Core.Metadata, Logger);
-        Recovery = new MajorityRecovery(Core.Hosts, Core.Metadata, () => Peers.Select(peer => peer.Node), RestartWith);
         _startedMs = Clock.MonotonicMicros / 1000;
         new NodeWiring(this, Logger, () => Stalls.IsWarm).Connect();
         Core.Hosts.First.Ticked += new MembershipReports(Core, _members, options, Logger).Tick;
@@ -129,9 +127,6 @@ public sealed class NodeRuntime : IAsyncDisposable
     public RespServer Resp { get; }
     public AdminServer? Admin { get; internal set; }
     public NodeOptions Options { get; }
-    internal ContinuousBackup Backup { get; }
-
-    internal MajorityRecovery Recovery { get; }
 
     /// <summary>Not null if the node has asked for a restart, after which it must run with these options.</summary>
     public NodeOptions? RejoinOptions { get; private set; }
@@ -209,6 +204,8 @@ public sealed class NodeRuntime : IAsyncDisposable
         {
             Decider = new ScaleDecider(Telemetry, ScaleProviders.Of(Options.Scaling), new ScaleTiming()),
         },
+        Backup = new BackupSeams { OnLost = Fence.OnRejected, Logger = Logger },
+        Recovery = new RecoverySeams(() => Peers.Select(peer => peer.Node), RestartWith),
         Directory = new DirectoryLevel(Directory.Identity!.FinalizedLevel, Directory.RaiseLevel),
         Peers = new PeerObservations
         {

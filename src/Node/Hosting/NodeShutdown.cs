@@ -17,7 +17,8 @@ internal static class NodeShutdown
         if (node.HasStarted)
             await node.Core.Meta.Consensus.DisposeAsync();
         await node.Tasks.CancelAsync();
-        await node.Backup.DisposeAsync();
+        foreach (var background in node.Core.Hosts.All.Select(host => host.Background).OfType<PoolBackground>())
+            await background.DisposeAsync();
         if (node.Integrations is not null)
             await node.Integrations.DisposeAsync();
         if (node.Admin is not null)

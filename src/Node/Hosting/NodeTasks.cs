@@ -1,5 +1,4 @@
 using System.Net;
-using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Network.Sockets;
 using ShardStore.Node.Shards.Telemetry;
@@ -14,7 +13,6 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
     private const long MapWaitMicrosMax = 5_000_000;
 
     private readonly CancellationTokenSource _stopping = new();
-    private RepositoryFence? _repository;
     private Task _serving = Task.CompletedTask;
     private Task _archiving = Task.CompletedTask;
     private Task _searching = Task.CompletedTask;
@@ -26,24 +24,17 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
     public Task PeerListener { get; private set; } = Task.CompletedTask;
 
     private bool CanServe => node.IsReady() && node.Resp.State.Users.IsCurrent && node.Search.HasSearched
-        && node.Fence.HasAsked && !_repository!.IsPending;
+        && node.Fence.HasAsked && !node.Core.Backup.IsFencePending;
 
     public void Start()
     {
         var stop = _stopping.Token;
         Controller = BackgroundLoop.StopNodeOnFailureAsync(ControlAsync(stop), node.OnFatal, stop);
-        _repository = new RepositoryFence(node.Backup, node.Clock, node.Directory.Identity!.DiskId);
         _serving = BackgroundLoop.StopNodeOnFailureAsync(ServeClientsAsync(stop), node.OnFatal, stop);
         PeerListener = BackgroundLoop.StopNodeOnFailureAsync(node.Transport.Accepting, node.OnFatal, stop);
-        _archiving = Task.WhenAll(
-            BackgroundLoop.RestartOnFailureAsync(
-                "continuous backup", () => node.Backup.RunAsync(stop), node.Logger, stop),
-            BackgroundLoop.RestartOnFailureAsync(
-                "the start of the continuous backup",
-                () => BackupStart.RunConfiguredAsync(node.AdminSource!, () => CanServe, stop), node.Logger, stop),
-            BackgroundLoop.RestartOnFailureAsync(
-                "the check of the backup repository", () => _repository.RunAsync(node.Fence.OnRejected, stop),
-                node.Logger, stop));
+        _archiving = BackgroundLoop.RestartOnFailureAsync(
+            "the start of the continuous backup",
+            () => BackupStart.RunConfiguredAsync(node.AdminSource!, () => CanServe, stop), node.Logger, stop);
         _fencing = BackgroundLoop.RestartOnFailureAsync(
             "the check for lost nodes", () => node.Fence.RunAsync(stop), node.Logger, stop);
         _searching = BackgroundLoop.RestartOnFailureAsync(
@@ -62,7 +53,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
         await _fencing;
     }
 
-    /// <summary>Also waits for the tasks that order uploads.</summary>
+    /// <summary>Also waits for the task that starts the backup.</summary>
     public async Task CancelAsync()
     {
         await StopAcceptingAsync();

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Requests;
@@ -7,7 +8,7 @@ namespace ShardStore.Node.Hosting;
 
 /// <summary>Background work on the thread pool, or on threads of their own, its end brought back to the loop.
 /// </summary>
-public sealed class PoolBackground(Mailbox mailbox) : IBackground
+public sealed class PoolBackground(Mailbox mailbox) : IBackground, IAsyncDisposable
 {
     // Copying and scrubbing shards must not take the cores from clients. A long script has a client waiting for it.
     private static readonly Lazy<WorkerThreads> s_lowPriority =
@@ -22,8 +23,37 @@ public sealed class PoolBackground(Mailbox mailbox) : IBackground
     private static readonly TaskFactory s_largeWrites = NewLimitedFactory();
     private static readonly TaskFactory s_largeReads = NewLimitedFactory();
 
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly ConcurrentDictionary<Task, bool> _tasks = [];
+
+    public CancellationToken Stopping => _stopping.Token;
+
     public void Run(Action work, Action<Exception?> done) =>
         ThreadPool.UnsafeQueueUserWorkItem(_ => RunAndTell(work, done), null);
+
+    public void RunTask(Func<Task> work, Action<Exception?> done)
+    {
+        var start = new Task<Task>(work);
+        var task = start.Unwrap();
+        // A task that is not yet listed when the node stops must find that it is cancelled.
+        _tasks[task] = true;
+        start.Start(TaskScheduler.Default);
+        _ = task.ContinueWith(
+            ended =>
+            {
+                _tasks.TryRemove(ended, out _);
+                if (!Stopping.IsCancellationRequested)
+                    RunAndTell(ended.GetAwaiter().GetResult, done);
+            },
+            TaskScheduler.Default);
+    }
+
+    /// <summary>Cancels the tasks and waits for them. Other work can still be run.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        await Task.WhenAll(_tasks.Keys).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     public void RunAtLeisure(Action work, Action<Exception?> done) =>
         s_lowPriority.Value.Queue(() => RunAndTell(work, done));

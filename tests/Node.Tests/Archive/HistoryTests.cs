@@ -100,7 +100,7 @@ public sealed class HistoryTests : IDisposable
             Assert.False(turn.TryTake(catalog, Survey(timeMs + 3_000, process: 8), ownProcess: 8));
         }
         Assert.True(turn.HasRival);
-        Assert.True(turn.TryTake(catalog, Survey(catalog.Versions.AtMs + WriterTurn.QuietMs, 8), ownProcess: 8));
+        Assert.True(turn.TryTake(catalog, Survey(catalog.Versions.AtMs + turn.QuietMs, 8), ownProcess: 8));
     }
 
     [Fact]

@@ -34,7 +34,7 @@ public sealed class LastSurvivorTests
         var view = JsonSerializer.Deserialize(
             await UntilAnswersAsync(nodes, "/api/v1/recovery?lost=n2,n3", "shards"), AdminJson.Default.RecoveryView)!;
         Assert.Empty(view.IncompleteTransactions!);
-        var plan = await nodes[1].Recovery.PlanAsync(["n2", "n3"], default);
+        var plan = await nodes[1].Core.Recovery.PlanAsync(["n2", "n3"], default);
         await nodes.StopAsync(1);
         plan.OrderFor(1).Write(nodes.OptionsOf(1, Disk).Dir);
 

@@ -18,6 +18,9 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
     /// <summary>Receives each key that is written or deleted.</summary>
     public Action<string>? OnWrite { get; set; }
 
+    /// <summary>Receives a store's content hash after each change.</summary>
+    public Action<ulong>? OnContent { get; set; }
+
     /// <summary>The next write of any store meets damage.</summary>
     public bool IsArmed { get; set; }
 
@@ -146,12 +149,15 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
         {
             owner.BeforeWrite(directory, space, key);
             store.Put(space, key, value, expireAtMs, sequence);
+            owner.OnContent?.Invoke(store.ContentHash);
         }
 
         public bool Delete(KeySpace space, ReadOnlySpan<byte> key, ulong sequence)
         {
             owner.BeforeWrite(directory, space, key);
-            return store.Delete(space, key, sequence);
+            var isDeleted = store.Delete(space, key, sequence);
+            owner.OnContent?.Invoke(store.ContentHash);
+            return isDeleted;
         }
 
         public void Clear(ulong sequence) => store.Clear(sequence);

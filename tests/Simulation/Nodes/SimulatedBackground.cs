@@ -8,17 +8,35 @@ namespace ShardStore.Simulation.Nodes;
 /// overtake each other, as on a thread pool.</summary>
 internal sealed class SimulatedBackground(SimulatedWorld world, SimulatedNode node, SimulatedLoop loop) : IBackground
 {
+    public CancellationToken Stopping => CancellationToken.None;
+
     public void Run(Action work, Action<Exception?> done) => node.Later(world.Between(50, 30_000), () =>
     {
         Exception? failure = null;
-        if (!node.Survives(() => failure = Try(work)))
-            return;
-        node.Later(world.Between(10, 5_000), () =>
-        {
-            loop.Mailbox.Post(() => done(failure));
-            loop.Wake();
-        });
+        if (node.Survives(() => failure = Try(work)))
+            Report(failure, done);
     });
+
+    /// <summary>The work may only wait for tasks that an event of the simulator completes.</summary>
+    public void RunTask(Func<Task> work, Action<Exception?> done) =>
+        node.Later(world.Between(50, 10_000), () => node.Survives(() => _ = AwaitAsync(work, done)));
+
+    private void Report(Exception? failure, Action<Exception?> done) => node.Later(world.Between(10, 5_000), () =>
+    {
+        loop.Mailbox.Post(() => done(failure));
+        loop.Wake();
+    });
+
+    private async Task AwaitAsync(Func<Task> work, Action<Exception?> done)
+    {
+        var task = work();
+        await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var failure = task.IsCanceled ? new OperationCanceledException() : task.Exception?.InnerException;
+        if (failure is null or OperationCanceledException || node.Disk.IsCut || DiskDamage.Explains(failure))
+            Report(failure, done);
+        else
+            world.Events.After(0, () => SimulatedWorld.Fail($"a task of node {node.Number} has failed: {failure}"));
+    }
 
     [SuppressMessage("Design", "CA1031", Justification = "Whatever ended the work is handed to its owner.")]
     private Exception? Try(Action work)

@@ -33,6 +33,9 @@ public sealed class SimulatedClock(SimulatedWorld world, double rate, long bootM
         }
     }
 
+    /// <summary>What a correct wall clock shows.</summary>
+    public static long TrueMs(SimulatedWorld world) => EpochMs + (world.NowMicros / 1000);
+
     /// <summary>The process has died, perhaps in a stall, whose end nobody will see.</summary>
     public void Forget() => (StallMicros, StoppedUntilMicros) = (0, 0);
 

@@ -13,6 +13,7 @@ using ShardStore.Node.Shards.Requests;
 using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Resp;
 using ShardStore.Simulation.World;
+using ShardStore.Storage;
 using ShardStore.Storage.Log;
 
 namespace ShardStore.Simulation.Nodes;
@@ -80,6 +81,12 @@ public sealed class SimulatedNode
     /// <summary>Each of them adds the seams of a job to a process that starts.</summary>
     public List<Func<NodeFounding, NodeFounding>> Equipment { get; } = [];
 
+    /// <summary>Works on the log and the stores before the process uses them.</summary>
+    public Action<AppendLog, IStoreEngine>? BeforeStart { get; set; }
+
+    /// <inheritdoc cref="FragileStores.OnContent"/>
+    public Action<ulong>? OnContent { get; set; }
+
     public bool IsAlive => Core is not null;
 
     /// <summary>The machine has not joined yet, or is lost for good: nothing starts its process.</summary>
@@ -128,6 +135,13 @@ public sealed class SimulatedNode
     {
         Crash(losesPower: true, why);
         IsAbsent = true;
+    }
+
+    /// <summary>Returns the disk to a <see cref="SimulatedDisk.Snapshot"/>, which loses what was durable.</summary>
+    public void SetBack(Action snapshot)
+    {
+        snapshot();
+        _durable = null;
     }
 
     /// <summary>Does a piece of the process's work. False when the process died in it, inside a disk operation: then it
@@ -273,6 +287,7 @@ public sealed class SimulatedNode
             _world.Counters.Count("damage: silent", Disk.Damage.IsPresent ? 1 : 0);
             SimulatedWorld.Fail($"node {Number} lost what was durable, and starts: {missing}");
         }
+        BeforeStart?.Invoke(log, new FragileStores(new MemoryStoreEngine(Disk)) { OnContent = OnContent });
         var committer = _committer = new SimulatedCommitter(_world, this, log);
         _committer.Durable.Note(log);
         _loops = [.. Enumerable.Range(0, loops).Select(loop => new SimulatedLoop(_world, this, committer, loop))];
@@ -281,6 +296,7 @@ public sealed class SimulatedNode
         var transport = Transport = new SimulatedTransport(_world, _network, this, _shape.Nodes) { Inbox = InboxOf };
         Stores = new FragileStores(new MemoryStoreEngine(Disk))
         {
+            OnContent = OnContent,
             OnMet = () => _world.Counters.Count("damage: met by a write"),
             IsOnDisk = () => _world.Chance(0.1),
             IsPartlyOnDisk = () => _world.Chance(0.3),

@@ -149,6 +149,21 @@ public sealed class SimulatedDisk(Random random) : IFileSystem, IBlobStore
     public IReadOnlyList<string> List(string prefix) =>
         [.. _blobs.Keys.Where(name => name.StartsWith(prefix, StringComparison.Ordinal))];
 
+    /// <summary>Takes a snapshot, and returns what sets the disk back to it once. No process may be running.</summary>
+    public Action Snapshot()
+    {
+        Repair();
+        var (files, blobs) = (_live.Values.Select(file => file.Copy()).ToArray(), _blobs.ToArray());
+        return () =>
+        {
+            _live.Clear();
+            _durable.Clear();
+            _blobs.Clear();
+            Array.ForEach(files, file => _live[file.Path] = _durable[file.Path] = file);
+            Array.ForEach(blobs, blob => _blobs.Add(blob.Key, blob.Value));
+        };
+    }
+
     /// <summary>What was not synced survives or not, by a coin of its own.</summary>
     public void LosePower()
     {

@@ -84,6 +84,8 @@ public sealed class SimulatedFile(SimulatedDisk disk, string path) : IFile
             _bytes[offset] = was;
     }
 
+    public SimulatedFile Copy() => new(disk, Path) { _bytes = [.. _bytes], _syncedLength = _bytes.Length };
+
     public void Dispose()
     {
         // The contents belong to the disk, not to a handle.

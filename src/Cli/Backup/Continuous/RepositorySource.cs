@@ -53,7 +53,7 @@ internal sealed class RepositorySource(
     public async Task<IReadOnlyList<SourceShard>> PrepareAsync(string directory, CancellationToken stop)
     {
         var wanted = ShardRecipe.For(catalog, timeMs);
-        ShardRecipe[] all = [.. wanted.SelectMany(recipe => recipe.WithAncestors()).DistinctBy(recipe => recipe.Id)];
+        var all = ShardRecipe.WithAncestors(wanted);
         var log = new LogDownload(repository, directory, progress);
         await log.RunAsync(catalog, all, stop);
         progress.Begin("rebuilding the shards", log.Bytes + all.Sum(recipe => recipe.Base.Snapshot?.Bytes ?? 0));

@@ -10,6 +10,8 @@ internal sealed class ShardRebuild(Repository repository, LogDownload log, strin
 {
     private readonly HashSet<long> _committed = [];
 
+    public IStoreEngine Stores { get; init; } = UnpackedShard.Engine;
+
     /// <summary>The time that is restored.</summary>
     public long TimeMs { get; init; } = long.MaxValue;
 
@@ -23,7 +25,7 @@ internal sealed class ShardRebuild(Repository repository, LogDownload log, strin
             await DownloadAsync(snapshot, PathOf(recipe.Id), stop);
         CheckpointState? state = null;
         using var store = recipe.Base.Snapshot is null
-            ? UnpackedShard.Engine.Create(PathOf(recipe.Id)) : UnpackedShard.Engine.Open(PathOf(recipe.Id), out state);
+            ? Stores.Create(PathOf(recipe.Id)) : Stores.Open(PathOf(recipe.Id), out state);
         var shard = new ShardStateMachine(store, state?.ClockMs ?? 0, startsClosed: state is null);
         var replay = new LogReplay(shard, recipe.Base.Index) { DecisionsSinceMs = TimeMs - ShardRecipe.SkewMsMax };
         var hashes = recipe.Shard.Bases.Where(each => each.Snapshot is not null).ToLookup(each => each.Index);
@@ -59,15 +61,22 @@ internal sealed class ShardRebuild(Repository repository, LogDownload log, strin
 
     /// <summary>All shards must have been built. The logs up to any time contain the causes of each step of a
     /// transaction, so a prepared one is committed exactly if its home shard has decided so.</summary>
+    public void CommitDecided(IKeyValueStore store, CheckpointState state)
+    {
+        var shard = new ShardStateMachine(store, state.ClockMs);
+        var replay = new LogReplay(shard, state.AppliedIndex);
+        foreach (var intent in shard.Intents.All.Where(each => !each.IsDecision && _committed.Contains(each.Id)))
+            replay.Commit(intent);
+    }
+
     public UnpackedShard Open(int id)
     {
         var unpacked = UnpackedShard.Open(PathOf(id));
-        var shard = new ShardStateMachine(unpacked.Store, unpacked.State.ClockMs);
-        var replay = new LogReplay(shard, unpacked.State.AppliedIndex);
-        foreach (var intent in shard.Intents.All.Where(each => !each.IsDecision && _committed.Contains(each.Id)))
-            replay.Commit(intent);
+        CommitDecided(unpacked.Store, unpacked.State);
         return unpacked;
     }
+
+    public string PathOf(int shard) => Path.Combine(directory, $"{shard}");
 
     private void Inherit(ShardRecipe recipe, LogReplay replay)
     {
@@ -75,7 +84,7 @@ internal sealed class ShardRebuild(Repository repository, LogDownload log, strin
         try
         {
             foreach (var parent in recipe.Parents)
-                parents.Add(new(UnpackedShard.Engine.Open(PathOf(parent.Id), out var state), state!.ClockMs));
+                parents.Add(new(Stores.Open(PathOf(parent.Id), out var state), state!.ClockMs));
             replay.Inherit(recipe.Shard.Range, parents);
         }
         finally
@@ -86,7 +95,7 @@ internal sealed class ShardRebuild(Repository repository, LogDownload log, strin
 
     private async Task DownloadAsync(Blob snapshot, string path, CancellationToken stop)
     {
-        using var receiver = UnpackedShard.Engine.Receive(path);
+        using var receiver = Stores.Receive(path);
         for (var reader = new BlobReader(repository, snapshot, stop); !reader.IsAtEnd;)
         {
             var chunk = await ArchiveRecord.ReadAsync(reader);
@@ -95,6 +104,4 @@ internal sealed class ShardRebuild(Repository repository, LogDownload log, strin
         }
         receiver.Complete();
     }
-
-    private string PathOf(int shard) => Path.Combine(directory, $"{shard}");
 }

@@ -38,6 +38,9 @@ internal sealed record ShardRecipe(ArchivedShard Shard, ShardBase Base, long Unt
         where next is not null || each.Snapshot is not null
         select Of(shards, shard, each, long.MaxValue) with { LastIndex = (next ?? each).Index };
 
+    public static ShardRecipe[] WithAncestors(ShardRecipe[] recipes) =>
+        [.. recipes.SelectMany(recipe => recipe.WithAncestors()).DistinctBy(recipe => recipe.Id)];
+
     /// <summary>Parents come before their children.</summary>
     public IEnumerable<ShardRecipe> WithAncestors() => Parents.SelectMany(each => each.WithAncestors()).Append(this);
 

@@ -4,54 +4,43 @@ using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Control.Archive;
 
-/// <summary>The requests that a continuous backup sends to the nodes. Thread-safe.</summary>
+/// <summary>The requests that a continuous backup sends to the nodes. Owned by the first loop.</summary>
 internal sealed class ArchiveCalls(MetadataAccess access)
 {
-    /// <summary>A node that hangs must not delay the backup of the shards that have a majority without it.</summary>
-    private static readonly TimeSpan s_surveyWait = TimeSpan.FromSeconds(2);
-
-    /// <inheritdoc cref="ReplicaReport.Process"/>
-    public long Process { get; } = Random.Shared.NextInt64(1, long.MaxValue);
+    private long _orderCount;
 
     public static Question<bool, ReplicaReport[]> Survey { get; } =
-        Formats.Json<bool, ReplicaReport[]>(ControlKind.ReportReplicas, () => ArchiveJson.Default);
+        Define<bool, ReplicaReport[]>(ControlKind.ReportReplicas);
 
     public static Question<UploadOrder, UploadResult> Upload { get; } =
-        Formats.Json<UploadOrder, UploadResult>(ControlKind.Upload, () => ArchiveJson.Default);
+        Define<UploadOrder, UploadResult>(ControlKind.Upload);
 
     public static Question<ArchiveProgress, bool> Announce { get; } =
-        Formats.Json<ArchiveProgress, bool>(ControlKind.AnnounceArchive, () => ArchiveJson.Default);
+        Define<ArchiveProgress, bool>(ControlKind.AnnounceArchive);
 
-    private IEnumerable<int> Nodes => access.Routing.Map.Nodes.Select(node => node.Number);
+    /// <inheritdoc cref="ReplicaReport.Process"/>
+    public long Process { get; } = (long)(access.Host.Options.Seed & long.MaxValue) | 1;
 
-    /// <summary>Returns the reports of the nodes that answer in time, by shard.</summary>
-    public async Task<ILookup<int, ReplicaReport>> SurveyAsync(CancellationToken stop)
+    public int[] Nodes => [.. access.Routing.Map.Nodes.Select(node => node.Number)];
+
+    /// <summary>Repeats an order until it has a result, or until that is no longer wanted.</summary>
+    public void Order(UploadOrder order, Func<bool> isWanted, Action<UploadResult> done)
     {
-        var asked = Nodes.Select(node => access.AskAsync(node, Survey, true, stop)).ToArray();
-        await ((Task)Task.WhenAll(asked)).WaitAsync(s_surveyWait, stop)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var answers = await Task.WhenAll(asked.Where(answer => answer.IsCompleted));
-        return answers.SelectMany(answer => answer.Value ?? []).ToLookup(replica => replica.Shard);
-    }
+        byte[] id = [.. BitConverter.GetBytes(Process), .. BitConverter.GetBytes(++_orderCount)];
+        order = order with { Id = new Guid(id) };
+        access.Questions.Ask(order.Node, Upload, order, OnAnswer);
 
-    public async Task<UploadResult> UploadAsync(UploadOrder order, CancellationToken stop)
-    {
-        order = order with { Id = Guid.NewGuid() };
-        while (true)
+        void OnAnswer(Answer<UploadResult> answer)
         {
-            var answer = await access.AskAsync(order.Node, Upload, order, stop);
             var result = answer.Value ?? new UploadResult { Problem = answer.Error };
-            if (result.IsRunning)
-                continue;
             var name = access.Routing.Map.Node(order.Node)?.Name;
-            return result.Problem is null ? result : result with { Problem = $"on {name}: {result.Problem}" };
+            if (!result.IsRunning)
+                done(result.Problem is null ? result : result with { Problem = $"on {name}: {result.Problem}" });
+            else if (isWanted())
+                access.Questions.Ask(order.Node, Upload, order, OnAnswer);
         }
     }
 
-    /// <summary>Does not wait for the answers, because the next round repeats it.</summary>
-    public void AnnounceToAll(ArchiveProgress progress)
-    {
-        foreach (var node in Nodes)
-            _ = access.AskAsync(node, Announce, progress, CancellationToken.None);
-    }
+    private static Question<TRequest, TReply> Define<TRequest, TReply>(ControlKind kind) =>
+        Formats.Json<TRequest, TReply>(kind, () => ArchiveJson.Default, isLarge: true);
 }

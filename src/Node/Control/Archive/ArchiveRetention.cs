@@ -6,6 +6,7 @@ namespace ShardStore.Node.Control.Archive;
 internal static class ArchiveRetention
 {
     private const long PeriodMsMax = 3_600_000;
+    private const int DeletionsAtOnce = 4;
 
     /// <summary>Returns the new oldest time if a cleanup is due. It lags by one period, so that a restore of the oldest
     /// promised time can download its objects. The newest restorable time is always kept.</summary>
@@ -33,9 +34,8 @@ internal static class ArchiveRetention
         foreach (var limit in limits)
         {
             var unused = (await repository.Objects.ListBeforeAsync(limit, stop)).Where(IsOurs).Except(used);
-            await Parallel.ForEachAsync(
-                unused, new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = stop },
-                async (name, token) => await repository.Objects.DeleteAsync(name, token));
+            foreach (var names in unused.Chunk(DeletionsAtOnce))
+                await Task.WhenAll(names.Select(name => repository.Objects.DeleteAsync(name, stop)));
         }
     }
 

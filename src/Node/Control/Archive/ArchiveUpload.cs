@@ -2,14 +2,13 @@ using System.Buffers;
 using ShardStore.Engine;
 using ShardStore.Node.Shards.Backup;
 using ShardStore.Node.Shards.Replication;
-using ShardStore.Storage;
 
 namespace ShardStore.Node.Control.Archive;
 
 /// <summary>Carries out one <see cref="UploadOrder"/>, in the background and directly from the node's log and
 /// checkpoints.</summary>
 internal sealed class ArchiveUpload(
-    ReplicaHosts hosts, Repository repository, UploadOrder order, CancellationToken stop)
+    ReplicaHosts hosts, RepositorySession session, UploadOrder order, Action<UploadResult> done)
 {
     /// <summary>A backlog is uploaded in several orders, so that a failure loses little work.</summary>
     private const long SegmentBytes = 512L << 20;
@@ -19,29 +18,48 @@ internal sealed class ArchiveUpload(
 
     private long NowMs => hosts.First.Clock.WallMs;
 
-    public async Task<UploadResult> RunAsync()
+    public void Start() => session.Run(CheckAsync, OnSuccess(() =>
     {
-        try
+        if (order.Kind != UploadKind.Entries)
+            UploadSnapshots(first: 0);
+        else
+            hosts.Collect(ReplicaReport.AllOf, UploadEntries);
+    }));
+
+    private Action<Exception?> OnSuccess(Action next) => failure =>
+    {
+        if (failure is null)
+            next();
+        else
+            done(_result with { Problem = failure.Message });
+    };
+
+    private void UploadEntries(ReplicaReport[] reports) =>
+        session.Run((repository, stop) => UploadAsync(reports, repository, stop), OnSuccess(() => done(_result)));
+
+    private void UploadSnapshots(int first)
+    {
+        if (order.Snapshots.ElementAtOrDefault(first) is not { } wanted)
         {
-            await repository.CheckAsync(order.ClusterId, stop);
-            if (order.Kind == UploadKind.Probe)
-                await repository.InitializeAsync(order.ClusterId, stop);
-            if (order.Kind == UploadKind.Entries)
-                await UploadEntriesAsync();
-            foreach (var snapshot in order.Snapshots)
-                await UploadAsync(snapshot);
-            return _result;
+            done(_result);
+            return;
         }
-        catch (Exception failure) when (failure is IOException or StorageCorruptException or TimeoutException)
-        {
-            return _result with { Problem = failure.Message };
-        }
+        new ShardBackups(hosts).Open(wanted.Range.Id, KnownContent.None, answer => hosts.First.Post(() => session.Run(
+            (repository, stop) => UploadAsync(wanted, answer, repository, stop),
+            OnSuccess(() => UploadSnapshots(first + 1)), answer.Source)));
     }
 
-    private async Task UploadEntriesAsync()
+    private async Task CheckAsync(Repository repository, CancellationToken stop)
     {
-        var replicas = (await ReplicaReport.CollectAsync(hosts).WaitAsync(stop)).ToDictionary(each => each.Shard);
-        using var blob = new BlobWriter(repository, Repository.NewName(Repository.Log, order.Sequence));
+        await repository.CheckAsync(order.ClusterId, stop);
+        if (order.Kind == UploadKind.Probe)
+            await repository.InitializeAsync(order.ClusterId, stop);
+    }
+
+    private async Task UploadAsync(ReplicaReport[] reports, Repository repository, CancellationToken stop)
+    {
+        var replicas = reports.ToDictionary(each => each.Shard);
+        using var blob = new BlobWriter(repository, repository.NewName(Repository.Log, order.Sequence));
         var (spans, confirmed) = (new List<LogSpan>(), new List<int>());
         foreach (var wanted in order.Spans)
         {
@@ -56,7 +74,7 @@ internal sealed class ArchiveUpload(
             }
             confirmed.Add(wanted.Shard);
             if (wanted.First <= wanted.Last)
-                spans.Add(await CopyAsync(wanted, replica, blob));
+                spans.Add(await CopyAsync(wanted, replica, blob, stop));
         }
         spans.RemoveAll(span => span.Last < span.First);
         if (spans.Count > 0)
@@ -65,7 +83,8 @@ internal sealed class ArchiveUpload(
     }
 
     /// <summary>Copies only applied entries, because those are committed and never change.</summary>
-    private async Task<LogSpan> CopyAsync(LogSpan wanted, ReplicaReport replica, BlobWriter blob)
+    private async Task<LogSpan> CopyAsync(
+        LogSpan wanted, ReplicaReport replica, BlobWriter blob, CancellationToken stop)
     {
         var (next, last, bytes) = (wanted.First, Math.Min(wanted.Last, replica.Applied), 0L);
         var isSealed = false;
@@ -85,17 +104,16 @@ internal sealed class ArchiveUpload(
         };
     }
 
-    private async Task UploadAsync(SnapshotOrder wanted)
+    private async Task UploadAsync(
+        SnapshotOrder wanted, BackupAnswer answer, Repository repository, CancellationToken stop)
     {
-        var answer = await new ShardBackups(hosts).OpenAsync(wanted.Range.Id, KnownContent.None, stop);
-        using var source = answer.Source;
-        if (source is null)
+        if (answer.Source is not { } source)
         {
             _result = answer.Kind == BackupAnswerKind.NotNow ? _result with { Problem = answer.Reason } : _result;
             return;
         }
         var anchor = LogAnchor.At(hosts.First.Log, wanted.Range.Id, source.State.AppliedIndex);
-        using var blob = new BlobWriter(repository, Repository.NewName(Repository.Snapshots, order.Sequence));
+        using var blob = new BlobWriter(repository, repository.NewName(Repository.Snapshots, order.Sequence));
         var chunk = new ArrayBufferWriter<byte>();
         for (var number = 0; number < source.ChunkCount; number++)
         {

@@ -1,79 +1,58 @@
-using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Control.Archive;
 
 /// <summary>Runs one kind of <see cref="UploadOrder"/> on this node, one at a time. A new order cancels the previous
-/// one, whose controller no longer waits for it. Thread-safe.</summary>
-internal sealed class ArchiveUploader(ReplicaHosts hosts) : IAsyncDisposable
+/// one, whose controller no longer waits for it. Owned by the first loop.</summary>
+internal sealed class ArchiveUploader(ReplicaHosts hosts, BackupSeams seams)
 {
     /// <summary>Shorter than the timeout of a request between nodes.</summary>
-    private static readonly TimeSpan s_answerWait = TimeSpan.FromSeconds(3);
+    private const long AnswerWaitMicros = 3_000_000;
 
-    private readonly Lock _gate = new();
-    private (Guid Id, Task<UploadResult> Task, CancellationTokenSource Stop)? _current;
-    private (BackupSettings Settings, Repository Repository)? _open;
-    private bool _isDisposed;
+    private readonly Queue<(long DueMicros, Action<Answer<UploadResult>> Done)> _polls = new();
+    private UploadOrder? _order;
+    private UploadResult _result = new();
+    private RepositorySession? _session;
 
     /// <summary>Starts the order unless it is the current one, and waits a short time for its result.</summary>
-    public async Task<UploadResult> PollAsync(UploadOrder order)
+    public void Poll(UploadOrder order, Action<Answer<UploadResult>> done)
     {
-        var upload = Start(order);
-        await ((Task)upload.WaitAsync(s_answerWait)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return upload.IsCompleted ? await upload : new UploadResult { IsRunning = true };
+        if (order.Id != _order?.Id)
+            Start(order);
+        _polls.Enqueue((hosts.First.NowMicros + AnswerWaitMicros, done));
     }
 
-    public async ValueTask DisposeAsync()
+    public void Tick(long nowMicros)
     {
-        lock (_gate)
-            _isDisposed = true;
-        await CancelAsync(_current);
-        _open?.Repository.Dispose();
+        while (_polls.TryPeek(out var poll) && (poll.DueMicros <= nowMicros || !_result.IsRunning))
+            _polls.Dequeue().Done(_result);
     }
 
-    private static async Task CancelAsync((Guid, Task<UploadResult>, CancellationTokenSource)? upload)
+    private void Start(UploadOrder order)
     {
-        if (upload is not var (_, task, stop))
-            return;
-        await stop.CancelAsync();
-        await ((Task)task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        stop.Dispose();
-    }
-
-    private Task<UploadResult> Start(UploadOrder order)
-    {
-        lock (_gate)
-        {
-            if (_isDisposed)
-                throw new IOException("the node is stopping");
-            if (_current?.Id == order.Id)
-                return _current.Value.Task;
-            var (previous, stop) = (_current, new CancellationTokenSource());
-            var task = Task.Run(async () =>
-            {
-                await CancelAsync(previous);
-                return await RunAsync(order, stop.Token);
-            });
-            _current = (order.Id, task, stop);
-            return task;
-        }
-    }
-
-    private async Task<UploadResult> RunAsync(UploadOrder order, CancellationToken stop)
-    {
-        if (_open?.Settings != order.Settings)
+        if (_result.IsRunning)
+            Finish(new UploadResult { Problem = "a newer order has cancelled the upload" });
+        // The polls for the previous order must not get the result of this one.
+        Tick(long.MaxValue);
+        if (_order?.Settings != order.Settings)
             Close();
-        _open ??= (order.Settings, Repository.Open(order.Settings.Location, order.Settings.KeyFile));
-        var result = await new ArchiveUpload(hosts, _open.Value.Repository, order, stop).RunAsync();
+        (_order, _result) = (order, new UploadResult { IsRunning = true });
+        _session ??= new RepositorySession(hosts.First.Background, seams, order.Settings);
+        new ArchiveUpload(hosts, _session, order, Finish).Start();
+    }
+
+    private void Finish(UploadResult result)
+    {
+        _result = result;
         // The operator may correct the key file.
         if (result.Problem is not null)
             Close();
-        return result;
     }
 
     private void Close()
     {
-        _open?.Repository.Dispose();
-        _open = null;
+        _session?.Close();
+        _session = null;
     }
 }

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive.Objects;
 using ShardStore.Node.Coordination.Cluster;
-using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Control.Archive;
@@ -25,30 +24,29 @@ public sealed record ArchiveProgress(
 }
 
 /// <summary>A node's part in the continuous backup: it uploads what it is asked for, keeps unarchived entries in its
-/// log, and runs the <see cref="ArchiveCoordinator"/> while it is the controller. Thread-safe.</summary>
-public sealed partial class ContinuousBackup : IAsyncDisposable
+/// log, and runs the <see cref="ArchiveCoordinator"/> while it is the controller. Owned by the first
+/// loop, but any thread may use the properties.</summary>
+public sealed partial class ContinuousBackup
 {
     /// <summary>A backup whose newest restorable time is older than this has fallen behind.</summary>
     public const long AgeMsMax = 60_000;
 
-    private static readonly TimeSpan s_roundPeriod = TimeSpan.FromSeconds(4);
-    private static readonly TimeSpan s_leaderPoll = TimeSpan.FromMilliseconds(500);
-
     private readonly MetadataAccess _access;
+    private readonly BackupSeams _seams;
     private readonly ArchiveCalls _calls;
     private readonly ArchiveUploader[] _uploaders;
-    private readonly ILogger _logger;
+    private readonly RepositoryFence _fence;
+    private ArchiveCoordinator? _coordinator;
     private volatile ArchiveProgress? _progress;
 
-    internal ContinuousBackup(ReplicaHosts hosts, MetadataAccess access, ILogger logger)
+    internal ContinuousBackup(ReplicaHosts hosts, MetadataAccess access, BackupSeams seams, string diskId)
     {
-        (_access, _calls, _logger) = (access, new ArchiveCalls(access), logger);
-        _uploaders = [.. Enum.GetValues<UploadKind>().Select(_ => new ArchiveUploader(hosts))];
-        access.ServeAsync(ArchiveCalls.Survey, async _ => Array.ConvertAll(
-            await ReplicaReport.CollectAsync(hosts),
-            report => report with { Process = _calls.Process, WallMs = access.Host.Clock.WallMs }));
-        access.ServeAsync(ArchiveCalls.Upload, order => _uploaders[(int)order.Kind].PollAsync(order));
-        access.ServeAsync(ArchiveCalls.Announce, progress => access.Host.AskAsync(() => TryAdopt(progress)));
+        (_access, _seams, _calls) = (access, seams, new ArchiveCalls(access));
+        _uploaders = [.. Enum.GetValues<UploadKind>().Select(_ => new ArchiveUploader(hosts, seams))];
+        _fence = new RepositoryFence(access.Host, seams, diskId);
+        access.Questions.Serve(ArchiveCalls.Survey, (_, done) => hosts.Collect(Report, reports => done(reports)));
+        access.Questions.Serve(ArchiveCalls.Upload, (order, done) => _uploaders[(int)order.Kind].Poll(order, done));
+        access.Questions.Serve(ArchiveCalls.Announce, progress => TryAdopt(progress));
         access.Meta.Machine.Changed += _ => FollowSettings();
         FollowSettings();
     }
@@ -56,99 +54,81 @@ public sealed partial class ContinuousBackup : IAsyncDisposable
     /// <summary>Null while there is no continuous backup.</summary>
     public ArchiveProgress? Progress => _progress;
 
+    /// <summary>Null unless this node runs the rounds.</summary>
+    internal ArchiveStage? Stage => _coordinator?.Stage;
+
+    /// <summary>The node does not yet know whether the repository lists it as lost.</summary>
+    internal bool IsFencePending => !_fence.HasTried && _progress is not null;
+
     /// <summary>Why this node has not been able to start the backup that its settings ask for, or null.</summary>
     internal string? StartFailure { get; set; }
 
     /// <summary>The backup that this node's settings ask for has run since the node started.</summary>
     internal bool HasStartedAsConfigured { get; set; }
 
-    public async ValueTask DisposeAsync()
+    internal void Tick(long nowMicros)
     {
         foreach (var uploader in _uploaders)
-            await uploader.DisposeAsync();
+            uploader.Tick(nowMicros);
+        if (_progress is { } progress)
+            _fence.Tick(nowMicros, progress);
+        if (_coordinator?.IsRoundDue(nowMicros) == false)
+        {
+            _coordinator.Tick(nowMicros);
+            return;
+        }
+        var cluster = _progress is not null && _access.Meta.IsLeader ? _access.Meta.State.Cluster : null;
+        if (_coordinator?.CanContinue(cluster) == false)
+        {
+            _coordinator.Close();
+            _coordinator = null;
+        }
+        if (cluster is not { Backup: { } settings })
+            return;
+        _coordinator ??= new(_access, _calls, _seams, cluster, problem => Announce(settings, problem));
+        _coordinator.BeginRound(nowMicros);
     }
 
-    /// <summary>Creates the repository if necessary, and checks that each of the nodes can use it.</summary>
+    /// <summary>Creates the repository if necessary, and checks that each of the nodes can use it. Any thread may call
+    /// this.</summary>
     /// <exception cref="RepositoryException">One of them cannot.</exception>
     internal async Task PrepareAsync(
         Repository repository, BackupSettings settings, IEnumerable<int> nodes, CancellationToken stop)
     {
         var probe = new UploadOrder(settings, _access.Routing.Map.ClusterId, Sequence: 0, TimeMs: 0);
         await repository.InitializeAsync(probe.ClusterId, stop);
-        var results = await Task.WhenAll(nodes.Select(node => _calls.UploadAsync(probe with { Node = node }, stop)));
+        var results = await Task.WhenAll(nodes.Select(node => _access.Host.CallAsync<UploadResult>(
+            done => _calls.Order(probe with { Node = node }, () => !stop.IsCancellationRequested, done))))
+            .WaitAsync(stop);
         if (Array.Find(results, result => result.Problem is not null) is { } failed)
             throw new RepositoryException($"every node needs the same repository and key, but {failed.Problem}");
-    }
-
-    internal async Task RunAsync(CancellationToken stop)
-    {
-        while (true)
-        {
-            await Polling.NextAsync(s_leaderPoll, stop);
-            if (_progress is null || await ControlledAsync(stop) is not { } cluster)
-                continue;
-            using var term = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            try
-            {
-                await CoordinateAsync(cluster, term.Token);
-            }
-            catch (RepositoryException failure)
-            {
-                Announce(cluster, coordinator: null, failure.Message);
-                await Task.Delay(s_roundPeriod, stop);
-            }
-            finally
-            {
-                await term.CancelAsync();
-            }
-        }
     }
 
     [LoggerMessage(120, LogLevel.Warning, "The continuous backup has a problem: {Problem}")]
     private static partial void LogProblem(ILogger logger, string problem);
 
-    private Task<ClusterRecord?> ControlledAsync(CancellationToken stop) => _access.Host.AskAsync(
-        () => _access.Meta is { IsLeader: true, State.Cluster: { Backup: not null } cluster } ? cluster : null)
-        .WaitAsync(stop);
+    private IEnumerable<ReplicaReport> Report(ReplicaHost host) =>
+        ReplicaReport.AllOf(host).Select(each => each with { Process = _calls.Process, WallMs = host.Clock.WallMs });
 
-    private async Task CoordinateAsync(ClusterRecord cluster, CancellationToken stop)
+    /// <summary>Does not wait for the answers, because the next round repeats it.</summary>
+    private void Announce(BackupSettings settings, string? problem)
     {
-        using var repository = Repository.Open(cluster.Backup!.Location, cluster.Backup.KeyFile);
-        var coordinator = new ArchiveCoordinator(_access, _calls, repository, cluster, stop);
-        while (await ControlledAsync(stop) is { } now
-            && (now.Backup, now.Recoveries) == (cluster.Backup, cluster.Recoveries))
-        {
-            var pause = Task.Delay(s_roundPeriod, stop);
-            try
-            {
-                var (problem, hasMore) = await coordinator.RunRoundAsync();
-                Announce(cluster, coordinator, problem);
-                if (hasMore)
-                    continue;
-            }
-            // A short outage must not discard the snapshots that are being uploaded.
-            catch (RepositoryException failure) when (coordinator.Catalog is not null)
-            {
-                Announce(cluster, coordinator, failure.Message);
-            }
-            await pause;
-        }
-    }
-
-    private void Announce(ClusterRecord cluster, ArchiveCoordinator? coordinator, string? problem)
-    {
-        if (_progress is not { } known || known.Settings != cluster.Backup)
+        if (_progress is not { } known || known.Settings != settings)
             return;
-        var (catalog, hasDiverged) = (coordinator?.Catalog, coordinator?.HasDiverged == true);
+        var (catalog, hasDiverged, timeline) = (_coordinator!.Catalog, _coordinator.HasDiverged, _coordinator.Timeline);
         if (problem is not null && (known.Problem is null || hasDiverged != known.HasDiverged))
-            LogProblem(_logger, problem);
-        var indexes = catalog?.ShardsOf(cluster.Recoveries)
-            .ToDictionary(each => each.Key, each => each.Value.ReleasedIndex);
-        _calls.AnnounceToAll(new(known.Settings, catalog?.Windows() ?? known.Windows, indexes ?? known.Indexes)
-        {
-            Problem = problem,
-            HasDiverged = hasDiverged,
-        });
+            LogProblem(_seams.Logger, problem);
+        _access.Host.Background.Compute(
+            () => known with
+            {
+                Windows = catalog?.Windows() ?? known.Windows,
+                Indexes = catalog?.ShardsOf(timeline).ToDictionary(each => each.Key, each => each.Value.ReleasedIndex)
+                    ?? known.Indexes,
+                Problem = problem,
+                HasDiverged = hasDiverged,
+            },
+            progress => _access.Questions.Gather(_calls.Nodes, ArchiveCalls.Announce, progress, _ => { }),
+            failure => LogProblem(_seams.Logger, failure.Message));
     }
 
     private void FollowSettings()

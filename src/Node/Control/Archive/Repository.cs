@@ -31,6 +31,9 @@ internal sealed class Repository(string location, IObjectStore objects, ObjectCo
 
     public IObjectStore Objects => objects;
 
+    /// <summary>Supplies the part of a new object's name that makes it unique.</summary>
+    public Func<string> NewSuffix { get; init; } = () => RandomNumberGenerator.GetHexString(16, lowercase: true);
+
     public static bool IsS3(string location) => location.StartsWith(S3Store.Scheme, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Distinguishes a repository, even an incomplete one, from the directory of a single backup.</summary>
@@ -50,8 +53,7 @@ internal sealed class Repository(string location, IObjectStore objects, ObjectCo
     public static string NameOf(string folder, long sequence) =>
         $"{folder}/" + $"{sequence}".PadLeft(SequenceDigits, '0');
 
-    public static string NewName(string folder, long sequence) =>
-        $"{NameOf(folder, sequence)}-{RandomNumberGenerator.GetHexString(16, lowercase: true)}";
+    public string NewName(string folder, long sequence) => $"{NameOf(folder, sequence)}-{NewSuffix()}";
 
     /// <summary>Creates the repository, or checks that an existing one belongs to the cluster.</summary>
     public async Task InitializeAsync(string clusterId, CancellationToken stop)

@@ -3,16 +3,16 @@ namespace ShardStore.Node.Control.Archive;
 /// <summary>Decides when a controller that has loaded the catalog may append to it. A cluster that runs on copies of
 /// the disks has the same id, and must not take the repository from the original. Unless the last writer is a node of
 /// this cluster, the controller therefore waits until that writer has stopped. Deterministic.</summary>
-internal sealed class WriterTurn
+internal sealed class WriterTurn(long roundMs = BackupSeams.DefaultRoundMs)
 {
-    /// <summary>More than two rounds.</summary>
-    public const long QuietMs = 10_000;
-
     /// <summary>A former controller of this cluster can still finish the round that it has begun.</summary>
     private const int ForeignChangesMin = 2;
 
     private (long Sequence, long SinceMs)? _seen;
     private int _changes;
+
+    /// <summary>More than two rounds.</summary>
+    public long QuietMs => roundMs * 5 / 2;
 
     public bool HasRival => _changes >= ForeignChangesMin;
 

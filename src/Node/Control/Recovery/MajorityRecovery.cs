@@ -6,124 +6,182 @@ using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Control.Recovery;
 
+/// <summary>What a recovery needs from outside the node.</summary>
+/// <param name="Peers">The other nodes that it knows.</param>
+/// <param name="RestartWith">Stores an order, and makes the node restart. It runs in the background.</param>
+internal sealed record RecoverySeams(Func<IEnumerable<int>> Peers, Action<RecoveryOrder> RestartWith);
+
 /// <summary>A node's part in the recovery from a lost majority. It needs only the connections between the survivors.
-/// The metadata is recovered first, which removes the lost nodes, and then the shards. Thread-safe.</summary>
+/// The metadata is recovered first, which removes the lost nodes, and then the shards. Owned by the first loop, but any
+/// thread may call the methods that return a task.</summary>
 public sealed class MajorityRecovery
 {
+    private const string Restarting = "the node is restarting to recover its replicas";
+
     private static readonly Question<bool, SurvivorReport> s_report =
-        Formats.Json<bool, SurvivorReport>(ControlKind.ReportSurvivor, () => RecoveryJson.Default);
+        Formats.Json<bool, SurvivorReport>(ControlKind.ReportSurvivor, () => RecoveryJson.Default, isLarge: true);
 
     private static readonly Question<RecoveryOrder, bool> s_order =
-        Formats.Json<RecoveryOrder, bool>(ControlKind.ForceRecovery, () => RecoveryJson.Default);
+        Formats.Json<RecoveryOrder, bool>(ControlKind.ForceRecovery, () => RecoveryJson.Default, isLarge: true);
 
     private static readonly Question<TraceQuery, TraceReport> s_traces =
-        Formats.Json<TraceQuery, TraceReport>(ControlKind.TraceTransactions, () => RecoveryJson.Default);
+        Formats.Json<TraceQuery, TraceReport>(ControlKind.TraceTransactions, () => RecoveryJson.Default, isLarge: true);
 
     private readonly MetadataAccess _access;
-    private readonly Func<IEnumerable<int>> _peers;
-    private int _isRestarting;
+    private readonly RecoverySeams _seams;
+    private bool _isRestarting;
 
-    /// <param name="hosts">The node's loops.</param>
-    /// <param name="access">Its metadata.</param>
-    /// <param name="peers">The other nodes that it knows.</param>
-    /// <param name="restartWith">Stores an order, and makes the node restart.</param>
-    internal MajorityRecovery(
-        ReplicaHosts hosts, MetadataAccess access, Func<IEnumerable<int>> peers, Action<RecoveryOrder> restartWith)
+    internal MajorityRecovery(ReplicaHosts hosts, MetadataAccess access, RecoverySeams seams)
     {
-        (_access, _peers) = (access, peers);
-        access.ServeAsync(s_traces, query => TraceSurvey.ReportAsync(hosts, query));
-        access.ServeAsync(s_report, _ => Volatile.Read(ref _isRestarting) == 0
-            ? new SurvivorSurvey(hosts, access.Meta).ReportAsync() : throw Restarting());
-        access.ServeAsync(s_order, order => Task.FromResult(Accept(order, restartWith)));
+        (_access, _seams) = (access, seams);
+        Questions.Serve(s_traces, (query, done) => TraceSurvey.Report(hosts, query, done));
+        Questions.Serve(s_order, Accept);
+        Questions.Serve(s_report, (_, done) =>
+        {
+            if (_isRestarting)
+                done(new Refusal(Restarting));
+            else
+                new SurvivorSurvey(hosts, access.Meta).Report(done);
+        });
     }
 
     private int Self => _access.Host.Options.Node;
 
-    internal async Task<RecoveryPlan> PlanAsync(IReadOnlyList<string> lost, CancellationToken stop)
+    private QuestionExchange Questions => _access.Questions;
+
+    private IBackground Background => _access.Host.Background;
+
+    internal Task<RecoveryPlan> PlanAsync(IReadOnlyList<string> lost, CancellationToken stop) =>
+        CallAsync<RecoveryPlan>((done, failed) => Plan(lost, done, failed), stop);
+
+    internal Task<(IncompleteTransaction[] Found, bool IsPartial)> FindIncompleteAsync(
+        RecoveryPlan plan, CancellationToken stop) =>
+        CallAsync<(IncompleteTransaction[], bool)>((done, failed) => FindIncomplete(plan, done, failed), stop);
+
+    internal Task ApplyAsync(RecoveryPlan plan, CancellationToken stop) =>
+        CallAsync<bool>((done, failed) => Apply(plan, () => done(true), failed, stop), stop);
+
+    internal void Plan(IReadOnlyList<string> lost, Action<RecoveryPlan> done, Action<Exception> failed)
     {
-        var answers = await Task.WhenAll(
-            _peers().Prepend(Self).Select(node => _access.AskAsync(node, s_report, true, stop)));
-        if (answers[0] is { Ok: false, Error: var error })
-            throw new RecoveryException(error, isTemporary: true);
-        var plan = new RecoveryPlan([.. answers.Select(answer => answer.Value).OfType<SurvivorReport>()], lost, Self);
-        foreach (var node in plan.Lost)
+        Questions.Gather(_seams.Peers().Prepend(Self), s_report, true, answers =>
         {
-            // A node of an earlier release is connected without being able to report.
-            if ((await _access.AskAsync(node.Number, NodeQuestions.Describe, default, stop)).Ok)
-                throw RecoveryException.Running(node.Name);
-        }
-        return plan;
+            SurvivorReport[] reports = [.. answers.Select(each => each.Answer.Value).OfType<SurvivorReport>()];
+            if (answers[0].Answer is { Ok: false, Error: var error })
+                failed(Temporary(error));
+            else
+                Background.Compute(() => new RecoveryPlan(reports, lost, Self), Confirm, failed);
+        });
+
+        // A node of an earlier release is connected without being able to report.
+        void Confirm(RecoveryPlan plan) =>
+            Questions.Gather(plan.Lost.Select(node => node.Number), NodeQuestions.Describe, default, answers =>
+            {
+                if (Array.FindIndex(answers, each => each.Answer.Ok) is >= 0 and var running)
+                    failed(RecoveryException.Running(plan.Lost[running].Name));
+                else
+                    done(plan);
+            });
     }
 
-    /// <summary>Must precede <see cref="ApplyAsync"/>, which discards the logs that show them.</summary>
-    internal async Task<(IncompleteTransaction[] Found, bool IsPartial)> FindIncompleteAsync(
-        RecoveryPlan plan, CancellationToken stop)
+    /// <summary>Must precede <see cref="Apply"/>, which discards the logs that show them.</summary>
+    internal void FindIncomplete(
+        RecoveryPlan plan, Action<(IncompleteTransaction[] Found, bool IsPartial)> done, Action<Exception> failed)
     {
-        if (plan.Shards.Count == 0 && plan.UnknownShards.Count == 0)
-            return ([], false);
+        var losesEntries = plan.Shards.Count > 0 || plan.UnknownShards.Count > 0;
+        // A node of an earlier release knows neither that field nor this request.
+        if (!losesEntries || plan.Continuing.Any(replica => replica.NamedShards is null))
+        {
+            done(([], losesEntries));
+            return;
+        }
         // A split that the metadata has lost began after its last surviving change.
         var sinceMs = plan.Shards.Select(shard => shard.LastMs).Append(plan.Metadata?.LastMs ?? long.MaxValue).Min();
-        // A node of an earlier release knows neither that field nor this request.
-        if (plan.Continuing.Any(replica => replica.NamedShards is null))
-            return ([], true);
-        var answers = await Task.WhenAll(plan.Continuing.GroupBy(replica => replica.State.Node).Select(node =>
-            _access.AskAsync(node.Key, s_traces,
-                new([.. node.Select(replica => replica.State.Shard)], sinceMs), stop)));
-        var traces = answers.SelectMany(answer => answer.Value?.Traces ?? []);
-        return (
-            IncompleteTransaction.Find(traces, plan.LossAfterMs),
-            answers.Any(answer => answer.Value is not { IsPartial: false }));
+        var shards = plan.Continuing.ToLookup(replica => replica.State.Node, replica => replica.State.Shard);
+        Questions.GatherEach(
+            shards.Select(node => (node.Key, new TraceQuery([.. node], sinceMs))), s_traces,
+            answers => Background.Compute(() => Compare([.. answers.Select(each => each.Answer.Value)]), done, failed));
+
+        (IncompleteTransaction[], bool) Compare(TraceReport?[] reports) => (
+            IncompleteTransaction.Find(reports.SelectMany(report => report?.Traces ?? []), plan.LossAfterMs),
+            reports.Any(report => report is not { IsPartial: false }));
     }
 
     /// <summary>Starts the next step of a plan. The caller then plans again, until no work remains.</summary>
-    internal async Task ApplyAsync(RecoveryPlan plan, CancellationToken stop)
+    internal void Apply(RecoveryPlan plan, Action done, Action<Exception> failed, CancellationToken stop)
     {
-        foreach (var node in plan.Layout.Nodes.Except(plan.Lost))
-        {
-            var reply = await _access.AskAsync(
-                node.Number, NodeQuestions.PrepareFinalization, (ulong)CommandLevel.Current, stop);
-            if (!reply.Ok)
-                throw new RecoveryException($"{node.Name} is not ready: {reply.Error}", isTemporary: true);
-        }
-        if (plan.Metadata is null)
-            await CommitAsync(plan, stop);
+        NodeRecord[] survivors = [.. plan.Layout.Nodes.Except(plan.Lost)];
         // This node is the last one, because it stops sending when it restarts.
-        int[] nodes = plan.Metadata is { } metadata ? [metadata.State.Node]
-            : [.. plan.Shards.Select(shard => shard.Replica.Node).Distinct().OrderBy(node => node == Self)];
-        foreach (var node in nodes)
+        var unordered = new Queue<int>(plan.Metadata is { } metadata ? [metadata.State.Node]
+            : plan.Shards.Select(shard => shard.Replica.Node).Distinct().OrderBy(node => node == Self));
+        const ulong level = CommandLevel.Current;
+        Questions.Gather(survivors.Select(node => node.Number), NodeQuestions.PrepareFinalization, level, answers =>
         {
-            if (await _access.AskAsync(node, s_order, plan.OrderFor(node), stop) is { Ok: false, Error: var error })
-                throw new RecoveryException($"node {node} did not confirm its part: {error}", isTemporary: true);
+            if (Array.FindIndex(answers, each => !each.Answer.Ok) is >= 0 and var place)
+                failed(Temporary($"{survivors[place].Name} is not ready: {answers[place].Answer.Error}"));
+            else if (plan.Metadata is not null)
+                OrderNext();
+            else if (!stop.IsCancellationRequested)
+                Commit(plan, OrderNext, failed, stop);
+        });
+
+        void OrderNext()
+        {
+            if (!unordered.TryDequeue(out var node))
+                done();
+            else if (!stop.IsCancellationRequested)
+                Questions.Ask(node, s_order, plan.OrderFor(node), answer => OnOrdered(node, answer));
+        }
+
+        void OnOrdered(int node, Answer<bool> answer)
+        {
+            if (answer.Ok)
+                OrderNext();
+            else
+                failed(Temporary($"node {node} did not confirm its part: {answer.Error}"));
         }
     }
 
-    private static RecoveryException Restarting() => new("the node is restarting to recover its replicas");
+    private static RecoveryException Temporary(string message) => new(message, isTemporary: true);
 
-    private bool Accept(RecoveryOrder order, Action<RecoveryOrder> restartWith)
+    private Task<T> CallAsync<T>(Action<Action<T>, Action<Exception>> start, CancellationToken stop)
     {
-        if (Interlocked.Exchange(ref _isRestarting, 1) != 0)
-            throw Restarting();
-        try
+        var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _access.Host.Post(() => start(result.SetResult, result.SetException));
+        return result.Task.WaitAsync(stop);
+    }
+
+    private void Accept(RecoveryOrder order, Action<Answer<bool>> done)
+    {
+        if (_isRestarting)
         {
-            restartWith(order);
-            return true;
+            done(new Refusal(Restarting));
+            return;
         }
-        catch
+        _isRestarting = true;
+        Background.Run(() => _seams.RestartWith(order), failure =>
         {
-            Volatile.Write(ref _isRestarting, 0);
-            throw;
-        }
+            _isRestarting = failure is null;
+            done(failure is null ? true : new Refusal(failure.Message));
+        });
     }
 
     /// <summary>Waits until this node has applied the command, because it would otherwise delete the empty shards that
     /// it is about to create.</summary>
-    private async Task CommitAsync(RecoveryPlan plan, CancellationToken stop)
-    {
-        var (host, meta) = (_access.Host, _access.Meta);
-        var result = await host.CallAsync<MetaResult>(done => meta.Propose(plan.Command, done)).WaitAsync(stop);
-        if (!result.Ok)
-            throw new RecoveryException(result.Error, isTemporary: true);
-        while (!await host.AskAsync(() => meta.State.Cluster?.Recoveries >= result.Id).WaitAsync(stop))
-            await Task.Delay(TimeSpan.FromMilliseconds(20), stop);
-    }
+    private void Commit(RecoveryPlan plan, Action done, Action<Exception> failed, CancellationToken stop) =>
+        _access.Meta.Propose(plan.Command, result =>
+        {
+            if (result.Ok)
+                _access.Host.Ticked += Poll;
+            else
+                failed(Temporary(result.Error));
+
+            void Poll(long nowMicros)
+            {
+                var isApplied = _access.Meta.State.Cluster?.Recoveries >= result.Id;
+                if (isApplied || stop.IsCancellationRequested)
+                    _access.Host.Ticked -= Poll;
+                if (isApplied)
+                    done();
+            }
+        });
 }

@@ -57,6 +57,7 @@ internal sealed class RecoveryPlan
         }
         var named = _replicas.SelectMany(all => all).SelectMany(replica => replica.NamedShards ?? []);
         UnknownShards = [.. named.Except(Layout.Shards.Select(shard => shard.Id)).Except(Layout.Retired ?? []).Order()];
+        Continuing = [.. Layout.Shards.Select(shard => ContinuingOf(shard.Id)).OfType<SurvivingReplica>()];
     }
 
     public ClusterLayout Layout { get; }
@@ -79,10 +80,7 @@ internal sealed class RecoveryPlan
     public bool HasWork => Lost.Count > 0 || _shards.Count > 0 || UnknownShards.Count > 0;
 
     /// <summary>For each shard, the replica whose log it continues with.</summary>
-    public IEnumerable<SurvivingReplica> Continuing => Layout.Shards.Select(shard =>
-        _shards.Find(forced => forced.Range.Id == shard.Id) is { } recovery
-            ? _replicas[shard.Id].FirstOrDefault(replica => replica.State.Replica == recovery.Replica.Replica)
-            : Newest(_replicas[shard.Id])).OfType<SurvivingReplica>();
+    public IReadOnlyList<SurvivingReplica> Continuing { get; }
 
     public bool HasLeaders => Layout.Shards.Select(shard => shard.Id).Append((int)BootstrapLayout.MetaGroup)
         .All(id => ReplicaReport.ConfirmedLeader(_replicas[id].Select(replica => replica.State)) is not null);
@@ -119,6 +117,10 @@ internal sealed class RecoveryPlan
     /// <summary>As in an election, this log has every committed entry that any of the others has.</summary>
     private static SurvivingReplica? Newest(IEnumerable<SurvivingReplica> replicas) =>
         replicas.MaxBy(replica => (replica.LastTerm, replica.State.Last, -replica.State.Node));
+
+    private SurvivingReplica? ContinuingOf(int shard) => _shards.Find(forced => forced.Range.Id == shard) is { } sole
+        ? _replicas[shard].FirstOrDefault(replica => replica.State.Replica == sole.Replica.Replica)
+        : Newest(_replicas[shard]);
 
     private NodeRecord Resolve(string name, IReadOnlyList<SurvivorReport> reports)
     {

@@ -2,6 +2,7 @@ using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Consensus;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Storage;
 
@@ -10,18 +11,18 @@ namespace ShardStore.Node.Control.Recovery;
 /// <summary>Builds this node's <see cref="SurvivorReport"/>, without changing any replica.</summary>
 internal sealed class SurvivorSurvey(ReplicaHosts hosts, MetaGroup meta)
 {
-    public async Task<SurvivorReport> ReportAsync()
-    {
-        var loops = await Task.WhenAll(hosts.All.Select(host => host.AskAsync(() => host.Groups
+    /// <summary>Must be called on the first loop.</summary>
+    public void Report(Action<Answer<SurvivorReport>> done) => hosts.Collect(
+        host => host.Groups
             .Where(group => group is { Shard: not null, IsBroken: false, Raft.Configuration.Voters.IsEmpty: false })
-            .Select(Describe).ToArray())));
-        var shards = loops.SelectMany(replicas => replicas).Select(WithUnappliedEntries);
-        var (replica, preview) = await hosts.First.AskAsync(ReadMetadata);
-        if (preview is null)
-            return new SurvivorReport(hosts.First.Options.Node, Layout: null, [.. shards]);
-        var (layout, clockMs) = preview();
-        return new SurvivorReport(hosts.First.Options.Node, layout, [replica with { LastMs = clockMs }, .. shards]);
-    }
+            .Select(Describe),
+        shards =>
+        {
+            var (replica, preview) = ReadMetadata();
+            hosts.First.Background.Compute<Answer<SurvivorReport>>(
+                () => Complete(shards, replica, preview?.Invoke()), done,
+                failure => done(new Refusal(failure.Message)));
+        });
 
     /// <summary>The metadata as it is after all entries of this node's log, or null if it is corrupt.</summary>
     public async Task<MetaState?> PreviewAsync()
@@ -42,6 +43,13 @@ internal sealed class SurvivorSurvey(ReplicaHosts hosts, MetaGroup meta)
             IsClosed = group.IsClosed,
             NamedShards = [.. intents.SelectMany(intent => intent.Participants.Append(intent.Home)).Distinct()],
         };
+    }
+
+    private SurvivorReport Complete(
+        SurvivingReplica[] shards, SurvivingReplica metadata, (ClusterLayout? Layout, long ClockMs)? preview)
+    {
+        SurvivingReplica[] own = preview is var (_, clockMs) ? [metadata with { LastMs = clockMs }] : [];
+        return new(hosts.First.Options.Node, preview?.Layout, [.. own, .. shards.Select(WithUnappliedEntries)]);
     }
 
     private SurvivingReplica WithUnappliedEntries(SurvivingReplica replica)
@@ -77,7 +85,8 @@ internal sealed class SurvivorSurvey(ReplicaHosts hosts, MetaGroup meta)
         var (copy, clockMs) = (new MetadataCopy(), meta.Machine.ClockMs);
         for (var cursor = 0UL; (cursor = meta.Machine.Store.Scan(cursor, int.MaxValue, copy)) != 0;)
             continue;
-        return () => Preview(copy, clockMs, pending);
+        var directory = $"preview-{hosts.First.NextSeed():x16}";
+        return () => Preview(directory, copy, clockMs, pending);
     }
 
     /// <summary>With DotNext, each node's own log is local, and only the positions of commands can be
@@ -95,9 +104,9 @@ internal sealed class SurvivorSurvey(ReplicaHosts hosts, MetaGroup meta)
         },
     };
 
-    private (MetaState, long) Preview(MetadataCopy copy, long clockMs, ReadOnlyMemory<byte>[] pending)
+    private (MetaState, long) Preview(string directory, MetadataCopy copy, long clockMs, ReadOnlyMemory<byte>[] pending)
     {
-        var (stores, directory) = (hosts.First.Stores, $"preview-{Guid.NewGuid():N}");
+        var stores = hosts.First.Stores;
         try
         {
             using var store = stores.Create(directory);

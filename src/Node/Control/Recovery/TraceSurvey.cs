@@ -1,4 +1,5 @@
 using ShardStore.Engine;
+using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
 using ShardStore.Storage.Log;
@@ -26,13 +27,15 @@ internal static class TraceSurvey
     private const int TraceBytes = 200;
     private const int KeyOverheadBytes = 4;
 
-    public static async Task<TraceReport> ReportAsync(ReplicaHosts hosts, TraceQuery query)
+    public static void Report(ReplicaHosts hosts, TraceQuery query, Action<Answer<TraceReport>> done)
     {
         var wanted = query.Shards.ToHashSet();
-        var loops = await Task.WhenAll(hosts.All.Select(host => host.AskAsync(() => host.Groups
-            .Where(group => group.Shard is { } shard && wanted.Contains(shard.ShardId))
-            .Select(group => ((int)group.Id, group.Shard!.Commands.Intents.All)).ToArray())));
-        return Read(hosts.First.Log, loops.SelectMany(replicas => replicas), query.SinceMs);
+        hosts.Collect(
+            host => host.Groups.Where(group => group.Shard is { } shard && wanted.Contains(shard.ShardId))
+                .Select(group => ((int)group.Id, group.Shard!.Commands.Intents.All)),
+            replicas => hosts.First.Background.Compute<Answer<TraceReport>>(
+                () => Read(hosts.First.Log, replicas, query.SinceMs), done,
+                failure => done(new Refusal(failure.Message))));
     }
 
     public static TraceReport Read(AppendLog log, IEnumerable<(int Shard, Intent[] Intents)> replicas, long sinceMs)

@@ -16,6 +16,9 @@ public sealed class Question<TRequest, TReply>(
     /// <summary>Whether a reply has a value. Two older questions put one into replies that are not OK.</summary>
     public Func<ControlReply, bool> HasValue { get; init; } = static reply => reply.Ok;
 
+    /// <summary>The request or the reply grows with the cluster, so both are converted in the background.</summary>
+    public bool IsLarge { get; init; }
+
     internal ControlRequest WriteRequest(TRequest request) => requests.Write(request) with { Kind = kind };
 
     internal TRequest ReadRequest(ControlRequest request) => requests.Read(request);
@@ -80,12 +83,16 @@ internal static class Formats
         reply => MemoryMarshal.Cast<byte, TRow>(reply.Reply).ToArray());
 
     /// <summary>Compressed JSON in both directions. The context is created only when it is first needed.</summary>
-    public static Question<TRequest, TReply> Json<TRequest, TReply>(ControlKind kind, Func<JsonSerializerContext> json)
+    public static Question<TRequest, TReply> Json<TRequest, TReply>(
+        ControlKind kind, Func<JsonSerializerContext> json, bool isLarge = false)
     {
         return new(
             kind,
             new(request => new() { Arguments = [Write(request)] }, request => Read<TRequest>(FirstArgument(request))),
-            new(reply => new() { Ok = true, Reply = Write(reply) }, reply => Read<TReply>(reply.Reply)));
+            new(reply => new() { Ok = true, Reply = Write(reply) }, reply => Read<TReply>(reply.Reply)))
+        {
+            IsLarge = isLarge,
+        };
 
         byte[] Write<T>(T value) => Lz4Block.Pack(JsonSerializer.SerializeToUtf8Bytes(value, typeof(T), json()));
 

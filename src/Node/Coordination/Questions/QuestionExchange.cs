@@ -1,13 +1,15 @@
 using System.Text.Json;
 using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Network.Transport;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Storage;
 
 namespace ShardStore.Node.Coordination.Questions;
 
 /// <summary>Asks other nodes <see cref="Question{TRequest,TReply}">questions</see>, and answers theirs. Owned by the
 /// first loop, on which every callback runs exactly once.</summary>
-public sealed class QuestionExchange(int self, IClock clock, IPeerTransport transport, ulong seed)
+public sealed class QuestionExchange(
+    int self, IClock clock, IPeerTransport transport, IBackground background, ulong seed)
 {
     public const ulong RequestChannel = 2;
     public const ulong ReplyChannel = 3;
@@ -21,9 +23,20 @@ public sealed class QuestionExchange(int self, IClock clock, IPeerTransport tran
 
     /// <summary>Must be called before the node's loops start.</summary>
     public void Serve<TRequest, TReply>(
-        Question<TRequest, TReply> question, Action<TRequest, Action<Answer<TReply>>> answer) =>
-        Handle(question.Kind, (request, done) =>
-            answer(question.ReadRequest(request), reply => done(question.WriteReply(reply))));
+        Question<TRequest, TReply> question, Action<TRequest, Action<Answer<TReply>>> answer)
+    {
+        Invariant.Check(_handlers.TryAdd(question.Kind, Handle), "a question has one handler");
+
+        void Handle(ControlRequest message, Action<ControlReply> done)
+        {
+            Convert(question.IsLarge, () => question.ReadRequest(message), request => answer(request, Write), Refuse);
+
+            void Write(Answer<TReply> reply) =>
+                Convert(question.IsLarge, () => question.WriteReply(reply), done, Refuse);
+
+            void Refuse(Exception failure) => done(ControlReply.Failure(failure.Message));
+        }
+    }
 
     /// <summary>The same for a question that is answered at once.</summary>
     public void Serve<TRequest, TReply>(Question<TRequest, TReply> question, Func<TRequest, Answer<TReply>> answer) =>
@@ -32,23 +45,38 @@ public sealed class QuestionExchange(int self, IClock clock, IPeerTransport tran
     /// <summary>Asks a node. If that is this node, it answers without a deadline, and possibly at once.</summary>
     public void Ask<TRequest, TReply>(
         int node, Question<TRequest, TReply> question, TRequest request, Action<Answer<TReply>> done,
-        int timeoutSeconds = DefaultTimeoutSeconds) =>
-        Send(node, question.WriteRequest(request), reply => done(question.ReadReply(reply)), timeoutSeconds);
+        int timeoutSeconds = DefaultTimeoutSeconds)
+    {
+        Convert(
+            question.IsLarge, () => question.WriteRequest(request),
+            message => Send(node, message, Read, timeoutSeconds), Refuse);
+
+        void Read(ControlReply reply) => Convert(question.IsLarge, () => question.ReadReply(reply), done, Refuse);
+
+        void Refuse(Exception failure) => done(new Refusal(failure.Message) { MayBeDone = true });
+    }
 
     /// <summary>Asks several nodes at once, and returns their answers in the same order.</summary>
     public void Gather<TRequest, TReply>(
         IEnumerable<int> nodes, Question<TRequest, TReply> question, TRequest request,
+        Action<(int Node, Answer<TReply> Answer)[]> done, int timeoutSeconds = DefaultTimeoutSeconds) =>
+        GatherEach(nodes.Select(node => (node, request)), question, done, timeoutSeconds);
+
+    /// <summary>The same with a request for each node.</summary>
+    public void GatherEach<TRequest, TReply>(
+        IEnumerable<(int Node, TRequest Request)> requests, Question<TRequest, TReply> question,
         Action<(int Node, Answer<TReply> Answer)[]> done, int timeoutSeconds = DefaultTimeoutSeconds)
     {
-        var answers = nodes.Select(node => (Node: node, Answer: default(Answer<TReply>))).ToArray();
-        var (message, left) = (question.WriteRequest(request), answers.Length);
+        var asked = requests.ToArray();
+        var answers = Array.ConvertAll(asked, each => (each.Node, Answer: default(Answer<TReply>)));
+        var left = answers.Length;
         if (left == 0)
             done(answers);
         foreach (var place in Enumerable.Range(0, answers.Length))
         {
-            Send(answers[place].Node, message, reply =>
+            Ask(asked[place].Node, question, asked[place].Request, answer =>
             {
-                answers[place].Answer = question.ReadReply(reply);
+                answers[place].Answer = answer;
                 if (--left == 0)
                     done(answers);
             }, timeoutSeconds);
@@ -82,11 +110,7 @@ public sealed class QuestionExchange(int self, IClock clock, IPeerTransport tran
         }
     }
 
-    /// <summary>For callers that encode and decode a question off the loop.</summary>
-    internal void Handle(ControlKind kind, Action<ControlRequest, Action<ControlReply>> handler) =>
-        Invariant.Check(_handlers.TryAdd(kind, handler), "a question has one handler");
-
-    /// <inheritdoc cref="Handle"/>
+    /// <summary>For callers on other threads, which convert a question themselves.</summary>
     internal void Send(
         int node, ControlRequest request, Action<ControlReply> done, int timeoutSeconds = DefaultTimeoutSeconds)
     {
@@ -101,6 +125,14 @@ public sealed class QuestionExchange(int self, IClock clock, IPeerTransport tran
             done(ControlReply.Failure($"node {node} cannot be reached") with { IsUnanswered = true });
         else
             _waiting[request.Id] = new Waiting(node, done, clock.MonotonicMicros, timeoutSeconds);
+    }
+
+    private void Convert<T>(bool isLarge, Func<T> convert, Action<T> done, Action<Exception> failed)
+    {
+        if (isLarge)
+            background.Compute(convert, done, failed);
+        else
+            done(convert());
     }
 
     private void Dispatch(ControlRequest request, Action<ControlReply> done)

@@ -12,69 +12,51 @@ namespace ShardStore.Node.Shards.Backup;
 /// thread; on the shard's loop happen the proposing and the opening, nothing else.</summary>
 public sealed class ShardBackups(ReplicaHosts hosts)
 {
-    /// <summary>Proposals are abandoned by the host itself before this is over.</summary>
-    private static readonly TimeSpan MarkerTimeout = TimeSpan.FromSeconds(15);
-
     /// <summary>A checkpoint writes what is in memory; a slow disk and the checkpoints of other shards come first.
     /// </summary>
-    private static readonly TimeSpan CheckpointTimeout = TimeSpan.FromSeconds(60);
+    private const int CheckpointSecondsMax = 60;
 
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(20);
+    /// <summary>Is reached only if the loop hangs, because the host abandons a proposal much sooner.</summary>
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(CheckpointSecondsMax + 15);
+
+    /// <summary>Calls back exactly once, on the shard's loop.</summary>
+    public void Open(int shard, KnownContent known, Action<BackupAnswer> done) =>
+        hosts.Of((ulong)shard).Post(() => Propose(shard, known, done));
 
     /// <param name="shard">Its number.</param>
     /// <param name="known">What the caller has.</param>
-    /// <param name="stop">The caller is gone.</param>
+    /// <param name="stop">The caller is gone. A checkpoint that is opened later is closed at once.</param>
     public async Task<BackupAnswer> OpenAsync(int shard, KnownContent known, CancellationToken stop)
     {
-        var marker = new TaskCompletionSource<Marker>(TaskCreationOptions.RunContinuationsAsynchronously);
-        hosts.Of((ulong)shard).Mailbox.Post(() => Propose(shard, marker));
-        var marked = await marker.Task.WaitAsync(MarkerTimeout, stop);
-        if (marked.Refusal is { } refusal)
-            return refusal;
-        if (known.Has(marked.Hash))
+        var place = new TaskCompletionSource<BackupAnswer>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Open(shard, known, answer =>
         {
-            return new BackupAnswer(BackupAnswerKind.Unchanged)
-            {
-                ConfirmedIndex = marked.Index,
-                ContentHash = marked.Hash,
-            };
-        }
-        return await OpenAtAsync(shard, marked.Index, stop);
+            if (!place.TrySetResult(answer))
+                answer.Source?.Dispose();
+        });
+        await ((Task)place.Task).WaitAsync(s_timeout, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!place.TrySetCanceled(stop))
+            return await place.Task;
+        stop.ThrowIfCancellationRequested();
+        throw new TimeoutException();
     }
 
-    private async Task<BackupAnswer> OpenAtAsync(int shard, ulong index, CancellationToken stop)
+    private void AwaitCheckpoint(int shard, ulong index, Action<BackupAnswer> done)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        patience.CancelAfter(CheckpointTimeout);
-        try
-        {
-            while (true)
-            {
-                if (await AskAsync(shard, index, patience.Token) is { } answer)
-                    return answer;
-                await Task.Delay(LookAgain, patience.Token);
-            }
-        }
-        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
-        {
-            return NotNow($"no checkpoint of shard {shard} was durable within {CheckpointTimeout.TotalSeconds:0} s; is "
-                + "the disk full or slow?");
-        }
-    }
+        var host = hosts.Of((ulong)shard);
+        var dueMicros = host.NowMicros + (CheckpointSecondsMax * 1_000_000L);
+        host.Ticked += Poll;
 
-    /// <summary>One look on the loop; null when there is no such checkpoint yet. The answer and the end of patience
-    /// race for one place: an opened checkpoint that comes second is closed at once.</summary>
-    private async Task<BackupAnswer?> AskAsync(int shard, ulong index, CancellationToken patience)
-    {
-        var place = new TaskCompletionSource<BackupAnswer?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var end = patience.Register(() => place.TrySetCanceled(patience));
-        hosts.Of((ulong)shard).Mailbox.Post(() =>
+        void Poll(long nowMicros)
         {
             var answer = Look(shard, index);
-            if (!place.TrySetResult(answer))
-                answer?.Source?.Dispose();
-        });
-        return await place.Task;
+            if (answer is null && nowMicros < dueMicros)
+                return;
+            host.Ticked -= Poll;
+            done(answer ?? NotNow(
+                $"no checkpoint of shard {shard} was durable within {CheckpointSecondsMax} s; is the disk full or "
+                + "slow?"));
+        }
     }
 
     // Whether this replica still leads is of no account any more: the entry of the marker is committed, so what any
@@ -102,34 +84,30 @@ public sealed class ShardBackups(ReplicaHosts hosts)
         }
     }
 
-    private void Propose(int shard, TaskCompletionSource<Marker> done)
+    private void Propose(int shard, KnownContent known, Action<BackupAnswer> done)
     {
-        if (hosts.Of((ulong)shard).Group((ulong)shard) is not { Raft.Role: RaftRole.Leader } group)
-        {
-            done.TrySetResult(new Marker(NotLed(shard)));
-            return;
-        }
-        var proposal = new HashProposal(found => done.TrySetResult(found is { } at
-            ? new Marker(null) { Index = at.Index, Hash = at.Hash }
-            : new Marker(NotNow($"shard {shard} changed its leader during the request"))));
-        var result = group.Propose(EntryCodec.Marker, proposal, out _);
+        var result = hosts.Of((ulong)shard).Group((ulong)shard) is { Raft.Role: RaftRole.Leader } group
+            ? group.Propose(EntryCodec.Marker, new HashProposal(OnMarked), out _) : ProposeResult.NotLeader;
         if (result == ProposeResult.NotLeader)
-            done.TrySetResult(new Marker(NotLed(shard)));
+            done(NotLed(shard));
         else if (result != ProposeResult.Ok)
-            done.TrySetResult(new Marker(NotNow($"shard {shard} cannot accept entries now: {result}")));
+            done(NotNow($"shard {shard} cannot accept entries now: {result}"));
+
+        void OnMarked((ulong Index, ulong Hash)? marker)
+        {
+            if (marker is not var (index, hash))
+                done(NotNow($"shard {shard} changed its leader during the request"));
+            else if (known.Has(hash))
+                done(new BackupAnswer(BackupAnswerKind.Unchanged) { ConfirmedIndex = index, ContentHash = hash });
+            else
+                AwaitCheckpoint(shard, index, done);
+        }
     }
 
     private BackupAnswer NotLed(int shard) =>
         new(BackupAnswerKind.NotLed) { LeaderNode = hosts.Of((ulong)shard).Requests.LeaderOf(shard) };
 
     private static BackupAnswer NotNow(string reason) => new(BackupAnswerKind.NotNow) { Reason = reason };
-
-    /// <summary>Where the marker lies, or why there is none.</summary>
-    private sealed record Marker(BackupAnswer? Refusal)
-    {
-        public ulong Index { get; init; }
-        public ulong Hash { get; init; }
-    }
 }
 
 /// <summary>What the caller of a backup has already, by content hash. <paramref name="IsAny"/>: whatever it is, it is

@@ -7,9 +7,29 @@ public delegate void BackgroundRunner(Action work, Action<Exception?> done);
 /// in its one thread, some virtual time apart.</summary>
 public interface IBackground
 {
+    /// <summary>Is cancelled when the node stops.</summary>
+    CancellationToken Stopping { get; }
+
     /// <summary><paramref name="work"/> elsewhere, then <paramref name="done"/> on the loop with null or the
     /// exception that ended it.</summary>
     void Run(Action work, Action<Exception?> done);
+
+    /// <summary>The same for work that waits for another service. It must end soon after <see cref="Stopping"/>,
+    /// because the node waits for it before it closes its files. <paramref name="done"/> is not called then.</summary>
+    void RunTask(Func<Task> work, Action<Exception?> done);
+
+    /// <summary>The same for work that has a result.</summary>
+    void Compute<T>(Func<T> work, Action<T> done, Action<Exception> failed)
+    {
+        T result = default!;
+        Run(() => result = work(), failure =>
+        {
+            if (failure is null)
+                done(result);
+            else
+                failed(failure);
+        });
+    }
 
     /// <summary>The same for work that nobody waits for: it gets what others leave of the processor.</summary>
     void RunAtLeisure(Action work, Action<Exception?> done) => Run(work, done);

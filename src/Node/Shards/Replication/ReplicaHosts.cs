@@ -31,6 +31,26 @@ public sealed class ReplicaHosts
     /// <summary>The one that a group belongs to, whether this node has a replica of it or not.</summary>
     public ReplicaHost Of(ulong group) => All[LoopSpread.LoopOf(group, All.Length)];
 
+    /// <summary>Reads something on each loop, and returns the results on the first, where it must be called.</summary>
+    public void Collect<T>(Func<ReplicaHost, IEnumerable<T>> read, Action<T[]> done)
+    {
+        var (parts, left) = (new T[All.Length][], All.Length);
+        foreach (var host in All)
+        {
+            First.Tell(host, () =>
+            {
+                parts[host.Options.Loop] = [.. read(host)];
+                host.Tell(First, OnRead);
+            });
+        }
+
+        void OnRead()
+        {
+            if (--left == 0)
+                done([.. parts.SelectMany(part => part)]);
+        }
+    }
+
     /// <summary>All groups of the node, for those who look while no loop turns.</summary>
     public IEnumerable<ReplicaGroup> Groups => All.SelectMany(host => host.Groups);
 }

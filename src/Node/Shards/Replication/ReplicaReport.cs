@@ -47,13 +47,9 @@ internal sealed record ReplicaReport(int Shard, ulong Replica, ulong Term, ulong
         };
     }
 
-    /// <summary>Reports all intact shard replicas of a node, without waking those that hibernate.</summary>
-    public static async Task<ReplicaReport[]> CollectAsync(ReplicaHosts hosts)
-    {
-        var loops = await Task.WhenAll(hosts.All.Select(host => host.AskAsync(
-            () => host.Groups.Where(group => group is { Shard: not null, IsBroken: false }).Select(Of).ToArray())));
-        return [.. loops.SelectMany(reports => reports)];
-    }
+    /// <summary>Reports the intact shard replicas of a loop, without waking those that hibernate.</summary>
+    public static IEnumerable<ReplicaReport> AllOf(ReplicaHost host) =>
+        host.Groups.Where(group => group is { Shard: not null, IsBroken: false }).Select(Of);
 
     /// <summary>Returns the leader if a majority has reported its term. No later leader can then have been elected
     /// before the reports were requested, so its log contains everything that was committed by that time.</summary>
