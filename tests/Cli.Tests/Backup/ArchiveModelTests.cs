@@ -4,13 +4,15 @@ using ShardStore.Tests;
 
 namespace ShardStore.Cli.Tests.Backup;
 
+/// <summary>The simulator checks the same promises, but it has neither nodes of release 1.3.0 nor clocks that disagree.
+/// </summary>
 public sealed class ArchiveModelTests
 {
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void Every_promised_time_has_all_its_entries_and_the_backup_catches_up(bool losesLogs) =>
-        Assert.All(Enumerable.Range(1, LongTests.Sample(quick: 20, full: 150)), seed =>
+        Assert.All(Enumerable.Range(1, LongTests.Sample(quick: 6, full: 24)), seed =>
         {
             var (model, catalogs) = (new ArchiveModel(seed, losesLogs), new List<ArchiveCatalog>());
             for (var round = 0; round < 100; round++)

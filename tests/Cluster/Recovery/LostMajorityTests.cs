@@ -9,20 +9,23 @@ using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Recovery;
 
+/// <summary>Recoveries with `ctl`, DotNext and real files. The simulator covers the built-in control plane, splits and
+/// faults during a recovery.</summary>
 public sealed class LostMajorityTests(ITestOutputHelper output)
 {
     private static readonly ClusterShape s_shape =
         new() { Shards = 5, Loops = 1, CapacityCores = 4, Balancer = "reactive", HasStandalonePorts = true };
 
     /// <summary>The survivor is killed first, so that acknowledged writes really are lost.</summary>
-    [LongTheory]
-    [InlineData("dotnext")]
-    [InlineData("builtin")]
-    public async Task A_survivor_that_was_restarted_alone_serves_again_and_loses_only_what_the_plan_says(string plane)
+    [LongFact]
+    public async Task A_survivor_that_was_restarted_alone_serves_again_and_loses_only_what_the_plan_says()
     {
-        await using var cluster = await LiveCluster.StartAsync(s_shape with { More = ["--control-plane", plane] });
+        await using var cluster = await LiveCluster.StartAsync(s_shape);
+        using var api = new AdminApi([cluster.AdminPorts[0]]);
+        var repository = Path.Combine(cluster.Folder, "repository");
+        await Ctl.RunAsync(cluster.AdminPorts[0], "backup", "start", "--to", repository);
+        await api.AwaitBackupAsync();
         await using var bank = new BankLoad([.. cluster.StandalonePorts, .. cluster.StandalonePorts]);
-        await bank.ProgressAsync();
         await bank.ProgressAsync();
         await cluster.KillAsync(0);
         await bank.ProgressAsync();
@@ -42,80 +45,42 @@ public sealed class LostMajorityTests(ITestOutputHelper output)
         Assert.Equal(5, plan.Shards.Count);
         await CheckAsync(cluster, bank, plan);
         Assert.True(await WriteFenceAsync(cluster, node: 0) > version);
+        await api.AwaitBackupAsync();
+        await Ctl.RunAsync(admin, "backup", "verify", "--from", repository);
+
+        // The lost nodes return together, and only the repository knows of the recovery.
+        await cluster.KillAsync(0);
         cluster.Start(1);
         cluster.Start(2);
         foreach (var (code, errors) in await Task.WhenAll(ExitOfAsync(1), ExitOfAsync(2)))
             Assert.True(code == 1 && errors.Contains("declared lost", StringComparison.Ordinal), errors);
-        await cluster.RestartAsync(0);
+        cluster.Start(0);
         await ReplaceAsync(cluster, node: 1);
         await CheckAsync(cluster, bank, plan);
 
         Task<(int, string)> ExitOfAsync(int node) => cluster.WaitEndAsync(node, LiveCluster.ReadyTimeout);
     }
 
-    /// <summary>A repository that is missing keeps the split from deleting its parent.</summary>
-    [LongFact]
-    public async Task A_split_is_completed_and_the_continuous_backup_continues()
-    {
-        await using var cluster = await LiveCluster.StartAsync(s_shape);
-        using var api = new AdminApi([cluster.AdminPorts[0]]);
-        await using var bank = new BankLoad(cluster.StandalonePorts);
-        var repository = Path.Combine(cluster.Folder, "repository");
-        await Ctl.RunAsync(cluster.AdminPorts[0], "backup", "start", "--to", repository);
-        Directory.Move(Path.Combine(repository, "manifests"), repository + ".moved");
-        await File.WriteAllTextAsync(Path.Combine(repository, "manifests"), "");
-        await Ctl.RunAsync(cluster.AdminPorts[0], "split", "1");
-        await UntilAsync(cluster, async () => (await api.ShardsAsync()).Length == 6);
-        await bank.ProgressAsync();
-        await Task.WhenAll(cluster.KillAsync(1), cluster.KillAsync(2));
-        var stopping = bank.DisposeAsync();
-
-        var plan = await RecoverAsync(cluster, "n2,n3");
-        await stopping;
-        File.Delete(Path.Combine(repository, "manifests"));
-        Directory.Move(repository + ".moved", Path.Combine(repository, "manifests"));
-
-        Assert.Equal([2, 3, 4, 5, 6, 7], plan.Shards.Select(shard => shard.Shard));
-        await CheckAsync(cluster, bank, plan);
-        using var client = await cluster.ConnectStandaloneAsync();
-        await api.AwaitBackupAsync();
-        var verified = await Ctl.RunAsync(cluster.AdminPorts[0], "backup", "verify", "--from", repository);
-        Assert.Contains($"intact: {client.Call("DBSIZE")[1..]} keys in 6 shards", verified);
-
-        // The lost nodes return together, and only the repository knows of the recovery.
-        await cluster.KillAsync(0);
-        Array.ForEach([1, 2], cluster.Start);
-        foreach (var (code, errors) in await Task.WhenAll(
-            cluster.WaitEndAsync(1, LiveCluster.ReadyTimeout), cluster.WaitEndAsync(2, LiveCluster.ReadyTimeout)))
-            Assert.True(code == 1 && errors.Contains("declared lost", StringComparison.Ordinal), errors);
-    }
-
     /// <summary>Shard N is on the nodes N to N + 2, so the shards have between none and three survivors.</summary>
-    [LongTheory]
-    [InlineData("dotnext", 3)]
-    [InlineData("builtin", 2)]
-    public async Task Several_survivors_recover_only_the_groups_without_a_majority(string plane, int lostCount)
+    [LongFact]
+    public async Task Several_survivors_recover_only_the_groups_without_a_majority()
     {
-        await using var cluster = await LiveCluster.StartAsync(
-            s_shape with { Nodes = 5, More = ["--control-plane", plane] });
+        const string lost = "n2,n3,n4";
+        await using var cluster = await LiveCluster.StartAsync(s_shape with { Nodes = 5 });
         await using var bank = new BankLoad(cluster.StandalonePorts);
         await bank.ProgressAsync();
         await bank.DisposeAsync();
-        await Task.WhenAll(Enumerable.Range(1, lostCount).Select(cluster.KillAsync));
-        var lost = string.Join(',', Enumerable.Range(2, lostCount).Select(node => $"n{node}"));
-        if (lostCount == 3)
-        {
-            (await Ctl.TryRunAsync(cluster.AdminPorts[0], "recover", "apply", "--lost", lost, "--yes"))
-                .AssertRefused(1, "--allow-empty");
-        }
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.KillAsync));
+        (await Ctl.TryRunAsync(cluster.AdminPorts[0], "recover", "apply", "--lost", lost, "--yes"))
+            .AssertRefused(1, "--allow-empty");
 
         var plan = await RecoverAsync(cluster, lost, "--allow-empty");
 
-        Assert.Equal((lostCount, lostCount == 3), (plan.Shards.Count, plan.Metadata is not null));
+        Assert.Equal((3, true), (plan.Shards.Count, plan.Metadata is not null));
         await CheckAsync(cluster, bank, plan);
         using var api = new AdminApi([cluster.AdminPorts[4]]);
         await UntilAsync(cluster, async () => (await api.ShardsAsync())
-            .All(shard => shard.Replicas.Count(replica => replica.IsVoter) == 5 - lostCount));
+            .All(shard => shard.Replicas.Count(replica => replica.IsVoter) == 2));
         await CheckAsync(cluster, bank, plan);
     }
 

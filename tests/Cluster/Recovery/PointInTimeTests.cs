@@ -6,31 +6,27 @@ using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Recovery;
 
+/// <summary>The path through S3, real stores and `ctl`. The simulator covers the faults of the cluster.</summary>
 [Trait("Category", Categories.Processes)]
 public sealed class PointInTimeTests(ITestOutputHelper output)
 {
     private const string Location = $"s3://{S3Server.Bucket}/bank/2";
-    private const int Restores = 20;
     private const int PrecisionMs = 2_000;
 
-    private readonly List<long> _eventsMs = [];
-
     [CondaFact("minio")]
-    public async Task Every_time_is_restored_consistently_after_kills_moves_splits_merges_and_an_outage_of_S3()
+    public async Task A_destroyed_cluster_is_restored_from_S3_after_a_split_and_an_outage()
     {
         await using var s3 = new S3Server();
         await s3.StartAsync();
-        var shape = new ClusterShape { Nodes = 4, Shards = 4, Loops = 1, CheckpointMb = 1, HasStandalonePorts = true };
+        var shape = new ClusterShape { Nodes = 2, Replicas = 2, Shards = 2, Loops = 1, HasStandalonePorts = true };
         await using var cluster = await LiveCluster.StartAsync(shape with { Wrapper = s3.Wrapper() });
         using var api = new AdminApi(cluster.AdminPorts);
         await using var bank = new BankLoad(cluster.StandalonePorts);
         await Ctl.RunAsync(cluster.AdminPorts[0], "backup", "start", "--to", Location);
         await api.AwaitBackupAsync();
-        var startMs = BankLoad.NowMs;
 
-        await DisturbAsync(cluster, api, bank);
-        await InterruptAsync(s3, cluster, api, bank);
-        await bank.ProgressAsync();
+        var splitMs = await SplitAsync(api);
+        await InterruptAsync(s3, api);
         var destroyedMs = BankLoad.NowMs;
         await Task.WhenAll(Enumerable.Range(0, cluster.Count).Select(cluster.KillAsync));
         await bank.DisposeAsync();
@@ -46,12 +42,9 @@ public sealed class PointInTimeTests(ITestOutputHelper output)
         new Figures(output).Write($"all nodes destroyed: the last {destroyedMs - latestMs} ms of writes were lost");
         bank.Check(client, latestMs, long.MaxValue);
         Assert.True(destroyedMs - latestMs <= 15_000);
-        foreach (var timeMs in TimesToRestore(bank, startMs, latestMs - PrecisionMs))
-        {
-            Assert.Equal("+OK", client.Call("FLUSHALL"));
-            (await CtlAsync(s3.Wrapper(), "restore", "--at", RestoreWindow.Format(timeMs))).Checked();
-            bank.Check(client, timeMs - PrecisionMs, timeMs + PrecisionMs);
-        }
+        Assert.Equal("+OK", client.Call("FLUSHALL"));
+        (await CtlAsync(s3.Wrapper(), "restore", "--at", RestoreWindow.Format(splitMs))).Checked();
+        bank.Check(client, splitMs - PrecisionMs, splitMs + PrecisionMs);
 
         Task<ToolResult> CtlAsync(string[] wrapper, params string[] words) => ToolProcess.RunAsync(wrapper[0],
         [
@@ -60,58 +53,23 @@ public sealed class PointInTimeTests(ITestOutputHelper output)
         ]);
     }
 
-    /// <summary>The times of the faults, and times in the middle of transfers, when some shards hold intents.</summary>
-    private IEnumerable<long> TimesToRestore(BankLoad bank, long firstMs, long lastMs)
-    {
-        var transfers = bank.Transfers.Where(each => each.SentMs > firstMs && each.AcknowledgedMs < lastMs).ToArray();
-        var count = Restores - _eventsMs.Count;
-        return _eventsMs.Concat(Enumerable.Range(0, count).Select(place => transfers[place * transfers.Length / count])
-            .Select((each, place) =>
-                each.SentMs + ((each.AcknowledgedMs!.Value - each.SentMs) * (4 + (place % 5)) / 10)));
-    }
-
-    private async Task DisturbAsync(LiveCluster cluster, AdminApi api, BankLoad bank)
-    {
-        await ReshardAsync(api, new("split", [1]));
-        await ReshardAsync(api, new("merge", [6, 2]));
-        await cluster.RestartAsync((await api.ClusterAsync()).MetaLeader![1] - '1');
-        _eventsMs.Add(BankLoad.NowMs);
-        await cluster.WaitReadyAsync();
-        await bank.ProgressAsync();
-    }
-
-    /// <summary>The logs are truncated meanwhile unless they are held, and the moved leader lacks their
-    /// beginning.</summary>
-    private async Task InterruptAsync(S3Server s3, LiveCluster cluster, AdminApi api, BankLoad bank)
+    private static async Task InterruptAsync(S3Server s3, AdminApi api)
     {
         await s3.KillAsync();
-        using (var client = await cluster.ConnectStandaloneAsync())
-        {
-            for (var write = 0; write < 48; write++)
-                Assert.Equal("+OK", client.Call([.. "SET"u8], [(byte)(write % 8)], new byte[900_000]));
-        }
-        var shard = await api.ShardAsync(3);
-        var free = (await api.NodesAsync()).First(node => shard.Replicas.All(replica => replica.Node != node.Name));
-        await Ctl.RunAsync(cluster.AdminPorts[0], "migrate", "3", "--to", free.Name, "--watch");
-        await cluster.RestartAsync(1);
-        await cluster.WaitReadyAsync();
-        await bank.ProgressAsync();
         await Waiting.UntilAsync(
-            async () => (await api.AlertsAsync()).Any(alert => alert.Kind is "backupFailing" or "backupBehind"),
-            LiveCluster.ReadyTimeout, () => "no alert shows the outage");
-        var split = ReshardAsync(api, new("split", [4]));
+            async () => (await api.BackupAsync()).Problem is not null,
+            LiveCluster.ReadyTimeout, () => "the status does not show the outage");
         await s3.StartAsync();
-        await split;
         await api.AwaitBackupAsync();
-        Assert.DoesNotContain(await api.AlertsAsync(), alert => alert.Kind is "backupBehind" or "backupGap");
     }
 
-    /// <summary>Notes a time at which the children serve, but have no snapshots yet.</summary>
-    private async Task ReshardAsync(AdminApi api, Node.Interfaces.Admin.Contracts.ReshardRequest request)
+    /// <summary>Returns a time at which the children serve, but have no snapshots yet.</summary>
+    private static async Task<long> SplitAsync(AdminApi api)
     {
         long? switchedMs = null;
         await api.ReshardAsync(
-            request, TimeSpan.FromMinutes(3), view => switchedMs ??= view.Stage == "Retiring" ? BankLoad.NowMs : null);
-        _eventsMs.Add(switchedMs ?? BankLoad.NowMs);
+            new("split", [1]), TimeSpan.FromMinutes(3),
+            view => switchedMs ??= view.Stage == "Retiring" ? BankLoad.NowMs : null);
+        return switchedMs ?? BankLoad.NowMs;
     }
 }

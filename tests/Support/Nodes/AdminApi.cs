@@ -58,13 +58,15 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
     public async Task<IReadOnlyList<string>> SentencesAsync(int shard) =>
         (await TryGetAsync<WhyView>($"why/{shard}"))?.Sentences ?? [];
 
+    public Task<ContinuousBackupView> BackupAsync() => GetAsync<ContinuousBackupView>("backups/continuous");
+
     /// <summary>Waits until the continuous backup can restore the present.</summary>
     public async Task AwaitBackupAsync()
     {
-        var view = await GetAsync<ContinuousBackupView>("backups/continuous");
+        var view = await BackupAsync();
         var wantedMs = view.UnixMs;
         await Waiting.UntilAsync(
-            async () => (view = await GetAsync<ContinuousBackupView>("backups/continuous")).Windows is [.., var last]
+            async () => (view = await BackupAsync()).Windows is [.., var last]
                 && last.ToUnixMs >= wantedMs,
             LiveCluster.ReadyTimeout, () => $"{view}");
     }
