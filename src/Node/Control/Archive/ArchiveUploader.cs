@@ -7,8 +7,8 @@ namespace ShardStore.Node.Control.Archive;
 /// one, whose controller no longer waits for it. Owned by the first loop.</summary>
 internal sealed class ArchiveUploader(ReplicaHosts hosts, BackupSeams seams)
 {
-    /// <summary>Shorter than the timeout of a request between nodes.</summary>
-    private const long AnswerWaitMicros = 3_000_000;
+    /// <summary>Leaves a busy node time to answer within the timeout of a question.</summary>
+    private const long AnswerWaitMicros = 2_000_000;
 
     private readonly Queue<(long DueMicros, Action<Answer<UploadResult>> Done)> _polls = new();
     private UploadOrder? _order;
