@@ -112,6 +112,7 @@ internal static class StatusReport
         "acl_access_denied_cmd:" + Number(server.Users.Log.CountOf(RefusalKind.Command)),
         "acl_access_denied_key:" + Number(server.Users.Log.CountOf(RefusalKind.Key)),
         "acl_access_denied_channel:" + Number(server.Users.Log.CountOf(RefusalKind.Channel)),
+        "acl_access_denied_db:" + Number(server.Users.Log.CountOf(RefusalKind.Database)),
         "latest_fork_usec:0",
         "total_forks:0",
         "forwarded_requests:" + Number(server.Options.Gateway?.ForwardedCount ?? 0),
