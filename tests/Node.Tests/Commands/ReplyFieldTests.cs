@@ -17,10 +17,10 @@ public sealed class ReplyFieldTests
             hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop trimslots xidmprecord
             """,
         ["They describe how Redis was built or started."] = """
-            redis_build_id monotonic_clock atomicvar_api gcc_version process_supervised config_file listener0
+            redis_build_id monotonic_clock atomicvar_api gcc_version process_supervised listener0
             """,
         ["They describe the timer, the event loop and the I/O threads of Redis. /metrics has the node's loops."] = """
-            hz configured_hz lru_clock io_threads_active io_thread_0 clients_in_timeout_table total_reads_processed
+            configured_hz lru_clock io_threads_active io_thread_0 clients_in_timeout_table total_reads_processed
             total_writes_processed io_threaded_reads_processed io_threaded_writes_processed
             io_threaded_total_prefetch_batches io_threaded_total_prefetch_entries eventloop_cycles
             eventloop_duration_sum eventloop_duration_cmd_sum instantaneous_eventloop_cycles_per_sec
@@ -62,7 +62,7 @@ public sealed class ReplyFieldTests
             client_recent_max_input_buffer client_recent_max_output_buffer total_watched_keys total_blocking_keys
             total_blocking_keys_on_nokey expired_subkeys subexpiry evicted_scripts total_eviction_exceeded_time
             current_eviction_exceeded_time tracking_total_items dump_payload_sanitizations reply_buffer_shrinks
-            reply_buffer_expands rbp client_query_buffer_limit_disconnections client_output_buffer_limit_disconnections
+            reply_buffer_expands client_query_buffer_limit_disconnections client_output_buffer_limit_disconnections
             """,
         ["The stores keep no histograms of sizes. 'ctl bigkeys' scans for them."] = """
             db0_distrib_strings_sizes db0_distrib_zsets_items

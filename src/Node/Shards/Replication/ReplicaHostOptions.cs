@@ -22,7 +22,9 @@ public sealed record ReplicaHostOptions
     public ulong Seed { get; init; } = 1;
 
     /// <summary>How often groups look at the clock. Unit: ms. Default 20: a fifth of a heartbeat.</summary>
-    public int TickMs { get; init; } = 20;
+    public int TickMs { get; init; } = 1000 / TicksPerSecond;
+
+    public const int TicksPerSecond = 50;
 
     /// <summary>How often a group is checked for work that is not urgent, such as a due checkpoint.</summary>
     internal long InspectionMicros => 5_000L * TickMs;

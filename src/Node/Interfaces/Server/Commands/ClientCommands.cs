@@ -81,7 +81,9 @@ internal static class ClientCommands
             + $"ssub={listens?.CountOf(SubscriptionKind.Sharded) ?? 0} multi={queued} "
             + $"watch={session.Transaction.Watched.Count} qbuf={held.InputBytes} qbuf-free={held.FreeInputBytes} "
             + $"argv-mem={held.RequestBytes} multi-mem={session.Transaction.QueueMemoryBytes} "
-            + $"rbs={held.ReplyCapacity} obl={held.ReplyBytes} oll={held.QueuedReplies} omem={held.UnsentBytes} "
+            // The reply buffer grows to its peak, and stays there until it is trimmed.
+            + $"rbs={held.ReplyCapacity} rbp={held.ReplyCapacity} obl={held.ReplyBytes} "
+            + $"oll={held.QueuedReplies} omem={held.UnsentBytes} "
             + $"tot-mem={held.TotalBytes} events={(held.UnsentBytes > 0 ? "rw" : "r")} "
             + $"cmd={session.LastCommand} user={session.Account?.Name ?? "default"} "
             + $"redir={session.Tracking?.RedirectId ?? -1} resp={session.Protocol} "

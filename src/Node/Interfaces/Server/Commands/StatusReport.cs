@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Shards.Channels;
+using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Interfaces.Server.Commands;
 
@@ -60,7 +61,10 @@ internal static class StatusReport
         "server_time_usec:" + Number(server.Options.Time()),
         "uptime_in_seconds:" + Number((long)server.Uptime.TotalSeconds),
         "uptime_in_days:" + Number((long)server.Uptime.TotalDays),
+        "hz:" + Number(ReplicaHostOptions.TicksPerSecond),
         "executable:" + Environment.ProcessPath,
+        // As in Redis, this is empty without a redis.conf.
+        "config_file:",
         "availability_zone:" + server.Zone,
     ];
 
