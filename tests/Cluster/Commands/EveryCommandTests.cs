@@ -94,7 +94,8 @@ public sealed class EveryCommandTests : IAsyncLifetime
         {
             var node = route.Key.IsFollower ? (_leader + 1) % _cluster.Count : _leader;
             using var shared = await _cluster.ConnectAsync(node);
-            foreach (var row in route.GroupBy(call => call.Words[0] == "quit" ? call : null))
+            // RESET does not undo these two.
+            foreach (var row in route.GroupBy(call => call.Words[0] is "quit" or "shardstore.standalone" ? call : null))
             {
                 using var own = row.Key is null ? null : await _cluster.ConnectAsync(node);
                 await Task.Factory.StartNew(
