@@ -174,7 +174,7 @@ public sealed class ConfigValues
     private static IEnumerable<ConfigRow> RedisOnly() =>
         new Dictionary<string, string>
         {
-            ["hz"] = $"{ReplicaHostOptions.TicksPerSecond}",
+            ["hz"] = "10",
             ["activedefrag"] = "no",
             ["lazyfree-lazy-expire"] = "no",
             ["lazyfree-lazy-user-del"] = "no",
