@@ -67,7 +67,8 @@ internal sealed record SessionArguments
             problem = "none of --nemesis, --failover, --soak, --move-speed, --ramp, --scarce, --tenants, "
                 + $"--foresight and --compare is given; {Usage}";
         }
-        if (problem.Length == 0 && parsed.Record && parsed.Ramps + parsed.Shortages.Count + parsed.TenantTrials.Count > 0)
+        if (problem.Length == 0 && parsed.Record
+            && parsed.Ramps + parsed.Shortages.Count + parsed.TenantTrials.Count > 0)
             problem = $"--record: --ramp, --scarce and --tenants only print what they find; {Usage}";
         return problem.Length == 0;
     }

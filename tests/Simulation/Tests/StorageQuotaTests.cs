@@ -42,7 +42,7 @@ public sealed class StorageQuotaTests
             line => Assert.Equal(Full, Call(0, line)));
         Assert.Equal(Aborted, Call(3, "MULTI", "DEL a", "SET a 2", "EXEC"));
         Assert.Equal(Aborted, Call(0, "MULTI", "SET a 2", "SELECT 3", "SET b 2", "EXEC"));
-        Assert.Equal<string?>(["1", "1"], [Call(3, "GET a"), Call(0, "GET a")]);
+        Assert.Equal(("1", "1"), (Call(3, "GET a"), Call(0, "GET a")));
 
         Assert.All(
             ["COPY a {a}2 DB 0", "EXPIRE a 1000", "LPOP list", "MOVE a 4", "MOVE b 0", "DEL a list",

@@ -88,8 +88,8 @@ public sealed class TenantRateTests
         Call(waiting, $"SETRANGE a {128 << 10} x", "GET a");
         waiting.Send(["GET", "b"], _ => { });
         var startMicros = _calm.World.NowMicros;
-        Assert.Equal<string?>(["PONG", "OK"], Call(Connect(Cluster.Node(1), "slow"), "PING", "SELECT 1"));
-        Assert.Equal<string?>(["OK"], Call(Connect(Cluster.Node(1), "default"), "SET b 1"));
+        Assert.Equal(["PONG", "OK"], Call(Connect(Cluster.Node(1), "slow"), "PING", "SELECT 1").AsEnumerable());
+        Assert.Equal(["OK"], Call(Connect(Cluster.Node(1), "default"), "SET b 1").AsEnumerable());
         Assert.InRange(_calm.World.NowMicros - startMicros, 0, Second);
         _calm.Run(2 * Second);
         Assert.False(waiting.IsIdle);
@@ -105,7 +105,7 @@ public sealed class TenantRateTests
         Assert.DoesNotContain(Throttled, Call(client, ["MULTI", .. Enumerable.Repeat("INCR a", 200), "EXEC"]));
 
         var replies = Call(client, "GET a", "SELECT 0", "MULTI", "INCR a", "INCR a", "EXEC", "PING");
-        Assert.Equal<string?>([Throttled, "OK", "OK", Throttled, Throttled], replies[..5]);
+        Assert.Equal([Throttled, "OK", "OK", Throttled, Throttled], replies[..5].AsEnumerable());
         Assert.StartsWith("EXECABORT", replies[5], StringComparison.Ordinal);
         Assert.Equal("PONG", replies[6]);
 
@@ -115,7 +115,7 @@ public sealed class TenantRateTests
         Assert.InRange(RateOf(2 * Second, load), 0.9 * UnitsMax, 1.1 * UnitsMax);
         load.Stop();
         _calm.Run(Second);
-        Assert.Equal<string?>(["200"], Call(client, "GET a"));
+        Assert.Equal(["200"], Call(client, "GET a").AsEnumerable());
     }
 
     [Fact]
