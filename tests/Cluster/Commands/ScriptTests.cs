@@ -57,7 +57,7 @@ public sealed class ScriptTests(ScriptTests.OneNode node) : IClassFixture<Script
     [Theory]
     [InlineData("'rpush', '{b}', 1", "-ERR Script attempted to access a non local key")]
     [InlineData("'scan', 0", "-ERR 'scan' covers several shards and is not allowed from script")]
-    [InlineData("'slowlog', 'len'", "-ERR This Redis command is not allowed from script: 'slowlog len' is not")]
+    [InlineData("'cluster', 'nodes'", "-ERR This Redis command is not allowed from script: 'cluster nodes' is not")]
     public async Task A_call_that_only_Redis_would_execute_leaves_no_write_and_no_message(string call, string error)
     {
         using var client = await node.ConnectAsync();

@@ -182,6 +182,8 @@ internal static class ClientCommands
         var error = arguments.Count > 4 ? RespErrorText.Syntax
             : holdsReads || Token.Is(arguments[3], "WRITE"u8) ? ServerCommands.CheckTimeout(arguments[2])
             : "ERR CLIENT PAUSE mode must be WRITE or ALL";
+        if (error is null && Token.Integer(arguments[2]) > long.MaxValue - (session.Server.Options.Time() / 1000))
+            error = "ERR timeout is out of range";
         if (error is not null)
         {
             request.Fail(error);
