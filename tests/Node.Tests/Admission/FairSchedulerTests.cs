@@ -121,9 +121,11 @@ public sealed class FairSchedulerTests
         Settle();
         Array.ForEach(stuck, client => client.IsStuck = true);
         _cluster.Run(4);
+        var held = stuck.Sum(client => client.InFlight);
         _cluster.Run(1);
         Assert.InRange(PartOf(others), 0.95, 1.02);
-        Assert.InRange(stuck.Average(client => client.InFlight), 1, 2 * FairScheduler.TurnUnits);
+        Assert.Equal(held, stuck.Sum(client => client.InFlight));
+        Assert.InRange(held, 1, stuck.Sum(client => client.Depth * client.Units) * 2 / 3);
     }
 
     [Fact]
