@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Network.Clocks;
 using ShardStore.Resp;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
@@ -26,6 +27,10 @@ public sealed class LostMajorityTests(ITestOutputHelper output)
         await Ctl.RunAsync(cluster.AdminPorts[0], "backup", "start", "--to", repository);
         await api.AwaitBackupAsync();
         await using var bank = new BankLoad([.. cluster.StandalonePorts, .. cluster.StandalonePorts]);
+        await bank.ProgressAsync();
+        // The plan allows for clocks that differ, so it promises only the writes that are older than that.
+        for (var untilMs = BankLoad.NowMs + ClusterClock.AgreementMs; BankLoad.NowMs < untilMs;)
+            await bank.ProgressAsync();
         await bank.ProgressAsync();
         await cluster.KillAsync(0);
         await bank.ProgressAsync();
