@@ -1,3 +1,4 @@
+using ShardStore.Node.ClusterState.Events;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 
@@ -26,6 +27,12 @@ public sealed class AlertWebhookTests : IDisposable
         await cluster.KillAsync(lost);
         await WaitAsync(receiver, "firing", lost);
         Assert.True(receiver.Refusals <= 0);
+        // The controller records a notification only after the receiver has accepted it.
+        using var api = new AdminApi([cluster.AdminPorts[controller]]);
+        await Waiting.UntilAsync(
+            async () => (await api.EventsAsync())
+                .Any(each => each.Type == EventTypes.AlertSent && each.Node == $"n{lost + 1}"),
+            Patience, () => "the notification is not in the event log");
 
         // Whoever comes next knows from the cluster's record alone what was told.
         await cluster.StopAsync(controller);
