@@ -10,8 +10,11 @@ public sealed record ClusterSnapshot
     public required ImmutableArray<ShardLoad> Shards { get; init; }
     public ImmutableArray<MoveInFlight> InFlight { get; init; } = [];
     public ImmutableArray<FinishedMove> RecentMoves { get; init; } = [];
-    public ImmutableArray<LinkMeasurement> Links { get; init; } = [];
     public ImmutableArray<JointUse> JointUses { get; init; } = [];
+
+    /// <summary>At most one entry for each ordered pair of zones. A pair without one counts as having no delay.
+    /// </summary>
+    public ImmutableArray<ZoneLink> Links { get; init; } = [];
 
     /// <summary>Shards that an operator wants to stay for now. Drains, which an operator ordered too, go before that.
     /// </summary>

@@ -43,6 +43,3 @@ public readonly record struct KeptProposal(ShardId Shard, NodeId From, NodeId To
     /// <summary>Shard whose leadership comes back for it; null: it was to move alone.</summary>
     public ShardId? SwappedFor { get; init; }
 }
-
-/// <summary>What was measured on the connection from one node to another. 0 bytes/s means "not measured yet".</summary>
-public readonly record struct LinkMeasurement(NodeId From, NodeId To, double RoundTripMicros, double BytesPerSecond);

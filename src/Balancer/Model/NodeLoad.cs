@@ -52,6 +52,10 @@ public sealed record NodeLoad
     public string Name { get; init; } = "";
 
     public string Zone { get; init; } = "";
+
+    /// <summary>Groups zones. All nodes of a zone have the same region, which is empty if none is configured.</summary>
+    public string Region { get; init; } = "";
+
     public ResourceFractions Utilization { get; init; }
     public ResourceAmounts Used { get; init; }
 

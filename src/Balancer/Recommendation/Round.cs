@@ -12,7 +12,7 @@ internal sealed class Round
     private readonly HashSet<int> _pinned;
     private readonly HashSet<ShardId> _vetoed;
     private readonly int[] _replicaMovesOf;
-    private readonly Dictionary<(NodeId, NodeId), LinkMeasurement> _links = [];
+    private readonly Dictionary<(string, string), ZoneLink> _links = [];
     private readonly Dictionary<(MoveCandidate Away, int Back), bool> _kept = [];
     private readonly HashSet<int> _keptShards = [];
     private int _leaderTransfers;
@@ -115,8 +115,8 @@ internal sealed class Round
         : History.IsBackingOff(move.Shard) ? RejectionReason.RetryingLater
         : Limit(move.From, move.Kind);
 
-    public LinkMeasurement? Link(MoveCandidate move) => _links.Count > 0 && move.To != PlanState.NoNode
-        && _links.TryGetValue((State.Nodes[move.From].Id, State.Nodes[move.To].Id), out var link) ? link : null;
+    public ZoneLink? Link(MoveCandidate move) => _links.Count > 0 && move.To != PlanState.NoNode
+        && _links.TryGetValue((State.Nodes[move.From].Zone, State.Nodes[move.To].Zone), out var link) ? link : null;
 
     /// <summary>Counts an action as done from its start on. One that starts later holds no place among the running
     /// ones yet.</summary>

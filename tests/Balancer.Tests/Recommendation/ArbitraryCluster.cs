@@ -169,6 +169,7 @@ internal sealed class ArbitraryCluster(Random random)
     private ClusterSnapshot WithMoves(ClusterSnapshot snapshot)
     {
         NodeId[] nodes = [.. snapshot.Nodes.Select(node => node.Id)];
+        string[] zones = [.. snapshot.Nodes.Select(node => node.Zone).Distinct()];
         return snapshot with
         {
             InFlight = [.. Some(10, id => Move(id) with { Cause = Cause() }).Where(move => move.From != move.To)],
@@ -179,10 +180,10 @@ internal sealed class ArbitraryCluster(Random random)
             JointUses = [.. Some(3, id => new JointUse(id, AnyShard(), _draw.OrZero(1, 1e4)))],
             Links =
             [
-                .. from source in nodes
-                   from target in nodes
-                   where source != target && _draw.OneIn(4)
-                   select new LinkMeasurement(source, target, _draw.OrZero(10, 1e6), _draw.OrZero(1, 1e10)),
+                .. from source in zones
+                   from target in zones
+                   where _draw.OneIn(2)
+                   select new ZoneLink(source, target, _draw.OrZero(10, 1e6), _draw.OrZero(1, 1e10)),
             ],
         };
 

@@ -63,7 +63,8 @@ internal static class RuleChecks
         if (after < before)
             yield return RejectionReason.ZoneSpreadLost;
         var limit = snapshot.Policy.Limits.BytesPerSecondMax;
-        var measured = snapshot.Links.Where(link => link.From == row.From && link.To == row.To)
+        var measured = snapshot.Links
+            .Where(link => link.From == Node(snapshot, row.From).Zone && link.To == Node(snapshot, row.To).Zone)
             .Select(link => link.BytesPerSecond).FirstOrDefault(rate => rate > 0, limit);
         var share = shard.Demand.OpsPerSecond > 0 ? shard.Demand.WritesPerSecond / shard.Demand.OpsPerSecond : 0;
         if (share * shard.Demand.BytesPerSecond >= Math.Min(limit, measured))

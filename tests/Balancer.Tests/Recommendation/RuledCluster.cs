@@ -132,17 +132,9 @@ internal sealed class RuledCluster
         }
         foreach (var shard in shards.Where(_ => OneIn(12)))
             AddRunning(shard);
-        for (var from = 1; from <= _nodes; from++)
-        {
-            for (var to = 1; to <= _nodes; to++)
-            {
-                if (from != to && OneIn(4))
-                {
-                    _cluster.Links.Add(new LinkMeasurement(
-                        new NodeId(from), new NodeId(to), 100, OneOf(0, 2e4, 5e7)));
-                }
-            }
-        }
+        string[] zones = [.. _cluster.Snapshot().Nodes.Select(node => node.Zone).Distinct()];
+        foreach (var (from, to) in zones.SelectMany(_ => zones, (from, to) => (from, to)))
+            _cluster.Links.Add(new ZoneLink(from, to, 100, OneIn(4) ? OneOf(0, 2e4, 5e7) : 0));
     }
 
     private void AddRunning(ShardLoad shard)

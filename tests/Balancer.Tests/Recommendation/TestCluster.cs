@@ -21,7 +21,7 @@ internal sealed class TestCluster
     public BalancingPolicy Policy { get; set; } = BalancingPolicy.Default;
     public List<MoveInFlight> InFlight { get; } = [];
     public List<FinishedMove> Recent { get; } = [];
-    public List<LinkMeasurement> Links { get; } = [];
+    public List<ZoneLink> Links { get; } = [];
 
     public static readonly CostModel Costs = new()
     {

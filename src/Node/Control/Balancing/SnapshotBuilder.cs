@@ -204,18 +204,16 @@ public sealed class SnapshotBuilder(
         };
     }
 
-    private ImmutableArray<LinkMeasurement> Links(MetaView view)
+    private ImmutableArray<ZoneLink> Links(MetaView view)
     {
         // Only this node's own connections are measured; the planner assumes the rest to be like them.
-        var links = ImmutableArray.CreateBuilder<LinkMeasurement>();
+        var own = view.Nodes.FirstOrDefault(node => node.Number == selfNode)?.Zone ?? "";
+        var links = new List<ZoneLink>();
         foreach (var node in view.Nodes)
         {
             if (node.Number != selfNode && transport.Link(node.Number) is { Connected: true } link)
-            {
-                links.Add(new LinkMeasurement(
-                    new NodeId(selfNode), new NodeId(node.Number), link.RttMicros, link.BandwidthBytesPerSecond));
-            }
+                links.Add(new ZoneLink(own, node.Zone, link.RttMicros, link.BandwidthBytesPerSecond));
         }
-        return links.ToImmutable();
+        return [.. links.OrderBy(link => link.RoundTripMicros).DistinctBy(link => link.To)];
     }
 }
