@@ -72,7 +72,7 @@ internal sealed class MeasuredCurves(ClusterSnapshot snapshot, PlanState state, 
     private ResourceCurves Other(Resource resource)
     {
         var costs = ShardCosts.OfBytes(state.Shards, resource);
-        var isFilled = resource is Resource.Memory or Resource.DiskSpace;
+        var isFilled = resource.IsFilled();
         var curves = new ResourceCurves(
             resource, state.Grid, costs,
             [.. _nodes.Select(node => node.Capacity[resource] is > 0 and var all ? all : double.PositiveInfinity)],

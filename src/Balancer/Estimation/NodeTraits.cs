@@ -12,6 +12,7 @@ internal sealed class NodeTraits
     private readonly bool[] _isResponsive;
     private readonly int[] _zones;
     private readonly bool[] _isUsable;
+    private readonly bool[] _hasSlowDisk;
 
     public NodeTraits(NodeLoad[] nodes)
     {
@@ -23,6 +24,7 @@ internal sealed class NodeTraits
             return known[node.Zone];
         });
         ZoneCount = known.Count;
+        _hasSlowDisk = Array.ConvertAll(nodes, node => node.HasSlowDisk);
         _isResponsive = Array.ConvertAll(
             nodes, node => node is { State: not NodeState.Down, SilentSeconds: < ResponsiveSeconds });
         _isUsable = Array.ConvertAll(
@@ -35,6 +37,8 @@ internal sealed class NodeTraits
     public bool IsUsable(int node) => _isUsable[node];
 
     public bool IsResponsive(int node) => _isResponsive[node];
+
+    public bool HasSlowDisk(int node) => _hasSlowDisk[node];
 
     public NodeState State(int node) => _states[node];
 

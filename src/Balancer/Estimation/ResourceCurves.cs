@@ -35,7 +35,7 @@ internal sealed class ResourceCurves(
     public double[] Noise { get; init; } = new double[capacities.Length];
 
     /// <summary>Whether what is stored takes it, and not what is asked for.</summary>
-    public bool IsFilled { get; } = resource is Resource.Memory or Resource.DiskSpace;
+    public bool IsFilled { get; } = resource.IsFilled();
 
     public double Capacity(int node) => capacities[node];
 

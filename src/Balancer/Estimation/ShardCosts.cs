@@ -54,10 +54,13 @@ internal sealed class ShardCosts
     {
         var ops = Math.Max(1, shard.Demand.OpsPerSecond);
         var (served, written) = (shard.Demand.BytesPerSecond / ops, shard.WrittenBytesPerSecond / ops);
+        var missed = shard.DiskReadsPerSecond / ops;
         return resource switch
         {
             Resource.Network => (served + ((shard.Replicas.Length - 1) * written), written),
             Resource.DiskWrites => (written, written),
+            // A follower has to read only the keys that are written.
+            Resource.DiskReads => (missed, missed * shard.Demand.WritesPerSecond / ops),
             _ => (shard.SizeBytes, shard.SizeBytes),
         };
     });

@@ -20,6 +20,8 @@ public readonly record struct ResourceAmounts(
     double CpuCores, double MemoryBytes, double DiskBytes, double NetworkBytesPerSecond)
 {
     public double DiskWriteBytesPerSecond { get; init; }
+    public double MaxMemoryBytes { get; init; }
+    public double DiskReadsPerSecond { get; init; }
 
     public double this[Resource resource] => resource switch
     {
@@ -27,6 +29,8 @@ public readonly record struct ResourceAmounts(
         Resource.Memory => MemoryBytes,
         Resource.DiskSpace => DiskBytes,
         Resource.DiskWrites => DiskWriteBytesPerSecond,
+        Resource.MaxMemory => MaxMemoryBytes,
+        Resource.DiskReads => DiskReadsPerSecond,
         _ => NetworkBytesPerSecond,
     };
 }
@@ -61,6 +65,13 @@ public sealed record NodeLoad
 
     /// <summary>What it has beside <see cref="CapacityCores"/>; 0: no limit is known, and none is planned.</summary>
     public ResourceAmounts Capacity { get; init; }
+
+    /// <summary>The maxmemory of a node that evicts keys, or 0. It is no capacity, because a cache is meant to be full.
+    /// </summary>
+    public double CacheBytes { get; init; }
+
+    /// <summary>See <see cref="SlowDisks"/>.</summary>
+    public bool HasSlowDisk { get; init; }
 
     /// <summary>What its used memory and disk space are expected to grow by each second.</summary>
     public ResourceAmounts Growth { get; init; }

@@ -8,10 +8,18 @@ public enum Resource : byte
     DiskSpace = 2,
     DiskWrites = 3,
     Network = 4,
+    /// <summary>The stored bytes, against the maxmemory of a node that rejects writes above it.</summary>
+    MaxMemory = 5,
+    /// <summary>Keys per second that are not in memory and have to be read from disk.</summary>
+    DiskReads = 6,
 }
 
 public static class ResourceWords
 {
+    /// <summary>Whether stored data uses the resource up, as opposed to requests.</summary>
+    public static bool IsFilled(this Resource resource) =>
+        resource is Resource.Memory or Resource.DiskSpace or Resource.MaxMemory;
+
     /// <summary>Completes "short of …".</summary>
     public static string Words(this Resource resource) => resource switch
     {
@@ -19,6 +27,8 @@ public static class ResourceWords
         Resource.Memory => "memory",
         Resource.DiskSpace => "disk space",
         Resource.DiskWrites => "disk bandwidth",
+        Resource.MaxMemory => "maxmemory",
+        Resource.DiskReads => "disk read capacity",
         _ => "network bandwidth",
     };
 }

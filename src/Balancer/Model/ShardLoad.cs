@@ -42,6 +42,12 @@ public sealed record ShardLoad
     /// <summary>Its part of the <see cref="NodeLoad.Growth"/> of each node that holds it.</summary>
     public double GrowthBytesPerSecond { get; init; }
 
+    /// <summary>The keys per second that its leader reads from disk.</summary>
+    public double DiskReadsPerSecond { get; init; }
+
+    /// <summary>Averaged over several minutes.</summary>
+    public double EvictedBytesPerSecond { get; init; }
+
     /// <summary>Where <see cref="DemandCalibration"/> knows it. Unit: ops/s.</summary>
     public DemandDrift Drift { get; init; }
 

@@ -27,6 +27,7 @@ internal sealed class Evenness
     private readonly double[] _leaders;
     private readonly double[] _replicas;
     private readonly double[] _bytes;
+    private readonly double[] _sizes;
     private readonly double _largestBytes;
 
     public Evenness(PlanLayout layout, bool hasAllSizes)
@@ -34,19 +35,22 @@ internal sealed class Evenness
         var (nodes, shards, traits) = (layout.Nodes, layout.Shards, layout.Traits);
         (_shards, _placement, _index) = (shards, layout.Placement, layout.Index);
         (_leaders, _replicas, _bytes) = (new double[nodes.Length], new double[nodes.Length], new double[nodes.Length]);
+        (_sizes, CountsEvictions) = StorageNeeds.Of(shards);
         var allBytes = 0.0;
         for (var shard = 0; shard < shards.Length; shard++)
         {
             Count(shard, 1);
             allBytes += shards[shard].SizeBytes;
-            _largestBytes = Math.Max(_largestBytes, shards[shard].SizeBytes);
+            _largestBytes = Math.Max(_largestBytes, _sizes[shard]);
         }
         MeanShardBytes = Math.Max(1, allBytes / Math.Max(1, shards.Length));
         double[] capacities = [.. nodes.Select((node, i) => traits.IsUsable(i) ? node.CapacityCores : 0)];
         var perShard = _replicas.Where((_, node) => traits.IsUsable(node)).Sum() / Math.Max(1, shards.Length);
-        var shares = FairShares.OfReplicas(capacities, traits, Math.Max(1, perShard));
+        var weights = FairShares.WithinStorage(capacities, Array.ConvertAll(nodes, StorageNeeds.RoomOf), _bytes.Sum());
+        var shares = FairShares.OfReplicas(weights, traits, Math.Max(1, perShard));
+        double[] leading = [.. capacities.Select((capacity, node) => traits.HasSlowDisk(node) ? 0 : capacity)];
         var away = MovedAway(traits);
-        Leaders = new ShareTally(_leaders, away.Leaders, FairShares.OfLeaders(capacities, shares), _ => 0);
+        Leaders = new ShareTally(_leaders, away.Leaders, FairShares.OfLeaders(leading, shares), _ => 0);
         Replicas = new ShareTally(_replicas, away.Replicas, shares, _ => 0);
         var bandMin = hasAllSizes ? Math.Max(_largestBytes, BytesBandMin) : double.PositiveInfinity;
         Bytes = new ShareTally(_bytes, away.Bytes, shares, share => Math.Max(BytesBand * share, bandMin));
@@ -56,6 +60,12 @@ internal sealed class Evenness
     public ShareTally Replicas { get; }
     public ShareTally Bytes { get; }
     public double MeanShardBytes { get; }
+
+    /// <summary>Whether <see cref="Bytes"/> stands mostly for evictions; see <see cref="StorageNeeds"/>.</summary>
+    public bool CountsEvictions { get; }
+
+    /// <summary>What a replica of the shard counts in <see cref="Bytes"/>.</summary>
+    public double BytesOf(int shard) => _sizes[shard];
 
     /// <summary>What a leader transfer must gain. Unit: shards.</summary>
     public double LeaderGainMin => Math.Max(GainMin, LeaderTolerance * Leaders.MeanShare);
@@ -81,7 +91,7 @@ internal sealed class Evenness
             if (!isVoter)
                 continue;
             _replicas[node] += sign;
-            _bytes[node] += sign * (double)_shards[shard].SizeBytes;
+            _bytes[node] += sign * _sizes[shard];
         }
     }
 
@@ -155,7 +165,7 @@ internal sealed class Evenness
                 else if (!move.IsLeadership && _placement.Holds(to, shard) && !_placement.Holds(from, shard))
                 {
                     Shift(replicas, from, to, 1);
-                    Shift(bytes, from, to, _shards[shard].SizeBytes);
+                    Shift(bytes, from, to, _sizes[shard]);
                 }
             }
         }

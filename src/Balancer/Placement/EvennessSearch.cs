@@ -129,13 +129,14 @@ internal sealed class EvennessSearch(Round round, AffinitySearch affinity)
             foreach (var shard in _state.ShardsOf(source))
             {
                 _seen++;
-                var (move, bytes) = (new MoveCandidate(shard, source, to, MoveKind.ReplicaMove), SizeOf(shard));
+                var move = new MoveCandidate(shard, source, to, MoveKind.ReplicaMove);
+                var bytes = _evenness.BytesOf(shard);
                 var gain = _evenness.ReplicaGain(source, -1, bytes) + _evenness.ReplicaGain(to, 1, bytes);
                 if (gain < _evenness.ReplicaGainMin || _state.Holds(to, shard) || !MayMake(move, cause))
                     continue;
                 // A leader's replica takes the leadership along, which the clients of the shard notice.
-                var cost = 1 + (SizeCost * bytes / _evenness.MeanShardBytes) + (TrafficCost * Traffic(shard, source))
-                    + (_state.Leader(shard) == source ? SizeCost : 0);
+                var cost = 1 + (SizeCost * SizeOf(shard) / _evenness.MeanShardBytes)
+                    + (TrafficCost * Traffic(shard, source)) + (_state.Leader(shard) == source ? SizeCost : 0);
                 offers.Add((new PlannedAction(move) { Cause = cause }, gain / cost));
             }
         }

@@ -7,6 +7,24 @@ internal static class FairShares
 {
     private const int Bisections = 24;
 
+    /// <summary>Up to this part of a node's storage, its size does not matter. An almost empty cluster should not put
+    /// all its replicas, and their CPU load, on the nodes with the largest disks.</summary>
+    private const double FillFree = 0.25;
+
+    /// <summary>The weights for <see cref="OfReplicas"/>. They follow CPU capacity, but fill no node more than the
+    /// cluster as a whole, so they become proportional to storage as the data grows.</summary>
+    /// <param name="capacities">By node; 0 for one that is not usable.</param>
+    /// <param name="storage">The bytes that each node can hold; infinite if that is unknown.</param>
+    /// <param name="bytes">The size of all replicas.</param>
+    public static double[] WithinStorage(double[] capacities, double[] storage, double bytes)
+    {
+        var fill = Math.Max(FillFree, bytes / storage.Where((_, node) => capacities[node] > 0).Sum());
+        var (most, all) = (Array.ConvertAll(storage, own => fill * own / bytes), capacities.Sum());
+        return capacities.Where((capacity, node) => capacity / all > most[node]).Any()
+            ? Capped(capacities, most)
+            : capacities;
+    }
+
     /// <param name="capacities">By node; 0 for one that is not usable.</param>
     /// <param name="traits">The zones of the nodes.</param>
     /// <param name="replicas">The mean number of replicas that a shard has on usable nodes.</param>
@@ -43,16 +61,19 @@ internal static class FairShares
     }
 
     /// <summary>A node cannot lead more shards than it holds.</summary>
-    public static double[] OfLeaders(double[] capacities, double[] replicaShares)
+    public static double[] OfLeaders(double[] capacities, double[] replicaShares) => Capped(capacities, replicaShares);
+
+    /// <summary>Shares that add up to 1, and follow the capacities up to a bound for each node.</summary>
+    private static double[] Capped(double[] capacities, double[] most)
     {
         var level = Level(capacities, 1, level =>
         {
             var sum = 0.0;
             for (var node = 0; node < capacities.Length; node++)
-                sum += Math.Min(replicaShares[node], level * capacities[node]);
+                sum += Math.Min(most[node], level * capacities[node]);
             return sum;
         });
-        return [.. capacities.Select((capacity, node) => Math.Min(replicaShares[node], level * capacity))];
+        return [.. capacities.Select((capacity, node) => Math.Min(most[node], level * capacity))];
     }
 
     /// <summary>The share per core at which the shares add up to a total.</summary>

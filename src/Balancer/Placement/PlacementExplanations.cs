@@ -14,6 +14,7 @@ internal static class PlacementExplanations
         {
             MoveCause.Drain => $"{from} is being drained.",
             MoveCause.Maintenance => $"{from} is in maintenance.",
+            MoveCause.SlowDisk => $"{from} has a slow disk, which delays the writes of the shards that it leads.",
             MoveCause.Repair =>
                 $"{from} has been silent for {Explanations.Duration(state.Nodes[move.From].SilentSeconds)}, and shard "
                 + $"{shard} has {voters.Live} of {voters.Wanted} live replicas.",
@@ -28,7 +29,9 @@ internal static class PlacementExplanations
                 $"Transactions often use shard {shard} together with other shards, and {to} has room to lead them.",
             MoveCause.EvenLeaders => Uneven("Leaders", evenness!.Leaders, Count),
             MoveCause.EvenReplicas => Uneven("Replicas", evenness!.Replicas, Count),
-            _ => Uneven("Stored bytes", evenness!.Bytes, Bytes),
+            _ when evenness!.CountsEvictions =>
+                $"Evictions are uneven: for its maxmemory, {from} receives more new data than {to}.",
+            _ => Uneven("Stored bytes", evenness.Bytes, Bytes),
         };
         var deed = move.Kind switch
         {

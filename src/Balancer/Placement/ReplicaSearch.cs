@@ -20,22 +20,13 @@ internal sealed class ReplicaSearch(Round round)
 
     private TargetSearch Targets => field ??= new TargetSearch(round);
 
-    public IEnumerable<PlannedAction> HandOvers()
-    {
-        for (var node = 0; round.Snapshot.MaintainsPlacement && node < _state.Nodes.Length; node++)
-        {
-            if (_state.Nodes[node] is not { InMaintenance: true, State: not NodeState.Down })
-                continue;
-            foreach (var shard in _state.ShardsOf(node).ToArray().Order())
-            {
-                if (_state.Leader(shard) == node && Send(shard, node, MoveKind.LeaderTransfer, MoveCause.Maintenance)
-                    is { } action)
-                {
-                    yield return action;
-                }
-            }
-        }
-    }
+    public IEnumerable<PlannedAction> HandOvers() => TransferAll(
+        MoveCause.Maintenance, node => round.Snapshot.MaintainsPlacement && node.InMaintenance, _ => true);
+
+    /// <summary>A shard without a majority of healthy replicas keeps its leader, because its writes wait for a slow
+    /// disk whichever node leads.</summary>
+    public IEnumerable<PlannedAction> OffSlowDisks() =>
+        TransferAll(MoveCause.SlowDisk, node => node.HasSlowDisk, HasHealthyMajority);
 
     /// <summary>A drain is an order: each shard goes where it does least harm, whatever that is.</summary>
     public IEnumerable<PlannedAction> Drains()
@@ -77,6 +68,27 @@ internal sealed class ReplicaSearch(Round round)
         }
     }
 
+    private IEnumerable<PlannedAction> TransferAll(
+        MoveCause cause, Func<NodeLoad, bool> isSource, Func<int, bool> helps)
+    {
+        for (var node = 0; node < _state.Nodes.Length; node++)
+        {
+            if (!isSource(_state.Nodes[node]) || _state.Traits.State(node) == NodeState.Down)
+                continue;
+            foreach (var shard in _state.ShardsOf(node).ToArray().Order())
+            {
+                if (_state.Leader(shard) == node && helps(shard)
+                    && Send(shard, node, MoveKind.LeaderTransfer, cause) is { } action)
+                {
+                    yield return action;
+                }
+            }
+        }
+    }
+
+    private bool HasHealthyMajority(int shard) => _rules.Voters(shard).All / 2
+        < Voters(shard).Count(node => _state.Traits.IsResponsive(node) && !_state.Traits.HasSlowDisk(node));
+
     private Need? NeedOf(int shard, VoterCount voters) =>
         voters.Lost > 0 || voters.All < voters.Wanted ? Need.Replica
         : voters.All > voters.Wanted ? Need.Removal
@@ -116,7 +128,7 @@ internal sealed class ReplicaSearch(Round round)
         _state.Traits.State(node) == NodeState.Down,
         round.HasKept(shard, node),
         !_state.Evenness!.WouldUndo(new MoveCandidate(shard, node, PlanState.NoNode, MoveKind.ReplicaMove)),
-        Math.Round(_state.Evenness.ReplicaGain(node, -1, _state.Shards[shard].SizeBytes), 3),
+        Math.Round(_state.Evenness.ReplicaGain(node, -1, _state.Evenness.BytesOf(shard)), 3),
         _state.Leader(shard) != node,
         node));
 

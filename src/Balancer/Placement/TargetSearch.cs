@@ -86,7 +86,7 @@ internal sealed class TargetSearch(Round round)
 
     private double EvennessGain(PlannedAction action) => _state.Evenness is not { } evenness ? 0
         : action.Away.Kind == MoveKind.LeaderTransfer ? evenness.Leaders.Gain(action.Away.To, 1)
-        : evenness.ReplicaGain(action.Away.To, 1, _state.Shards[action.Away.Shard].SizeBytes);
+        : evenness.ReplicaGain(action.Away.To, 1, evenness.BytesOf(action.Away.Shard));
 
     private bool Allows(MoveCandidate move, RejectionReason reason)
     {

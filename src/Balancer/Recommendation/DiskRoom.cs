@@ -1,6 +1,7 @@
 namespace ShardStore.Balancer;
 
-/// <summary>Which nodes have room for a shard's bytes, by what each reports of its disk and memory.</summary>
+/// <summary>Which nodes have room for a shard's bytes, by what each reports of its disk, its memory and its
+/// maxmemory.</summary>
 internal sealed class DiskRoom
 {
     private readonly double[] _used;
@@ -9,7 +10,7 @@ internal sealed class DiskRoom
     public DiskRoom(NodeLoad[] nodes, double fillMax)
     {
         _used = Array.ConvertAll(nodes, node => node.Used.DiskBytes);
-        _max = Array.ConvertAll(nodes, node => Most(node, fillMax));
+        _max = Array.ConvertAll(nodes, node => Math.Min(Most(node, fillMax), MostByMaxMemory(node, fillMax)));
     }
 
     /// <param name="node">By index.</param>
@@ -17,6 +18,10 @@ internal sealed class DiskRoom
     /// <param name="shardBytes">Of the shard that would follow.</param>
     public bool Fits(int node, double incomingBytes, long shardBytes) =>
         _used[node] + incomingBytes + shardBytes <= _max[node];
+
+    private static double MostByMaxMemory(NodeLoad node, double fillMax) => node.Capacity.MaxMemoryBytes > 0
+        ? node.Used.DiskBytes + (fillMax * node.Capacity.MaxMemoryBytes) - node.Used.MaxMemoryBytes
+        : double.PositiveInfinity;
 
     /// <summary>Bytes that the node may hold in the end; without limit where its disk is not known.</summary>
     private static double Most(NodeLoad node, double fillMax)

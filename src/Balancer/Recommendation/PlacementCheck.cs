@@ -23,6 +23,9 @@ internal readonly struct PlacementCheck
         _bytes = round.State.Shards[move.Shard].SizeBytes;
     }
 
+    /// <summary>A slow destination is better than none for these moves.</summary>
+    private bool IsRequired => _cause is MoveCause.Repair or MoveCause.ReplicaCount || _cause?.IsOrder() == true;
+
     public RejectionReason Of(int target)
     {
         var reason = CheckSafety(target);
@@ -36,6 +39,8 @@ internal readonly struct PlacementCheck
         var state = _round.State;
         if (!state.Traits.IsUsable(target))
             return RejectionReason.TargetNotActive;
+        if (state.Traits.HasSlowDisk(target) && !IsRequired)
+            return RejectionReason.TargetDiskSlow;
         if (_move.Kind == MoveKind.LeaderTransfer)
             return IsVoter(target) ? RejectionReason.None : RejectionReason.TargetIsNoVoter;
         if (state.Holds(target, _move.Shard))

@@ -32,6 +32,8 @@ public enum MoveCause : byte
     UsedTogether = 11,
     /// <summary>Most requests for the shard arrive at the standalone port of the target.</summary>
     NearClients = 12,
+    /// <summary>The source syncs its log much more slowly than the other nodes.</summary>
+    SlowDisk = 13,
 }
 
 public static class MoveCauses

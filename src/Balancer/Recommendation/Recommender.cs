@@ -37,6 +37,7 @@ internal sealed class Recommender(Round round)
         // A proposal that waits for a person must not hold up an order.
         TakeAll(IsAutomatic ? repairs : drains);
         TakeAll(IsAutomatic ? drains : repairs);
+        TakeAll(maintains ? replicas.OffSlowDisks() : []);
         Relieve(MoveKind.LeaderTransfer, (0, 0), node => round.Harm.Of(node)[1] > round.Worth.TransferRent);
         Relieve(MoveKind.LeaderTransfer, (1, int.MaxValue), IsEndangered);
         Relieve(MoveKind.ReplicaMove, (0, int.MaxValue), IsEndangered);

@@ -17,6 +17,7 @@ public enum RejectionReason : byte
     TargetDiskFull = 17,
     /// <summary>Every usable node holds the shard already.</summary>
     NoFreeNode = 18,
+    TargetDiskSlow = 19,
 
     // Not now.
     CoolingDown = 30,

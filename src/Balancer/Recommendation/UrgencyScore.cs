@@ -51,6 +51,7 @@ internal static class UrgencyScore
     {
         MoveCause.Repair => voters.Live <= (voters.All / 2) + 1 ? 90 : 75,
         MoveCause.ReplicaCount => row.Kind == MoveKind.AddReplica ? 70 : 30,
+        MoveCause.SlowDisk => 60,
         MoveCause.ZoneSpread => 55,
         MoveCause.NearClients or MoveCause.UsedTogether => 25,
         MoveCause.EvenLeaders => 20,

@@ -15,6 +15,7 @@ internal static class RejectionTexts
         RejectionReason.QuorumAtRisk => "the shard could lose its quorum during the move",
         RejectionReason.ZoneSpreadLost => "more replicas would share a zone",
         RejectionReason.TargetDiskFull => "the destination does not have enough disk space or memory",
+        RejectionReason.TargetDiskSlow => "the destination has a slow disk",
         RejectionReason.CoolingDown => "the shard moved recently and is in its cooldown",
         RejectionReason.WouldReverse => "it would undo an earlier move",
         RejectionReason.SourceSettling => "the source has just shed load and is still being measured",
