@@ -75,6 +75,7 @@ public sealed record NodeOptions
     public ControlPlaneKind ControlPlane { get; init; } = ControlPlaneKind.DotNext;
 
     public required string Zone { get; init; }
+    public string? Region { get; init; }
     public required double CapacityCores { get; init; }
 
     /// <summary>What its disk can write and its network carry. Unit: MiB/s; 0: no limit.</summary>

@@ -61,6 +61,8 @@ internal static class CtlViews
             + $"{(cluster.ReplicasPerShard == 1 ? "replica" : "replicas")} each; {cluster.ShardsWithoutLeader} "
             + "without a leader"
             + (cluster.ShardsUnderReplicated is > 0 and var lacking ? $", {lacking} with too few replicas" : "")));
+        if (cluster.LossTolerance is { } tolerance)
+            table.Row(Text("failures"), Text(tolerance.Summary, tolerance.FatalLosses.Count > 0 ? "yellow" : ""));
         table.Row(Text("controller"), Text(cluster.MetaLeader));
         table.Row(Text("balancer"), Text($"{cluster.BalancerMode}, policy {cluster.PolicyVersion}"));
         table.Row(Text("migrations"), Text($"{cluster.MigrationsRunning} running"));

@@ -58,7 +58,8 @@ public static class NodeOptionsReader
             Shards = values.Get(NodeSettings.Shards),
             Replicas = values.Get(NodeSettings.Replicas),
             ControlPlane = values.Get(NodeSettings.ControlPlane),
-            Zone = values.Get(NodeSettings.Zone),
+            Zone = Zone(values),
+            Region = values.TryGet(NodeSettings.Region, out var region) ? region : null,
             CapacityCores = capacityCores,
             CapacityDiskMb = values.TryGet(NodeSettings.CapacityDiskMb, out var disk) ? disk : 0,
             CapacityNetworkMb = values.TryGet(NodeSettings.CapacityNetworkMb, out var network) ? network : 0,
@@ -186,6 +187,11 @@ public static class NodeOptionsReader
             : throw new UsageException(values.Refusal(
                 NodeSettings.HeartbeatMs, $"must be at most a third of --election-ms {electionMs}"));
     }
+
+    private static string Zone(SettingValues values) =>
+        !values.TryGet(NodeSettings.Zone, out _) && values.TryGet(NodeSettings.Region, out var region)
+            ? region
+            : values.Get(NodeSettings.Zone);
 
     private static int? Given(SettingValues values, Setting<int> setting) =>
         values.TryGet(setting, out var value) ? value : null;

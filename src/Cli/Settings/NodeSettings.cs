@@ -87,6 +87,12 @@ public static class NodeSettings
         with
     { Default = new Parsed<string>("default") };
 
+    public static readonly Setting<string> Region = Name("region",
+        "Region of this node's zone. Replicas are spread across regions first. Zone names must be unique across "
+        + "regions, so a node without a zone uses its region as one.")
+        with
+    { DefaultWords = "none" };
+
     public static readonly Setting<double> CapacityCores = Number("capacity-cores", "cores", (0.05, 1024),
         "CPU capacity of this node. CPU utilization is reported as a fraction of it.")
         with
@@ -173,7 +179,7 @@ public static class NodeSettings
     [
         Id, Dir, Listen, StandaloneListen, PeerListen, AdminListen, AdminNames,
         AnnounceHost, AnnouncePort, AnnounceAdminPort,
-        PeerAnnounceHost, Join, FoundingNodes, Enter, Shards, Replicas, ControlPlane, Zone, CapacityCores,
+        PeerAnnounceHost, Join, FoundingNodes, Enter, Shards, Replicas, ControlPlane, Zone, Region, CapacityCores,
         CapacityDiskMb, CapacityNetworkMb, Loops,
         MemoryMb, ClientMb, ClientsMb, ForecastStepSeconds, ForecastSeasonSteps, Balancer, Model, ElectionMs,
         HeartbeatMs, ReadMode, CheckpointMb, DiskReserveMb, ScrubMbPerSecond, AllowRemote, .. TlsSettings.All,

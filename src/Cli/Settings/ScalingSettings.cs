@@ -34,7 +34,8 @@ public static class ScalingSettings
     { DefaultWords = "none" });
 
     private static readonly Setting<string> s_zoneOfNode = SettingKinds.Host("kubernetes-zone-of",
-        "Take the zone from the label topology.kubernetes.io/zone of the Kubernetes node with this name.") with
+        "Take the zone and the region from the labels topology.kubernetes.io/zone and topology.kubernetes.io/region of "
+        + "the Kubernetes node with this name.") with
     { DefaultWords = "none" };
 
     private static readonly Setting<string> s_account = SettingKinds.Path("kubernetes-account-dir",

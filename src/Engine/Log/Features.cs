@@ -66,6 +66,9 @@ public static class Features
     public static Feature Tenants { get; } = new(
         CommandLevel.Release14, "The policy may define tenants, with their own shares, quotas and forecasts.");
 
+    public static Feature Topology { get; } = new(
+        CommandLevel.Release14, "Nodes report their regions, and the links between all zones are measured.");
+
     public static Feature NodeReplacement { get; } = new(
         CommandLevel.Release14, "A node that has lost its data can rejoin under its name and replace itself.");
 

@@ -28,7 +28,10 @@ internal static class NodeStartup
         if (options.Access.PasswordFile is { } password)
             AdminLogin.PasswordFile = password;
         if (options.Scaling is { ZoneOfNode: { } machine, Kubernetes: { } kubernetes })
-            options = options with { Zone = await new KubernetesApi(kubernetes).ZoneOfAsync(machine, stop) };
+        {
+            var (zone, region) = await new KubernetesApi(kubernetes).LocationOfAsync(machine, stop);
+            options = options with { Zone = zone, Region = region ?? options.Region };
+        }
         await SettingsInForce.CheckAsync(options, stop);
         var node = await OpenAsync(options, environment, stop);
         try

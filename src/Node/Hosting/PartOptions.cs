@@ -105,6 +105,7 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
             options.AnnounceAdminPort, options.Zone, options.CapacityCores, Draining: false)
         {
             PeerHost = options.PeerAnnounce.Host,
+            Region = options.Region,
             DiskId = diskId,
             Limits = new NodeLimits(
                 new DriveInfo(options.Dir).TotalSize, (long)options.DiskReserveMb << 20, (long)options.MemoryMb << 20,

@@ -91,7 +91,9 @@ public sealed class PlacementEndpointTests : IAsyncLifetime
             (await AlertAsync("zoneViolation"))?.Text);
         Assert.Null(await AlertAsync("unevenPlacement"));
         _cluster.Pass(61, heard: [1, 2, 3, 4]);
-        Assert.Contains("no majority without zone z2", (await AlertAsync("metadataZone"))?.Text);
+        Assert.Equal(
+            "The cluster survives the loss of any one node. Losing zone z2 would stop the metadata and 4 shards.",
+            (await AlertAsync("singleLoss"))?.Text);
         Assert.StartsWith("The placement is uneven: n1 leads 6 shards", (await AlertAsync("unevenPlacement"))?.Text);
     }
 

@@ -64,6 +64,7 @@ public sealed class FormatGateTests
         ["json FinalizeUpgrade"] = Features.ReleaseCheck,
         ["json NodeRecord.IsLost"] = Features.DisasterRecovery,
         ["json NodeRecord.IsReplaced"] = Features.NodeReplacement,
+        ["json NodeRecord.Region"] = Features.Topology,
         ["json RecoverCluster"] = Features.DisasterRecovery,
         ["json ReplaceNode"] = Features.NodeReplacement,
         ["json ScaleOperation"] = Features.Autoscaling,

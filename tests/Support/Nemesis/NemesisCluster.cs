@@ -27,8 +27,7 @@ internal sealed class NemesisCluster : IAsyncDisposable
         _nodes = new NodeProcess?[nodes];
         _disks = new SmallDisk[nodes];
         _folder = LiveCluster.NewFolder(onDisk: false);
-        var mark = Environment.ProcessId;
-        Lan = new NodeLan(nodes, $"10.{128 + (mark / 250 % 100)}.{mark % 250}");
+        Lan = new NodeLan(nodes, NodeLan.OwnNetwork);
     }
 
     public NodeLan Lan { get; }

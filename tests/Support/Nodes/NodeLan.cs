@@ -37,6 +37,9 @@ internal sealed class NodeLan : IDisposable
         }
     }
 
+    /// <summary>A network for <see cref="Open"/>, which differs from those of other test processes.</summary>
+    public static string OwnNetwork => $"10.{128 + (Environment.ProcessId / 250 % 100)}.{Environment.ProcessId % 250}";
+
     public int Count { get; }
 
     public string AddressOf(int host) => $"{_network}.{host + 1}";
@@ -100,6 +103,10 @@ internal sealed class NodeLan : IDisposable
         var words = rules.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
         return words.Index().Where(word => word.Item == "packets").Sum(word => long.Parse(words[word.Index + 1]));
     }
+
+    /// <summary>What the kernel has counted for a network device of a host.</summary>
+    public long SentBytes(int host, string device) => long.Parse(
+        Run("ip", "netns", "exec", NamespaceOf(host), "cat", $"/sys/class/net/{device}/statistics/tx_bytes").Output);
 
     /// <summary>True when a TCP connection from one host to a port of another can be opened within a second.</summary>
     public bool Reaches(int from, int to, int port) => Start("ip", "netns", "exec", NamespaceOf(from), "timeout", "1",

@@ -179,6 +179,7 @@ internal sealed class PlanReading
         },
         IsLeaving = node.State == "draining",
         Zone = node.Zone,
+        Region = node.Region ?? "",
         Utilization = new ResourceFractions(share, 0, 0, 0),
         Used = new ResourceAmounts(share * node.CapacityCores, 0, 0, 0),
     };

@@ -10,6 +10,10 @@ public sealed record NodeRecord(
 {
     public string PeerHost { get; init; } = "";
 
+    /// <summary>Null if the node has reported none. <see cref="Regions"/> has the effective one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Region { get; init; }
+
     /// <summary>A random value that the node chose when it joined. It is empty for the initial nodes.</summary>
     public string EntryNonce { get; init; } = "";
 

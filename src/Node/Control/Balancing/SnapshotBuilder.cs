@@ -60,12 +60,14 @@ public sealed class SnapshotBuilder(
         var (finished, records) = (MoveRecords.Finished(view), view.Shards.ToDictionary(shard => shard.Id));
         var transfers = finished.Where(move => move is { Kind: MoveKind.LeaderTransfer, Succeeded: true }
             && unixMs - move.EndedMs < LeaderReportMs).ToLookup(move => move.Shard);
+        var regions = new Regions(view.Nodes);
         // Only the controller records single seconds, so the other nodes cannot smooth their samples.
         return new ClusterSnapshot
         {
             Nodes = [.. view.Nodes.Select(node => _resources.Complete(
                 (view.IsLeader ? NodeOf(node, nowMonotonicMs) : MeasuredOf(node, nowMonotonicMs)) with
                 {
+                    Region = regions.Of(node.Zone),
                     InMaintenance = node.IsInMaintenance(unixMs),
                     SilentSeconds = SilentMs(node.Number, nowMonotonicMs) / 1000.0,
                 },

@@ -13,6 +13,7 @@ namespace ShardStore.Node.Control.Scaling;
 internal sealed class KubernetesApi(KubernetesOptions options)
 {
     private const string ZoneLabel = "topology.kubernetes.io/zone";
+    private const string RegionLabel = "topology.kubernetes.io/region";
     private const int ResponseBytesMax = 4 << 20;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
@@ -20,11 +21,13 @@ internal sealed class KubernetesApi(KubernetesOptions options)
     public async Task<string> NamespaceAsync(CancellationToken stop) =>
         Uri.EscapeDataString((await File.ReadAllTextAsync(FileOf("namespace"), stop)).Trim());
 
-    public async Task<string> ZoneOfAsync(string node, CancellationToken stop)
+    public async Task<(string Zone, string? Region)> LocationOfAsync(string node, CancellationToken stop)
     {
         var found = await GetAsync($"/api/v1/nodes/{Uri.EscapeDataString(node)}", stop);
-        return (string?)found["metadata"]?["labels"]?[ZoneLabel]
+        var labels = found["metadata"]?["labels"];
+        var zone = (string?)labels?[ZoneLabel]
             ?? throw new IOException($"the Kubernetes node {node} has no label {ZoneLabel}");
+        return (zone, (string?)labels?[RegionLabel]);
     }
 
     public Task<JsonNode> GetAsync(string path, CancellationToken stop) =>

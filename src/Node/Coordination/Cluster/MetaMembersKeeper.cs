@@ -8,8 +8,8 @@ namespace ShardStore.Node.Coordination.Cluster;
 /// <summary>On the meta group's leader: makes the group's members those nodes that are on record. Who was admitted
 /// listens, who was removed leaves, and as long as voters are missing the listener that is furthest becomes one. A dead
 /// node loses its vote once its shards have been rebuilt elsewhere, so that the metadata survives the next failure as
-/// they do. The votes are spread over the zones. One change at a time, from what is on record, so a new leader goes on
-/// where the old one stopped.</summary>
+/// they do. The votes are spread over regions and zones. One change at a time, from what is on record, so a new leader
+/// goes on where the old one stopped.</summary>
 public sealed class MetaMembersKeeper(int self, IClock clock, IPeerTransport transport, MetaGroup meta)
 {
     private const long LookMicros = 250_000;
@@ -58,9 +58,9 @@ public sealed class MetaMembersKeeper(int self, IClock clock, IPeerTransport tra
         // One at a time: a group that loses two of three at once is gone.
         var gone = members.Voters.Concat(members.Listeners).FirstOrDefault(IsRemoved);
         var voters = members.Voters.Count(voter => !IsRemoved(voter));
-        var spread = new VoterSpread(meta.State.Nodes.Values, members.Voters);
-        var furthest = spread.ByVotes(members.Listeners.Except(members.Voters).Where(node => !IsDrained(node)))
-            .Select(Furthest).FirstOrDefault(node => node != 0);
+        var spread = new VoterSpread(meta.State.Nodes, members.Voters);
+        var candidates = members.Listeners.Except(members.Voters).Where(node => !IsDrained(node)).ToArray();
+        var furthest = FurthestOfBest(spread.Additions(candidates));
         var wanted = spread.WantedCount(
             Math.Max(VotersMin, meta.State.ReplicaCount), Math.Min(meta.Consensus.VotersMax, meta.State.Nodes.Count));
         var ready = voters < wanted ? furthest : 0;
@@ -79,8 +79,7 @@ public sealed class MetaMembersKeeper(int self, IClock clock, IPeerTransport tra
         if (meta.State.Level < CommandLevel.Release12 || members.Voters.Any(_awaySinceMicros.ContainsKey))
             return default;
         return voters > wanted ? new MetaMemberChange { AddListener = spread.Surplus(leader: self) }
-            : furthest != 0 && spread.IsImprovedBy(furthest) ? new MetaMemberChange { AddVoter = furthest }
-            : default;
+            : new MetaMemberChange { AddVoter = FurthestOfBest(spread.Replacements(candidates, leader: self)) };
     }
 
     private bool IsDead(int node, long nowMicros) =>
@@ -93,6 +92,9 @@ public sealed class MetaMembersKeeper(int self, IClock clock, IPeerTransport tra
 
     private bool IsEmpty(int node) =>
         !meta.State.Shards.Values.Any(shard => shard.Replicas.Any(replica => replica.Node == node));
+
+    private int FurthestOfBest(IEnumerable<IEnumerable<int>> ranks) =>
+        ranks.Select(Furthest).FirstOrDefault(node => node != 0);
 
     private int Furthest(IEnumerable<int> nodes) =>
         meta.Consensus.FindFurthest(nodes.Where(node => !IsRemoved(node)).ToHashSet());

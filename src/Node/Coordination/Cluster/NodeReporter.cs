@@ -23,6 +23,8 @@ public sealed class NodeReporter(IClock clock, MetaGroup meta, NodeRecord self)
             return;
         // Clients know the node by the id that it was first given.
         var now = recorded is null ? _self : _self with { HexId = recorded.HexId };
+        if (!Features.Topology.IsEnabledAt(meta.State.FinalizedLevel))
+            now = now with { Region = null };
         if (MemberLedger.Merge(meta.State, now, recorded) == recorded)
         {
             _verified = (recorded, meta.State.FinalizedLevel);

@@ -67,6 +67,8 @@ internal sealed class ClusterReading
     /// <summary>Includes nodes that were removed recently.</summary>
     public NodeNames Names => _names ??= View.Names();
 
+    public Regions Regions => field ??= new Regions(View.Nodes);
+
     public BalancingPolicy Policy =>
         field ??= View.Policy is { } set ? PolicyDocument.Parse(set.Json) : _source.DefaultPolicy;
 

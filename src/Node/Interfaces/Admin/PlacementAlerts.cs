@@ -2,8 +2,8 @@ using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.ClusterState.Metadata;
-using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Interfaces.Admin.Views;
 
 namespace ShardStore.Node.Interfaces.Admin;
 
@@ -42,13 +42,15 @@ internal static class PlacementAlerts
                 $"One zone holds more replicas than necessary of {Shards([.. health.ZoneViolations])}. "
                     + (WhyNothingStarts(reading) ?? "They are being moved to other zones."));
         }
-        // With fewer than three zones, one of them always has half of the votes.
-        if (reading.View is { Voters.Count: > 0 } view && view.Nodes.DistinctBy(node => node.Zone).Count() > 2
-            && IsSettled(reading) && new VoterSpread(view.Nodes, view.Voters).CriticalZone is { } zone)
+        if (ShouldSurviveALoss(reading) && LossTolerance.Of(reading) is { FatalLosses.Count: > 0 } tolerance)
+            yield return New("singleLoss", tolerance.FatalLosses.Count, tolerance.Summary);
+        if (reading.View.Nodes.FirstOrDefault(node => node.Region is { } own && own != reading.Regions.Of(node.Zone))
+            is { } stray)
         {
             yield return New(
-                "metadataZone", 1,
-                $"The metadata group would have no majority without zone {zone}, which would stop repairs and moves.");
+                "zoneInTwoRegions", 1,
+                $"{stray.Name} has the region {stray.Region}, but its zone {stray.Zone} belongs to the region "
+                    + $"{reading.Regions.Of(stray.Zone)}.");
         }
         if (IsSettled(reading) && Uneven(reading, health) is [_, ..] uneven)
         {
@@ -84,6 +86,7 @@ internal static class PlacementAlerts
                 IsLeaving = node.Draining,
                 InMaintenance = node.IsInMaintenance(reading.UnixMs),
                 Zone = node.Zone,
+                Region = reading.Regions.Of(node.Zone),
             }).Concat(absent)],
             Shards = [.. view.Shards.Select(shard => new ShardLoad
             {
@@ -125,6 +128,12 @@ internal static class PlacementAlerts
         { Execution: ExecutionMode.Advise } => "The policy only advises: see ctl recommendations.",
         _ => null,
     };
+
+    /// <summary>Fewer than three nodes or replicas are a deliberate choice, and a node that is down has its own alert.
+    /// </summary>
+    private static bool ShouldSurviveALoss(ClusterReading reading) =>
+        reading.View is { Nodes.Length: >= 3, ReplicaCount: >= 3 }
+        && !reading.View.Nodes.Any(node => reading.IsDown(node.Number)) && IsSettled(reading);
 
     private static bool IsSettled(ClusterReading reading)
     {

@@ -92,9 +92,14 @@ internal static class Runbook
             "If it happens again, check the node's machine for a lack of CPU or memory and for a slow disk."),
         Entry("zoneViolation", "Replicas share a zone", "Some shards have more replicas in one zone than necessary.",
             "Wait for the moves, unless the alert says that the policy prevents them."),
-        Entry("metadataZone", "The metadata depends on one zone",
-            "The cluster has three or more zones, but one of them has at least half of the metadata group's votes.",
-            "Start the nodes that are down, or add nodes to the other zones. The votes then move by themselves."),
+        Entry("singleLoss", "A single loss would stop the cluster",
+            "One node, zone or region has at least half of the votes of the metadata group or of some shards. With "
+            + "only two zones or two regions, this is always the case.",
+            "Add nodes in a third zone or region. Votes and replicas then move by themselves.",
+            "If you accept the risk, keep a continuous backup outside the zone or region that the alert names."),
+        Entry("zoneInTwoRegions", "A zone name is used in two regions",
+            "Nodes with the same `zone` have different values of `region`, and are treated as one zone.",
+            "Give each zone a name of its own, such as `eu-a` and `us-a`, and restart its nodes one at a time."),
         Entry("unevenPlacement", "The placement is uneven",
             "A node's leaders, replicas or bytes differ from its fair share by more than 20% and by more than two "
             + "shards, and nothing has moved for a minute.",

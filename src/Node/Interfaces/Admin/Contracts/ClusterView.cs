@@ -41,6 +41,9 @@ public sealed record ClusterView
     /// yet. It is null if no continuous backup is running.</summary>
     public double? BackupAgeSeconds { get; init; }
 
+    /// <summary>Null while some group has no majority, and in answers of releases before 1.4.0.</summary>
+    public LossToleranceView? LossTolerance { get; init; }
+
     public required int ReplicasPerShard { get; init; }
     public required int MigrationsRunning { get; init; }
 

@@ -20,6 +20,10 @@ public sealed record NodeView
     public required int PeerPort { get; init; }
     public required int AdminPort { get; init; }
     public required string Zone { get; init; }
+
+    /// <summary>The region of its zone, or null if it has none.</summary>
+    public string? Region { get; init; }
+
     public required double CapacityCores { get; init; }
 
     /// <summary>active, draining, removed; "down" when no sample came for too long.</summary>

@@ -39,6 +39,7 @@ internal static class ClusterViews
             InitialShardCount = view.FoundingShards,
             ShardsWithoutLeader = isSuspended ? map.Shards.Length : unserved.Length,
             ShardsUnderReplicated = reading.Placement?.UnderReplicated.Length,
+            LossTolerance = LossTolerance.Of(reading),
             ReplicasPerShard = WantedReplicas(reading),
             BackupAgeSeconds = reading.Backup?.AgeMs(reading.UnixMs) / 1000.0,
             MigrationsRunning = view.Active.Count(),

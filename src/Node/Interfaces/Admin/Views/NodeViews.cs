@@ -60,6 +60,7 @@ internal static class NodeViews
             PeerPort = node.PeerPort,
             AdminPort = node.AdminPort,
             Zone = node.Zone,
+            Region = reading.Regions.Of(node.Zone) is { Length: > 0 } region ? region : null,
             CapacityCores = node.CapacityCores,
             State = reading.IsDown(node.Number) ? "down" : node.Draining ? "draining" : "active",
             MaintenanceUntilUnixMs = node.IsInMaintenance(reading.UnixMs) ? node.MaintenanceUntilMs : null,
