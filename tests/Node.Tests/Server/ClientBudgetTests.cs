@@ -157,12 +157,13 @@ public sealed class ClientBudgetTests
         using var gone = await cluster.ConnectAsync();
         using var other = await cluster.ConnectAsync();
         gone.SendRaw([.. Enumerable.Repeat(RespClient.Encode($"set k {s_long}"), 10).SelectMany(bytes => bytes)]);
-        var held = Enumerable.Range(0, 10).Select(_ => router.Take()).ToList();
+        // The last requests are refused if the budget is exceeded before their turn.
+        await UntilAsync(() => memory.HasTooManyRequests, memory);
         Assert.Equal(":1", other.Call("client kill type normal"));
         await UntilAsync(() => cluster.Server.State.Connections.Count == 1, memory);
         Assert.StartsWith(Overloaded, other.Call($"echo {s_long}"), StringComparison.Ordinal);
         Assert.Equal("\"small\"", other.Call("echo small"));
-        held.ForEach(HoldingRouter.Echo);
+        router.EchoAll();
         await UntilAsync(() => memory.Bytes == 0, memory);
         Assert.Equal($"\"{s_long}\"", other.Call($"echo {s_long}"));
     }

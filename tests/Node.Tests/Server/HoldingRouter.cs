@@ -18,6 +18,12 @@ internal sealed class HoldingRouter : IRequestRouter
         return request!;
     }
 
+    public void EchoAll()
+    {
+        while (_held.TryTake(out var request))
+            Echo(request);
+    }
+
     public static void Echo(ClientRequest request)
     {
         request.Reply.WriteBulk(request.Arguments[1]);
