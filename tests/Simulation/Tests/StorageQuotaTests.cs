@@ -82,6 +82,22 @@ public sealed class StorageQuotaTests
         Assert.InRange(_calm.World.NowMicros - reachedMicros, 0, 3 * TenantExchange.PeriodMicros);
     }
 
+    [Fact]
+    public void Quotas_follow_the_data_while_there_is_no_controller()
+    {
+        foreach (var node in Cluster.Nodes)
+            Cluster.Network.Mute.Add((node.Number, BootstrapLayout.MetaGroup));
+        _calm.WaitUntil(() => Cluster.Nodes.All(node => !node.Core!.Meta.IsLeader));
+        AwaitExchange();
+
+        Fill(database: 3, BytesMax);
+        Assert.Equal(Full, Call(3, "SET a 1"));
+        Call(3, "DEL k000");
+        AwaitExchange();
+        Assert.Equal("OK", Call(3, "SET a 1"));
+        Assert.DoesNotContain(Cluster.Nodes, node => node.Core!.Meta.IsLeader);
+    }
+
     /// <summary>A shard that was left out would open the full tenant, and one that counted twice would close the other.
     /// </summary>
     [Fact]

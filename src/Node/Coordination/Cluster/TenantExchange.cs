@@ -6,7 +6,8 @@ using ShardStore.Node.Shards.Tenants;
 namespace ShardStore.Node.Coordination.Cluster;
 
 /// <summary>Keeps a node's tenants in line with the policy, reports their use to the controller, and publishes the
-/// totals that it returns. It sends nothing while the policy has no tenants. Owned by the first loop.</summary>
+/// totals that it returns. While no controller answers, the lowest-numbered other node is its deputy, so quotas do not
+/// wait for an election. It sends nothing while the policy has no tenants. Owned by the first loop.</summary>
 public sealed class TenantExchange
 {
     public const long PeriodMicros = 250_000;
@@ -14,6 +15,7 @@ public sealed class TenantExchange
     /// <summary>The window over which latencies and the use of shards are measured.</summary>
     private const long WindowMicros = 3_000_000;
 
+    private const long DeputyAfterMicros = 2 * PeriodMicros;
     private const int RecentAnswers = 4;
     private const long CurrentMicros = 5_000_000;
 
@@ -27,6 +29,7 @@ public sealed class TenantExchange
     private long _sent;
     private long _answered;
     private long _updatedMicros = -1;
+    private (int Node, long AtMicros) _lastController;
 
     public TenantExchange(MetadataAccess node)
     {
@@ -47,19 +50,31 @@ public sealed class TenantExchange
     public void Tick(long nowMicros)
     {
         ReadPolicy(nowMicros);
-        if (!_node.Meta.IsLeader || !Directory.HasTenants)
+        if (nowMicros < _nextMicros)
+            return;
+        if (!Directory.HasTenants || _ledger?.IsUnused(nowMicros) == true)
             _ledger = null;
-        if (!Directory.HasTenants || nowMicros < _nextMicros)
+        if (!Directory.HasTenants)
             return;
         _nextMicros = nowMicros + PeriodMicros;
         var (report, number) = (Report(nowMicros), ++_sent);
-        if (_node.Meta.LeaderNode is not 0 and var controller)
+        var controller = _node.Meta.LeaderNode;
+        if (controller != 0)
+            Ask(controller);
+        if (nowMicros - _lastController.AtMicros > DeputyAfterMicros && Deputy() is not 0 and var deputy
+            && deputy != controller)
+            Ask(deputy);
+
+        void Ask(int node) => _node.Questions.Ask(node, TenantReport.Question, report, answer =>
         {
-            _node.Questions.Ask(
-                controller, TenantReport.Question, report, answer => Publish(number, report, answer.Value),
-                timeoutSeconds: 1);
-        }
+            if (answer.Ok && node == controller)
+                _lastController = (node, _node.Host.NowMicros);
+            Publish(number, report, answer.Value);
+        }, timeoutSeconds: 1);
     }
+
+    private int Deputy() => _node.Routing.Map.Nodes.Select(node => node.Number)
+        .Where(node => node != _lastController.Node && !_node.Routing.IsDown(node)).DefaultIfEmpty().Min();
 
     private TenantUse Use()
     {
@@ -108,17 +123,17 @@ public sealed class TenantExchange
 
     private Answer<TenantTotalRow[]> Answer(TenantReport report)
     {
-        if (!_node.Meta.IsLeader)
-            return new Refusal("this node is not the controller");
         var (map, nowMicros) = (_node.Routing.Map, _node.Host.NowMicros);
         (_ledger ??= new TenantLedger(nowMicros)).Add(report, nowMicros);
-        return _ledger.HasHeardEnough(map, nowMicros) ? _ledger.Totals(Directory, map, nowMicros)
-            : new Refusal("the controller has not heard from all nodes yet");
+        // The nodes on each side of a partition must not both get a tenant's whole rate.
+        return _ledger.HasHeardEnough(map, nowMicros) && (_node.Meta.IsLeader || _ledger.HasMajority(map, nowMicros))
+            ? _ledger.Totals(Directory, map, nowMicros)
+            : new Refusal("this node has not heard from enough other nodes");
     }
 
     private void Publish(long number, TenantReport report, TenantTotalRow[]? totals)
     {
-        if (totals is null || number < _answered)
+        if (totals is null || number <= _answered)
             return;
         _answered = number;
         _recent.Enqueue(totals);

@@ -3,7 +3,8 @@ using ShardStore.Node.Shards.Tenants;
 
 namespace ShardStore.Node.Coordination.Cluster;
 
-/// <summary>Adds up the tenant reports of all nodes on the controller. Owned by the first loop.</summary>
+/// <summary>Adds up the tenant reports of all nodes on the controller or its deputy. Owned by the first loop.
+/// </summary>
 internal sealed class TenantLedger(long startMicros)
 {
     /// <summary>The clients of a node that has been silent for this long are taken to have gone elsewhere.</summary>
@@ -31,6 +32,10 @@ internal sealed class TenantLedger(long startMicros)
     public bool HasHeardEnough(ShardMap map, long nowMicros) =>
         nowMicros - startMicros >= ReportLifeMicros || map.Nodes.All(node => _rates.ContainsKey(node.Number));
 
+    public bool HasMajority(ShardMap map, long nowMicros) => 2 * CountCurrent(nowMicros) > map.Nodes.Length;
+
+    public bool IsUnused(long nowMicros) => CountCurrent(nowMicros) == 0;
+
     public TenantTotalRow[] Totals(TenantDirectory tenants, ShardMap map, long nowMicros)
     {
         foreach (var node in _rates.Keys.Where(node => nowMicros - _rates[node].AtMicros > ReportLifeMicros).ToArray())
@@ -54,4 +59,7 @@ internal sealed class TenantLedger(long startMicros)
                 tenant.Id, _rates.Count, rates.GetValueOrDefault(tenant.Id))),
         ];
     }
+
+    private int CountCurrent(long nowMicros) =>
+        _rates.Values.Count(report => nowMicros - report.AtMicros <= ReportLifeMicros);
 }
