@@ -26,12 +26,13 @@ public class NodeSamplerTests
     }
 
     [Fact]
-    public void The_error_rate_leaves_out_redirects_and_survives_a_reset()
+    public void The_error_rate_leaves_out_redirects_and_quotas_and_survives_a_reset()
     {
         var errors = new ErrorCounts();
         _counters = new NodeCounters { Errors = () => ClientErrors.CountOf(errors) };
         var sampler = Sampler(cores: 1);
         errors.Count("-MOVED 1 a:1\r\n"u8);
+        errors.Count("-OOM tenant 'shop' has reached its storage quota\r\n"u8);
         errors.Count("-ERR syntax error\r\n"u8);
         errors.Count("-CLUSTERDOWN no leader\r\n"u8);
         _readings.Pass(seconds: 1);

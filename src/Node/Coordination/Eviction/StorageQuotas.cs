@@ -29,6 +29,9 @@ internal sealed class StorageQuotas
             loops[hosts.Of((ulong)shard).Options.Loop]._led.GetValueOrDefault(shard)?.MeasureDatabases();
     }
 
+    /// <summary>Also recognizes the error of a transaction that a full quota has aborted.</summary>
+    public static bool IsRefusal(ReadOnlySpan<byte> error) => error.IndexOf("OOM tenant '"u8) >= 0;
+
     private static bool IsFull(Tenant tenant) =>
         tenant.Rules.BytesMax is > 0 and var bytesMax && tenant.Totals.StoredBytes >= bytesMax;
 

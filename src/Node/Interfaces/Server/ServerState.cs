@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using ShardStore.Engine;
+using ShardStore.Node.Coordination.Eviction;
 using ShardStore.Node.Coordination.Forwarding;
 using ShardStore.Node.Interfaces.Server.Admission;
 using ShardStore.Node.Interfaces.Server.Blocking;
@@ -200,6 +201,10 @@ public sealed class ErrorCounts
     private const int WordBytesMax = 32;
 
     private readonly ConcurrentDictionary<string, long> _counts = new(StringComparer.Ordinal);
+    private long _quotaCount;
+
+    /// <summary>The errors of tenants whose storage quota is full. They also count under their first word.</summary>
+    public long QuotaCount => Interlocked.Read(ref _quotaCount);
 
     /// <summary>Takes the error line with its leading '-'.</summary>
     internal void Count(ReadOnlySpan<byte> line)
@@ -207,12 +212,18 @@ public sealed class ErrorCounts
         var end = line.IndexOfAny(" \r"u8);
         if (end is < 2 or > WordBytesMax)
             return;
+        if (StorageQuotas.IsRefusal(line))
+            Interlocked.Increment(ref _quotaCount);
         var word = Encoding.ASCII.GetString(line[1..end]);
         if (_counts.Count < WordsMax || _counts.ContainsKey(word))
             _counts.AddOrUpdate(word, 1, static (_, count) => count + 1);
     }
 
-    internal void Reset() => _counts.Clear();
+    internal void Reset()
+    {
+        _counts.Clear();
+        Interlocked.Exchange(ref _quotaCount, 0);
+    }
 
     internal IEnumerable<string> Lines() => _counts.OrderBy(pair => pair.Key, StringComparer.Ordinal)
         .Select(pair => string.Create(CultureInfo.InvariantCulture, $"errorstat_{pair.Key}:count={pair.Value}"));
