@@ -18,6 +18,7 @@ internal sealed class TenantSession(IReadOnlyList<string> chosen, TextWriter out
     private const double LimitedCores = 0.3;
 
     private static readonly bool[] s_both = [false, true];
+    private static readonly TenantRules[] s_weighted = [new() { Name = "many" }, new() { Name = "few", Weight = 3 }];
     private static readonly TimeSpan s_warmUp = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan s_forgetting = TimeSpan.FromMicroseconds(BulkWatch.LightMemoryMicros);
     private static readonly TimeSpan s_settling = TimeSpan.FromSeconds(1);
@@ -142,22 +143,36 @@ internal sealed class TenantSession(IReadOnlyList<string> chosen, TextWriter out
             $"throughput {beside.Throughput:0.000}, p99 {beside.P99Ms:0} ms ({alone:0} alone), {elections} elections");
     }
 
+    /// <summary>Runs a load in turns without tenants and as the only active tenant, and returns the ratio.</summary>
+    private async Task<double> AloneAsync(bool isStandalone, string tenant, int connections, int depth)
+    {
+        await using var load = new BulkLoad(_cluster.Targets(isStandalone, tenant), connections, depth, isWrite: true);
+        await Waiting.LastAsync(s_forgetting);
+        var sums = new double[2];
+        foreach (var side in (int[])[0, 1, 1, 0])
+        {
+            await _cluster.SetTenantsAsync(side == 0 ? [] : s_weighted);
+            load.TakeRate();
+            await Waiting.LastAsync(s_measured);
+            sums[side] += load.TakeRate();
+        }
+        return sums[1] / sums[0];
+    }
+
     private async Task WeightsAsync(bool isStandalone)
     {
-        await DefineAsync(LimitedCores);
-        await Waiting.LastAsync(isStandalone ? s_forgetting : TimeSpan.Zero);
-        var unrestricted = await RateAsync(_cluster.Targets(isStandalone), connections: 6, Depth);
-        await DefineAsync(LimitedCores, new() { Name = "many" }, new() { Name = "few", Weight = 3 });
+        await DefineAsync(LimitedCores, s_weighted);
+        var fewAlone = await AloneAsync(isStandalone, "few", connections: 6, Depth);
+        var manyAlone = await AloneAsync(isStandalone, "many", connections: 60, Depth / 4);
+        await _cluster.SetTenantsAsync(s_weighted);
         var (many, few) = (_cluster.Targets(isStandalone, "many"), _cluster.Targets(isStandalone, "few"));
-        var fewAlone = await RateAsync(few, connections: 6, Depth) / unrestricted;
         await using var first = new BulkLoad(many, connections: 60, Depth / 4, isWrite: true);
-        var manyAlone = (await RatesAsync(s_measured / 2, first))[0] / unrestricted;
         await using var second = new BulkLoad(few, connections: 6, Depth, isWrite: true);
         var rates = await RatesAsync(s_measured, first, second);
         Report(
             Math.Abs((rates[1] / rates[0] / 3) - 1) <= 0.15 && Math.Min(manyAlone, fewAlone) >= 0.9,
             $"weights, {PortName(isStandalone)}",
-            $"1:{rates[1] / rates[0]:0.00}, alone {manyAlone:0.00} and {fewAlone:0.00} of {unrestricted:0}/s");
+            $"1:{rates[1] / rates[0]:0.00}, alone {manyAlone:0.00} and {fewAlone:0.00}");
     }
 
     /// <summary>A controller can be killed only once, so each port has a tenant of its own.</summary>
