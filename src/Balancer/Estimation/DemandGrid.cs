@@ -34,6 +34,7 @@ internal sealed class DemandGrid
             -half,
             .. Enumerable.Range(1, _spans - 1).Select(at => Math.Max(Times.Middle(at), half + snapshot.DelaySeconds)),
         ];
+        Seconds = seconds;
         var corrections = Array.ConvertAll(seconds, at => DemandCorrection.At(snapshot.Corrections, at - seconds[0]));
         Correlations = Array.ConvertAll(corrections, correction => correction.Correlation);
         var reader = new ForecastReader(seconds);
@@ -59,6 +60,9 @@ internal sealed class DemandGrid
     }
 
     public PlanTimes Times { get; }
+
+    /// <summary>For each span, the time from now at which forecasts are read.</summary>
+    public IReadOnlyList<double> Seconds { get; }
 
     /// <summary>Sigma of what a node uses around what its shards' demand makes it, as a share of that; 0 for who takes
     /// a measurement as it is.</summary>

@@ -30,7 +30,8 @@ public sealed class LoadCalibration(int latelySamples = 0)
     /// <summary>A fit that is off by half, as a standard error, is believed by half.</summary>
     private const double Doubt = 2;
 
-    private readonly ShardTable<FadingSum> _coresPerOp = new();
+    // By work and not by op, so that a shard's price follows a change of its mix at once.
+    private readonly ShardTable<FadingSum> _coresPerWork = new();
     private readonly Dictionary<NodeId, Queue<double>> _unexplained = [];
     private FadingSum _lift;
     private FadingSum _scale;
@@ -47,13 +48,13 @@ public sealed class LoadCalibration(int latelySamples = 0)
             return;
         Forget(nodes);
         var (attributed, served) = (0.0, default(ShardDemand));
-        var sums = _coresPerOp.Follow(snapshot.Shards);
+        var sums = _coresPerWork.Follow(snapshot.Shards);
         for (var i = 0; i < sums.Length; i++)
         {
             var shard = snapshot.Shards[i];
             if (shard.AttributedCpuCores is not { } cores || shard.Demand.OpsPerSecond < OpsMin)
                 continue;
-            sums[i].Add(cores, shard.Demand.OpsPerSecond);
+            sums[i].Add(cores, RequestMix.WorkOf(shard.Demand));
             attributed += cores;
             served = new ShardDemand(
                 served.ReadsPerSecond + shard.Demand.ReadsPerSecond,
@@ -119,8 +120,8 @@ public sealed class LoadCalibration(int latelySamples = 0)
     /// the fit over the nodes tells their sum. And never more than the nodes use: time that a thread waited for a core
     /// may have been attributed too. A shard of which nothing is known keeps what its second says.</summary>
     private double? PricedCores(int place, ShardLoad shard, double factor) =>
-        _coresPerOp.Find(place, shard.Id).Ratio is { } coresPerOp
-            ? coresPerOp * factor * shard.Demand.OpsPerSecond
+        _coresPerWork.Find(place, shard.Id).Ratio is { } coresPerWork
+            ? coresPerWork * factor * RequestMix.WorkOf(shard.Demand)
             : shard.AttributedCpuCores;
 
     private double? Background(NodeId node) =>

@@ -12,6 +12,9 @@ internal sealed class MeasuredCurves(ClusterSnapshot snapshot, PlanState state, 
     private const double NoiseShare = 0.03;
     private const double NoiseWeight = 0.3;
 
+    /// <summary>A written byte goes to the log and to a checkpoint.</summary>
+    private const double WriteAmplificationMax = 2;
+
     private static readonly Resource[] s_others = [.. Enum.GetValues<Resource>().Except([Resource.Cpu])];
 
     private readonly NodeLoad[] _nodes = state.Nodes;
@@ -49,6 +52,7 @@ internal sealed class MeasuredCurves(ClusterSnapshot snapshot, PlanState state, 
         // Only down: what is measured beyond the model belongs to no shard.
         var scale = isKnown ? 1 : Math.Clamp(Ratio(modelled, UsedCores), 0.02, 1);
         costs.Scale(scale);
+        LookAhead(curves, scale);
         return Fill(curves, node => Math.Max(
             BackgroundCores(_nodes[node], scale * modelled[node], isKnown),
             -NegativeBackgroundMax * scale * modelled[node]));
@@ -81,30 +85,34 @@ internal sealed class MeasuredCurves(ClusterSnapshot snapshot, PlanState state, 
         // Frames, logs and checkpoints make more bytes than clients send; a shard that leaves frees no more than it is.
         var scale = Math.Min(Ratio(modelled, Used), isFilled ? 1 : 50);
         costs.Scale(scale);
-        if (isFilled && snapshot.Policy.Mode != BalancerMode.Reactive)
-            AddGrowth(curves, scale);
+        if (resource != Resource.Memory || _nodes.Any(node => node.Capacity.MemoryBytes > 0 && !node.HasBoundedMemory))
+            LookAhead(curves, resource == Resource.DiskWrites ? Math.Clamp(scale, 1, WriteAmplificationMax) : 1);
         return Fill(curves, node => Used(_nodes[node]) is > 0 and var used ? used - (scale * modelled[node]) : 0);
 
         double Used(NodeLoad node) =>
             isFilled || !(_settling.Contains(node.Id) || _copying.Contains(node.Id)) ? node.Used[resource] : 0;
     }
 
-    /// <summary>A shard takes its part of a node's growth along when it moves.</summary>
-    private void AddGrowth(ResourceCurves curves, double scale)
+    /// <summary>A shard takes its part of a node's growth along when it moves. The rest stays with the node.</summary>
+    private void LookAhead(ResourceCurves curves, double addedScale)
     {
-        var left = Array.ConvertAll(_nodes, node => node.Growth[curves.Resource]);
-        if (!Array.Exists(left, growth => growth > 0))
+        if (snapshot.Policy.Mode == BalancerMode.Reactive)
             return;
-        for (var shard = 0; shard < state.Shards.Length; shard++)
+        curves.Outlook = new CostOutlook(curves.Costs, state.Shards, state.Grid, curves.IsFilled, addedScale);
+        if (!curves.IsFilled)
+            return;
+        var left = Array.ConvertAll(_nodes, node => node.Growth[curves.Resource]);
+        foreach (var shard in curves.Outlook.Changing)
         {
-            if (state.Shards[shard] is not { GrowthBytesPerSecond: > 0 and var growth, SizeBytes: > 0 and var size })
-                continue;
-            curves.Grow(shard, growth / size);
             foreach (var (node, _) in state.Replicas(shard))
-                left[node] -= scale * growth;
+            {
+                left[node] -= state.Shards[shard].GrowthBytesPerSecond;
+                if (curves.Resource == Resource.Memory && _nodes[node].HasBoundedMemory)
+                    curves.OffsetGrowth(node, shard);
+            }
         }
         for (var node = 0; node < left.Length; node++)
-            curves.AddBackground(node, 0, left[node]);
+            curves.AddBackground(node, 0, Math.Max(0, left[node]));
     }
 
     private ResourceCurves Fill(ResourceCurves curves, Func<int, double> backgroundOf)

@@ -20,14 +20,20 @@ internal sealed class ResourceCurves(
     // Node after node: its medians, then the sums of sigmas, then those of their squares.
     private readonly double[] _sums = new double[3 * grid.Times.Count * capacities.Length];
 
-    // In place of a shard's demand where the resource is filled: its size, in that of now.
-    private readonly Dictionary<int, double[]> _growing = [];
+    // The terms of the two role changes of an action, where their costs change.
+    private readonly double[] _first = new double[3 * grid.Times.Count];
+    private readonly double[] _second = new double[3 * grid.Times.Count];
+
+    // In place of a shard's demand where the resource is filled.
     private readonly double[] _ones = [.. Enumerable.Repeat(1.0, grid.Times.Count)];
     private readonly double[] _zeros = new double[grid.Times.Count];
 
     public Resource Resource => resource;
 
     public ShardCosts Costs => costs;
+
+    /// <summary>Null if the present costs are expected to stay. It must be set before any shard is counted.</summary>
+    public CostOutlook? Outlook { get; set; }
 
     public double Limit => limit;
 
@@ -54,28 +60,42 @@ internal sealed class ResourceCurves(
         TensorPrimitives.Max<double>(_sums.AsSpan(3 * node * _spans, _spans)) / capacities[node];
 
     /// <summary>What a replica takes of its node.</summary>
-    public double Amount(int shard, ReplicaRole role, int span) => costs.Of(shard, role) * Demand(shard)[span];
+    public double Amount(int shard, ReplicaRole role, int span) => Cost(shard, role, span) * Demand(shard)[span];
+
+    /// <summary>Of an op, or of a whole replica where the resource is filled.</summary>
+    public double Cost(int shard, ReplicaRole role, int span) =>
+        Outlook?.Changes(shard) == true ? Outlook.Of(shard, role, span) : costs.Of(shard, role);
 
     /// <summary>What no shard explains now; negative where their costs explain too much.</summary>
     public double Background(int node) => _backgrounds[node];
 
+    /// <summary>What no shard explains of the growth of all nodes together, per second.</summary>
+    public double BackgroundGrowth { get; private set; }
+
     public void AddBackground(int node, double amount, double growthPerSecond)
     {
+        BackgroundGrowth += growthPerSecond;
         _backgrounds[node] += amount;
         for (var span = 0; span < _spans; span++)
             _sums[(3 * node * _spans) + span] += amount + (growthPerSecond * grid.Times.End(span));
     }
 
-    /// <summary>To be told before the shard is counted anywhere.</summary>
-    public void Grow(int shard, double sharePerSecond) =>
-        _growing[shard] = [.. Enumerable.Range(0, _spans).Select(span => 1 + (sharePerSecond * grid.Times.End(span)))];
+    /// <summary>Offsets in the node's background whatever the size of one of its shards changes by.</summary>
+    public void OffsetGrowth(int node, int shard)
+    {
+        for (var span = 1; span < _spans; span++)
+        {
+            _sums[(3 * node * _spans) + span] -=
+                Cost(shard, ReplicaRole.Follower, span) - Cost(shard, ReplicaRole.Follower, 0);
+        }
+    }
 
     /// <summary>Counts a change as made from a span on.</summary>
     public void Apply(int node, RoleChange change, int span)
     {
-        var (linear, square) = Price(change);
-        var median = Demand(change.Shard);
-        var sigma = Doubt(change.Shard);
+        var terms = TermsOf(change, _first);
+        var (linear, square) = (terms.Linear, terms.Square);
+        ReadOnlySpan<double> median = terms.Median, sigma = terms.Sigma, other = terms.OtherSigma;
         var medians = _sums.AsSpan(3 * node * _spans, _spans);
         var sums = _sums.AsSpan(((3 * node) + 1) * _spans, _spans);
         var squares = _sums.AsSpan(((3 * node) + 2) * _spans, _spans);
@@ -85,30 +105,31 @@ internal sealed class ResourceCurves(
             var sigmas = new Vector<double>(sigma[i..]);
             (new Vector<double>(medians[i..]) + (linear * new Vector<double>(median[i..]))).CopyTo(medians[i..]);
             (new Vector<double>(sums[i..]) + (linear * sigmas)).CopyTo(sums[i..]);
-            (new Vector<double>(squares[i..]) + (square * sigmas * sigmas)).CopyTo(squares[i..]);
+            (new Vector<double>(squares[i..]) + (square * sigmas * new Vector<double>(other[i..])))
+                .CopyTo(squares[i..]);
         }
         for (; i < _spans; i++)
         {
             medians[i] += linear * median[i];
             sums[i] += linear * sigma[i];
-            squares[i] += square * sigma[i] * sigma[i];
+            squares[i] += square * sigma[i] * other[i];
         }
     }
 
     /// <summary>A node's load in the first spans, in fractions of its capacity, as a change would leave it.</summary>
     public void Read(in NodeChange change, Span<(double Median, double Spread)> loads)
     {
-        var (a, b) = (Price(change.First), Price(change.Second));
-        ReadOnlySpan<double> medianA = Demand(change.First.Shard), sigmaA = Doubt(change.First.Shard);
-        ReadOnlySpan<double> medianB = Demand(change.Second.Shard), sigmaB = Doubt(change.Second.Shard);
+        Terms a = TermsOf(change.First, _first), b = TermsOf(change.Second, _second);
+        ReadOnlySpan<double> medianA = a.Median, sigmaA = a.Sigma, otherA = a.OtherSigma;
+        ReadOnlySpan<double> medianB = b.Median, sigmaB = b.Sigma, otherB = b.OtherSigma;
         var sums = _sums.AsSpan(3 * change.Node * _spans, 3 * _spans);
         var (share, noiseShare) = (1 / capacities[change.Node], IsFilled ? 0 : grid.Noise);
         for (var i = 0; i < loads.Length; i++)
         {
             var median = double.MaxNative(0, sums[i] + (a.Linear * medianA[i]) + (b.Linear * medianB[i]));
             var sum = sums[_spans + i] + (a.Linear * sigmaA[i]) + (b.Linear * sigmaB[i]);
-            var squares = sums[(2 * _spans) + i] + (a.Square * sigmaA[i] * sigmaA[i])
-                + (b.Square * sigmaB[i] * sigmaB[i]);
+            var squares = sums[(2 * _spans) + i] + (a.Square * sigmaA[i] * otherA[i])
+                + (b.Square * sigmaB[i] * otherB[i]);
             var noise = double.MaxNative(noiseShare * median, Noise[change.Node]);
             var variance = double.Lerp(squares, sum * sum, grid.Correlations[i]) + (noise * noise);
             // Sums kept by addition and subtraction may end a hair below zero.
@@ -116,15 +137,45 @@ internal sealed class ResourceCurves(
         }
     }
 
-    /// <summary>The price afterwards less that before, and the same of their squares.</summary>
+    /// <summary>The present price afterwards less that before, and the same of their squares.</summary>
     public (double Linear, double Square) Price(RoleChange change)
     {
         var (before, after) = (costs.Of(change.Shard, change.Before), costs.Of(change.Shard, change.After));
         return (after - before, (after * after) - (before * before));
     }
 
-    private ReadOnlySpan<double> Demand(int shard) =>
-        shard < 0 ? _ones : IsFilled ? _growing.GetValueOrDefault(shard, _ones) : grid.Median(shard);
+    private Terms TermsOf(RoleChange change, double[] room)
+    {
+        var demand = Demand(change.Shard);
+        if (Outlook?.Changes(change.Shard) != true)
+        {
+            var sigma = IsFilled || change.Shard < 0 ? _zeros : grid.Sigma(change.Shard);
+            return new Terms(Price(change), demand, sigma, sigma);
+        }
+        var spread = IsFilled ? Outlook.SizeSpread(change.Shard) : grid.Sigma(change.Shard);
+        for (var span = 0; span < _spans; span++)
+        {
+            var before = Outlook.Of(change.Shard, change.Before, span);
+            var after = Outlook.Of(change.Shard, change.After, span);
+            room[span] = (after - before) * demand[span];
+            room[_spans + span] = (after - before) * spread[span];
+            room[(2 * _spans) + span] = (after + before) * spread[span];
+        }
+        return new Terms((1, 1), room, room.AsSpan(_spans), room.AsSpan(2 * _spans));
+    }
 
-    private ReadOnlySpan<double> Doubt(int shard) => IsFilled || shard < 0 ? _zeros : grid.Sigma(shard);
+    private ReadOnlySpan<double> Demand(int shard) => shard < 0 || IsFilled ? _ones : grid.Median(shard);
+
+    /// <summary>What a role change adds in each span: Linear × Median to the median, Linear × Sigma to the sum of the
+    /// sigmas, and Square × Sigma × OtherSigma to the sum of their squares.</summary>
+    private readonly ref struct Terms(
+        (double Linear, double Square) price, ReadOnlySpan<double> median, ReadOnlySpan<double> sigma,
+        ReadOnlySpan<double> otherSigma)
+    {
+        public double Linear { get; } = price.Linear;
+        public double Square { get; } = price.Square;
+        public ReadOnlySpan<double> Median { get; } = median;
+        public ReadOnlySpan<double> Sigma { get; } = sigma;
+        public ReadOnlySpan<double> OtherSigma { get; } = otherSigma;
+    }
 }

@@ -2,7 +2,8 @@ using System.Numerics.Tensors;
 
 namespace ShardStore.Balancer;
 
-/// <summary>What every shard takes of one resource, as leader and as follower.</summary>
+/// <summary>What every shard takes of one resource, as leader and as follower, at its present mix
+/// and size. <see cref="CostOutlook"/> has the later ones.</summary>
 internal sealed class ShardCosts
 {
     /// <summary>Attribution may correct the model by that factor either way; beyond it the sample is taken for a
@@ -13,13 +14,17 @@ internal sealed class ShardCosts
 
     private readonly double[] _leader;
     private readonly double[] _follower;
+    private readonly Func<ShardLoad, (double Leader, double Follower)> _price;
 
     private ShardCosts(ShardLoad[] shards, Func<ShardLoad, (double Leader, double Follower)> price)
     {
-        (_leader, _follower) = (new double[shards.Length], new double[shards.Length]);
+        (_leader, _follower, _price) = (new double[shards.Length], new double[shards.Length], price);
         for (var i = 0; i < shards.Length; i++)
             (_leader[i], _follower[i]) = price(shards[i]);
     }
+
+    /// <summary>What the costs have been scaled by.</summary>
+    public double Factor { get; private set; } = 1;
 
     /// <summary>Cores per op: the cost model at the shard's own mix of reads and writes, corrected by CPU that was
     /// attributed to it.</summary>
@@ -68,8 +73,11 @@ internal sealed class ShardCosts
     public double Of(int shard, ReplicaRole role) =>
         role == ReplicaRole.Leader ? _leader[shard] : role == ReplicaRole.Follower ? _follower[shard] : 0;
 
+    public (double Leader, double Follower) Unscaled(ShardLoad shard) => _price(shard);
+
     public void Scale(double factor)
     {
+        Factor *= factor;
         TensorPrimitives.Multiply(_leader, factor, _leader);
         TensorPrimitives.Multiply(_follower, factor, _follower);
     }

@@ -73,8 +73,11 @@ public sealed record NodeLoad
     /// <summary>See <see cref="SlowDisks"/>.</summary>
     public bool HasSlowDisk { get; init; }
 
-    /// <summary>What its used memory and disk space are expected to grow by each second.</summary>
+    /// <summary>What its used memory and disk space have grown by each second in the last minute.</summary>
     public ResourceAmounts Growth { get; init; }
+
+    /// <summary>Its stores reach their budget before its memory is full, and grow only on disk from there.</summary>
+    public bool HasBoundedMemory { get; init; }
 
     /// <summary>Cores that no shard explains, where <see cref="LoadCalibration"/> knows them; may be negative where the
     /// shards' costs explain too much. The planner takes it while the node settles after a move; else, and where it is

@@ -42,6 +42,14 @@ public sealed record ShardLoad
     /// <summary>Its part of the <see cref="NodeLoad.Growth"/> of each node that holds it.</summary>
     public double GrowthBytesPerSecond { get; init; }
 
+    /// <summary>How long that growth has lasted; see <see cref="RecentGrowth"/>.</summary>
+    public double GrowthSeconds { get; init; } = double.PositiveInfinity;
+
+    /// <summary>What profiles add to the forecast of its size; see <see cref="DataGrowth"/>.</summary>
+    public double DeclaredGrowthBytesPerSecond { get; init; }
+
+    public ShardLevels Levels { get; init; } = ShardLevels.None;
+
     /// <summary>The keys per second that its leader reads from disk.</summary>
     public double DiskReadsPerSecond { get; init; }
 
@@ -60,6 +68,8 @@ public sealed record ShardLoad
 
     /// <summary>Null if the shard must never be split or merged, nor its reads spread.</summary>
     public ShardLayout? Layout { get; init; }
+
+    internal RequestMix Mix => RequestMix.Of(Demand, WrittenBytesPerSecond);
 
     internal double PresentOps => LatelyOpsPerSecond ?? Demand.OpsPerSecond;
 }

@@ -131,6 +131,12 @@ public static class PolicyChecks
         {
             if (profile.Tenant is { } name && !policy.AllTenants().Any(tenant => tenant.Name == name))
                 throw new PolicyException($"$.profiles[{i}].tenant", $"'{name}' is not listed in tenants");
+            if (profile.DataGrowthPercentPerDay is not null
+                && policy.AllTenants().Any(tenant => tenant.Name == profile.Tenant && !tenant.HasDatabases))
+            {
+                throw new PolicyException($"$.profiles[{i}].dataGrowthPercentPerDay",
+                    $"the tenant '{profile.Tenant}' has no data of its own; list its databases, or name shards");
+            }
         }
     }
 }

@@ -35,14 +35,16 @@ public sealed class KnownUsage : IEquatable<KnownUsage>
     /// tags are not looked at.</summary>
     public static KnownUsage? Of(ImmutableArray<UsageProfile> profiles, int shard)
     {
-        var its = profiles.Where(p => p.Shards.Contains(shard)).Select(p => p with { Shards = [shard], Tag = null })
-            .ToArray();
+        var its = profiles.Where(p => p.AffectsRequests && p.Shards.Contains(shard))
+            .Select(p => p with { Shards = [shard], Tag = null }).ToArray();
         return its.Length > 0 ? new KnownUsage(its) : null;
     }
 
     /// <summary>Null where no profile names the tenant.</summary>
     public static KnownUsage? OfTenant(ImmutableArray<UsageProfile> profiles, string tenant) =>
-        profiles.Where(p => p.Tenant == tenant).ToArray() is [_, ..] its ? new KnownUsage(its) : null;
+        profiles.Where(p => p.AffectsRequests && p.Tenant == tenant).ToArray() is [_, ..] its
+            ? new KnownUsage(its)
+            : null;
 
     public bool Equals(KnownUsage? other) => _said == other?._said;
 

@@ -10,6 +10,8 @@ public static class ProfileChecks
     public const double FactorMax = 1000;
     public const double GrowthMin = -50;
     public const double GrowthMax = 100;
+    public const double DataGrowthMin = 0.001;
+    public const double DataGrowthMax = 1000;
 
     // Bounds on the work that a document can ask for at every change of the policy.
     private const int ProfilesMax = 256;
@@ -42,9 +44,16 @@ public static class ProfileChecks
     private static void CheckProfile(string path, UsageProfile profile)
     {
         CheckWhose(path, profile);
-        if (profile.GrowthPercentPerDay is null && profile.Windows.IsEmpty && profile.Events.IsEmpty)
+        if (!profile.AffectsRequests && profile.DataGrowthPercentPerDay is null)
         {
-            throw new PolicyException(path, "has no effect; set growthPercentPerDay, windows or events");
+            throw new PolicyException(
+                path, "has no effect; set growthPercentPerDay, dataGrowthPercentPerDay, windows or events");
+        }
+
+        if (profile.DataGrowthPercentPerDay is { } data && data is not (>= DataGrowthMin and <= DataGrowthMax))
+        {
+            throw new PolicyException(
+                $"{path}.dataGrowthPercentPerDay", $"{data} is out of range; use {DataGrowthMin} to {DataGrowthMax}");
         }
 
         if (profile.GrowthPercentPerDay is { } growth && !(growth is >= GrowthMin and <= GrowthMax))

@@ -78,6 +78,13 @@ internal static class ProfileConflicts
             throw new PolicyException($"$.profiles[{later}].growthPercentPerDay",
                 $"contradicts $.profiles[{earlier}].growthPercentPerDay; a load can have only one growth rate");
         }
+
+        if (earlier != later && profiles[earlier].DataGrowthPercentPerDay is not null
+            && profiles[later].DataGrowthPercentPerDay is not null)
+        {
+            throw new PolicyException($"$.profiles[{later}].dataGrowthPercentPerDay",
+                $"contradicts $.profiles[{earlier}].dataGrowthPercentPerDay; data can have only one growth rate");
+        }
     }
 
     private static void CheckOverlap(Entry[] earlier, Entry[] later)

@@ -19,11 +19,17 @@ public sealed record UsageProfile
     /// <summary>Growth of the load from day to day. Unit: percent. Null: nothing is said. Range -50–100.</summary>
     public double? GrowthPercentPerDay { get; init; }
 
+    /// <summary>The least growth of the stored data from day to day, in percent of its present size. Null: nothing is
+    /// said. Range 0.001–1000.</summary>
+    public double? DataGrowthPercentPerDay { get; init; }
+
     /// <summary>IANA name of the zone that windows, and events without an offset, are told in. Default UTC.</summary>
     public string TimeZone { get; init; } = "UTC";
 
     public ImmutableArray<UsageWindow> Windows { get; init; } = [];
     public ImmutableArray<UsageEvent> Events { get; init; } = [];
+
+    internal bool AffectsRequests => GrowthPercentPerDay is not null || !Windows.IsEmpty || !Events.IsEmpty;
 }
 
 /// <summary>A part of the day in which the load is usually another one.</summary>

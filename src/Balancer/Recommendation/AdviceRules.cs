@@ -39,7 +39,7 @@ internal static class AdviceRules
         ShardId? named = kind == AdviceKind.SpreadShard ? state.IdOf(shard) : null;
         // At the price of the node's biggest shard.
         var excessOps = Math.Max(0, outlook.PeakFraction - curves.Limit) * curves.Capacity(node)
-            / curves.Costs.Of(shard, state.HolderRole(shard, node));
+            / curves.Cost(shard, state.HolderRole(shard, node), span);
         return Of(kind, named, excessOps);
 
         Advice Of(AdviceKind what, ShardId? whose, double ops) => new(

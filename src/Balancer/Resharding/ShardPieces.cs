@@ -36,6 +36,8 @@ internal sealed record ShardPieces(ImmutableArray<int> Cuts, double[] Shares)
                 Layout = null,
                 SizeBytes = (long)(bytesShare * parent.SizeBytes),
                 GrowthBytesPerSecond = bytesShare * parent.GrowthBytesPerSecond,
+                DeclaredGrowthBytesPerSecond = bytesShare * parent.DeclaredGrowthBytesPerSecond,
+                Levels = parent.Levels with { SizeShare = bytesShare * parent.Levels.SizeShare },
                 Demand = new ShardDemand(share * reads, share * writes, share * bytes),
                 LatelyOpsPerSecond = share * parent.LatelyOpsPerSecond,
                 AttributedCpuCores = share * parent.AttributedCpuCores,

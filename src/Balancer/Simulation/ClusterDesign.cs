@@ -12,6 +12,10 @@ public sealed record ClusterDesign
     /// <summary>Used whatever clients ask. Unit: cores.</summary>
     public required double[] IdleCores { get; init; }
 
+    /// <summary>Each node's disk space, maxmemory, disk writes and network, where 0 is no limit. Empty: only the CPU is
+    /// limited.</summary>
+    public ResourceAmounts[] Capacities { get; init; } = [];
+
     /// <summary>Of each node; empty: all are in one without a name.</summary>
     public string[] Zones { get; init; } = [];
 
@@ -44,5 +48,13 @@ public readonly record struct ShardTraits(
     /// <summary>Key, value and protocol of an op.</summary>
     public const double BytesPerOp = 200;
 
-    public ShardDemand Demand(double ops) => new(ops * ReadShare, ops * (1 - ReadShare), ops * BytesPerOp);
+    /// <inheritdoc cref="RequestMix.Bytes"/>
+    public double Bytes { get; init; } = BytesPerOp;
+
+    /// <inheritdoc cref="RequestMix.WrittenBytes"/>
+    public double WrittenBytes { get; init; }
+
+    public RequestMix Mix => new(1 - ReadShare, Bytes, WrittenBytes);
+
+    public ShardDemand Demand(double ops) => new(ops * ReadShare, ops * (1 - ReadShare), ops * Bytes);
 }

@@ -16,6 +16,9 @@ public static class ClusterDraw
     private const double WriteCpuSeconds = 60e-6;
     private const double FollowerWriteCpuSeconds = 35e-6;
 
+    /// <summary>Unit: CPU seconds. A leader passes a written byte on as well.</summary>
+    private const double LeaderByteSeconds = 4e-9, FollowerByteSeconds = 1.5e-9;
+
     /// <summary>Deviation of the logarithm of what an op costs: values and commands differ from shard to shard.
     /// </summary>
     private const double CostSpread = 0.2;
@@ -73,6 +76,27 @@ public static class ClusterDraw
             SlotsPerShard = Math.Max(1, Slots / shards.Length),
             Placement = Deal(demand.Shards, rules, seed),
         };
+    }
+
+    /// <summary>The shard under another mix. It stays as much dearer or cheaper than the average shard as it is.
+    /// </summary>
+    internal static ShardTraits With(ShardTraits shard, RequestMix mix)
+    {
+        var factor = shard.LeaderCoresPerOp / Leader(shard.Mix);
+        return shard with
+        {
+            ReadShare = 1 - mix.WriteShare,
+            Bytes = mix.Bytes,
+            WrittenBytes = mix.WrittenBytes,
+            LeaderCoresPerOp = factor * Leader(mix),
+            FollowerCoresPerOp =
+                Math.Max(0, shard.FollowerCoresPerOp + (factor * (Follower(mix) - Follower(shard.Mix)))),
+        };
+
+        static double Leader(RequestMix of) => LeaderCost(1 - of.WriteShare) + (LeaderByteSeconds * of.Bytes);
+
+        static double Follower(RequestMix of) =>
+            FollowerCost(1 - of.WriteShare) + (FollowerByteSeconds * of.WrittenBytes);
     }
 
     private static double LeaderCost(double reads) => (reads * ReadCpuSeconds) + ((1 - reads) * WriteCpuSeconds);

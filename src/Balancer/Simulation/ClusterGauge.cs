@@ -16,7 +16,7 @@ internal sealed class ClusterGauge(ClusterDesign design, SimulatedPlacement plac
     /// <summary>The same of the CPU attributed to a shard.</summary>
     private const double AttributionNoise = 0.05;
 
-    /// <summary>Memory and disk are no object here: a share that limits nothing.</summary>
+    /// <summary>Memory is no object here: a share that limits nothing.</summary>
     private const double OtherShare = 0.2;
 
     /// <summary>Costs change slowly, and solving for them takes as long as a decision.</summary>
@@ -84,9 +84,14 @@ internal sealed class ClusterGauge(ClusterDesign design, SimulatedPlacement plac
         State = placement.State(node),
         IsLeaving = placement.IsLeaving(node),
         SilentSeconds = placement.SilentSeconds(node),
-        Utilization = new ResourceFractions(share, OtherShare, 0, 0),
-        Used = new ResourceAmounts(share * design.CapacityCores[node], 0, 0, 0),
+        Utilization = new ResourceFractions(share, OtherShare, DiskShare(node), 0),
+        Used = _loads.Others(node) with { CpuCores = share * design.CapacityCores[node] },
+        Capacity = design.Capacities.ElementAtOrDefault(node),
     };
+
+    private double DiskShare(int node) => design.Capacities.ElementAtOrDefault(node).DiskBytes is > 0 and var bytes
+        ? _loads.Others(node).DiskBytes / bytes
+        : 0;
 
     private ImmutableArray<ShardLoad> Shards(
         double[] ops, int tick, ImmutableArray<QuantileForecast>? forecasts)
@@ -104,6 +109,7 @@ internal sealed class ClusterGauge(ClusterDesign design, SimulatedPlacement plac
                 DeliberateMoves = placement.DeliberateMoves(shard),
                 SizeBytes = traits.SizeBytes,
                 Demand = traits.Demand(ops[shard]),
+                WrittenBytesPerSecond = ops[shard] * traits.WrittenBytes,
                 AttributedCpuCores = ops[shard] * traits.LeaderCoresPerOp
                     * Math.Max(0, 1 + (AttributionNoise * SeededDraw.Normal(draw))),
                 Forecast = forecasts?[shard],

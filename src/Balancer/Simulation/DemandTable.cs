@@ -67,29 +67,18 @@ public sealed class DemandTable
     /// <summary>What operators know of the shards' demand, by shard; empty: nothing.</summary>
     public IReadOnlyList<KnownUsage?> Known { get; init; } = [];
 
+    /// <summary>Null if every shard keeps its mix of requests and its size.</summary>
+    public ShardChanges? Changes { get; init; }
+
     /// <summary>The same demand in ticks of another length.</summary>
     /// <param name="seconds">About so long; a step is a whole number of ticks.</param>
-    public DemandTable WithTicksOf(double seconds) => new(
-        Name, _points, HistorySteps, StepSeconds, _factor)
-    {
-        SeasonSteps = SeasonSteps,
-        FirstStep = FirstStep,
-        TicksPerStep = Math.Max(1, (int)Math.Round(StepSeconds / seconds)),
-        Jitter = Jitter,
-        JitterSeed = JitterSeed,
-        Known = Known,
-    };
+    public DemandTable WithTicksOf(double seconds) =>
+        Copy(_factor, Math.Max(1, (int)Math.Round(StepSeconds / seconds)), Changes);
 
     /// <summary>The same demand, all of it times a factor.</summary>
-    public DemandTable Scaled(double factor) => new(Name, _points, HistorySteps, StepSeconds, _factor * factor)
-    {
-        SeasonSteps = SeasonSteps,
-        FirstStep = FirstStep,
-        TicksPerStep = TicksPerStep,
-        Jitter = Jitter,
-        JitterSeed = JitterSeed,
-        Known = Known,
-    };
+    public DemandTable Scaled(double factor) => Copy(_factor * factor, TicksPerStep, Changes);
+
+    public DemandTable With(ShardChanges? changes) => Copy(_factor, TicksPerStep, changes);
 
     /// <summary>Demand at the start of a step, on the line. Unit: ops/s.</summary>
     internal double Point(int shard, int step) => Scale(_points[shard][step]);
@@ -155,6 +144,18 @@ public sealed class DemandTable
 
         return (sum / (ScoredSteps + 1), max);
     }
+
+    private DemandTable Copy(double factor, int ticksPerStep, ShardChanges? changes) => new(
+        Name, _points, HistorySteps, StepSeconds, factor)
+    {
+        SeasonSteps = SeasonSteps,
+        FirstStep = FirstStep,
+        TicksPerStep = ticksPerStep,
+        Jitter = Jitter,
+        JitterSeed = JitterSeed,
+        Known = Known,
+        Changes = changes,
+    };
 
     private float Scale(float point) => (float)(point * _factor);
 

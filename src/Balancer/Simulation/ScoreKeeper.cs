@@ -4,7 +4,7 @@ namespace ShardStore.Balancer.Simulation;
 
 /// <summary>Adds up a run, tick by tick. Work beyond a node's capacity waits and is done later; clients do not wait for
 /// ever, so the backlog has an end.</summary>
-internal sealed class ScoreKeeper(ClusterDesign design, double threshold)
+internal sealed class ScoreKeeper(ClusterDesign design, double threshold, double fillMax = 1)
 {
     /// <summary>Most work that waits at a node: after so long clients have given up. Unit: seconds of all its cores.
     /// </summary>
@@ -27,7 +27,7 @@ internal sealed class ScoreKeeper(ClusterDesign design, double threshold)
             var utilization = loads.Cores[node] / design.CapacityCores[node];
             _nodeSeconds += placement.IsInService(node) ? seconds : 0;
             _highest = Math.Max(_highest, utilization);
-            var isOver = utilization > threshold;
+            var isOver = utilization > threshold || loads.ExceedsOtherLimit(node, threshold, fillMax);
             _breachSeconds += isOver ? seconds : 0;
             _breaches += isOver && !_isOver[node] ? 1 : 0;
             _isOver[node] = isOver;

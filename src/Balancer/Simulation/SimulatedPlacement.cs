@@ -36,7 +36,12 @@ internal sealed class SimulatedPlacement
 
     public bool AnyLeaving { get; private set; }
 
+    /// <summary>Retired shards count too.</summary>
+    public int Shards => _traits.Count;
+
     public ShardTraits Traits(int shard) => _traits[shard];
+
+    public void Change(int shard, ShardTraits traits) => _traits[shard] = traits;
 
     /// <summary>Empty for a shard that a split or merge has retired.</summary>
     public ImmutableArray<ShardReplica> Replicas(int shard) => _replicas[shard];

@@ -32,6 +32,10 @@ internal sealed class SimulatedResharding(ClusterDesign design, SimulatedPlaceme
         forecasts is not { } roots ? null : roots.AddRange(_slots.Skip(roots.Length)
             .Select(slots => ShardPieces.Scale(roots[slots.Root], slots.Share)));
 
+    /// <summary>The original shard that a shard is a piece of, and its share of that shard's data.</summary>
+    public (int Root, double BytesShare) OriginOf(int shard) =>
+        (_slots[shard].Root, (double)_slots[shard].Layout.Slots / design.SlotsPerShard);
+
     /// <summary>Adds what the planner needs to know about slots.</summary>
     public ClusterSnapshot Describe(ClusterSnapshot snapshot, long nowMs) => snapshot with
     {

@@ -22,4 +22,12 @@ internal sealed record TickDemand
 
     /// <summary>The same in the one before: what is known when it starts.</summary>
     public required double[] OpsBefore { get; init; }
+
+    /// <summary>How much of its step has passed at its end.</summary>
+    public double StepPart { get; init; }
+
+    public ShardChanges? Changes { get; init; }
+
+    /// <summary>What the lane is told about those changes, for each of the original shards. Null: nothing.</summary>
+    public IReadOnlyList<ShardLevels>? Levels { get; init; }
 }

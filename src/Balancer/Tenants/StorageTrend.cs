@@ -6,7 +6,7 @@ public readonly record struct StorageTrend(double BytesPerSecond, double ReachSe
     private const int SamplesMin = 7;
 
     /// <summary>A trend is continued for this many times as long as it has lasted.</summary>
-    private const double ReachFactor = 12;
+    internal const double ReachFactor = 12;
 
     /// <summary>The growth is that of the slower half of the window, so that a single import is not a trend. Returns
     /// null if there are too few samples.</summary>
@@ -19,7 +19,7 @@ public readonly record struct StorageTrend(double BytesPerSecond, double ReachSe
             return null;
         var (first, middle, last) = (known[0], known[known.Length / 2], known[^1]);
         return new StorageTrend(
-            MinMagnitude(Slope(first, middle), Slope(middle, last)),
+            Slower(Slope(first, middle), Slope(middle, last)),
             ReachFactor * (last.Index - first.Index) * stepSeconds);
 
         double Slope((int Index, float Item) from, (int Index, float Item) to) =>
@@ -30,6 +30,7 @@ public readonly record struct StorageTrend(double BytesPerSecond, double ReachSe
     public double? SecondsToGrow(double bytes) =>
         BytesPerSecond > 0 && bytes / BytesPerSecond <= ReachSeconds ? bytes / BytesPerSecond : null;
 
-    private static double MinMagnitude(double one, double other) =>
+    /// <summary>Changes in opposite directions are no trend.</summary>
+    internal static double Slower(double one, double other) =>
         one * other > 0 ? Math.MinMagnitude(one, other) : 0;
 }

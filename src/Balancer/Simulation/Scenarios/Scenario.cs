@@ -23,6 +23,9 @@ public sealed class Scenario
     /// <summary>What it is, for people.</summary>
     public string Text { get; }
 
+    /// <summary>Lets the drawn shards change their mix or size over time, and adapts the cluster to that.</summary>
+    internal Func<ClusterDesign, DemandTable, (ClusterDesign, ShardChanges)>? Changes { get; init; }
+
     /// <summary>Steps that a run of that size takes.</summary>
     public static int Rounds(ScenarioSize size) => (size.Days * ScenarioDemand.DaySteps)
         + ShardForecasts.RunInRounds(size.Shards, ScenarioDemand.HistoryDays * ScenarioDemand.DaySteps);
@@ -37,6 +40,12 @@ public sealed class Scenario
         var raw = new ScenarioDemand(_shape, size.Shards, size.Days, (ulong)seed).Build(Name);
         var demand = ClusterDraw.Scale(raw, changed);
         var design = ClusterDraw.Of(demand, changed, (ulong)seed);
+        if (Changes is not null)
+        {
+            (design, var changes) = Changes(design, demand);
+            demand = demand.With(changes);
+        }
+
         var events = _events(demand.HistorySteps)
             .Where(happened => happened.Step < demand.Steps && happened.Node < design.Nodes);
         return new SimulationCase(demand, [new SimulatedCluster(design, policy, [.. events])], [seed]);

@@ -29,6 +29,10 @@ public static class ScenarioCatalog
 
     private static IEnumerable<Scenario> Changing() =>
     [
+        new("large-writes", "a constant request rate, and six groups of shards that take turns at large writes",
+            s_flat, DailyChanges.RulesForLargeWrites) { Changes = DailyChanges.LargeWrites },
+        new("queues", "six groups of shards that take turns at filling and draining, on disks with little room",
+            s_flat, rules => rules with { SizeSpread = 0.2 }) { Changes = DailyChanges.Queues },
         new("growth", "the load on a quarter of the shards grows by 8 % a day", s_day with { GrowthPerDay = 0.08 }),
         new("ramp", "the load on a fifth of the shards triples within hours",
             s_flat with { RampShare = 0.2 }),
