@@ -10,11 +10,15 @@ public sealed record CostErrors(double Read, double Write, double FollowerWrite,
     /// off and the other makes up for it. Unit: CPU seconds squared.</summary>
     public double ReadWriteCovariance { get; init; }
 
+    public double Forward { get; init; }
+    public double FollowerRead { get; init; }
+    public double Transaction { get; init; }
+
     /// <summary>Of <see cref="CostModel.LeaderCores"/>. Unit: cores.</summary>
     public double LeaderCores(ShardDemand demand)
     {
-        var (reads, writes) = (demand.ReadsPerSecond * Read, demand.WritesPerSecond * Write);
-        var together = 2 * demand.ReadsPerSecond * demand.WritesPerSecond * ReadWriteCovariance;
+        var (reads, writes) = (demand.LeaderReadsPerSecond * Read, demand.WritesPerSecond * Write);
+        var together = 2 * demand.LeaderReadsPerSecond * demand.WritesPerSecond * ReadWriteCovariance;
         return Math.Sqrt(Math.Max(0, (reads * reads) + (writes * writes) + together));
     }
 }

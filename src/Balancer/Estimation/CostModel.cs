@@ -1,7 +1,8 @@
 namespace ShardStore.Balancer;
 
 /// <summary>Demand → CPU. Linear on purpose: few samples fit it, and a wrong model fails visibly.
-/// Leaders pay for reads and writes, followers for writes only. Units: CPU seconds an operation, cores.</summary>
+/// Leaders pay for reads and writes, followers for writes, and each node for its <see cref="EntryLoad"/>.
+/// Units: CPU seconds an operation, cores.</summary>
 public sealed record CostModel
 {
     /// <summary>Before anything is measured: 20 µs a read, 50 µs a write, 30 µs a replicated write on a follower.
@@ -11,6 +12,14 @@ public sealed record CostModel
     public double ReadCpuSeconds { get; init; } = 20e-6;
     public double WriteCpuSeconds { get; init; } = 50e-6;
     public double FollowerWriteCpuSeconds { get; init; } = 30e-6;
+
+    /// <summary>What the client's node pays for a request that it forwards, in addition to the leader.</summary>
+    public double ForwardCpuSeconds { get; init; } = 20e-6;
+
+    public double FollowerReadCpuSeconds { get; init; } = 20e-6;
+
+    /// <summary>The coordination of a request across shards, without the forwarding of its steps.</summary>
+    public double TransactionCpuSeconds { get; init; } = 50e-6;
 
     /// <summary>Cores that a node uses with no demand at all.</summary>
     public double IdleCores { get; init; }
@@ -22,7 +31,11 @@ public sealed record CostModel
     public CostErrors? Errors { get; init; }
 
     public double LeaderCores(ShardDemand demand) =>
-        (demand.ReadsPerSecond * ReadCpuSeconds) + (demand.WritesPerSecond * WriteCpuSeconds);
+        (demand.LeaderReadsPerSecond * ReadCpuSeconds) + (demand.WritesPerSecond * WriteCpuSeconds);
 
     public double FollowerCores(ShardDemand demand) => demand.WritesPerSecond * FollowerWriteCpuSeconds;
+
+    public double EntryCores(EntryLoad entry) => (entry.ForwardedPerSecond * ForwardCpuSeconds)
+        + (entry.FollowerReadsPerSecond * FollowerReadCpuSeconds)
+        + (entry.TransactionsPerSecond * TransactionCpuSeconds);
 }

@@ -2,25 +2,22 @@ using ShardStore.Balancer.Forecasting;
 
 namespace ShardStore.Balancer;
 
-/// <summary>One node's minute: what it served and the cores it took.</summary>
-public readonly record struct CostSample(
-    double ReadsPerSecond, double LeaderWritesPerSecond, double FollowerWritesPerSecond, double CpuCores);
-
 /// <summary>Fits a <see cref="CostModel"/> online: least squares of node CPU on reads, writes, what a leader pays for a
-/// write beyond what a follower does, and a constant, all ≥ 0, pulled towards the prior by a ridge so that a direction
-/// no sample has shown keeps its prior. A leader does what a follower does, and more: by samples alone leading could
-/// look cheaper than following where few nodes stand still for hours, and leaderships went to full nodes.
+/// write beyond what a follower does, a constant, and the three kinds of work in an <see cref="EntryLoad"/>.
+/// All are ≥ 0, and a ridge pulls them towards the prior, so that a direction no sample has shown keeps its prior.
+/// A leader does what a follower does, and more: by samples alone leading could look cheaper than following where few
+/// nodes stand still for hours, and leaderships went to full nodes.
 /// Old samples fade, so a new build or machine is learnt; those of the first minutes fade soonest, since a
 /// process that starts compiles, which no demand explains. For the same reason a node that serves next to nothing has
 /// little say: where all others are asked for the same, it alone would tell idle work from the price of an op. Holds a
-/// 4×4 matrix, whatever the number of samples.
+/// 7×7 matrix, whatever the number of samples.
 /// Solved by coordinate descent, which keeps coefficients from going negative. Errors are those of ridge regression
 /// with the residual's variance (Hoerl and Kennard 1970, sec. 4).</summary>
 /// <param name="halfLifeSamples">Samples after which one counts half. While there were fewer than four times as many it
 /// is a quarter of them.</param>
 public sealed class CostModelFit(double halfLifeSamples = 2000)
 {
-    private const int Terms = 4;
+    private const int Terms = 7;
     private const int SweepsMax = 1000;
 
     private const double HalfLifeParts = 4;
@@ -38,7 +35,7 @@ public sealed class CostModelFit(double halfLifeSamples = 2000)
     /// it decides only where the samples leave a direction open (no reads seen yet, reads and writes always in the same
     /// ratio): a few seconds at a hundred ops a second outweigh it, so that ops of a millisecond are learnt too.
     /// </summary>
-    private static readonly double[] s_priorPull = [3e-6, 3e-6, 3e-6, 3e-3];
+    private static readonly double[] s_priorPull = [3e-6, 3e-6, 3e-6, 3e-3, 3e-6, 3e-6, 3e-6];
 
     /// <summary>Ops/s that bring a coefficient's feature to about one, so that the ridge treats all terms alike.
     /// </summary>
@@ -60,6 +57,8 @@ public sealed class CostModelFit(double halfLifeSamples = 2000)
         [
             sample.ReadsPerSecond / OpsScale, sample.LeaderWritesPerSecond / OpsScale,
             (sample.LeaderWritesPerSecond + sample.FollowerWritesPerSecond) / OpsScale, 1,
+            sample.Entry.ForwardedPerSecond / OpsScale, sample.Entry.FollowerReadsPerSecond / OpsScale,
+            sample.Entry.TransactionsPerSecond / OpsScale,
         ];
         if (!double.IsFinite(sample.CpuCores) || sample.CpuCores < 0 || sample.FollowerWritesPerSecond < 0
             || Array.Exists(features, value => !double.IsFinite(value) || value < 0))
@@ -68,7 +67,7 @@ public sealed class CostModelFit(double halfLifeSamples = 2000)
         }
         _samples++;
         var fade = Math.Pow(0.5, 1 / Math.Min(halfLifeSamples, Math.Max(HalfLifeMin, _samples / HalfLifeParts)));
-        var load = features[0] + features[2];
+        var load = features[0] + features[2] + features[4] + features[5];
         _served = ((_served.Load * fade) + load, (_served.Samples * fade) + 1);
         var say = SayOf(load);
         _weight = (_weight * fade) + say;
@@ -88,7 +87,8 @@ public sealed class CostModelFit(double halfLifeSamples = 2000)
         double[] start =
         [
             prior.ReadCpuSeconds * OpsScale, (prior.WriteCpuSeconds - prior.FollowerWriteCpuSeconds) * OpsScale,
-            prior.FollowerWriteCpuSeconds * OpsScale, prior.IdleCores,
+            prior.FollowerWriteCpuSeconds * OpsScale, prior.IdleCores, prior.ForwardCpuSeconds * OpsScale,
+            prior.FollowerReadCpuSeconds * OpsScale, prior.TransactionCpuSeconds * OpsScale,
         ];
         var solved = Descend(start);
         return new CostModel
@@ -97,6 +97,9 @@ public sealed class CostModelFit(double halfLifeSamples = 2000)
             WriteCpuSeconds = (solved[1] + solved[2]) / OpsScale,
             FollowerWriteCpuSeconds = solved[2] / OpsScale,
             IdleCores = solved[3],
+            ForwardCpuSeconds = solved[4] / OpsScale,
+            FollowerReadCpuSeconds = solved[5] / OpsScale,
+            TransactionCpuSeconds = solved[6] / OpsScale,
             SampleWeight = _weight,
             Errors = ErrorsOf(solved),
         };
@@ -140,6 +143,9 @@ public sealed class CostModelFit(double halfLifeSamples = 2000)
             Math.Sqrt(inverse[3, 3]), Math.Sqrt(variance))
         {
             ReadWriteCovariance = (inverse[0, 1] + inverse[0, 2]) / (OpsScale * OpsScale),
+            Forward = Math.Sqrt(inverse[4, 4]) / OpsScale,
+            FollowerRead = Math.Sqrt(inverse[5, 5]) / OpsScale,
+            Transaction = Math.Sqrt(inverse[6, 6]) / OpsScale,
         };
     }
 

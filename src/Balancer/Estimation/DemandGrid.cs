@@ -15,6 +15,9 @@ internal sealed class DemandGrid
     private readonly double[] _values;
     private readonly bool[] _trusted;
     private readonly int _spans;
+    private readonly DemandCorrection[] _corrections;
+    private readonly ForecastReader? _reader;
+    private readonly DemandSigns[] _signs;
 
     /// <param name="snapshot">Whose policy and corrections count.</param>
     /// <param name="shards">Its shards, in the order of the grid.</param>
@@ -35,26 +38,22 @@ internal sealed class DemandGrid
             .. Enumerable.Range(1, _spans - 1).Select(at => Math.Max(Times.Middle(at), half + snapshot.DelaySeconds)),
         ];
         Seconds = seconds;
-        var corrections = Array.ConvertAll(seconds, at => DemandCorrection.At(snapshot.Corrections, at - seconds[0]));
-        Correlations = Array.ConvertAll(corrections, correction => correction.Correlation);
-        var reader = new ForecastReader(seconds);
-        Span<DemandSigns> signs = stackalloc DemandSigns[_spans];
+        _corrections = Array.ConvertAll(seconds, at => DemandCorrection.At(snapshot.Corrections, at - seconds[0]));
+        Correlations = Array.ConvertAll(_corrections, correction => correction.Correlation);
+        (_reader, _signs) = (looksAhead ? new ForecastReader(seconds) : null, new DemandSigns[_spans]);
         bool? isOneGuess = null;
         for (var shard = 0; shard < shards.Length; shard++)
         {
             var load = shards[shard];
             var values = _values.AsSpan(2 * shard * _spans, 2 * _spans);
-            _trusted[shard] = looksAhead && reader.TryRead(load, signs);
+            _trusted[shard] = TryRead(load.Forecast, load.PresentOps, load.Drift, values);
             if (_trusted[shard])
-                isOneGuess = isOneGuess != false && load.Forecast!.IsOneGuess;
-            values[.._spans].Fill(_trusted[shard] ? load.PresentOps : load.Demand.OpsPerSecond);
-            values[_spans..].Clear();
-            var drift = reader.IsCertain ? default : load.Drift;
-            for (var span = 1; _trusted[shard] && span < _spans; span++)
             {
-                values[span] = corrections[span].Median(signs[span], drift);
-                values[_spans + span] = corrections[span].Spread * signs[span].Doubt;
+                isOneGuess = isOneGuess != false && load.Forecast!.IsOneGuess;
+                continue;
             }
+            values[.._spans].Fill(load.Demand.OpsPerSecond);
+            values[_spans..].Clear();
         }
         IsOneGuess = isOneGuess == true;
     }
@@ -80,6 +79,21 @@ internal sealed class DemandGrid
 
     /// <summary>False where the values only repeat the present.</summary>
     public bool IsTrusted(int shard) => _trusted[shard];
+
+    /// <summary>Writes the medians and then the sigmas of any rate whose present value is <paramref name="now"/>.
+    /// Returns false, and writes nothing, if there is no forecast to act on.</summary>
+    public bool TryRead(QuantileForecast? forecast, double now, DemandDrift drift, Span<double> values)
+    {
+        if (_reader is null || !_reader.TryRead(forecast, now, _signs))
+            return false;
+        (values[0], values[_spans]) = (now, 0);
+        for (var span = 1; span < _spans; span++)
+        {
+            values[span] = _corrections[span].Median(_signs[span], _reader.IsCertain ? default : drift);
+            values[_spans + span] = _corrections[span].Spread * _signs[span].Doubt;
+        }
+        return true;
+    }
 
     private static double FinestStep(ShardLoad[] shards)
     {

@@ -32,13 +32,16 @@ internal sealed class ForecastReader(double[] seconds)
     public bool IsCertain { get; private set; }
 
     /// <summary>False where the shard has no forecast to act on.</summary>
-    public bool TryRead(ShardLoad shard, Span<DemandSigns> signs)
+    public bool TryRead(ShardLoad shard, Span<DemandSigns> signs) => TryRead(shard.Forecast, shard.PresentOps, signs);
+
+    /// <summary>The same for any rate, whose present value is <paramref name="now"/>.</summary>
+    public bool TryRead(QuantileForecast? forecast, double now, Span<DemandSigns> signs)
     {
-        if (shard.Forecast is not { State: not ForecastState.NotEnoughHistory, Steps: > 0, StepSeconds: > 0 } forecast)
+        if (forecast is not { State: not ForecastState.NotEnoughHistory, Steps: > 0, StepSeconds: > 0 })
             return false;
         Locate(forecast);
         var (middle, upper, sigmas) = _columns;
-        var (values, now) = (forecast.Values, shard.PresentOps);
+        var values = forecast.Values;
         var expected = _places[0].Read(values, middle);
         // At half the pace that was measured: an error that stays costs an overload, one that goes a transfer.
         var passing = -Math.Log(Math.Max(forecast.ErrorLeft, ErrorLeftMin)) / (2 * QuantileForecast.ErrorLeftSteps);

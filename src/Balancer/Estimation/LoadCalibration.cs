@@ -33,6 +33,7 @@ public sealed class LoadCalibration(int latelySamples = 0)
     // By work and not by op, so that a shard's price follows a change of its mix at once.
     private readonly ShardTable<FadingSum> _coresPerWork = new();
     private readonly Dictionary<NodeId, Queue<double>> _unexplained = [];
+    private readonly Dictionary<NodeId, FadingSum> _coresPerEntry = [];
     private FadingSum _lift;
     private FadingSum _scale;
 
@@ -40,9 +41,7 @@ public sealed class LoadCalibration(int latelySamples = 0)
     /// that second.</summary>
     public void Observe(ClusterSnapshot snapshot)
     {
-        var nodes = new NodeIndex(snapshot.Nodes.AsSpan());
-        for (var i = 0; i < snapshot.Nodes.Length; i++)
-            nodes.TryAdd(snapshot.Nodes[i].Id, i);
+        var nodes = NodeIndex.Of(snapshot.Nodes.AsSpan());
         // A founding member that has yet to report itself holds shards, but its CPU is not known.
         if (!AllHoldersKnown(snapshot, nodes))
             return;
@@ -54,13 +53,21 @@ public sealed class LoadCalibration(int latelySamples = 0)
             var shard = snapshot.Shards[i];
             if (shard.AttributedCpuCores is not { } cores || shard.Demand.OpsPerSecond < OpsMin)
                 continue;
+            // A node that is starting runs code that is not optimized yet.
+            if (sums[i].Ratio is not null && nodes.TryFind(shard.Leader, out var at) && snapshot.Nodes[at].IsStarting)
+                continue;
             sums[i].Add(cores, RequestMix.WorkOf(shard.Demand));
             attributed += cores;
             served = new ShardDemand(
-                served.ReadsPerSecond + shard.Demand.ReadsPerSecond,
+                served.ReadsPerSecond + shard.Demand.LeaderReadsPerSecond,
                 served.WritesPerSecond + shard.Demand.WritesPerSecond, 0);
         }
         _lift.Add(Believed(snapshot.Costs, served, attributed), attributed);
+        foreach (var node in snapshot.Nodes.Where(node => node.Entry.RequestsPerSecond >= OpsMin))
+        {
+            CollectionsMarshal.GetValueRefOrAddDefault(_coresPerEntry, node.Id, out _)
+                .Add(snapshot.Costs.EntryCores(node.Entry), node.Entry.RequestsPerSecond);
+        }
         AddUnexplained(snapshot, nodes);
     }
 
@@ -81,6 +88,7 @@ public sealed class LoadCalibration(int latelySamples = 0)
                     BackgroundCores = backgrounds[i] ?? 0,
                     LatelyUnexplainedCores = latelySamples > 0 ? MedianOf(node.Id, latelySamples) : null,
                     NoiseCores = latelySamples > 0 ? NoiseOf(node.Id) : 0,
+                    Entry = node.Entry with { CoresPerRequest = Scale * CoresPerEntry(node.Id) },
                 })]
                 : snapshot.Nodes,
             Shards = Priced(snapshot.Shards, isKnown ? Scale : 1),
@@ -124,6 +132,8 @@ public sealed class LoadCalibration(int latelySamples = 0)
             ? coresPerWork * factor * RequestMix.WorkOf(shard.Demand)
             : shard.AttributedCpuCores;
 
+    private double? CoresPerEntry(NodeId node) => _coresPerEntry.GetValueOrDefault(node).Ratio;
+
     private double? Background(NodeId node) =>
         _unexplained.TryGetValue(node, out var samples) && samples.Count >= BackgroundSamplesMin
             ? MedianOf(node, BackgroundSamples) : null;
@@ -145,8 +155,9 @@ public sealed class LoadCalibration(int latelySamples = 0)
 
     private void AddUnexplained(ClusterSnapshot snapshot, NodeIndex nodes)
     {
-        var explained = new double[snapshot.Nodes.Length];
-        var (lift, costs) = (Lift, ShardCosts.Plausible(snapshot.Costs, snapshot.Shards.AsSpan()));
+        double[] explained =
+            [.. snapshot.Nodes.Select(node => (CoresPerEntry(node.Id) ?? 0) * node.Entry.RequestsPerSecond)];
+        var (lift, costs) = (Lift, snapshot.Costs);
         for (var i = 0; i < snapshot.Shards.Length; i++)
         {
             var shard = snapshot.Shards[i];
@@ -168,8 +179,8 @@ public sealed class LoadCalibration(int latelySamples = 0)
         _scale.Add(used, modelled);
         for (var node = 0; node < explained.Length; node++)
         {
-            if (snapshot.Nodes[node].Used.CpuCores is > 0 and var cores)
-                AddUnexplained(snapshot.Nodes[node].Id, cores - (Scale * explained[node]));
+            if (snapshot.Nodes[node] is { Used.CpuCores: > 0 and var cores } load)
+                AddUnexplained(load.Id, load.Lasting(cores - (Scale * explained[node]), costs));
         }
     }
 
@@ -199,5 +210,7 @@ public sealed class LoadCalibration(int latelySamples = 0)
     {
         foreach (var gone in _unexplained.Keys.Where(node => !nodes.TryFind(node, out _)).ToArray())
             _unexplained.Remove(gone);
+        foreach (var gone in _coresPerEntry.Keys.Where(node => !nodes.TryFind(node, out _)).ToArray())
+            _coresPerEntry.Remove(gone);
     }
 }

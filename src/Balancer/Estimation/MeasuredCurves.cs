@@ -47,15 +47,24 @@ internal sealed class MeasuredCurves(ClusterSnapshot snapshot, PlanState state, 
             Noise = Array.ConvertAll(_nodes, node => node.NoiseCores),
         };
         var modelled = Modelled(curves);
+        var entry = state.Entries.IsEmpty ? null : new EntryCosts(state, snapshot.Costs);
+        for (var node = 0; entry is not null && node < _nodes.Length; node++)
+            modelled[node] += entry.PerRequest(node) * state.Entries.Median(node)[0];
         // Known over many seconds: then the costs have been brought into line with it too.
         var isKnown = Array.TrueForAll(_nodes, node => node.BackgroundCores is not null);
         // Only down: what is measured beyond the model belongs to no shard.
         var scale = isKnown ? 1 : Math.Clamp(Ratio(modelled, UsedCores), 0.02, 1);
         costs.Scale(scale);
         LookAhead(curves, scale);
-        return Fill(curves, node => Math.Max(
-            BackgroundCores(_nodes[node], scale * modelled[node], isKnown),
+        Fill(curves, node => Math.Max(
+            _nodes[node].Lasting(BackgroundCores(_nodes[node], scale * modelled[node], isKnown), snapshot.Costs),
             -NegativeBackgroundMax * scale * modelled[node]));
+        if (entry is not null)
+        {
+            entry.Scale(scale);
+            curves.AddEntry(entry);
+        }
+        return curves;
     }
 
     private double BackgroundCores(NodeLoad node, double modelled, bool isKnown)

@@ -119,8 +119,15 @@ internal sealed class OutlookReport(PlanState state, TriggerRules rules, long no
             {
                 Contributions = ImmutableCollectionsMarshal.AsImmutableArray(part.Shards),
                 UntrustedShare = part.All > 0 ? part.Untrusted / part.All : 0,
-                BackgroundCores = state.Cpu.Background(node),
+                BackgroundCores = state.Cpu.Background(node) + state.Cpu.EntryAmount(node, part.Span),
+                Entry = state.Entries.IsEmpty ? [] : EntryFractions(node),
             };
         }
     }
+
+    private ImmutableArray<double> EntryFractions(int node) =>
+    [
+        .. Enumerable.Range(_times.FirstStep, _times.Count - _times.FirstStep)
+            .Select(span => state.Cpu.EntryAmount(node, span) / state.Cpu.Capacity(node)),
+    ];
 }

@@ -38,6 +38,10 @@ public sealed record OverloadOutlook
     public required ImmutableArray<double> Median { get; init; }
     public required ImmutableArray<double> High { get; init; }
 
+    /// <summary>The part of <see cref="Median"/> that is the node's <see cref="EntryLoad"/>. It is empty if no node has
+    /// any.</summary>
+    public ImmutableArray<double> Entry { get; init; } = [];
+
     /// <summary>Probability of passing the threshold within the horizon, in whichever step.</summary>
     public required double Probability { get; init; }
 

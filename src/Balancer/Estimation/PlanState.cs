@@ -21,6 +21,7 @@ internal sealed class PlanState
         _ids = Array.ConvertAll(Shards, shard => shard.Id);
         _incomingBytes = new double[Nodes.Length];
         Grid = new DemandGrid(snapshot, Shards);
+        Entries = new EntryGrid(Nodes, Shards, Grid);
         Rules = new ReplicaRules(snapshot, layout);
         Evenness = snapshot.MaintainsPlacement ? new Evenness(layout, snapshot.HasAllSizes) : null;
         Resources = new MeasuredCurves(snapshot, this, nowMs).All();
@@ -29,6 +30,7 @@ internal sealed class PlanState
     public NodeLoad[] Nodes { get; }
     public ShardLoad[] Shards { get; }
     public DemandGrid Grid { get; }
+    public EntryGrid Entries { get; }
     public NodeTraits Traits { get; }
     public ReplicaRules Rules { get; }
 

@@ -27,6 +27,7 @@ internal sealed class ResourceCurves(
     // In place of a shard's demand where the resource is filled.
     private readonly double[] _ones = [.. Enumerable.Repeat(1.0, grid.Times.Count)];
     private readonly double[] _zeros = new double[grid.Times.Count];
+    private EntryCosts? _entry;
 
     public Resource Resource => resource;
 
@@ -80,6 +81,27 @@ internal sealed class ResourceCurves(
             _sums[(3 * node * _spans) + span] += amount + (growthPerSecond * grid.Times.End(span));
     }
 
+    /// <summary>What a node spends on its own clients, with the leaders where the snapshot has them.</summary>
+    public double EntryAmount(int node, int span) =>
+        _entry is null ? 0 : _entry.PerRequest(node) * _entry.Rates.Median(node)[span];
+
+    /// <summary>Must be called after the present placement is counted. From then on, the price of a leadership includes
+    /// the forwarding that it saves.</summary>
+    public void AddEntry(EntryCosts entry)
+    {
+        _entry = entry;
+        for (var node = 0; node < capacities.Length; node++)
+        {
+            for (var span = 0; span < _spans; span++)
+            {
+                var sigma = entry.PerRequest(node) * entry.Rates.Sigma(node)[span];
+                _sums[(3 * node * _spans) + span] += EntryAmount(node, span);
+                _sums[(((3 * node) + 1) * _spans) + span] += sigma;
+                _sums[(((3 * node) + 2) * _spans) + span] += sigma * sigma;
+            }
+        }
+    }
+
     /// <summary>Offsets in the node's background whatever the size of one of its shards changes by.</summary>
     public void OffsetGrowth(int node, int shard)
     {
@@ -93,7 +115,7 @@ internal sealed class ResourceCurves(
     /// <summary>Counts a change as made from a span on.</summary>
     public void Apply(int node, RoleChange change, int span)
     {
-        var terms = TermsOf(change, _first);
+        var terms = TermsOf(node, change, _first);
         var (linear, square) = (terms.Linear, terms.Square);
         ReadOnlySpan<double> median = terms.Median, sigma = terms.Sigma, other = terms.OtherSigma;
         var medians = _sums.AsSpan(3 * node * _spans, _spans);
@@ -119,7 +141,7 @@ internal sealed class ResourceCurves(
     /// <summary>A node's load in the first spans, in fractions of its capacity, as a change would leave it.</summary>
     public void Read(in NodeChange change, Span<(double Median, double Spread)> loads)
     {
-        Terms a = TermsOf(change.First, _first), b = TermsOf(change.Second, _second);
+        Terms a = TermsOf(change.Node, change.First, _first), b = TermsOf(change.Node, change.Second, _second);
         ReadOnlySpan<double> medianA = a.Median, sigmaA = a.Sigma, otherA = a.OtherSigma;
         ReadOnlySpan<double> medianB = b.Median, sigmaB = b.Sigma, otherB = b.OtherSigma;
         var sums = _sums.AsSpan(3 * change.Node * _spans, 3 * _spans);
@@ -138,30 +160,38 @@ internal sealed class ResourceCurves(
     }
 
     /// <summary>The present price afterwards less that before, and the same of their squares.</summary>
-    public (double Linear, double Square) Price(RoleChange change)
+    public (double Linear, double Square) Price(int node, RoleChange change)
     {
-        var (before, after) = (costs.Of(change.Shard, change.Before), costs.Of(change.Shard, change.After));
+        var (before, after) = (CostAt(node, change.Shard, change.Before), CostAt(node, change.Shard, change.After));
         return (after - before, (after * after) - (before * before));
     }
 
-    private Terms TermsOf(RoleChange change, double[] room)
+    private Terms TermsOf(int node, RoleChange change, double[] room)
     {
         var demand = Demand(change.Shard);
         if (Outlook?.Changes(change.Shard) != true)
         {
             var sigma = IsFilled || change.Shard < 0 ? _zeros : grid.Sigma(change.Shard);
-            return new Terms(Price(change), demand, sigma, sigma);
+            return new Terms(Price(node, change), demand, sigma, sigma);
         }
         var spread = IsFilled ? Outlook.SizeSpread(change.Shard) : grid.Sigma(change.Shard);
         for (var span = 0; span < _spans; span++)
         {
-            var before = Outlook.Of(change.Shard, change.Before, span);
-            var after = Outlook.Of(change.Shard, change.After, span);
+            var before = CostAt(node, change.Shard, change.Before, span);
+            var after = CostAt(node, change.Shard, change.After, span);
             room[span] = (after - before) * demand[span];
             room[_spans + span] = (after - before) * spread[span];
             room[(2 * _spans) + span] = (after + before) * spread[span];
         }
         return new Terms((1, 1), room, room.AsSpan(_spans), room.AsSpan(2 * _spans));
+    }
+
+    /// <summary>Leading never costs less than following, however much forwarding it saves.</summary>
+    private double CostAt(int node, int shard, ReplicaRole role, int span = 0)
+    {
+        var cost = Cost(shard, role, span);
+        return role != ReplicaRole.Leader || _entry is null ? cost
+            : cost - Math.Min(_entry.SavedByLeading(node, shard), cost - Cost(shard, ReplicaRole.Follower, span));
     }
 
     private ReadOnlySpan<double> Demand(int shard) => shard < 0 || IsFilled ? _ones : grid.Median(shard);

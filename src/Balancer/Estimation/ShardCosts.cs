@@ -6,7 +6,7 @@ namespace ShardStore.Balancer;
 /// and size. <see cref="CostOutlook"/> has the later ones.</summary>
 internal sealed class ShardCosts
 {
-    /// <summary>Attribution may correct the model by that factor either way; beyond it the sample is taken for a
+    /// <summary>Attribution may lower the model's cost by that factor; beyond it the sample is taken for a
     /// glitch.</summary>
     private const double AttributionFactorMax = 20;
 
@@ -28,31 +28,8 @@ internal sealed class ShardCosts
 
     /// <summary>Cores per op: the cost model at the shard's own mix of reads and writes, corrected by CPU that was
     /// attributed to it.</summary>
-    public static ShardCosts OfCpu(ShardLoad[] shards, CostModel model)
-    {
-        var plausible = Plausible(model, shards);
-        return new(shards, shard => CoresPerOp(shard.Demand, shard.AttributedCpuCores, plausible));
-    }
-
-    /// <summary>A node that starts uses much CPU without serving requests, which can drive the fitted costs to zero.
-    /// If most shards contradict the fit, the prior replaces it, scaled to the CPU that was attributed.</summary>
-    public static CostModel Plausible(CostModel model, ReadOnlySpan<ShardLoad> shards)
-    {
-        var (prior, majority, attributed, expected) = (CostModel.Prior, 0, 0.0, 0.0);
-        foreach (var shard in shards)
-        {
-            if (shard.AttributedCpuCores is not { } cores || shard.Demand.OpsPerSecond < 1)
-                continue;
-            majority += cores > AttributionFactorMax * model.LeaderCores(shard.Demand) ? 1 : -1;
-            (attributed, expected) = (attributed + cores, expected + prior.LeaderCores(shard.Demand));
-        }
-        return majority <= 0 || model.SampleWeight == 0 ? model : model with
-        {
-            ReadCpuSeconds = prior.ReadCpuSeconds * attributed / expected,
-            WriteCpuSeconds = prior.WriteCpuSeconds * attributed / expected,
-            FollowerWriteCpuSeconds = prior.FollowerWriteCpuSeconds * attributed / expected,
-        };
-    }
+    public static ShardCosts OfCpu(ShardLoad[] shards, CostModel model) =>
+        new(shards, shard => CoresPerOp(shard.Demand, shard.AttributedCpuCores, model));
 
     /// <summary>Bytes of an op, or those of a replica where the resource is filled.</summary>
     public static ShardCosts OfBytes(ShardLoad[] shards, Resource resource) => new(shards, shard =>
@@ -93,10 +70,9 @@ internal sealed class ShardCosts
         var leader = model.LeaderCores(demand) / demand.OpsPerSecond;
         var follower = model.FollowerCores(demand) / demand.OpsPerSecond;
         // Below one op a second the attributed CPU is housekeeping, not the price of an op.
-        if (attributedCores is not { } attributed || asked.OpsPerSecond < 1 || leader <= 0)
+        if (attributedCores is not { } attributed || asked.OpsPerSecond < 1)
             return (leader, follower);
-        var factor = attributed / asked.OpsPerSecond / leader;
-        factor = Math.Clamp(factor, 1 / AttributionFactorMax, AttributionFactorMax);
-        return (leader * factor, follower * factor);
+        var measured = Math.Max(attributed / asked.OpsPerSecond, leader / AttributionFactorMax);
+        return (measured, leader > 0 ? measured * follower / leader : 0);
     }
 }

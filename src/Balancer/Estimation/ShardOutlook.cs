@@ -24,7 +24,7 @@ internal static class ShardOutlook
     public static ShardLoad With(this ShardLoad shard, RequestMix mix)
     {
         var (ops, isBusy) = (Math.Max(1, shard.Demand.OpsPerSecond), shard.Demand.OpsPerSecond >= 1);
-        var demand = mix.Demand(ops);
+        var demand = mix.Demand(ops) with { FollowerReadShare = shard.Demand.FollowerReadShare };
         return shard with
         {
             Demand = demand,

@@ -26,6 +26,15 @@ internal sealed class NodeIndex
         _sparse = isDense ? null : new Dictionary<int, int>(nodes.Length);
     }
 
+    /// <summary>Knows each of the nodes at its place in the list.</summary>
+    public static NodeIndex Of(ReadOnlySpan<NodeLoad> nodes)
+    {
+        var index = new NodeIndex(nodes);
+        for (var i = 0; i < nodes.Length; i++)
+            index.TryAdd(nodes[i].Id, i);
+        return index;
+    }
+
     /// <summary>False, and no change, for an id that is known already.</summary>
     /// <param name="id">1 or more, of one of the nodes given at the start.</param>
     /// <param name="place">What <see cref="TryFind"/> is to answer; 0 or more.</param>

@@ -49,6 +49,14 @@ public sealed record NodeLoad
     /// its replicas are not rebuilt elsewhere.</summary>
     public bool InMaintenance { get; init; }
 
+    /// <summary>Its process has just started, and uses CPU to compile code and to load its data.</summary>
+    public bool IsStarting { get; init; }
+
+    /// <summary>See <see cref="NodeSpeeds"/>. All amounts of cores in the snapshot already include it.</summary>
+    public double Speed { get; init; } = 1;
+
+    public EntryLoad Entry { get; init; }
+
     /// <summary>Time since the controller last heard from it.</summary>
     public double SilentSeconds { get; init; }
 
@@ -96,4 +104,11 @@ public sealed record NodeLoad
     /// decision asks that all of them agree. Give twice the policy's agreeing
     /// samples. Empty where the node has just joined.</summary>
     public ImmutableArray<double> RecentCpu { get; init; } = [];
+
+    /// <summary>Whether its CPU shows what its requests cost.</summary>
+    internal bool IsSteady => State != NodeState.Down && !IsStarting;
+
+    /// <summary>The part of the cores that no request explains which will last. The work of a start does not.</summary>
+    internal double Lasting(double unexplainedCores, CostModel costs) =>
+        IsStarting ? Math.Min(unexplainedCores, costs.IdleCores) : unexplainedCores;
 }

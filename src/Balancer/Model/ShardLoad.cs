@@ -9,6 +9,11 @@ public readonly record struct ShardReplica(NodeId Node, bool IsVoter);
 public readonly record struct ShardDemand(double ReadsPerSecond, double WritesPerSecond, double BytesPerSecond)
 {
     public double OpsPerSecond => ReadsPerSecond + WritesPerSecond;
+
+    /// <summary>The part of the reads that followers serve for the clients of their own nodes.</summary>
+    public double FollowerReadShare { get; init; }
+
+    public double LeaderReadsPerSecond => ReadsPerSecond * (1 - FollowerReadShare);
 }
 
 /// <summary>How far demand is above that of the last decision, and above the mean of the last few.</summary>

@@ -187,9 +187,9 @@ internal sealed class ActionWorth
     private double HiddenCores(in PlannedAction action)
     {
         var (cpu, change, grid) = (_round.State.Cpu, action.AtTarget(_round.State), _round.State.Grid);
-        var comes = cpu.Price(change.First).Linear * grid.Median(action.Away.Shard)[0];
+        var comes = cpu.Price(change.Node, change.First).Linear * grid.Median(action.Away.Shard)[0];
         if (action.Back is { } back)
-            comes += cpu.Price(change.Second).Linear * grid.Median(back.Shard)[0];
+            comes += cpu.Price(change.Node, change.Second).Linear * grid.Median(back.Shard)[0];
         var unexplained = cpu.Background(action.Away.From) - cpu.Background(change.Node);
         return Math.Max(0, Math.Min(PriceDoubt * comes, unexplained));
     }

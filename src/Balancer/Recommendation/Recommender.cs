@@ -60,7 +60,8 @@ internal sealed class Recommender(Round round)
     {
         if (!IsOn || _state.Traits.State(node) == NodeState.Down)
             return false;
-        double all = 0, untrusted = 0;
+        var all = _state.Entries.IsTrusted(node) ? _state.Cpu.EntryAmount(node, 0) : 0;
+        var untrusted = 0.0;
         foreach (var shard in _state.ShardsOf(node))
         {
             var cores = _state.Cpu.Amount(shard, _state.HolderRole(shard, node), 0);

@@ -109,7 +109,7 @@ internal static class RowBuilder
         };
 
         double Share(int node, RoleChange change) =>
-            round.State.Cpu.Price(change).Linear / round.State.Cpu.Capacity(node);
+            round.State.Cpu.Price(node, change).Linear / round.State.Cpu.Capacity(node);
     }
 
     private static NodeExpectation Of(OverloadOutlook without, OverloadOutlook with) =>

@@ -16,6 +16,13 @@ public sealed record ClusterDesign
     /// limited.</summary>
     public ResourceAmounts[] Capacities { get; init; } = [];
 
+    /// <summary>The work that a core of each node does, relative to the costs of the shards. If it is empty, all nodes
+    /// have a speed of 1. The planner has to learn it.</summary>
+    public double[] Speeds { get; init; } = [];
+
+    /// <summary>Null if all clients talk to the leaders directly.</summary>
+    public SimulatedEntry? Entry { get; init; }
+
     /// <summary>Of each node; empty: all are in one without a name.</summary>
     public string[] Zones { get; init; } = [];
 
@@ -35,6 +42,8 @@ public sealed record ClusterDesign
     public double LinkBytesPerSecond { get; init; } = 125e6;
 
     public int Nodes => CapacityCores.Length;
+
+    public double SpeedOf(int node) => Speeds.Length > 0 ? Speeds[node] : 1;
 }
 
 /// <summary>What is true of one shard, whatever the planner believes.</summary>

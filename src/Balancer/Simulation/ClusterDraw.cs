@@ -29,6 +29,11 @@ public static class ClusterDraw
     /// <summary>Read share that demand is scaled for.</summary>
     private const double NominalReads = 0.75;
 
+    private const double TransactionShare = 0.02;
+
+    private static readonly CostModel s_entryCosts =
+        new() { ForwardCpuSeconds = 28e-6, FollowerReadCpuSeconds = 32e-6, TransactionCpuSeconds = 100e-6 };
+
     private enum Trait
     {
         Place = 1,
@@ -72,6 +77,12 @@ public static class ClusterDraw
             IdleCores = Array.ConvertAll(capacity, all => all * IdleShare),
             Zones = rules.Zones == 1 ? []
                 : [.. Enumerable.Range(0, rules.Nodes).Select(node => $"z{Zone(rules, node)}")],
+            Speeds = rules.FirstSpeed == 1 ? [] : [rules.FirstSpeed, .. Enumerable.Repeat(1.0, rules.Nodes - 1)],
+            Entry = rules.FirstEntryShare == 0 ? null
+                : new SimulatedEntry([rules.FirstEntryShare, .. new double[rules.Nodes - 1]], s_entryCosts)
+                {
+                    TransactionShare = TransactionShare,
+                },
             Shards = shards,
             SlotsPerShard = Math.Max(1, Slots / shards.Length),
             Placement = Deal(demand.Shards, rules, seed),

@@ -23,10 +23,8 @@ internal sealed class ClusterGauge(ClusterDesign design, SimulatedPlacement plac
     private const int SolveEveryTicks = 10;
 
     private readonly NodeLoads _loads = new(design);
-    private readonly CostModelFit _costs = new();
-    private readonly LoadCalibration _calibration = new();
+    private readonly CostLearning _costs = new(new NodeSpeeds());
     private readonly double[] _seconds = new double[CpuSmoothing.Seconds];
-    private CostModel? _solved;
 
     /// <summary>Learns from a measurement and returns it as the planner takes it.</summary>
     /// <param name="ops">Demand of each shard in the tick that has ended.</param>
@@ -42,8 +40,6 @@ internal sealed class ClusterGauge(ClusterDesign design, SimulatedPlacement plac
         for (var node = 0; node < seconds.Length; node++)
         {
             (seconds[node], smoothed[node]) = MeasureNode(node, tick);
-            _costs.Add(new CostSample(_loads.Reads[node], _loads.LeaderWrites[node], _loads.FollowerWrites[node],
-                seconds[node].Used.CpuCores));
         }
 
         var snapshot = new ClusterSnapshot
@@ -55,10 +51,9 @@ internal sealed class ClusterGauge(ClusterDesign design, SimulatedPlacement plac
             ReplicaCount = design.ReplicaCount,
             MaintainsPlacement = true,
             Policy = policy,
-            Costs = _solved = _solved?.Errors is null || tick % SolveEveryTicks == 0 ? _costs.Solve() : _solved,
         };
-        _calibration.Observe(snapshot);
-        return _calibration.Refine(snapshot with { Nodes = ImmutableCollectionsMarshal.AsImmutableArray(smoothed) });
+        _costs.Observe(snapshot, isSolveDue: tick % SolveEveryTicks == 0);
+        return _costs.Refine(snapshot with { Nodes = ImmutableCollectionsMarshal.AsImmutableArray(smoothed) });
     }
 
     private (NodeLoad Second, NodeLoad Smoothed) MeasureNode(int node, int tick)
@@ -84,6 +79,7 @@ internal sealed class ClusterGauge(ClusterDesign design, SimulatedPlacement plac
         State = placement.State(node),
         IsLeaving = placement.IsLeaving(node),
         SilentSeconds = placement.SilentSeconds(node),
+        Entry = _loads.Entries[node],
         Utilization = new ResourceFractions(share, OtherShare, DiskShare(node), 0),
         Used = _loads.Others(node) with { CpuCores = share * design.CapacityCores[node] },
         Capacity = design.Capacities.ElementAtOrDefault(node),
@@ -101,6 +97,7 @@ internal sealed class ClusterGauge(ClusterDesign design, SimulatedPlacement plac
         {
             var traits = placement.Traits(shard);
             var draw = SeededDraw.Mix(~design.Seed, shard, tick);
+            var (demand, cores) = _loads.Of(placement, shard, ops[shard]);
             shards[shard] = new ShardLoad
             {
                 Id = new ShardId(shard + 1),
@@ -108,9 +105,9 @@ internal sealed class ClusterGauge(ClusterDesign design, SimulatedPlacement plac
                 Leader = new NodeId(placement.Leader(shard) + 1),
                 DeliberateMoves = placement.DeliberateMoves(shard),
                 SizeBytes = traits.SizeBytes,
-                Demand = traits.Demand(ops[shard]),
+                Demand = demand,
                 WrittenBytesPerSecond = ops[shard] * traits.WrittenBytes,
-                AttributedCpuCores = ops[shard] * traits.LeaderCoresPerOp
+                AttributedCpuCores = cores / design.SpeedOf(Math.Max(0, placement.Leader(shard)))
                     * Math.Max(0, 1 + (AttributionNoise * SeededDraw.Normal(draw))),
                 Forecast = forecasts?[shard],
             };

@@ -32,4 +32,11 @@ public sealed record ClusterRules
     /// <summary>Nodes of several sizes: the largest has so many times the cores of the smallest. 1: all alike.
     /// </summary>
     public double CapacityRatio { get; init; } = 1;
+
+    /// <summary>The speed of the first node's processor. The cluster is sized as if it were 1.</summary>
+    public double FirstSpeed { get; init; } = 1;
+
+    /// <summary>The part of all requests that enters through the first node's standalone port. The cluster is sized
+    /// without that work.</summary>
+    public double FirstEntryShare { get; init; }
 }

@@ -15,8 +15,6 @@ internal sealed class NodeLoads(ClusterDesign design)
 
     public double[] LeaderWrites { get; } = new double[design.Nodes];
 
-    public double[] FollowerWrites { get; } = new double[design.Nodes];
-
     /// <summary>What a node uses of <see cref="ClusterDesign.Capacities"/>.</summary>
     public ResourceAmounts Others(int node) => _bytes.Length == 0 ? default
         : new ResourceAmounts(0, 0, _bytes[node].Stored, _bytes[node].Network)
@@ -36,12 +34,31 @@ internal sealed class NodeLoads(ClusterDesign design)
         return false;
     }
 
+    public EntryLoad[] Entries { get; } = new EntryLoad[design.Nodes];
+
+    /// <summary>The shard's demand, and the CPU that it takes on a leader with a speed of 1.</summary>
+    public (ShardDemand Demand, double LeaderCores) Of(SimulatedPlacement placement, int shard, double ops)
+    {
+        var traits = placement.Traits(shard);
+        var (all, cores) = (traits.Demand(ops), ops * traits.LeaderCoresPerOp);
+        if (design.Entry is not { } entry || ops <= 0)
+            return (all, cores);
+        var share = 0.0;
+        foreach (var replica in placement.Replicas(shard))
+        {
+            var node = replica.Node.Value - 1;
+            share += node != placement.Leader(shard) && placement.IsUp(node) ? entry.Shares[node] : 0;
+        }
+        var demand = all with { FollowerReadShare = share };
+        return (demand, cores * CostModel.Prior.LeaderCores(demand) / CostModel.Prior.LeaderCores(all));
+    }
+
     public void Fill(SimulatedPlacement placement, double[] ops, double[] movingCores)
     {
         Array.Clear(_bytes);
         Array.Clear(Reads);
         Array.Clear(LeaderWrites);
-        Array.Clear(FollowerWrites);
+        Array.Clear(Entries);
         for (var node = 0; node < Cores.Length; node++)
         {
             Cores[node] = placement.IsUp(node) ? design.IdleCores[node] + movingCores[node] : 0;
@@ -52,15 +69,23 @@ internal sealed class NodeLoads(ClusterDesign design)
             // Nobody can write to a shard that nobody leads.
             if (placement.Leader(shard) is var leader && leader != SimulatedPlacement.NoNode)
             {
-                Add(placement.Traits(shard), ops[shard], placement.Replicas(shard).AsSpan(), leader, placement);
+                Add(placement, shard, ops[shard], leader);
             }
+        }
+
+        for (var node = 0; node < Cores.Length; node++)
+        {
+            Cores[node] = (Cores[node] + (design.Entry?.Costs.EntryCores(Entries[node]) ?? 0)) / design.SpeedOf(node);
         }
     }
 
-    private void Add(
-        ShardTraits traits, double ops, ReadOnlySpan<ShardReplica> replicas, int leader, SimulatedPlacement placement)
+    private void Add(SimulatedPlacement placement, int shard, double ops, int leader)
     {
-        var writes = ops * (1 - traits.ReadShare);
+        var (demand, leaderCores) = Of(placement, shard, ops);
+        var (traits, replicas) = (placement.Traits(shard), placement.Replicas(shard));
+        Cores[leader] += leaderCores;
+        Reads[leader] += demand.ReadsPerSecond;
+        LeaderWrites[leader] += demand.WritesPerSecond;
         foreach (var replica in replicas)
         {
             var node = replica.Node.Value - 1;
@@ -73,17 +98,35 @@ internal sealed class NodeLoads(ClusterDesign design)
                     node == leader ? (ops * traits.Bytes) + ((replicas.Length - 1) * written) : written;
             }
 
-            if (node == leader)
+            Cores[node] += node != leader && placement.IsUp(node) ? ops * traits.FollowerCoresPerOp : 0;
+        }
+
+        if (design.Entry is { } entry)
+        {
+            AddEntries(entry, placement, shard, demand);
+        }
+    }
+
+    private void AddEntries(SimulatedEntry entry, SimulatedPlacement placement, int shard, ShardDemand demand)
+    {
+        for (var node = 0; node < Entries.Length; node++)
+        {
+            if (entry.Shares[node] is not (> 0 and var share) || !placement.IsUp(node))
             {
-                Cores[node] += ops * traits.LeaderCoresPerOp;
-                Reads[node] += ops * traits.ReadShare;
-                LeaderWrites[node] += writes;
+                continue;
             }
-            else if (placement.IsUp(node))
+
+            var (sum, id, requests) = (Entries[node], new NodeId(node + 1), share * demand.OpsPerSecond);
+            var leads = node == placement.Leader(shard);
+            var reads = !leads && placement.Replicas(shard).Any(replica => replica.Node == id)
+                ? share * demand.ReadsPerSecond
+                : 0;
+            Entries[node] = new EntryLoad(sum.RequestsPerSecond + requests)
             {
-                Cores[node] += ops * traits.FollowerCoresPerOp;
-                FollowerWrites[node] += writes;
-            }
+                ForwardedPerSecond = sum.ForwardedPerSecond + (leads ? 0 : requests - reads),
+                FollowerReadsPerSecond = sum.FollowerReadsPerSecond + reads,
+                TransactionsPerSecond = sum.TransactionsPerSecond + (entry.TransactionShare * requests),
+            };
         }
     }
 }

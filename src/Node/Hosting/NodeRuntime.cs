@@ -237,6 +237,9 @@ public sealed class NodeRuntime : IAsyncDisposable
         Network = () => (Resp.State.Traffic.BytesIn + Transport.Counters.BytesReceived,
             Resp.State.Traffic.BytesOut + Transport.Counters.BytesSent),
         Errors = () => ClientErrors.CountOf(Resp.State.Errors),
+        Entry = () => new EntryCounts(
+            Resp.State.Entries.CountStandalone(), Core.Gateway.ForwardedCount, Core.Gateway.ReplicaReadCount,
+            Core.Transactions.CompletedCount),
         Disk = () => (Space.UsedShare, Space.IsLow),
         Damaged = () => Core.Hosts.All.Sum(host => host.Damage.StoresNow) + Log.Damage.Count,
         ServingThreads = () => (Loops.CpuMicros, Loops.TurnMicros),

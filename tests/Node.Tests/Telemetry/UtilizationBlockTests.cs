@@ -39,6 +39,22 @@ public class UtilizationBlockTests
     }
 
     [Fact]
+    public void Only_a_block_with_entry_work_uses_version_5()
+    {
+        var node = Sample(0).Node with { ErrorsPerSecond = 0, IsStarting = true };
+        var block = new UtilizationBlock(node, 0, [new ShardDemand(1, 10, 1) { FollowerReadShare = 0.25f }]);
+        Assert.Equal((4, 100), (Encode(block)[0], Encode(block).Length));
+
+        block = block with { Node = node with { Entry = new EntryWork(4, 3, 2, 1) } };
+        var bytes = Encode(block);
+
+        Assert.True(UtilizationBlock.TryDecode(bytes, out var read, out var consumed, out var error), error);
+        Assert.Equal((5, block.Node, bytes.Length), (bytes[0], read!.Node, consumed));
+        Assert.Equal(block.Demands, read.Demands);
+        Assert.False(UtilizationBlock.TryDecode(bytes.AsSpan(..^1), out _, out _, out _));
+    }
+
+    [Fact]
     public void Blocks_follow_each_other_in_a_frame()
     {
         byte[] frame = [.. Encode(Sample(2)), .. Encode(Sample(0))];
@@ -66,7 +82,7 @@ public class UtilizationBlockTests
         var bytes = Encode(Sample(0));
         bytes[0] = 9;
         Assert.False(UtilizationBlock.TryDecode(bytes, out _, out _, out var error));
-        Assert.Equal("utilization block version 9; this node reads versions 1 to 4", error);
+        Assert.Equal("utilization block version 9; this node reads versions 1 to 5", error);
     }
 
     [Fact]

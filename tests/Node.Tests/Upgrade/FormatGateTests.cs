@@ -93,6 +93,8 @@ public sealed class FormatGateTests
         ["tag KeyType 7"] = Features.BloomFilters,
         ["tag LoadMetric 18"] = Features.Tenants,
         ["tag LoadMetric 19"] = Features.Tenants,
+        ["tag LoadMetric 20"] = Features.LoadDetails,
+        ["tag LoadMetric 21"] = Features.LoadDetails,
         ["tag MessageTopic 8"] = Features.FollowerKeyUses,
         ["tag MessageTopic 9"] = Features.SubscriberCounts,
         ["tag MessageTopic 10"] = Features.RemoteWaiters,
@@ -113,6 +115,7 @@ public sealed class FormatGateTests
         ["version PeerGreeting 3"] = Features.ReleaseCheck,
         ["version PeerGreeting 4"] = Features.NewerReleaseCheck,
         ["version ShardIntents 1"] = Features.Transactions,
+        ["version UtilizationBlock 5"] = Features.LoadDetails,
     };
 
     /// <summary>Optional fields of messages, which are never stored and which release 1.2.0 ignores.</summary>

@@ -22,8 +22,8 @@ public sealed class BalancerService(
     /// a shard that changes hands still burns where it was and counts where it is.</summary>
     private const int LatelySeconds = 7;
 
-    private readonly CostModelFit _costs = new();
-    private readonly LoadCalibration _calibration = new(LatelySeconds);
+    private readonly CostLearning _costs = new(new NodeSpeeds(node => SpeedHistory.Read(loads, node)), LatelySeconds);
+    private readonly EntryForecasts _entries = new(series);
     private readonly DemandCalibration _demand = new();
     private readonly EarlyForecasts _early = new(loads);
     private readonly PolicyInForce _policy = new();
@@ -58,6 +58,7 @@ public sealed class BalancerService(
         loads.AddSamples(telemetry, nowMonotonicMs, unixMs, SampleAgeMsMax);
         var second = Observe(view, nowMonotonicMs);
         _policy.Read(view, DefaultPolicy);
+        SpeedHistory.Record(loads, _costs.Speeds, view, unixMs);
         _tenants.AddSamples(view, _policy.Policy, unixMs);
         _learning.Observe(view, second with { Policy = _policy.Policy }, nowMonotonicMs, unixMs);
     }
@@ -71,10 +72,8 @@ public sealed class BalancerService(
             telemetry.ForgetShards(view.Map.Retired.ContainsKey);
         foreach (var node in telemetry.Nodes().Select(known => known.Utilization.Node).Where(view.Removed.ContainsKey))
             telemetry.Forget(node);
-        foreach (var sample in CostSamples.Of(view, telemetry))
-            _costs.Add(sample);
-        var second = snapshots.OfSecond(view, _costs.Solve(), nowMonotonicMs);
-        _calibration.Observe(second);
+        var second = snapshots.OfSecond(view, nowMonotonicMs);
+        _costs.Observe(second);
         _scaling.NoteSecond();
         return second;
     }
@@ -87,6 +86,7 @@ public sealed class BalancerService(
         var round = _early.Complete(known, [.. view.Map.Shards.Select(shard => shard.Id)], Steps, unixMs);
         var tenants = _tenantRound = _tenants.Plan(view, _policy, views, models.Acting, unixMs);
         round = tenants.Corrections.OfShards(round, tenants.Shards);
+        _entries.Update(view, models.Acting, Steps);
         var policy = _learning.Tune(view, _policy.Policy);
         var snapshot = _demand.Refine(Measure(view, round, policy, nowMonotonicMs, unixMs), nowMonotonicMs);
         _learning.Learn(view, snapshot, unixMs);
@@ -159,6 +159,7 @@ public sealed class BalancerService(
         Volatile.Write(ref _latest, null);
         _recommendations.Forget();
         _scaling.Forget();
+        _entries.Forget();
     }
 
     private ClusterSnapshot Measure(
@@ -167,14 +168,14 @@ public sealed class BalancerService(
         var forecasts = round.Series.ToDictionary(
             shard => (int)shard.Id.Value, shard => shard.Forecast with { AgeSeconds = AgeOf(shard, unixMs) });
         var (snapshot, entries) = (snapshots.Build(view, forecasts, policy, nowMonotonicMs, unixMs), EntryNodes);
-        return _calibration.Refine(snapshot with
+        return _costs.Refine(snapshot with
         {
+            Nodes = [.. snapshot.Nodes.Select(node => _entries.Complete(node, unixMs))],
             Shards = [.. snapshot.Shards.Select(shard => shard with
             {
                 Entry = entries?.GetValueOrDefault(shard.Id.Value) ?? default,
                 Tenants = _tenantRound.Mixes.GetValueOrDefault(shard.Id.Value, TenantMix.None),
             })],
-            Costs = _costs.Solve(),
             JointUses = JointUses,
             Resharding = [.. (view.Reshards.Active?.Shards ?? []).Select(id => new ShardId(id))],
             VetoedShards = RecommendationKeeper.VetoedShards(view, unixMs),

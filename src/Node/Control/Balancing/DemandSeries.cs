@@ -12,9 +12,11 @@ public sealed class DemandSeries(LoadKeeper loads, int seasonSteps)
 
     private MeasureKey Measure { get; init; } = new(SeriesKind.Shard, 0, LoadMeasure.Ops);
 
-    /// <summary>The same for a metric of tenants, which are then read by their ids.</summary>
-    public DemandSeries OfTenants(LoadMetric metric) =>
-        new(loads, seasonSteps) { Measure = new(SeriesKind.Tenant, 0, new LoadMeasure(metric)) };
+    /// <summary>The same for another metric, whose series are then read by the ids of that kind.</summary>
+    public DemandSeries Of(SeriesKind kind, LoadMetric metric) =>
+        new(loads, seasonSteps) { Measure = new(kind, 0, new LoadMeasure(metric)) };
+
+    public DemandSeries OfTenants(LoadMetric metric) => Of(SeriesKind.Tenant, metric);
 
     public IReadOnlyList<SeriesView> Read(IEnumerable<int> shards)
     {

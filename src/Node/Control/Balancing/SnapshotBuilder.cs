@@ -41,7 +41,7 @@ public sealed class SnapshotBuilder(
 
     /// <summary>Each second: nodes and shards as it measured them, nothing smoothed. Calibration learns from it.
     /// </summary>
-    public ClusterSnapshot OfSecond(MetaView view, CostModel costs, long nowMonotonicMs)
+    public ClusterSnapshot OfSecond(MetaView view, long nowMonotonicMs)
     {
         _resources.Observe(view, nowMonotonicMs);
         NoteTime(view, nowMonotonicMs);
@@ -49,7 +49,7 @@ public sealed class SnapshotBuilder(
         {
             Nodes = [.. view.Nodes.Select(node => MeasuredOf(node, nowMonotonicMs))],
             Shards = [.. view.Map.Shards.Select(ShardOf)],
-            Costs = costs,
+            InFlight = MoveRecords.InFlight(view),
         };
     }
 
@@ -123,11 +123,16 @@ public sealed class SnapshotBuilder(
         var recent = loads.RecentCpu(node.Number);
         if (recent.IsEmpty)
             return measured;
+        var entry = new SeriesKey(SeriesKind.Node, node.Number, LoadMetric.EntryRequestsPerSecond);
         return measured with
         {
             Utilization = measured.Utilization with { Cpu = recent[^1] },
             Used = measured.Used with { CpuCores = recent[^1] * node.CapacityCores },
             RecentCpu = recent,
+            Entry = measured.Entry with
+            {
+                RequestsPerSecond = Mean(entry, MeanOver(DemandSecondsMax)) ?? measured.Entry.RequestsPerSecond,
+            },
         };
     }
 
@@ -136,12 +141,20 @@ public sealed class SnapshotBuilder(
         var known = telemetry.Node(node.Number);
         var down = known is null || known.AgeMs(nowMs) > DownAfterMs;
         var used = known?.Utilization ?? default;
+        var entry = used.Entry.GetValueOrDefault();
         return new NodeLoad
         {
             Id = new NodeId(node.Number),
             CapacityCores = node.CapacityCores,
             State = down ? NodeState.Down : node.Draining ? NodeState.Draining : NodeState.Active,
             IsLeaving = node.Draining,
+            IsStarting = used.IsStarting && !down,
+            Entry = new EntryLoad(entry.Requests)
+            {
+                ForwardedPerSecond = entry.Forwarded,
+                FollowerReadsPerSecond = entry.FollowerReads,
+                TransactionsPerSecond = entry.Transactions,
+            },
             Name = node.Name,
             Zone = node.Zone,
             // A node that refuses writes has no room.
@@ -179,10 +192,12 @@ public sealed class SnapshotBuilder(
     private int MeanOver(int secondsMax) => Math.Clamp(loads.StepSeconds / StepParts, DemandSecondsMin, secondsMax);
 
     /// <summary>Over the last seconds; null where none is known.</summary>
-    private double? Mean(int shard, LoadMetric metric, int seconds)
+    private double? Mean(int shard, LoadMetric metric, int seconds) =>
+        Mean(new SeriesKey(SeriesKind.Shard, shard, metric), seconds);
+
+    private double? Mean(SeriesKey key, int seconds)
     {
-        var values = loads.Series(new SeriesKey(SeriesKind.Shard, shard, metric), 1, seconds).Values
-            .Where(float.IsFinite).ToArray();
+        var values = loads.Series(key, 1, seconds).Values.Where(float.IsFinite).ToArray();
         return values.Length > 0 ? values.Average() : null;
     }
 
@@ -201,7 +216,10 @@ public sealed class SnapshotBuilder(
             SizeBytes = known.SizeBytes,
             WrittenBytesPerSecond = known.WritesPerSecond > 0 ? known.BytesInPerSecond : 0,
             Demand = new Balancer.ShardDemand(
-                known.ReadsPerSecond, known.WritesPerSecond, known.BytesInPerSecond + known.BytesOutPerSecond),
+                known.ReadsPerSecond, known.WritesPerSecond, known.BytesInPerSecond + known.BytesOutPerSecond)
+            {
+                FollowerReadShare = known.FollowerReadShare,
+            },
             AttributedCpuCores = known.ShardId == 0 ? null : known.CpuMicrosPerSecond / 1e6,
         };
     }

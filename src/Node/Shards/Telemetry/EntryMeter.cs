@@ -19,6 +19,10 @@ internal sealed class EntryMeter(long startMicros)
         counts[(2 * shard) + (isStandalone ? 0 : 1)]++;
     }
 
+    /// <summary>All requests on the standalone port so far. Any thread.</summary>
+    public long CountStandalone() =>
+        _counts.OfType<long[]>().Sum(static counts => counts.Where(static (_, i) => i % 2 == 0).Sum());
+
     /// <summary>Returns the mean rates since the last call. One thread at a time.</summary>
     public EntryRate[] Take(long nowMicros)
     {

@@ -25,7 +25,7 @@ public sealed record LoadMeasure(LoadMetric Whole, params IReadOnlyList<LoadMetr
         new(LoadMetric.NetworkBytesPerSecond), new(LoadMetric.DiskBytesPerSecond),
         new(LoadMetric.ReadsPerSecond), new(LoadMetric.WritesPerSecond), Ops, new(LoadMetric.RequestMicrosP99),
         new(LoadMetric.ErrorsPerSecond), new(LoadMetric.MemoryBytes), new(LoadMetric.DiskShare),
-        new(LoadMetric.StoredBytes),
+        new(LoadMetric.StoredBytes), new(LoadMetric.EntryRequestsPerSecond),
     ];
 
     public static readonly IReadOnlyList<LoadMeasure> OfTenants =

@@ -10,9 +10,9 @@ namespace ShardStore.Node.Shards.Telemetry;
 /// </summary>
 public sealed class LoadRollups
 {
-    /// <summary>16,384 shards with seven metrics, 1,024 nodes with twelve and 257 tenants with four need 128,004;
+    /// <summary>16,384 shards with seven metrics, 1,024 nodes with fourteen and 257 tenants with four need 130,052;
     /// damaged input stops here.</summary>
-    public const int SeriesMax = 129_000;
+    public const int SeriesMax = 131_000;
 
     /// <summary>After a pause longer than this many buckets the older ones are not published any more.</summary>
     private const int CatchUpBucketsMax = 8;
@@ -86,6 +86,8 @@ public sealed class LoadRollups
         Add(key with { Metric = LoadMetric.MemoryBytes }, unixMs, node.MemoryBytes);
         Add(key with { Metric = LoadMetric.DiskShare }, unixMs, node.DiskShare);
         Add(key with { Metric = LoadMetric.StoredBytes }, unixMs, node.StoredBytes);
+        if (node.Entry is { } entry)
+            Add(key with { Metric = LoadMetric.EntryRequestsPerSecond }, unixMs, entry.Requests);
         // A second without requests has no latency, and a zero would lower the mean.
         if (node.RequestMicrosP99 > 0)
             Add(key with { Metric = LoadMetric.RequestMicrosP99 }, unixMs, node.RequestMicrosP99);

@@ -5,12 +5,14 @@ namespace ShardStore.Node.Shards.Telemetry;
 public sealed class MeterPart
 {
     private long _reads;
+    private long _readsElsewhere;
     private long _writes;
     private long _bytesIn;
     private long _bytesOut;
     private long _cpuTicks;
 
     public long Reads => Volatile.Read(ref _reads);
+    public long ReadsElsewhere => Volatile.Read(ref _readsElsewhere);
     public long Writes => Volatile.Read(ref _writes);
     public long BytesIn => Volatile.Read(ref _bytesIn);
     public long BytesOut => Volatile.Read(ref _bytesOut);
@@ -27,7 +29,7 @@ public sealed class MeterPart
     }
 
     /// <summary>Reads that a follower has answered, so that their bytes did not pass this node.</summary>
-    public void AddReadsElsewhere(long count) => Grow(ref _reads, count);
+    public void AddReadsElsewhere(long count) => Grow(ref _readsElsewhere, count);
 
     public void AddWrite(long bytesIn, long bytesOut)
     {

@@ -19,6 +19,8 @@ public sealed class NodeCounters
     /// <summary>Error replies to clients so far, without redirects. CONFIG RESETSTAT sets the count back.</summary>
     public Func<long> Errors { get; init; } = () => 0;
 
+    public Func<EntryCounts> Entry { get; init; } = () => default;
+
     /// <summary>Stores and log segments that are damaged and not repaired yet.</summary>
     public Func<int> Damaged { get; init; } = () => 0;
 

@@ -6,6 +6,9 @@ namespace ShardStore.Node.Shards.Telemetry;
 /// </summary>
 public sealed class NodeSampler
 {
+    /// <summary>For this long, a node compiles code, replays its log and catches up with the others.</summary>
+    private const long StartMicros = 30_000_000;
+
     private readonly INodeReadings _readings;
     private readonly NodeCounters _counters;
     private readonly NodeCapacity _capacity;
@@ -15,6 +18,7 @@ public sealed class NodeSampler
     private readonly LatencyCounts _requests = new();
     private readonly LatencyCounts _requestsSeen = new();
     private readonly LatencyCounts _fsyncSeen = new();
+    private readonly long _startedMicros;
     private uint _sequence;
     private NodeReading _last;
     private (long CpuMicros, long BusyMicros) _servingLast;
@@ -32,6 +36,8 @@ public sealed class NodeSampler
         _capacity = capacity;
         _sequence = firstSequence;
         _last = readings.Read();
+        _startedMicros = _last.MonotonicMicros;
+        Entry = new EntrySampler(counters.Entry);
         _servingLast = counters.ServingThreads();
         (_networkInLast, _networkOutLast) = counters.Network();
         _errorsLast = counters.Errors();
@@ -39,6 +45,9 @@ public sealed class NodeSampler
 
     /// <summary>The newest sample, or one with only zeros before the first. Any thread.</summary>
     public NodeSample Latest { get; private set; } = NodeSample.None;
+
+    /// <summary>The caller adds its result to a sample, because that depends on which shards the node leads.</summary>
+    public EntrySampler Entry { get; }
 
     /// <summary>Any thread. A shard that comes back brings a new meter.</summary>
     public void AddMeter(ShardMeter meter)
@@ -114,6 +123,7 @@ public sealed class NodeSampler
             MemoryShare = Rate(now.MemoryBytes, _capacity.MemoryBytes),
             DiskShare = (float)diskShare,
             IsDiskLow = isDiskLow,
+            IsStarting = now.MonotonicMicros - _startedMicros < StartMicros,
             IsDamaged = _counters.Damaged() > 0,
             DiskReadBytesPerSecond = Rate(now.DiskReadBytes - _last.DiskReadBytes, seconds),
             DiskWriteBytesPerSecond = Rate(now.DiskWriteBytes - _last.DiskWriteBytes, seconds),

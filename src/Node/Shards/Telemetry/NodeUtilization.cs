@@ -41,5 +41,12 @@ public readonly record struct NodeUtilization(int Node, uint Sequence)
     /// value also means that the formats of that release may be used for this sample.</summary>
     public float? ErrorsPerSecond { get; init; }
 
+    /// <summary>A node reports it only once the upgrade to 1.4.0 is finalized, so a value also means that the formats
+    /// of that release may be used for this sample. The properties below are sent only with it.</summary>
+    public EntryWork? Entry { get; init; }
+
+    /// <inheritdoc cref="Balancer.NodeLoad.IsStarting"/>
+    public bool IsStarting { get; init; }
+
     public float OpsPerSecond => ReadsPerSecond + WritesPerSecond;
 }

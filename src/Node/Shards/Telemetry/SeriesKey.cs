@@ -50,6 +50,12 @@ public enum LoadMetric : byte
     DemandUnitsPerSecond = 18,
 
     ServedUnitsPerSecond = 19,
+
+    /// <summary>A node's entry rate; see <see cref="Balancer.EntryLoad"/>.</summary>
+    EntryRequestsPerSecond = 20,
+
+    /// <summary>The learned speed of a node. It is recorded only if it has differed from 1.</summary>
+    Speed = 21,
 }
 
 /// <summary>Names one series of load. Ordered, so that batches are the same bytes on every node.</summary>

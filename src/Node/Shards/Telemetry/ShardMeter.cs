@@ -59,16 +59,19 @@ public sealed class ShardMeter(int shardId)
     public ShardTotals Totals()
     {
         long reads = _own.Reads, bytesIn = _own.BytesIn, bytesOut = _own.BytesOut, cpuTicks = _own.CpuTicks;
+        var elsewhere = 0L;
         foreach (var part in _parts)
         {
             reads += part.Reads;
+            elsewhere += part.ReadsElsewhere;
             bytesIn += part.BytesIn;
             bytesOut += part.BytesOut;
             cpuTicks += part.CpuTicks;
         }
         var cpuMicros = (long)(cpuTicks * (1e6 / Stopwatch.Frequency));
-        return new ShardTotals(reads, _own.Writes, bytesIn, bytesOut, cpuMicros)
+        return new ShardTotals(reads + elsewhere, _own.Writes, bytesIn, bytesOut, cpuMicros)
         {
+            ReadsElsewhere = elsewhere,
             SizeBytes = Volatile.Read(ref _sizeBytes),
             KeyCount = Volatile.Read(ref _keyCount),
         };
@@ -78,6 +81,9 @@ public sealed class ShardMeter(int shardId)
 /// <summary>Sums of a <see cref="ShardMeter"/> at one moment. All but size and keys only grow.</summary>
 public readonly record struct ShardTotals(long Reads, long Writes, long BytesIn, long BytesOut, long CpuMicros)
 {
+    /// <summary>The part of <see cref="Reads"/> that followers have answered.</summary>
+    public long ReadsElsewhere { get; init; }
+
     public long SizeBytes { get; init; }
     public long KeyCount { get; init; }
 }

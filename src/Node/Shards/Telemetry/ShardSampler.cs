@@ -25,6 +25,8 @@ internal sealed class ShardSampler(ShardMeter meter)
             BytesInPerSecond = Rate(totals.BytesIn, _last.BytesIn, seconds),
             BytesOutPerSecond = Rate(totals.BytesOut, _last.BytesOut, seconds),
             CpuMicrosPerSecond = (float)ranShare * Rate(totals.CpuMicros, _last.CpuMicros, seconds),
+            FollowerReadShare =
+                (float)(totals.ReadsElsewhere - _last.ReadsElsewhere) / Math.Max(1, totals.Reads - _last.Reads),
             RequestMicrosP99 = window,
             SizeBytes = totals.SizeBytes,
         };

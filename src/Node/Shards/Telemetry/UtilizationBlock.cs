@@ -4,13 +4,16 @@ namespace ShardStore.Node.Shards.Telemetry;
 
 /// <summary>
 /// What rides on a consensus frame: one node's utilization in 64 bytes, its error rate in 4, then the demand of shards
-/// it leads, 32 bytes each, at most <see cref="DemandsMax"/>. A frame may hold several blocks, one behind the other,
-/// when the meta leader relays those of other nodes. Little-endian. Everything read is checked: a block comes from the
-/// network.
+/// it leads, 32 bytes each, at most <see cref="DemandsMax"/>. Version 5 appends details to the node and to each demand.
+/// A frame may hold several blocks, one behind the other, when the meta leader relays those of other nodes.
+/// Little-endian. Everything read is checked: a block comes from the network.
 /// </summary>
 public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDemand[] Demands)
 {
-    public const byte Version = 4;
+    public const byte Version = 5;
+
+    /// <summary>The newest version that 1.3.0 reads. It is written for a sample without entry work.</summary>
+    private const byte VersionBeforeDetails = 4;
 
     /// <summary>The newest version that 1.1.0 reads. It is written for a sample without an error rate.</summary>
     private const byte VersionBeforeErrors = 3;
@@ -26,23 +29,31 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     private const byte DiskLowFlag = 0x80;
     private const byte DamagedFlag = 0x40;
 
+    /// <summary>Of the first byte of the node's details.</summary>
+    private const byte StartingFlag = 0x01;
+
+    private const int NodeDetailBytes = 1 + (4 * sizeof(float));
+    private const int DemandDetailBytes = 2;
+
     public const int NodePartBytes = 64;
     public const int DemandBytes = 32;
 
-    /// <summary>Keeps a block within 2,084 bytes; more led shards take turns (see <see
+    /// <summary>Keeps a block small; more led shards take turns (see <see
     /// cref="DemandDeltas"/>).</summary>
     public const int DemandsMax = 63;
 
     private const int DemandsMaxBefore = 64;
 
-    public const int BlockBytesMax = NodePartBytes + sizeof(float) + (DemandsMax * DemandBytes);
+    public const int BlockBytesMax =
+        NodePartBytes + sizeof(float) + NodeDetailBytes + (DemandsMax * (DemandBytes + DemandDetailBytes));
 
     /// <summary>Memory and size are sent in KiB: 32 bits hold 4 TiB.</summary>
     private const int KiB = 1024;
 
     public int EncodedBytes => BytesOf(EncodedVersion, Demands.Length);
 
-    private byte EncodedVersion => Node.ErrorsPerSecond is null ? VersionBeforeErrors : Version;
+    private byte EncodedVersion =>
+        Node.ErrorsPerSecond is null ? VersionBeforeErrors : Node.Entry is null ? VersionBeforeDetails : Version;
 
     /// <summary>Writes the block to the start of <paramref name="into"/> and returns its length.</summary>
     public int Encode(Span<byte> into)
@@ -71,8 +82,10 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         writer.Single(Node.StoredBytes);
         if (Node.ErrorsPerSecond is { } errors)
             writer.Single(errors);
+        if (EncodedVersion > VersionBeforeDetails)
+            EncodeDetails(ref writer, Node);
         foreach (var demand in Demands)
-            EncodeDemand(ref writer, demand);
+            EncodeDemand(ref writer, demand, EncodedVersion);
         return writer.Written;
     }
 
@@ -97,8 +110,10 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
             IsDiskLow = (flags & DiskLowFlag) != 0,
             IsDamaged = bytes[0] > VersionBeforeDamage && (flags & DamagedFlag) != 0,
         };
+        if (bytes[0] > VersionBeforeDetails)
+            node = DecodeDetails(ref reader, node);
         for (var i = 0; i < demands.Length; i++)
-            demands[i] = DecodeDemand(ref reader);
+            demands[i] = DecodeDemand(ref reader, bytes[0]);
         if (reader.HasBadNumber)
         {
             error = $"utilization block of node {number}: a rate is negative or not a number";
@@ -124,7 +139,8 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     }
 
     private static int BytesOf(byte version, int demands) =>
-        NodePartBytes + (version > VersionBeforeErrors ? sizeof(float) : 0) + (demands * DemandBytes);
+        NodePartBytes + (version > VersionBeforeErrors ? sizeof(float) : 0) + (demands * DemandBytes)
+        + (version > VersionBeforeDetails ? NodeDetailBytes + (demands * DemandDetailBytes) : 0);
 
     private static int DemandsIn(ReadOnlySpan<byte> bytes) =>
         bytes[1] & ~DiskLowFlag & (bytes[0] > VersionBeforeDamage ? ~DamagedFlag : ~0);
@@ -149,7 +165,23 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
             ErrorsPerSecond = version > VersionBeforeErrors ? reader.Single() : null,
         };
 
-    private static void EncodeDemand(ref FieldWriter writer, in ShardDemand demand)
+    private static void EncodeDetails(ref FieldWriter writer, in NodeUtilization node)
+    {
+        var entry = node.Entry.GetValueOrDefault();
+        writer.Byte(node.IsStarting ? StartingFlag : default);
+        writer.Single(entry.Requests);
+        writer.Single(entry.Forwarded);
+        writer.Single(entry.FollowerReads);
+        writer.Single(entry.Transactions);
+    }
+
+    private static NodeUtilization DecodeDetails(ref FieldReader reader, in NodeUtilization node) => node with
+    {
+        IsStarting = (reader.Byte() & StartingFlag) != 0,
+        Entry = new EntryWork(reader.Single(), reader.Single(), reader.Single(), reader.Single()),
+    };
+
+    private static void EncodeDemand(ref FieldWriter writer, in ShardDemand demand, byte version)
     {
         writer.UInt32((uint)demand.ShardId);
         writer.Single(demand.ReadsPerSecond);
@@ -159,9 +191,11 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         writer.Single(demand.CpuMicrosPerSecond);
         writer.UInt32(demand.RequestMicrosP99);
         writer.UInt32(ToKiB(demand.SizeBytes));
+        if (version > VersionBeforeDetails)
+            writer.Half(demand.FollowerReadShare);
     }
 
-    private static ShardDemand DecodeDemand(ref FieldReader reader) =>
+    private static ShardDemand DecodeDemand(ref FieldReader reader, byte version) =>
         new(reader.Int32(), reader.Single(), reader.Single())
         {
             BytesInPerSecond = reader.Single(),
@@ -169,6 +203,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
             CpuMicrosPerSecond = reader.Single(),
             RequestMicrosP99 = reader.UInt32(),
             SizeBytes = reader.UInt32() * (long)KiB,
+            FollowerReadShare = version > VersionBeforeDetails ? Math.Min(1, reader.Half()) : 0,
         };
 
     private static uint ToKiB(long bytes) => (uint)Math.Clamp((bytes + KiB - 1) / KiB, 0, uint.MaxValue);
@@ -239,6 +274,9 @@ public readonly record struct ShardDemand(int ShardId, float ReadsPerSecond, flo
 
     /// <summary>CPU attributed to the shard. Unit: microseconds per second (1,000,000 = one core).</summary>
     public float CpuMicrosPerSecond { get; init; }
+
+    /// <inheritdoc cref="Balancer.ShardDemand.FollowerReadShare"/>
+    public float FollowerReadShare { get; init; }
 
     public uint RequestMicrosP99 { get; init; }
     public long SizeBytes { get; init; }
