@@ -59,6 +59,11 @@ public sealed record ClientOptions
     /// Default true. Reads stay linearizable on ShardStore; plain Redis publishes no weights.</summary>
     public bool FollowReadWeights { get; init; } = true;
 
+    /// <summary>The zone in which this client runs, as the nodes name it; null for none. Reads then go to a replica in
+    /// that zone if the leader is elsewhere. They stay linearizable, because the replica asks the leader for its commit
+    /// index, so this saves traffic between zones but no time.</summary>
+    public string? Zone { get; init; }
+
     /// <summary>The database that all calls use. Default 0. The cluster's <c>databases</c> setting limits it.</summary>
     public int Database { get; init; }
 

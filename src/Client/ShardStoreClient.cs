@@ -35,7 +35,7 @@ public sealed class ShardStoreClient : IAsyncDisposable, IDisposable
         var random = RandomNumberGenerator.GetBytes(12);
         _lanes = new LanePool(BitConverter.ToUInt64(random), options.LanesMax);
         var retries = new RetryPolicy(options, new Random(BitConverter.ToInt32(random, 8)));
-        var runner = new CallRunner(_pool, _topology, retries, options.FollowReadWeights);
+        var runner = new CallRunner(_pool, _topology, retries, options);
         _contact = new FirstContact(options, _topology, runner, retries);
         // Blocked calls must leave lanes for the writes that they wait for.
         var blocked = new LanePool(_lanes.ClientId, Math.Max(1, options.LanesMax / 2));

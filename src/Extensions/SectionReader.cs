@@ -15,6 +15,7 @@ internal static class SectionReader
             [nameof(ShardStoreOptions.User)] = (o, s) => o.User = s.Value,
             [nameof(ShardStoreOptions.Password)] = (o, s) => o.Password = s.Value,
             [nameof(ShardStoreOptions.ClientName)] = (o, s) => o.ClientName = s.Value,
+            [nameof(ShardStoreOptions.Zone)] = (o, s) => o.Zone = s.Value,
             [nameof(ShardStoreOptions.Database)] = (o, s) => o.Database = NumberOf(s),
             [nameof(ShardStoreOptions.Tls)] = (o, s) => o.Tls = FlagOf(s) ? new() : null,
             [nameof(ShardStoreOptions.Deadline)] = (o, s) => o.Deadline = TimeOf(s),

@@ -61,6 +61,9 @@ public sealed class ShardStoreOptions
     /// <inheritdoc cref="ClientOptions.FollowReadWeights"/>
     public bool FollowReadWeights { get; set; } = s_defaults.FollowReadWeights;
 
+    /// <inheritdoc cref="ClientOptions.Zone"/>
+    public string? Zone { get; set; }
+
     internal ClientOptions ToClientOptions() => new()
     {
         Endpoints = [.. Endpoints.SelectMany(SplitList)],
@@ -80,6 +83,7 @@ public sealed class ShardStoreOptions
         LanesMax = LanesMax,
         MapRefreshMin = MapRefreshMin,
         FollowReadWeights = FollowReadWeights,
+        Zone = Zone,
     };
 
     private static string[] SplitList(string text) =>

@@ -33,6 +33,16 @@ internal static class ColumnHelp
             ("size", "The size of one replica."),
             ("moving", "The id of the move that is in progress; see ctl migrations."),
         ],
+        ["topology"] =
+        [
+            ("votes", "The zone's votes in the metadata group."),
+            ("leads, replicas", "The number of shards that are led in the zone, and of replicas that it holds."),
+            ("round trip", "The shortest one of about the last minute."),
+            ("bandwidth", "The highest rate that a copy has reached. The link may carry more."),
+            ("replication", "Raft messages from the first zone to the second."),
+            ("forwarding", "Forwarded requests and their replies."),
+            ("copies", "Checkpoints that moves and repairs send."),
+        ],
         ["tenants"] =
         [
             ("served, rejected", "The units of work per second that the whole cluster served and rejected."),

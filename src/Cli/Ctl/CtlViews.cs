@@ -27,6 +27,7 @@ internal static class CtlViews
         new("nodes",
             "List the nodes and their utilization. A narrow terminal shows only the main columns.", "nodes", DrawNodes),
         new("shards", "List the shards with their slots, leaders, replicas and demand.", "shards", DrawShards),
+        new("topology", "Show the zones, and the delay and traffic between them.", "topology", TopologyDrawing.Draw),
         new("tenants", "List the tenants with their use, quotas and forecasts.", "tenants", TenantDrawing.Draw),
         new("migrations", "List running and finished moves.", "migrations", MoveViews.DrawMigrations),
         new("recommendations", "List the recommended moves in order of priority, with their "

@@ -11,7 +11,7 @@ namespace ShardStore.Client.Requests;
 /// sent before.
 /// </summary>
 internal sealed class CallRunner(
-    ConnectionPool pool, ClusterTopology topology, RetryPolicy retries, bool followReadWeights)
+    ConnectionPool pool, ClusterTopology topology, RetryPolicy retries, ClientOptions options)
 {
     private static readonly TimeSpan s_dialUsual = TimeSpan.FromMilliseconds(100);
 
@@ -68,6 +68,8 @@ internal sealed class CallRunner(
     private NodeAddress? OwnerOf(Call call) =>
         call.FixedNode is null && call.Command.Slot >= 0 ? topology.Map.RouteOf(call.Command.Slot)?.Master : null;
 
+    private NodeAddress? LocalOf(Call call) => topology.Map.RouteOf(call.Command.Slot)?.Local;
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<RespReply> TryOnceAsync(Call call, CancellationToken cancellationToken)
     {
@@ -112,12 +114,12 @@ internal sealed class CallRunner(
         if (connecting.IsCompleted)
             return await connecting.ConfigureAwait(false);
         var dial = connecting.AsTask();
-        var owner = OwnerOf(call);
+        var (owner, isLocal) = (OwnerOf(call), asReplica && LocalOf(call) == node);
         await Task.WhenAny(dial, Task.Delay(s_dialUsual, cancellationToken)).ConfigureAwait(false);
         while (!dial.IsCompleted && topology.RefreshAsync() is { IsCompleted: false } reading)
         {
             await Task.WhenAny(dial, reading).ConfigureAwait(false);
-            if (!dial.IsCompleted && OwnerOf(call) != owner)
+            if (!dial.IsCompleted && (OwnerOf(call) != owner || (isLocal && LocalOf(call) != node)))
                 throw new ConnectionBrokenException(
                     $"{node} is not responding and another node has taken over", false, null);
         }
@@ -133,10 +135,15 @@ internal sealed class CallRunner(
             return fixedNode;
         if (call.Command.Slot < 0 || topology.Map.RouteOf(call.Command.Slot) is not { } route)
             return topology.AnyNode();
-        if (!followReadWeights || call.Command.Kind != CommandKind.Read || call.ConnectionNumber != 0)
+        if (options is { FollowReadWeights: false, Zone: null } || call.Command.Kind != CommandKind.Read
+            || call.ConnectionNumber != 0)
             return route.Master;
         topology.RefreshIfOld();
-        return route.NextReader(out asReplica);
+        if (route.Local is not { } local)
+            return options.FollowReadWeights ? route.NextReader(out asReplica) : route.Master;
+        // Whatever kept the follower from answering, the leader does not depend on it.
+        asReplica = call.Attempts == 1;
+        return asReplica ? local : route.Master;
     }
 
     /// <summary>False when the error is the answer.</summary>

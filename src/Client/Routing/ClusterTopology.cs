@@ -161,7 +161,7 @@ internal sealed class ClusterTopology(ClientOptions options, ConnectionPool pool
         if (reply.IsError && !reply.Text.Contains("cluster support disabled", StringComparison.Ordinal))
             throw new ClientException(ClientErrorKind.Refused, $"{node} rejected CLUSTER SLOTS: {reply.Text}", false);
         // A server without cluster mode serves everything itself.
-        var map = reply.IsError ? WholeMap(node) : SlotMapParser.Parse(reply, node);
+        var map = reply.IsError ? WholeMap(node) : SlotMapParser.Parse(reply, node, options.Zone);
         if (map.Masters().Count == 0)
             throw new ClientException(ClientErrorKind.Unavailable,
                 $"{node} does not know the owner of any slot yet", false);

@@ -16,6 +16,9 @@ internal sealed class SlotRoute(NodeAddress master, ReplicaRoute[] weighted)
     /// <summary>Replicas that should get some of the reads, with the percent of each.</summary>
     internal ReplicaRoute[] Weighted { get; } = weighted;
 
+    /// <summary>A follower in the client's zone, if the master is outside it.</summary>
+    internal NodeAddress? Local { get; init; }
+
     /// <summary>The node for the next read.</summary>
     internal NodeAddress NextReader(out bool isReplica)
     {

@@ -30,6 +30,7 @@ public sealed class NodeCore
     private readonly LevelKeeper _levels;
     private readonly CrossingReporter _crossings;
     private readonly MetaMembersKeeper _metaMembers;
+    private readonly LinkExchange _links;
     private readonly ScrubRounds _scrubs;
 
     /// <param name="options">Of the node as a whole.</param>
@@ -72,6 +73,7 @@ public sealed class NodeCore
         _crossings = new CrossingReporter(first.Clock, Meta, Crossings);
         _reporter = new NodeReporter(first.Clock, Meta, founding.Self);
         Tenants = new TenantExchange(Metadata);
+        _links = new LinkExchange(Metadata);
         StorageQuotas.Attach(Hosts, Tenants);
         var tally = new LeaderTally();
         Loops = [.. Hosts.All.Select(host => NewLoop(host, founding, tally, legacy))];
@@ -149,6 +151,7 @@ public sealed class NodeCore
         Questions.Tick(nowMicros);
         Eviction.Tick(nowMicros);
         Tenants.Tick(nowMicros);
+        _links.Tick(nowMicros);
         Messenger.Flush();
         _records.PublishIfStale();
         Bootstrap.Tick(nowMicros);

@@ -247,7 +247,7 @@ public sealed class NodeRuntime : IAsyncDisposable
 
     private BalancerService NewBalancer()
     {
-        var snapshots = new SnapshotBuilder(Telemetry, Loads, Transport.ForLoop(), Identity.Number);
+        var snapshots = new SnapshotBuilder(Telemetry, Loads);
         var series = new DemandSeries(Loads, Options.ForecastSeasonSteps);
         return new BalancerService(Loads, series, Models, snapshots, Telemetry)
         {

@@ -195,6 +195,8 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         await api.GetAsync<BigKeysView>("keys/big");
         await api.GetAsync<SlowLogView>("slowlog");
         await api.GetAsync<ReplicationView>("replication");
+        cluster.Links = [new("z1", "z1", 150, 120_000_000, new(Replication: 48_000, Forwarding: 9_000, Other: 700))];
+        await api.GetAsync<TopologyView>("topology");
         await api.GetAsync<IReadOnlyList<ReplicaHealthView>>("shards/1/replicas");
         await api.GetAsync<CommandsView>("commands");
         await api.GetAsync<BackupsView>("backups");

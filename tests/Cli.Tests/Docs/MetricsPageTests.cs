@@ -24,7 +24,7 @@ public sealed class MetricsPageTests
     /// <summary>Of a cluster in which every conditional metric has a value.</summary>
     private static async Task<string> ScrapeAsync()
     {
-        var cluster = new TestCluster();
+        var cluster = new TestCluster { Links = [new("z1", "z1", 150, 1_000_000, default)] };
         cluster.Apply(new SetPolicy("""
             {"format":1,"scaling":{"mode":"automatic","maxNodes":6},
              "tenants":[{"name":"shop","users":["web"],"unitsMax":500,"databases":[1],"bytesMax":1000}]}

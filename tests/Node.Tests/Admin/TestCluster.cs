@@ -25,7 +25,7 @@ internal sealed class TestCluster : IClock
 
     public TestCluster(int[]? adminPorts = null)
     {
-        var snapshots = new SnapshotBuilder(Telemetry, Loads, new UnconnectedTransport(), selfNode: 1);
+        var snapshots = new SnapshotBuilder(Telemetry, Loads);
         _balancer = new BalancerService(
             Loads, new DemandSeries(Loads, seasonSteps: 60), ModelsOf(new DemandForecaster([])), snapshots, Telemetry);
         _meta.Changed += command =>
@@ -52,6 +52,7 @@ internal sealed class TestCluster : IClock
     public LoadKeeper Loads { get; } = new(60);
     public TestTenants Tenants { get; } = new();
     public int LeaderNode { get; set; } = 1;
+    public IReadOnlyList<MeasuredLink> Links { get; set; } = [];
 
     /// <summary>No node has room on its disk.</summary>
     public bool IsDiskLow { get; set; }
@@ -229,6 +230,7 @@ internal sealed class TestCluster : IClock
                 Policies = [.. State.Policies.Values],
                 Learning = State.Learning,
                 Tenants = Tenants.Under(State.Policy),
+                Links = Links,
                 Models = State.Models,
                 Recommendations = [.. State.Recommendations.Values],
                 ModelBytes = State.ModelBytes,

@@ -121,7 +121,7 @@ public class FirstMinutesTests
             _cluster.WallMs += lateSeconds * 1_000;
             (_random, _noise) = (new Random(seed), noise);
             var loads = new LoadKeeper(stepSeconds);
-            var snapshots = new SnapshotBuilder(_cluster.Telemetry, loads, new UnconnectedTransport(), selfNode: 1);
+            var snapshots = new SnapshotBuilder(_cluster.Telemetry, loads);
             _balancer = new BalancerService(
                 loads, new DemandSeries(loads, seasonSteps: 1), TestCluster.ModelsOf(new DemandForecaster([])),
                 snapshots, _cluster.Telemetry);

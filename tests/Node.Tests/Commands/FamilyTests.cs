@@ -113,6 +113,9 @@ public sealed class FamilyTests
         await using var cluster = LocalCluster.Start(shardCount: 2);
         using var client = await cluster.ConnectAsync();
         var (a, b) = (new string('b', 40), new string('c', 40));
+        var zoned = cluster.Map.Nodes;
+        cluster.Map = new Node.Shards.Routing.ShardMap(
+            cluster.Map.Epoch, "test", [.. zoned.Select(node => node with { Zone = "default" })], cluster.Map.Shards);
         Script.Run(client, $"cluster slots -> [[:0, :8191, [\"127.0.0.1\", :7001, \"{a}\", []], "
             + $"[\"127.0.0.1\", :7002, \"{b}\", []]], [:8192, :16383, [\"127.0.0.1\", :7001, \"{a}\", []], "
             + $"[\"127.0.0.1\", :7002, \"{b}\", []]]]");
@@ -129,6 +132,12 @@ public sealed class FamilyTests
         }]);
         Script.Run(client, $"cluster slots -> [[:0, :8191, [\"127.0.0.1\", :7001, \"{a}\", []]], "
             + $"[:8192, :16383, [\"127.0.0.1\", :7002, \"{b}\", []]]]");
+        cluster.Map = new Node.Shards.Routing.ShardMap(4, "test", zoned, cluster.Map.Shards);
+        Assert.StartsWith(
+            $"[[:0, :8191, [\"127.0.0.1\", :7001, \"{a}\", "
+                + $"[\"availability-zone\", \"z1\", \"shardstore-followers\", \"{b}\"]]], [:8192",
+            client.Call("cluster slots"));
+        Assert.Contains("\"online\", \"availability-zone\", \"z1\"]", client.Call("cluster shards"));
         cluster.Map = new Node.Shards.Routing.ShardMap(4, "test", map.Nodes, [map.Shards[0], map.Shards[1] with
         {
             Replicas = [map.Shards[1].Replicas[0] with { ReadWeight = 75 },

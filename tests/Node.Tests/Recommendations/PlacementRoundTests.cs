@@ -17,7 +17,7 @@ public sealed class PlacementRoundTests
     public PlacementRoundTests() => _balancer = new BalancerService(
         _cluster.Loads, new DemandSeries(_cluster.Loads, seasonSteps: 60),
         TestCluster.ModelsOf(new DemandForecaster([])),
-        new SnapshotBuilder(_cluster.Telemetry, _cluster.Loads, new UnconnectedTransport(), selfNode: 1),
+        new SnapshotBuilder(_cluster.Telemetry, _cluster.Loads),
         _cluster.Telemetry);
 
     private long NowMs => _cluster.MonotonicMicros / 1000;

@@ -94,7 +94,7 @@ public sealed class ScalePlanningTests
         var loads = new LoadKeeper(stepSeconds);
         return new BalancerService(
             loads, new DemandSeries(loads, seasonSteps), TestCluster.ModelsOf(new DemandForecaster([])),
-            new SnapshotBuilder(_cluster.Telemetry, loads, new UnconnectedTransport(), selfNode: 1),
+            new SnapshotBuilder(_cluster.Telemetry, loads),
             _cluster.Telemetry);
     }
 

@@ -64,7 +64,7 @@ public class ControllerFailoverTests
     {
         public Member(TestCluster cluster)
         {
-            var snapshots = new SnapshotBuilder(cluster.Telemetry, Loads, new UnconnectedTransport(), selfNode: 1);
+            var snapshots = new SnapshotBuilder(cluster.Telemetry, Loads);
             Balancer = new BalancerService(
                 Loads, new DemandSeries(Loads, seasonSteps: 60),
                 TestCluster.ModelsOf(DemandForecaster.Standard(null)), snapshots, cluster.Telemetry);

@@ -19,7 +19,7 @@ public class PresentLoadTests
     public PresentLoadTests()
     {
         var loads = new LoadKeeper(StepSeconds);
-        var snapshots = new SnapshotBuilder(_cluster.Telemetry, loads, new UnconnectedTransport(), selfNode: 1);
+        var snapshots = new SnapshotBuilder(_cluster.Telemetry, loads);
         _balancer = new BalancerService(
             loads, new DemandSeries(loads, seasonSteps: 1), TestCluster.ModelsOf(new DemandForecaster([])), snapshots,
             _cluster.Telemetry);

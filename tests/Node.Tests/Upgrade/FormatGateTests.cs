@@ -88,6 +88,7 @@ public sealed class FormatGateTests
         ["tag ControlKind 40"] = Features.GracefulRemoval,
         ["tag ControlKind 41"] = Features.Tenants,
         ["tag ControlKind 45"] = Features.Tenants,
+        ["tag ControlKind 63"] = Features.Topology,
         ["tag KeySpace 16"] = Features.Databases,
         ["tag KeyType 6"] = Features.Json,
         ["tag KeyType 7"] = Features.BloomFilters,

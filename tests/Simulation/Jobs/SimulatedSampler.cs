@@ -29,7 +29,7 @@ internal sealed class SimulatedSampler : IClock
         (_node, _sequence) = (node, (uint)(node.World.NowMicros / 1000));
         var models = new ModelsInForce(
             new LoadedForecaster(new DemandForecaster([]), Model: null), (_, _) => throw new NotSupportedException());
-        var snapshots = new SnapshotBuilder(Telemetry, Loads, node.Transport!, node.Number);
+        var snapshots = new SnapshotBuilder(Telemetry, Loads);
         Balancer = new BalancerService(Loads, new DemandSeries(Loads, SeasonSteps), models, snapshots, Telemetry)
         {
             DefaultPolicy = policy,

@@ -51,7 +51,11 @@ public sealed class SimulatedTransport(SimulatedWorld world, SimulatedNetwork ne
         }
     }
 
-    public PeerLink? Link(int node) => new PeerLink(network.IsConnected(self.Number, node), 500, 0, 0);
+    public PeerLink? Link(int node) => new PeerLink(network.IsConnected(self.Number, node), 500, 0, 0)
+    {
+        MinRttMicros = 500,
+        RttSampledMicros = long.MaxValue,
+    };
 
     private void SendFrame(int to)
     {

@@ -17,6 +17,8 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
 
     public Task<ClusterView> ClusterAsync() => GetAsync<ClusterView>("cluster");
 
+    public Task<TopologyView> TopologyAsync() => GetAsync<TopologyView>("topology");
+
     public Task<NodeView[]> NodesAsync() => GetAsync<NodeView[]>("nodes");
 
     public Task<ShardView[]> ShardsAsync() => GetAsync<ShardView[]>("shards");

@@ -67,6 +67,10 @@ internal sealed class ZonedCluster : IAsyncDisposable
     /// <summary>All bytes that the kernel has sent from one zone to another, including the headers.</summary>
     public long BytesBetweenZones() => Hosts.Sum(host => _lan.SentBytes(host, "wan0"));
 
+    /// <summary>All bytes that the hosts of the other zones have sent to anyone, including this process.</summary>
+    public long BytesSentOutside(string zone) => Hosts.Where(host => Zones[host] != zone)
+        .Sum(host => _lan.SentBytes(host, "eth0") + _lan.SentBytes(host, "wan0"));
+
     public async Task KillAsync(int host)
     {
         await using var node = _nodes[host]!;

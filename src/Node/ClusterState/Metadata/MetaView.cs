@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.Shards.Routing;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Node.Shards.Tenants;
 
 namespace ShardStore.Node.ClusterState.Metadata;
@@ -13,6 +14,11 @@ public sealed record MetaView
 
     /// <summary>The nodes that vote on the metadata.</summary>
     public IReadOnlyList<int> Voters { get; init; } = [];
+
+    /// <summary>The same as the controller has last reported them, for a node that has no vote itself.</summary>
+    public IReadOnlyList<int> ReportedVoters { get; init; } = [];
+
+    public IReadOnlyList<int> KnownVoters => Voters.Count > 0 ? Voters : ReportedVoters;
 
     public required ShardMap Map { get; init; }
     public required ImmutableArray<NodeRecord> Nodes { get; init; }
@@ -66,6 +72,9 @@ public sealed record MetaView
 
     /// <summary>Measured, and not replicated.</summary>
     public TenantUse Tenants { get; init; } = TenantUse.None;
+
+    /// <summary>Between all zones. Measured, and not replicated.</summary>
+    public IReadOnlyList<MeasuredLink> Links { get; init; } = [];
 
     public required ModelSet Models { get; init; }
 

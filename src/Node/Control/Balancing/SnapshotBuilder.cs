@@ -1,15 +1,12 @@
-using System.Collections.Immutable;
 using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
-using ShardStore.Node.Network.Transport;
 using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Control.Balancing;
 
 /// <summary>Puts together what one planning round may know, in the balancer's own words.</summary>
-public sealed class SnapshotBuilder(
-    ClusterTelemetry telemetry, LoadKeeper loads, IPeerTransport transport, int selfNode)
+public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads)
 {
     /// <summary>A node unheard of for that long counts as down. Unit: ms.</summary>
     public const long DownAfterMs = 10_000;
@@ -84,7 +81,8 @@ public sealed class SnapshotBuilder(
             ReplicaCount = view.ReplicaCount,
             MaintainsPlacement = view.Level >= CommandLevel.Release12,
             HasAllSizes = view.Map.Shards.All(shard => telemetry.Demand(shard.Id) is not null),
-            Links = Links(view),
+            Links = [.. view.Links.Where(link => link.RoundTripMicros > 0)
+                .Select(link => new ZoneLink(link.From, link.To, link.RoundTripMicros, link.BandwidthBytesPerSecond))],
             DelaySeconds = DelaySeconds,
             DecisionSeconds = DecisionSeconds(loads.StepSeconds),
             Policy = policy,
@@ -222,18 +220,5 @@ public sealed class SnapshotBuilder(
             },
             AttributedCpuCores = known.ShardId == 0 ? null : known.CpuMicrosPerSecond / 1e6,
         };
-    }
-
-    private ImmutableArray<ZoneLink> Links(MetaView view)
-    {
-        // Only this node's own connections are measured; the planner assumes the rest to be like them.
-        var own = view.Nodes.FirstOrDefault(node => node.Number == selfNode)?.Zone ?? "";
-        var links = new List<ZoneLink>();
-        foreach (var node in view.Nodes)
-        {
-            if (node.Number != selfNode && transport.Link(node.Number) is { Connected: true } link)
-                links.Add(new ZoneLink(own, node.Zone, link.RttMicros, link.BandwidthBytesPerSecond));
-        }
-        return [.. links.OrderBy(link => link.RoundTripMicros).DistinctBy(link => link.To)];
     }
 }

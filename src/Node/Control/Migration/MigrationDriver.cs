@@ -125,8 +125,10 @@ public sealed class MigrationDriver(
             Advance(MigrationStage.SwitchingOver);
             return;
         }
+        var zone = meta.State.Nodes.GetValueOrDefault(Migration.To)?.Zone;
+        var micros = meta.ReadLinks().Links.Where(link => link.From == zone).Max(link => (long?)link.RoundTripMicros);
         var percent = _reads.Look(
-            host.NowMicros, Clients.MsP99(Migration.To), Clients.ReadsPerSecond(Migration.Shard));
+            host.NowMicros, Clients.MsP99(Migration.To), Clients.ReadsPerSecond(Migration.Shard), micros / 1e3 ?? 0);
         if (_reads.IsDone)
             Advance(MigrationStage.SwitchingOver);
         else if (percent is { } share)

@@ -20,8 +20,10 @@ public sealed class ReadShift(MigrationTiming pace)
     /// <param name="nowMicros">The loop's time.</param>
     /// <param name="msP99">The destination's request p99; null = not known.</param>
     /// <param name="readsPerSecond">What clients read of the shard; null = not known.</param>
-    public int? Look(long nowMicros, double? msP99, double? readsPerSecond)
+    /// <param name="roundTripMs">The destination's longest link, which a healthy request may have to wait for.</param>
+    public int? Look(long nowMicros, double? msP99, double? readsPerSecond, double roundTripMs = 0)
     {
+        msP99 -= roundTripMs;
         if (_sinceMicros is null && readsPerSecond < ReadsPerSecondMin)
             IsDone = true;
         if (IsDone || nowMicros - _sinceMicros < pace.ReadStepMs * 1000L)

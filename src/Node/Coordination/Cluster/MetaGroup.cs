@@ -27,6 +27,9 @@ public sealed class MetaGroup(
     /// <summary>Supplies <see cref="MetaView.Tenants"/>.</summary>
     public Func<TenantUse> ReadTenants { get; set; } = () => TenantUse.None;
 
+    /// <summary>Supplies <see cref="MetaView.Links"/> and <see cref="MetaView.ReportedVoters"/>.</summary>
+    public Func<LinkSummary> ReadLinks { get; set; } = () => new([], []);
+
     /// <summary>Proposes here or at the leader. <paramref name="done"/> is called on the loop, exactly once.</summary>
     public void Propose(MetaCommand command, Action<MetaResult> done)
     {
@@ -69,6 +72,8 @@ public sealed class MetaGroup(
         Policies = [.. state.Policies.Values],
         Learning = state.Learning,
         Tenants = ReadTenants(),
+        Links = ReadLinks().Links,
+        ReportedVoters = ReadLinks().Voters,
         Models = state.Models,
         Recommendations = [.. state.Recommendations.Values],
         ModelBytes = state.ModelBytes,

@@ -28,6 +28,7 @@ internal static class CallCodec
         MayHaveRun = 32,
         Database = 64,
         Writer = 128,
+        ForFollower = 256,
     }
 
     /// <summary>The values are sent to other nodes.</summary>
@@ -46,6 +47,7 @@ internal static class CallCodec
             | (request.Options.IsNoTouch ? RequestFlags.NoTouch : 0)
             | (request.Database != 0 ? RequestFlags.Database : 0)
             | (request.Forwarding.MayHaveRun ? RequestFlags.MayHaveRun : 0)
+            | (request.Forwarding.IsForFollower ? RequestFlags.ForFollower : 0)
             | (request.Writer != 0 ? RequestFlags.Writer : 0)));
         message.WriteNumber(request.ShardId);
         message.WriteNumber(request.Slot + 1);
@@ -73,6 +75,7 @@ internal static class CallCodec
         request.Options.WatchesKeys = flags.HasFlag(RequestFlags.WatchesKeys);
         request.Options.IsNoTouch = flags.HasFlag(RequestFlags.NoTouch);
         request.Forwarding.MayHaveRun = flags.HasFlag(RequestFlags.MayHaveRun);
+        request.Forwarding.IsForFollower = flags.HasFlag(RequestFlags.ForFollower);
         request.ShardId = message.ReadInt(ShardMap.ShardIdMax);
         request.Slot = message.ReadInt(ShardMap.SlotCount) - 1;
         request.Writer = flags.HasFlag(RequestFlags.Writer) ? message.ReadNumber() : 0;

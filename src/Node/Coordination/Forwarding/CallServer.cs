@@ -9,7 +9,7 @@ namespace ShardStore.Node.Coordination.Forwarding;
 
 /// <summary>Executes forwarded calls as if each came from a connection of its own, and answers a call when all of its
 /// requests are complete. Owned by a loop.</summary>
-internal sealed class CallServer(IRequestLoop host, Gateway gateway)
+internal sealed class CallServer(IRequestLoop host, Gateway gateway, ReplicaReads replicaReads)
 {
     /// <summary>Once the replies of a call have this size, the sender has to ask for the rest again.</summary>
     public const int ReplyBytesMax = 8 << 20;
@@ -44,6 +44,7 @@ internal sealed class CallServer(IRequestLoop host, Gateway gateway)
                 Answer(call);
         }
         _outbox.Flush();
+        replicaReads.Flush();
     }
 
     private void Execute(ServedCall call, ref MessageReader message)
@@ -80,8 +81,17 @@ internal sealed class CallServer(IRequestLoop host, Gateway gateway)
     }
 
     /// <summary>Returns the expected size of the reply.</summary>
-    private static int Submit(ServedCall call, ClientRequest request)
+    private int Submit(ServedCall call, ClientRequest request)
     {
+        if (request.Forwarding.IsForFollower)
+        {
+            if (gateway.Cluster.Map.Shard(request.ShardId)?.LeaderNode is > 0 and var leader
+                && gateway.Messenger.IsConnected(leader) && replicaReads.Accepts(request))
+                replicaReads.Add(call, leader, request);
+            else
+                request.Fail(RequestOutcome.Skipped);
+            return 0;
+        }
         if (call.Source.TryRead(request))
         {
             request.Complete();
@@ -155,7 +165,8 @@ internal sealed class CallServer(IRequestLoop host, Gateway gateway)
         _spare.Push(call);
     }
 
-    private sealed class ServedCall(CallServer server, RequestSource source, ReplyBudget budget) : IRequestOwner
+    private sealed class ServedCall(CallServer server, RequestSource source, ReplyBudget budget)
+        : IRequestOwner, IReadWaiter
     {
         public int Open;
 
@@ -174,6 +185,12 @@ internal sealed class CallServer(IRequestLoop host, Gateway gateway)
         {
             if (Interlocked.Decrement(ref Open) == 0)
                 server.OnFinished(this);
+        }
+
+        public void OnReadsEnded(ReadOnlySpan<ClientRequest> reads)
+        {
+            foreach (var read in reads)
+                read.Complete();
         }
     }
 }

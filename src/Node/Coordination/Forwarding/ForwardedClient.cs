@@ -13,12 +13,11 @@ namespace ShardStore.Node.Coordination.Forwarding;
 /// is attempted again. To keep the order across attempts, a write names its predecessor in the shard, which enforces
 /// that, and a read's reply counts only if everything before it is answered. <see cref="BatchRules"/> does the rest. A
 /// request that spans shards runs while nothing else does. Owned by the connection's loop.</summary>
-public sealed class ForwardedClient
+public sealed class ForwardedClient : IReadWaiter
 {
     public const int BatchRequestsMax = 4096;
 
-    /// <summary>How long attempts are repeated without progress. Several elections fit in.</summary>
-    private const long PatienceMicros = 15_000_000;
+    private const long PatienceMicrosMin = 15_000_000;
 
     private readonly Forwarder _forwarder;
     private readonly Func<bool> _isBackedUp;
@@ -55,6 +54,9 @@ public sealed class ForwardedClient
     internal long SpareBytes => (8L * _queued.Capacity) + (24L * _batch.Capacity);
 
     private PipelineOrder Order => IsStrict ? PipelineOrder.Strict : _forwarder.Gateway.Hooks.PipelineOrder;
+
+    /// <summary>How long attempts are repeated without progress. Several elections fit in.</summary>
+    private long PatienceMicros => Math.Max(PatienceMicrosMin, 6_000L * Loop.Options.HoldMsMax);
 
     private Span<Attempt> Batch => CollectionsMarshal.AsSpan(_batch);
 
@@ -104,6 +106,8 @@ public sealed class ForwardedClient
             return;
         }
         Route(map);
+        if (!_isRetry)
+            _forwarder.Followers.Redirect(Batch, map);
         for (var i = 0; i < _batch.Count; i++)
         {
             if (Batch[i] is { Node: 0 } or { IsSent: true })
@@ -131,6 +135,8 @@ public sealed class ForwardedClient
         if (--_openCalls == 0)
             EndAttempt();
     }
+
+    void IReadWaiter.OnReadsEnded(ReadOnlySpan<ClientRequest> reads) => OnCallEnded();
 
     /// <summary>Whether a shard that the node was asked about has since elected a leader elsewhere.</summary>
     internal bool HasLeaderLeft(int node) => _batch.Exists(attempt => attempt.Node == node
@@ -272,22 +278,18 @@ public sealed class ForwardedClient
         // Eviction and OBJECT IDLETIME must see a use at once, and only the leader's record of it counts.
         if (_forwarder.Gateway.Accesses.CountsReads || _forwarder.Gateway.Messenger.IsBackedUp(node))
             return false;
-        var reads = _forwarder.Reads;
-        reads.Clear();
+        foreach (ref var attempt in attempts)
+        {
+            if (attempt.Node == node && !_forwarder.ReplicaReads.Accepts(attempt.Request))
+                return false;
+        }
         foreach (ref var attempt in attempts)
         {
             if (attempt.Node != node)
                 continue;
-            if (!_forwarder.ReplicaReads.Accepts(attempt.Request))
-                return false;
-            reads.Add(attempt.Request);
+            (attempt.Node, attempt.IsSent) = (0, true);
+            _forwarder.ReplicaReads.Add(this, node, attempt.Request);
         }
-        foreach (ref var attempt in attempts)
-        {
-            if (attempt.Node == node)
-                (attempt.Node, attempt.IsSent) = (0, true);
-        }
-        _forwarder.ReplicaReads.Add(this, node, reads);
         _openCalls++;
         return true;
     }
@@ -356,6 +358,7 @@ public sealed class ForwardedClient
             }
             // A local shard may have passed the request to a successor that the map does not have yet.
             (request.ShardId, request.Failure) = (attempt.Shard?.Id ?? request.ShardId, null);
+            request.Forwarding.IsForFollower = false;
             if (!outcome.IsFinal)
                 _forwarder.Leaders.Learn(request.ShardId, outcome);
             request.Forwarding.MayHaveRun |= request.IsWrite && outcome == RequestOutcome.Unknown;
@@ -371,15 +374,5 @@ public sealed class ForwardedClient
             attempt.Request.Fail(
                 attempt.Request.Forwarding.MayHaveRun ? RequestOutcome.Unknown : RequestOutcome.Unavailable);
         _batch.Clear();
-    }
-
-    private struct Attempt(ClientRequest request)
-    {
-        /// <summary>The node that is to serve the request. It becomes 0 unless a call is sent there.</summary>
-        public int Node;
-        public ShardEntry? Shard;
-        public bool IsSent;
-
-        public readonly ClientRequest Request => request;
     }
 }

@@ -10,7 +10,8 @@ namespace ShardStore.Node.Coordination.Forwarding;
 /// or its shard has another leader. Owned by the loop.</summary>
 internal sealed class Forwarder
 {
-    /// <summary>After a leader transfer, the previous leader still answers what it has accepted.</summary>
+    /// <summary>After a leader transfer, the previous leader still answers what it has accepted. That takes this long,
+    /// and a round trip each for the call and for its commit.</summary>
     private const long GraceMicros = 200_000;
 
     /// <summary>A slow command is not repeated while its node responds, but the wait must end at some time.</summary>
@@ -34,6 +35,7 @@ internal sealed class Forwarder
         _lastCallId = (long)(loop.NextSeed() >> 16);
         ReplicaReads = new ReplicaReads(loop, replicas, gateway.Messenger, _lastCallId);
         Leaders = new LeaderFinder(gateway);
+        Followers = new ZoneFollowers(gateway, Leaders);
         loop.Ticked += Tick;
     }
 
@@ -41,6 +43,7 @@ internal sealed class Forwarder
     public WriteLanes Lanes { get; }
     public LeaderFinder Leaders { get; }
     public ReplicaReads ReplicaReads { get; }
+    public ZoneFollowers Followers { get; }
     public ShardMap Map => _gateway.Cluster.Map;
     public Gateway Gateway => _gateway;
 
@@ -49,7 +52,6 @@ internal sealed class Forwarder
 
     // The clients share these, and use them only within one step.
     public BatchRules Rules { get; } = new();
-    public List<ClientRequest> Reads { get; } = [];
     public Dictionary<int, int> LastWriteOfShard { get; } = [];
 
     /// <summary>Lets the client send in this turn, or at the next tick if it is to pause.</summary>
@@ -119,7 +121,8 @@ internal sealed class Forwarder
         {
             var age = nowMicros - call.SentMicros;
             if (call.Epoch != _gateway.Messenger.EpochOf(call.Node) || age > CallMicrosMax
-                || (age > GraceMicros && (_gateway.Cluster.IsDown(call.Node) || call.Client.HasLeaderLeft(call.Node))))
+                || (age > GraceMicros && age > GraceMicros + (2 * _gateway.Messenger.RoundTripMicros(call.Node))
+                    && (_gateway.Cluster.IsDown(call.Node) || call.Client.HasLeaderLeft(call.Node))))
                 End(id, call);
         }
     }

@@ -41,7 +41,7 @@ public sealed class Gateway
     {
         (Cluster, Messenger, Router) = (cluster, messenger, router);
         _forwarders = [.. loops.Select(loop => new Forwarder(loop, this, replicas))];
-        _servers = [.. _forwarders.Select(forwarder => new CallServer(forwarder.Loop, this))];
+        _servers = [.. _forwarders.Select(forwarder => new CallServer(forwarder.Loop, this, forwarder.ReplicaReads))];
         _settlements = [.. _forwarders.Select(forwarder => new SettlementSender(forwarder))];
         Handle(MessageTopic.ForwardedCalls, (loop, node, message) => _servers[loop].OnCalls(node, message));
         Handle(MessageTopic.ForwardedReplies, (loop, _, message) => _forwarders[loop].OnReplies(message));

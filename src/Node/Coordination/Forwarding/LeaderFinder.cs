@@ -37,7 +37,7 @@ internal sealed class LeaderFinder(Gateway gateway)
             _redirects.Remove(shardId);
     }
 
-    private bool IsReachable(int node)
+    public bool IsReachable(int node)
     {
         if (!_isReachable.TryGetValue(node, out var isReachable))
             _isReachable[node] = isReachable = gateway.Messenger.IsConnected(node) && !gateway.Cluster.IsDown(node);

@@ -6,15 +6,25 @@ using ShardStore.Node.Shards.Requests;
 
 namespace ShardStore.Node.Coordination.Forwarding;
 
-/// <summary>Lets local followers serve the reads of one loop's standalone connections. In each turn, one message
-/// asks a peer for the commit indexes of the shards with waiting reads, and it answers under its leases. The reads
-/// are linearizable, because the question leaves after they have arrived and the follower must have applied the index.
-/// Nothing waits for a follower: what it cannot serve at once is forwarded. Owned by the loop.
+/// <summary>Waits for reads that it has given to <see cref="ReplicaReads"/>.</summary>
+internal interface IReadWaiter
+{
+    /// <summary>Called once for each leader. A read that was served has the outcome
+    /// <see cref="RequestOutcome.Answered"/>, and the others were skipped.</summary>
+    void OnReadsEnded(ReadOnlySpan<ClientRequest> reads);
+}
+
+/// <summary>Lets local followers serve the reads of one loop's standalone connections, and those that other nodes of
+/// the zone send. In each turn, one message asks a peer for the commit indexes of the shards with waiting reads, and it
+/// answers under its leases. The reads are linearizable, because the question leaves after they have arrived and the
+/// follower must have applied the index. Nothing waits for a follower: what it cannot serve at once is forwarded. Owned
+/// by the loop.
 /// <code>question: senderLoop id (shard readsServed)*
 /// answer: receiverLoop id index*</code></summary>
 internal sealed class ReplicaReads(IRequestLoop loop, ReadBoard replicas, PeerMessenger messenger, long firstId)
 {
-    /// <summary>A lost question is not repeated. Its reads are forwarded, which also finds a new leader.</summary>
+    /// <summary>A question counts as lost when it is this much later than a round trip. It is not repeated: its reads
+    /// are forwarded, which also finds a new leader.</summary>
     private const long PatienceMicros = 200_000;
 
     private readonly List<Question> _unsent = [];
@@ -30,29 +40,29 @@ internal sealed class ReplicaReads(IRequestLoop loop, ReadBoard replicas, PeerMe
     /// Costly reads stay with the leader, where the balancer can move them. So do those of a client that caches,
     /// because only the leader reports changes.
     /// </summary>
-    public bool Accepts(ClientRequest request) =>
+    public static bool IsSimple(ClientRequest request) =>
         request is { IsWrite: false, Options.WatchesKeys: false, Slot: >= 0, Spec.ReadsKeysOnly: true }
-        && request.Spec.Has(CommandFlags.Fast) && Features.ReplicaReads.IsEnabledAt(request.Level)
+        && request.Spec.Has(CommandFlags.Fast);
+
+    public bool Accepts(ClientRequest request) => IsSimple(request) && Features.ReplicaReads.IsEnabledAt(request.Level)
         && replicas.Find(request.ShardId)?.ExpectsReadIndex() == true;
 
-    /// <summary>
-    /// Adds a client's reads to the question for their leader. Each that is served gets the outcome <see
-    /// cref="RequestOutcome.Answered"/>, and then the client's call ends.
+    /// <summary>Adds a read to the question for its leader. A waiter must add all its reads before the next one does.
     /// </summary>
-    public void Add(ForwardedClient client, int leader, List<ClientRequest> reads)
+    public void Add(IReadWaiter waiter, int leader, ClientRequest read)
     {
         var question = QuestionFor(leader);
-        question.Clients.Add((client, reads.Count));
-        question.Reads.AddRange(reads);
-        foreach (var read in reads)
-        {
-            if (read.ShardId >= _shards.Length)
-                Array.Resize(ref _shards, 2 * read.ShardId);
-            if (_shards[read.ShardId].QuestionId != question.Id)
-                question.Shards.Add(read.ShardId);
-            _shards[read.ShardId].QuestionId = question.Id;
-            read.Outcome = RequestOutcome.Skipped;
-        }
+        if (question.Waiters is [.., var (last, count)] && last == waiter)
+            question.Waiters[^1] = (waiter, count + 1);
+        else
+            question.Waiters.Add((waiter, 1));
+        question.Reads.Add(read);
+        if (read.ShardId >= _shards.Length)
+            Array.Resize(ref _shards, 2 * read.ShardId);
+        if (_shards[read.ShardId].QuestionId != question.Id)
+            question.Shards.Add(read.ShardId);
+        _shards[read.ShardId].QuestionId = question.Id;
+        read.Outcome = RequestOutcome.Skipped;
     }
 
     public void Flush()
@@ -92,7 +102,7 @@ internal sealed class ReplicaReads(IRequestLoop loop, ReadBoard replicas, PeerMe
         foreach (var shard in question.Shards)
             _shards[shard].ReadIndex = (ulong)message.ReadNumber();
         var reads = CollectionsMarshal.AsSpan(question.Reads);
-        foreach (var (_, count) in question.Clients)
+        foreach (var (_, count) in question.Waiters)
         {
             Serve(reads[..count]);
             reads = reads[count..];
@@ -104,7 +114,7 @@ internal sealed class ReplicaReads(IRequestLoop loop, ReadBoard replicas, PeerMe
     {
         foreach (var question in _sent.Values)
         {
-            if (nowMicros - question.AskedMicros > PatienceMicros)
+            if (nowMicros - question.AskedMicros > PatienceMicros + messenger.RoundTripMicros(question.Node))
                 End(question);
         }
     }
@@ -134,9 +144,13 @@ internal sealed class ReplicaReads(IRequestLoop loop, ReadBoard replicas, PeerMe
     private void End(Question question)
     {
         _sent.Remove(question.Id);
-        foreach (var (client, _) in question.Clients)
-            client.OnCallEnded();
-        question.Clients.Clear();
+        var reads = CollectionsMarshal.AsSpan(question.Reads);
+        foreach (var (waiter, count) in question.Waiters)
+        {
+            waiter.OnReadsEnded(reads[..count]);
+            reads = reads[count..];
+        }
+        question.Waiters.Clear();
         question.Reads.Clear();
         question.Shards.Clear();
         _spare.Push(question);
@@ -181,6 +195,6 @@ internal sealed class ReplicaReads(IRequestLoop loop, ReadBoard replicas, PeerMe
         public long AskedMicros { get; set; }
         public List<int> Shards { get; } = [];
         public List<ClientRequest> Reads { get; } = [];
-        public List<(ForwardedClient Client, int Reads)> Clients { get; } = [];
+        public List<(IReadWaiter Waiter, int Reads)> Waiters { get; } = [];
     }
 }

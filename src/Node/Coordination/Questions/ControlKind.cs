@@ -37,4 +37,5 @@ public enum ControlKind : byte
     ReleaseClients = 40,
     ReportTenants = 41,
     HasLightClients = 45,
+    ReportLinks = 63,
 }

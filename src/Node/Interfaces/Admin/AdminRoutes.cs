@@ -66,6 +66,8 @@ internal sealed class AdminRoutes
             View("GET", $"{Api}/cluster", "Get a summary of the cluster.", cluster.ClusterAsync),
             Operate("POST", $"{Api}/cluster/keep",
                 "Resume serving although an initial node belongs to an older cluster.", cluster.KeepAsync),
+            View("GET", $"{Api}/topology", "Get the zones, and the delay and traffic between them.",
+                cluster.TopologyAsync),
             View("GET", $"{Api}/nodes", "List the nodes and their utilization.", cluster.NodesAsync),
             View("GET", $"{Api}/nodes/{{name}}", "Get one node.", cluster.NodeAsync),
             Operate("POST", $"{Api}/nodes",

@@ -48,6 +48,8 @@ internal static class AlertRules
         }
         foreach (var alert in PlacementAlerts.Of(reading))
             yield return alert;
+        if (TopologyViews.ElectionAlert(reading) is { } election)
+            yield return election;
         foreach (var migration in reading.View.Active)
         {
             if (OfMigration(reading, migration) is { } alert)

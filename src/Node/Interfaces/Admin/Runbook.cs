@@ -90,6 +90,11 @@ internal static class Runbook
             "Check `ctl events`. The move rolls back automatically."),
         Entry("stall", "A node stalled in the last ten minutes", "An internal operation took more than 2 s.",
             "If it happens again, check the node's machine for a lack of CPU or memory and for a slow disk."),
+        Entry("electionTimeoutShort", "The election timeout is too short for the network",
+            "`election-ms` is less than ten round trips between two zones. A single lost packet can then cause an "
+            + "election, and leases may expire before they are renewed, which makes reads slower.",
+            "Check the round trips with `ctl topology`.",
+            "If they are normal, stop all nodes, and start them with the `election-ms` that the alert gives."),
         Entry("zoneViolation", "Replicas share a zone", "Some shards have more replicas in one zone than necessary.",
             "Wait for the moves, unless the alert says that the policy prevents them."),
         Entry("singleLoss", "A single loss would stop the cluster",

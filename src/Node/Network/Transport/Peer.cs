@@ -63,7 +63,7 @@ internal sealed class Peer(PeerAddress address, IPeerReceiver receiver, Transpor
     {
         cancel.ThrowIfCancellationRequested();
         var reader = new PeerFrameReader(Address.Node, receiver) { Counters = counters };
-        var writer = new PeerFrameWriter(Address.Node, utilization, counters);
+        var writer = new PeerFrameWriter(Address.Node, utilization, counters) { Meter = Meter };
         utilization.OnConnected(Address.Node);
         Meter.OnConnected();
         Queue.Open();

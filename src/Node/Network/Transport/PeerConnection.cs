@@ -181,7 +181,7 @@ internal sealed class PeerConnection(
         var now = SystemClock.NowMicros;
         var head = new PeerFrameHead(
             now, _peerSentAt, _peerSentAt == 0 ? 0 : now - _peerSentAtReceived, reader.BulkBytesTaken);
-        var credit = TransportLimits.BulkCreditBytes - (_bulkBytesSent - _bulkBytesAcknowledged);
+        var credit = meter.CreditBytes - (_bulkBytesSent - _bulkBytesAcknowledged);
         _messages.Clear();
         if (queue.TryTakeStream(out var chunk))
         {
@@ -199,7 +199,7 @@ internal sealed class PeerConnection(
         }
         else if (queue.TryTakeBulk(credit, out chunk))
         {
-            BuildBulk(chunk, head, isFirst: credit == TransportLimits.BulkCreditBytes);
+            BuildBulk(chunk, head, isFirst: _bulkBytesSent == _bulkBytesAcknowledged);
         }
         else if (head.BulkBytesTaken != _bulkBytesTold || queue.IsFrameDue(now))
         {

@@ -8,6 +8,8 @@ internal sealed class PeerFrameWriter(int toNode, IUtilizationSource utilization
 {
     private readonly FrameBuffer _frame = new();
 
+    public PeerMeter? Meter { get; init; }
+
     /// <summary>Hands out the last frame, which stays until the next one is built.</summary>
     public void CopyTo(Queue<ReadOnlyMemory<byte>> pieces) => _frame.CopyTo(pieces);
 
@@ -30,6 +32,7 @@ internal sealed class PeerFrameWriter(int toNode, IUtilizationSource utilization
         }
         BinaryPrimitives.WriteInt32LittleEndian(_frame.Written[countAt..], count);
         End(flags, head, count, isConsensus: true);
+        Meter?.OnSent(new LinkTraffic(Replication: _frame.TotalLength));
     }
 
     public void BuildBulk(in BulkChunk chunk, in PeerFrameHead head)
@@ -43,6 +46,7 @@ internal sealed class PeerFrameWriter(int toNode, IUtilizationSource utilization
         BinaryPrimitives.WriteInt32LittleEndian(_frame.Take(sizeof(int)), chunk.Length);
         _frame.Write(chunk.Bytes.AsSpan(0, chunk.Length));
         End(flags, head, 0, isConsensus);
+        Meter?.OnSent(LinkTraffic.OfChannel(chunk.Channel, _frame.TotalLength));
     }
 
     /// <summary>Only the head: it acknowledges bulk bytes, or asks for a sign of life, when there is nothing to say.
@@ -51,6 +55,7 @@ internal sealed class PeerFrameWriter(int toNode, IUtilizationSource utilization
     {
         PeerFrameCodec.Begin(_frame);
         End(PeerFrameFlags.None, head, 0, isConsensus: false);
+        Meter?.OnSent(new LinkTraffic(Other: _frame.TotalLength));
     }
 
     private bool TryAddUtilization()

@@ -49,6 +49,9 @@ public sealed class PeerMessenger(int self, IPeerTransport transport, Action<Act
 
     public bool IsConnected(int node) => node == self || transport.Link(node) is { Connected: true };
 
+    /// <summary>The network's own delay to the node, or 0 if it is not known.</summary>
+    public long RoundTripMicros(int node) => transport.Link(node)?.MinRttMicros ?? 0;
+
     /// <summary>Callers bound the backlog: they must not start new work for a node while this is true.</summary>
     public bool IsBackedUp(int node) => Volatile.Read(ref LinkTo(node).BacklogBytes) > BacklogBytesMax;
 

@@ -14,8 +14,12 @@ public static class TransportLimits
     /// <summary>Largest bulk chunk; one chunk a frame.</summary>
     public const int BulkChunkBytesMax = 1024 * 1024;
 
-    /// <summary>Bulk bytes a receiver lets a sender have on the way. 4 MiB fill 1 Gbit/s at 30 ms.</summary>
+    /// <summary>Bulk bytes that a sender may always leave unacknowledged. 4 MiB fill 1 Gbit/s at 30 ms.</summary>
     public const int BulkCreditBytes = 4 * 1024 * 1024;
+
+    /// <summary>Up to this, the sender raises its credit on a long link (<see cref="PeerMeter.CreditBytes"/>). It is
+    /// what the receiver of a checkpoint queues.</summary>
+    public const int BulkCreditBytesMax = 16 * 1024 * 1024;
 
     /// <summary>Bulk bytes queued for a peer beyond which <c>SendBulk</c> returns false.</summary>
     public const int BulkQueueBytesMax = 8 * 1024 * 1024;

@@ -62,9 +62,9 @@ public sealed record ReplicaHostOptions
     /// <summary>The free disk space below which writes are rejected.</summary>
     public long DiskReserveBytes { get; init; }
 
-    /// <summary>Longest a request waits for a leader or a switch before it is refused. Unit: ms. Default 2,500: an
-    /// election at default settings ends within it.</summary>
-    public int HoldMsMax { get; init; } = 2_500;
+    /// <summary>Longest a request waits for a leader or a switch before it is refused. Unit: ms. By default it is
+    /// long enough for an election, which starts after at most two timeouts, and at least 2,500.</summary>
+    public int HoldMsMax { get => field > 0 ? field : Math.Max(2_500, Raft.ElectionTimeoutMs * 5 / 2); init; }
 
     /// <summary>Requests that a loop holds at the same time; beyond it they are refused at once. Default 50,000.
     /// </summary>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using ShardStore.Node.Network.Transport;
 using ShardStore.Raft;
 using ShardStore.Storage;
 
@@ -19,7 +20,7 @@ public sealed record SnapshotOffer(
 /// protect themselves; the rest is protected by the frame's checksum.</summary>
 public static class SnapshotMessages
 {
-    public const ulong Channel = 1;
+    public const ulong Channel = LinkTraffic.CopyChannel;
     private const byte Version = 1;
     private const int KeyBytes = 2 + 8 + 8 + 8;
 

@@ -60,6 +60,9 @@ internal struct ForwardingState
     /// </summary>
     public ulong ReadIndex;
 
+    /// <summary>This attempt of a read goes to a follower in the client's zone, and not to the leader.</summary>
+    public bool IsForFollower;
+
     /// <summary>The request was served as a copy, which the serving node has counted in its key statistics.</summary>
     public bool WasForwarded;
 

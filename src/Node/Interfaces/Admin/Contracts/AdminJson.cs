@@ -58,6 +58,7 @@ namespace ShardStore.Node.Interfaces.Admin.Contracts;
 [JsonSerializable(typeof(IReadOnlyList<RunbookEntryView>))]
 [JsonSerializable(typeof(IReadOnlyList<ReplicaHealthView>))]
 [JsonSerializable(typeof(ReplicationView))]
+[JsonSerializable(typeof(TopologyView))]
 [JsonSerializable(typeof(MaintenanceRequest))]
 [JsonSerializable(typeof(ReplicaCountView))]
 [JsonSerializable(typeof(ReplicaCountRequest))]

@@ -41,6 +41,12 @@ internal sealed class ClusterEndpoints(AdminContext context)
         await AdminContext.WriteAsync(http, NodeViews.All(reading), AdminJson.Default.IReadOnlyListNodeView);
     }
 
+    public async Task TopologyAsync(HttpContext http)
+    {
+        var reading = await context.ReadAsync(http.RequestAborted);
+        await AdminContext.WriteAsync(http, TopologyViews.Of(reading), AdminJson.Default.TopologyView);
+    }
+
     public async Task NodeAsync(HttpContext http)
     {
         var reading = await context.ReadAsync(http.RequestAborted);

@@ -17,6 +17,7 @@ internal sealed class MetricSet(string prefix = "shardstore_")
         var set = new MetricSet();
         NodeMetrics.Write(set, reading, figures);
         ClusterMetrics.Write(set, reading, figures, context.AlertsOf(reading));
+        TopologyMetrics.Write(set, reading, figures);
         ForecastMetrics.Write(set, reading, context.Source.LatestRound);
         ScalingMetrics.Write(set, reading, context.Source.LatestRound);
         TenantMetrics.Write(set, reading, context.Source.LatestRound);

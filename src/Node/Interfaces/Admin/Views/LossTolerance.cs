@@ -14,7 +14,7 @@ internal static class LossTolerance
     {
         var view = reading.View;
         var up = view.Nodes.Where(node => !reading.IsDown(node.Number)).ToDictionary(node => node.Number);
-        var metadata = new Quorum(view.Voters, up);
+        var metadata = new Quorum(view.KnownVoters, up);
         Quorum[] shards = [.. view.Shards.Select(shard => new Quorum(
             [.. shard.Replicas.Where(replica => replica.IsVoter).Select(replica => replica.Node)], up))];
         if (shards.Length == 0 || shards.Append(metadata).Any(group => group.Spare < 0))

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Shards.Routing;
 using ShardStore.Resp;
 
@@ -7,16 +8,22 @@ namespace ShardStore.Node.Interfaces.Server.Commands;
 /// <summary>CLUSTER SLOTS and SHARDS: one element a shard, its leader first. Stock clients take a node as master or as
 /// replica, whichever they meet first, and redis-py asks only masters for all keys. Here a node leads some shards and
 /// follows others, so a follower is told of only when it leads nothing, or while reads are being shifted to it. Then
-/// nodes carry the share of reads they should get, in percent; stock clients skip what they do not know.</summary>
+/// nodes carry the share of reads they should get, in percent; stock clients skip what they do not know. For the same
+/// reason, a leader in a zone lists the ids of its followers, so that the .NET client can find one in its own zone.
+/// </summary>
 internal static class ClusterReplies
 {
     private const string ReadWeight = "shardstore-read-weight";
+    private const string Followers = "shardstore-followers";
+    private const string Zone = "availability-zone";
 
     public static void WriteSlots(IClusterView cluster, RespWriter reply)
     {
         var map = cluster.Map;
         reply.WriteArrayHeader(map.Shards.Length);
         var owners = ShardAvailability.OwnersOf(cluster);
+        var reachable = map.Nodes.Where(node => HasZone(node) && cluster.IsReachable(node.Number))
+            .ToDictionary(node => node.Number, node => node.HexId);
         // Last those with a follower that leads elsewhere: it must have been met as a master by then.
         foreach (var shard in map.Shards.OrderBy(shard => ShiftsReads(cluster, shard)))
         {
@@ -31,9 +38,14 @@ internal static class ClusterReplies
                 reply.WriteBulk(node.Host);
                 reply.WriteInteger(node.Port);
                 reply.WriteBulk(node.HexId);
-                reply.WriteMapHeader(shiftsReads ? 1 : 0);
+                var followers = node == replicas[0].Node ? FollowersOf(shard, node, reachable) : "";
+                reply.WriteMapHeader((shiftsReads ? 1 : 0) + (HasZone(node) ? 1 : 0) + (followers.Length > 0 ? 1 : 0));
                 if (shiftsReads)
                     WriteWeight(reply, replica);
+                if (HasZone(node))
+                    WritePair(reply, Zone, node.Zone);
+                if (followers.Length > 0)
+                    WritePair(reply, Followers, followers);
             }
         }
     }
@@ -77,6 +89,14 @@ internal static class ClusterReplies
         return found;
     }
 
+    private static bool HasZone(NodeEntry node) => node.Zone is not ("" or ClusterBootstrap.DefaultZone);
+
+    private static string FollowersOf(ShardEntry shard, NodeEntry owner, Dictionary<int, string> ids) => ids.Count == 0
+        ? ""
+        : string.Join(' ', shard.Replicas
+            .Where(replica => replica.IsVoter && replica.Node != owner.Number && ids.ContainsKey(replica.Node))
+            .Select(replica => ids[replica.Node]));
+
     private static bool ShiftsReads(IClusterView cluster, ShardEntry shard)
     {
         var owner = ShardAvailability.OwnerOf(cluster, shard);
@@ -93,7 +113,7 @@ internal static class ClusterReplies
         (bool IsLeader, bool ShiftsReads) shard)
     {
         var node = copy.Node;
-        reply.WriteMapHeader(shard.ShiftsReads ? 8 : 7);
+        reply.WriteMapHeader(7 + (shard.ShiftsReads ? 1 : 0) + (HasZone(node) ? 1 : 0));
         WritePair(reply, "id", node.HexId);
         reply.WriteBulk("port"u8);
         reply.WriteInteger(node.Port);
@@ -103,6 +123,8 @@ internal static class ClusterReplies
         reply.WriteBulk("replication-offset"u8);
         reply.WriteInteger(0);
         WritePair(reply, "health", cluster.IsDown(node.Number) ? "failed" : "online");
+        if (HasZone(node))
+            WritePair(reply, Zone, node.Zone);
         if (shard.ShiftsReads)
             WriteWeight(reply, copy.Replica);
     }

@@ -6,6 +6,7 @@ import { nodeTable } from '../nodes.js';
 import { byClusterSize } from '../panels.js';
 import { rangePanel } from '../range.js';
 import { note } from '../text.js';
+import { showTopology } from '../topology.js';
 import { showZones } from '../zones.js';
 
 /** @returns {import('../panels.js').Page} */
@@ -14,6 +15,7 @@ export default () => ({
   panels: [
     { id: 'nodes', everyMs: ({ nodes }) => Math.min(5000, 100 * nodes.length), refresh: showNodes },
     { id: 'zones', title: 'Replication by zone', everyMs: state => 2.5 * byClusterSize(state), refresh: showZones },
+    { id: 'topology', title: 'Links between zones', everyMs: () => 5000, refresh: showTopology },
     rangePanel,
     historyPanel(Object.values(MEASURES)),
   ],

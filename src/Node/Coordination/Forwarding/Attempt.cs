@@ -1,0 +1,15 @@
+using ShardStore.Node.Shards.Requests;
+using ShardStore.Node.Shards.Routing;
+
+namespace ShardStore.Node.Coordination.Forwarding;
+
+/// <summary>A request in the current batch of a <see cref="ForwardedClient"/>.</summary>
+internal struct Attempt(ClientRequest request)
+{
+    /// <summary>The node that is to serve the request. It becomes 0 unless a call is sent there.</summary>
+    public int Node;
+    public ShardEntry? Shard;
+    public bool IsSent;
+
+    public readonly ClientRequest Request => request;
+}
