@@ -13,7 +13,8 @@ public static class CapacityAdvice
 
     public static IReadOnlyList<string> Of(CapacityOutcome outcome) =>
     [
-        Demand(outcome), .. Relief(outcome), Balancer(outcome), .. Full(outcome), .. Effect(outcome),
+        Demand(outcome), .. Relief(outcome), Balancer(outcome), .. Full(outcome), Scarcest(outcome.Now),
+        .. Effect(outcome),
     ];
 
     private static string Demand(CapacityOutcome outcome)
@@ -87,6 +88,20 @@ public static class CapacityAdvice
         }
     }
 
+    private static string Scarcest(CapacityCase made)
+    {
+        var first = made.Scarcest;
+        if (first.FullMs is not { } fullMs)
+        {
+            return $"No resource runs out in the cluster as a whole; {first.Resource.Words()} comes closest, at "
+                + $"{Percent(first.PeakShare)} of what its limit allows.";
+        }
+        var later = made.Resources.Where(plan => plan != first && plan.FullMs is not null).OrderBy(plan => plan.FullMs)
+            .Select(plan => $", then {plan.Resource.Words()} at {Time(plan.FullMs!.Value)}");
+        return $"The first resource to run out is {first.Resource.Words()}, at {Time(fullMs)}{string.Concat(later)}. "
+            + $"The period needs at least {Count(made.Resources.Max(plan => plan.MissingNodes), "more node")}.";
+    }
+
     private static IEnumerable<string> Effect(CapacityOutcome outcome)
     {
         var (now, then) = (outcome.Now, outcome.WhatIf);
@@ -102,6 +117,10 @@ public static class CapacityAdvice
             yield return $"Even with this change, the cluster as a whole exceeds {Percent(then.Threshold)}, first at "
                 + $"{Time(fullMs)}.";
         }
+        if (then.Scarcest is { FullMs: { } firstMs, Resource: not Resource.Cpu and var resource })
+            yield return $"With this change, {resource.Words()} runs out first, at {Time(firstMs)}.";
+        else if (then.Scarcest.FullMs is null && now.Scarcest.FullMs is not null)
+            yield return "With this change, no resource runs out.";
     }
 
     private static string Cores(CapacityOutcome outcome) =>

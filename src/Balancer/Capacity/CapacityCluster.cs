@@ -13,11 +13,17 @@ internal sealed class CapacityCluster
     private readonly ShardLoad[] _shards;
     private readonly PlanState _state;
 
+    // The part of all requests that enters at each node.
+    private readonly double[] _entryShares;
+
     public CapacityCluster(ClusterSnapshot snapshot)
     {
         _snapshot = snapshot;
         _nodes = [.. snapshot.Nodes.OrderBy(node => node.Id)];
         _shards = [.. snapshot.Shards.OrderBy(shard => shard.Id)];
+        var ops = Math.Max(
+            _shards.Sum(shard => shard.Demand.OpsPerSecond), _nodes.Sum(node => node.Entry.RequestsPerSecond));
+        _entryShares = Array.ConvertAll(_nodes, node => node.Entry.RequestsPerSecond / Math.Max(1, ops));
         // What was learnt over many seconds counts for every node, not what one moment leaves unexplained.
         _state = new PlanState(snapshot with
         {
@@ -31,7 +37,7 @@ internal sealed class CapacityCluster
     {
         get
         {
-            var sorted = _nodes.Select(node => node.CapacityCores).Order().ToArray();
+            var sorted = _nodes.Select(node => node.CapacityCores / node.Speed).Order().ToArray();
             return sorted[sorted.Length / 2];
         }
     }
@@ -45,6 +51,11 @@ internal sealed class CapacityCluster
             Seed = 1,
             CapacityCores = [.. _nodes.Select(node => node.CapacityCores), .. added],
             IdleCores = [.. Enumerable.Range(0, _nodes.Length).Select(Idle), .. added.Select(_ => AddedIdle())],
+            Entry = _state.Entries.IsEmpty ? null : new([.. _entryShares, .. added.Select(_ => 0.0)], _snapshot.Costs)
+            {
+                TransactionShare = _nodes.Sum(node => node.Entry.TransactionsPerSecond)
+                    / Math.Max(1, _nodes.Sum(node => node.Entry.RequestsPerSecond)),
+            },
             Zones = Zones(change.AddedNodes),
             Shards = [.. Enumerable.Range(0, _shards.Length).Select(Traits)],
             Placement = [.. _shards.Select(Placement)],
@@ -52,30 +63,9 @@ internal sealed class CapacityCluster
         return new SimulatedCluster(design, Renumbered(policy), Events(change, firstStep));
     }
 
-    /// <summary>When all nodes together are above the threshold, on whichever node a shard lies, and how many more of
-    /// the added size would keep them below it in every scored step.</summary>
-    /// <returns>The first such step and the nodes; null and 0 where there is none.</returns>
-    public (int? FirstStep, int Missing) Shortage(DemandTable demand, ClusterDesign design, double threshold)
-    {
-        var limit = (threshold * design.CapacityCores.Sum()) - design.IdleCores.Sum();
-        (int? first, double highest) = (null, limit);
-        for (var step = demand.HistorySteps; step < demand.Steps; step++)
-        {
-            var cores = 0.0;
-            for (var shard = 0; shard < design.Shards.Length; shard++)
-            {
-                var traits = design.Shards[shard];
-                var followers = design.Placement[shard].Length - 1;
-                cores += demand.Point(shard, step)
-                    * (traits.LeaderCoresPerOp + (followers * traits.FollowerCoresPerOp));
-            }
-            first ??= cores > limit ? step : null;
-            highest = Math.Max(highest, cores);
-        }
-        // A node that idles above the threshold would never help.
-        var each = Math.Max((threshold * AddedCores) - AddedIdle(), 0.01 * AddedCores);
-        return (first, (int)Math.Ceiling((highest - limit) / each));
-    }
+    /// <summary>The CPU, and then every other resource that a node has a limit of.</summary>
+    public ResourcePlan[] Resources(DemandTable demand, CapacityChange change, BalancingPolicy policy) =>
+        Array.ConvertAll(_state.Resources, curves => new ResourceRoom(_state, curves).Plan(demand, change, policy));
 
     /// <summary>What is measured beyond the shards' costs. Of a node that is down nothing is known: it idles as the
     /// others when it returns.</summary>
@@ -86,11 +76,22 @@ internal sealed class CapacityCluster
 
     private ShardTraits Traits(int shard)
     {
-        var demand = _shards[shard].Demand;
-        var reads = demand.OpsPerSecond > 0 ? demand.ReadsPerSecond / demand.OpsPerSecond : 0.5;
+        var (mix, costs) = (_shards[shard].Mix, _state.Cpu.Costs);
         return new ShardTraits(
-            _shards[shard].SizeBytes, reads, _state.Cpu.Costs.Of(shard, ReplicaRole.Leader),
-            _state.Cpu.Costs.Of(shard, ReplicaRole.Follower));
+            _shards[shard].SizeBytes, 1 - mix.WriteShare, LeaderCost(shard), costs.Of(shard, ReplicaRole.Follower))
+        {
+            Bytes = mix.Bytes,
+            WrittenBytes = mix.WrittenBytes,
+        };
+    }
+
+    /// <summary>The simulator needs the cost of a leader that serves all reads. Those that followers serve now for
+    /// their own clients are missing from its measured cost.</summary>
+    private double LeaderCost(int shard)
+    {
+        var followerShare = Placement(_shards[shard]).Skip(1).Sum(node => _entryShares[node]);
+        return _state.Cpu.Costs.Of(shard, ReplicaRole.Leader)
+            + (followerShare * (1 - _shards[shard].Mix.WriteShare) * _snapshot.Costs.ReadCpuSeconds);
     }
 
     /// <summary>Copies that have no vote yet are part of moves under way, which are left out.</summary>

@@ -13,6 +13,12 @@ public sealed record CapacityInput
     /// for nothing.</summary>
     public required IReadOnlyDictionary<ShardId, double[]> History { get; init; }
 
+    /// <summary>A shard that is not there keeps its mix of requests, and its size unless a profile says otherwise.
+    /// </summary>
+    public IReadOnlyDictionary<ShardId, ShardPast> Levels { get; init; } = new Dictionary<ShardId, ShardPast>();
+
+    public IReadOnlyList<TenantPast> Tenants { get; init; } = [];
+
     /// <summary>Steps in <see cref="History"/>.</summary>
     public required int HistorySteps { get; init; }
 
@@ -37,6 +43,9 @@ public sealed record CapacityInput
 
     public int DaySteps => SeasonSteps > 1 ? SeasonSteps : Math.Max(1, (int)Math.Round(86_400 / StepSeconds));
 
+    /// <summary>One more than there are days for: the last point ends the last step.</summary>
+    internal int StepsAhead => (Days * DaySteps) + 1;
+
     /// <summary>The same in longer steps where a day has so many that days would take for ever: five minutes of a day
     /// are fine enough. Steps at either end that fill no longer one are left out.</summary>
     internal CapacityInput Coarse()
@@ -48,11 +57,17 @@ public sealed record CapacityInput
         {
             History = History.ToDictionary(one => one.Key, one => Means(one.Value, skipped, width, steps)),
             Forecast = Forecast.ToDictionary(one => one.Key, one => Later(one.Key, one.Value, skipped, width, steps)),
+            Levels = Levels.ToDictionary(one => one.Key, one => one.Value.Select(Coarser)),
+            Tenants =
+                [.. Tenants.Select(one => one with { Demand = Coarser(one.Demand), Served = Coarser(one.Served) })],
             HistorySteps = steps,
             FirstStep = (FirstStep + skipped) / width,
             StepSeconds = StepSeconds * width,
             SeasonSteps = Math.Max(1, SeasonSteps / width),
         };
+
+        float[] Coarser(float[] values) =>
+            [.. values.Skip(skipped).Chunk(width).Take(steps).Select(Enumerable.Average)];
     }
 
     /// <summary>What of the past fills no longer step goes on into the forecast.</summary>

@@ -21,12 +21,18 @@ public sealed record CapacityCase
 
     public required BalancerMode Mode { get; init; }
 
-    /// <summary>Unix milliseconds from which on all nodes together are above the threshold at times, so that no
-    /// placement helps; null: never.</summary>
-    public required long? FullMs { get; init; }
+    /// <summary>The CPU, and then every other resource that a node has a limit of.</summary>
+    public required IReadOnlyList<ResourcePlan> Resources { get; init; }
+
+    /// <summary>The one that runs out first, or else the one that comes closest.</summary>
+    public ResourcePlan Scarcest => Resources.MinBy(plan => (plan.FullMs ?? long.MaxValue, -plan.PeakShare))!;
+
+    /// <summary>Unix milliseconds from which on the CPU of all nodes together is above the threshold at times, so that
+    /// no placement helps; null: never.</summary>
+    public long? FullMs => Resources[0].FullMs;
 
     /// <summary>So many more nodes would keep all of them together below it: the least that can do.</summary>
-    public required int MissingNodes { get; init; }
+    public int MissingNodes => Resources[0].MissingNodes;
 
     public required double Days { get; init; }
 

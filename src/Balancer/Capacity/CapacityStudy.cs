@@ -57,9 +57,9 @@ public sealed class CapacityStudy
                 * _input.Forecast.Values.Select(steps => steps.Length).DefaultIfEmpty(0).Max(),
             RepeatedDays = (double)DemandProjection.Period(_input) / _input.DaySteps,
             GrowthPerDay = DemandProjection.GrowthPerDay(_input, _nextDemand),
-            Unmoved = Case(_demand, asIs, BalancerMode.Off, now[0]),
-            Now = Case(_demand, asIs, policy.Mode, now[^1]),
-            WhatIf = Case(_nextDemand, changed, _nextPolicy.Mode, then[^1]),
+            Unmoved = Case(_demand, asIs, new(), BalancerMode.Off, now[0]),
+            Now = Case(_demand, asIs, new(), policy.Mode, now[^1]),
+            WhatIf = Case(_nextDemand, changed, _change, _nextPolicy.Mode, then[^1]),
             Change = _change,
             DrainedIndex = _input.Snapshot.Nodes.Count(node => node.Id < _change.Drained),
             AddedCores = _cluster.AddedCores,
@@ -115,20 +115,18 @@ public sealed class CapacityStudy
     private static long StartMs(DemandTable demand) => demand.TickMs(demand.HistorySteps * demand.TicksPerStep);
 
     private CapacityCase Case(
-        DemandTable demand, SimulatedCluster cluster, BalancerMode mode, SimulationResult result)
+        DemandTable demand, SimulatedCluster cluster, CapacityChange change, BalancerMode mode,
+        SimulationResult result)
     {
-        var threshold = cluster.Policy.Triggers.Threshold;
-        var (full, missing) = _cluster.Shortage(demand, cluster.Design, threshold);
         return new CapacityCase
         {
             Nodes = cluster.Design.Nodes,
             Score = result.Score,
             NodeScores = result.Nodes,
             Names = Names(cluster.Design.Nodes),
-            Threshold = threshold,
+            Threshold = cluster.Policy.Triggers.Threshold,
             Mode = mode,
-            FullMs = full is { } step ? demand.TickMs(step * demand.TicksPerStep) : null,
-            MissingNodes = missing,
+            Resources = _cluster.Resources(demand, change, cluster.Policy),
             Days = _input.Days,
         };
     }

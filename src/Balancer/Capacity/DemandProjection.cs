@@ -29,11 +29,12 @@ internal static class DemandProjection
     {
         var ids = input.Snapshot.Shards.Select(shard => shard.Id).Order().ToArray();
         var known = Array.ConvertAll(ids, id => KnownUsage.Of(policy.Profiles, id.Value));
-        var points = new float[ids.Length][];
+        var (points, tenants) = (new float[ids.Length][], new TenantProjection(input, policy));
         for (var shard = 0; shard < ids.Length; shard++)
         {
             var past = input.History.GetValueOrDefault(ids[shard]) ?? new double[input.HistorySteps];
             var ahead = Ahead(input, past, known[shard]);
+            tenants.Correct(ids[shard], ahead);
             if (input.Forecast.TryGetValue(ids[shard], out var forecast))
                 forecast.AsSpan(0, Math.Min(forecast.Length, ahead.Length)).CopyTo(ahead);
             double[] all = [.. past, .. ahead];
@@ -46,6 +47,7 @@ internal static class DemandProjection
             Jitter = Jitter,
             JitterSeed = JitterSeed,
             Known = known,
+            Changes = LevelProjection.Of(input, policy),
         };
     }
 
@@ -69,15 +71,15 @@ internal static class DemandProjection
         return now > 0 ? Math.Pow(then / now, 1 / days) - 1 : 0;
     }
 
-    /// <summary>One step more than there are days for: the last point ends the last step.</summary>
-    private static double[] Ahead(CapacityInput input, double[] past, KnownUsage? usage)
+    /// <summary>The steps that follow a series on the input's grid, which has at least one number.</summary>
+    public static double[] Ahead(CapacityInput input, double[] past, KnownUsage? usage)
     {
         var history = new LoadHistory(past.Length);
         for (var i = 0; i < past.Length; i++)
             history.TryAppend(input.FirstStep + i, past[i]);
         var shape = new SeriesShape(input.StepSeconds, input.SeasonSteps, 0);
         var view = new SeriesView(new SeriesId(1), history, shape) { Usage = usage };
-        return Ahead(view, input.DaySteps, (input.Days * input.DaySteps) + 1);
+        return Ahead(view, input.DaySteps, input.StepsAhead);
     }
 
     /// <summary>The steps that follow the history of one series.</summary>

@@ -48,13 +48,22 @@ internal sealed class CostOutlook
     public ReadOnlySpan<double> SizeSpread(int shard) => _rows[shard].AsSpan(2 * _spans);
 
     /// <summary>The costs at any time from now, also beyond the horizon.</summary>
-    public (double Leader, double Follower) In(int shard, double seconds)
+    public (double Leader, double Follower) In(int shard, double seconds) => _isFilled
+        ? At(shard, _shards[shard].SizeIn(seconds, _horizonSeconds))
+        : At(shard, _shards[shard].Levels.MixIn(seconds, _shards[shard].Mix));
+
+    /// <summary>For a resource that data fills.</summary>
+    public (double Leader, double Follower) At(int shard, double sizeBytes)
     {
-        var load = _shards[shard];
-        var size = _isFilled ? load.SizeIn(seconds, _horizonSeconds) : 0;
-        var (now, then) = (_costs.Unscaled(load),
-            _isFilled ? (size, size) : _costs.Unscaled(load.With(load.Levels.MixIn(seconds, load.Mix))));
-        return (Scaled(now.Leader, then.Item1), Scaled(now.Follower, then.Item2));
+        var cost = Scaled(_shards[shard].SizeBytes, sizeBytes);
+        return (cost, cost);
+    }
+
+    /// <summary>For a resource that requests use.</summary>
+    public (double Leader, double Follower) At(int shard, RequestMix mix)
+    {
+        var (now, then) = (_costs.Unscaled(_shards[shard]), _costs.Unscaled(_shards[shard].With(mix)));
+        return (Scaled(now.Leader, then.Leader), Scaled(now.Follower, then.Follower));
     }
 
     private double Scaled(double now, double then) =>

@@ -85,6 +85,13 @@ internal sealed class ResourceCurves(
     public double EntryAmount(int node, int span) =>
         _entry is null ? 0 : _entry.PerRequest(node) * _entry.Rates.Median(node)[span];
 
+    /// <summary>What all nodes together spend on their own clients now, for each op of the cluster.</summary>
+    public double EntryPerOp()
+    {
+        var ops = Enumerable.Range(0, costs.Count).Sum(shard => grid.Median(shard)[0]);
+        return Enumerable.Range(0, capacities.Length).Sum(node => EntryAmount(node, 0)) / Math.Max(1, ops);
+    }
+
     /// <summary>Must be called after the present placement is counted. From then on, the price of a leadership includes
     /// the forwarding that it saves.</summary>
     public void AddEntry(EntryCosts entry)

@@ -23,6 +23,8 @@ internal sealed class ShardCosts
             (_leader[i], _follower[i]) = price(shards[i]);
     }
 
+    public int Count => _leader.Length;
+
     /// <summary>What the costs have been scaled by.</summary>
     public double Factor { get; private set; } = 1;
 

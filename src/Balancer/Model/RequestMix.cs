@@ -18,6 +18,11 @@ public readonly record struct RequestMix(double WriteShare, double Bytes, double
             writtenBytesPerSecond / Math.Max(1, ops));
     }
 
+    /// <summary>From the rates in a shard's history. If it receives any writes, all incoming bytes count as written.
+    /// </summary>
+    public static RequestMix Of(double reads, double writes, double bytesIn, double bytesOut) =>
+        Of(new ShardDemand(reads, writes, bytesIn + bytesOut), writes > 0 ? bytesIn : 0);
+
     public ShardDemand Demand(double ops) => new(ops * (1 - WriteShare), ops * WriteShare, ops * Bytes);
 
     /// <summary>A demand in a unit that compares different mixes. Only its ratios are used, to carry a cost that was

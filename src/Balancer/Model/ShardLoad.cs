@@ -74,6 +74,8 @@ public sealed record ShardLoad
     /// <summary>Null if the shard must never be split or merged, nor its reads spread.</summary>
     public ShardLayout? Layout { get; init; }
 
+    internal int VotingFollowers => Replicas.Count(replica => replica.IsVoter) - 1;
+
     internal RequestMix Mix => RequestMix.Of(Demand, WrittenBytesPerSecond);
 
     internal double PresentOps => LatelyOpsPerSecond ?? Demand.OpsPerSecond;

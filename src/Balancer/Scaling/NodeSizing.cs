@@ -1,4 +1,3 @@
-using System.Numerics.Tensors;
 using ShardStore.Balancer.Forecasting;
 
 namespace ShardStore.Balancer.Scaling;
@@ -36,28 +35,43 @@ public sealed class NodeSizing
     private readonly ResourceModel[] _models;
     private readonly double _snapshotOps;
     private readonly double _horizonSeconds;
+    private readonly long _measuredMs;
+
+    // The median requests of all shards in each step.
+    private readonly double[] _stepOps;
 
     /// <param name="snapshot">A cluster with at least one node that is not down.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
     public NodeSizing(ClusterSnapshot snapshot, long nowMs)
     {
         var state = new PlanState(snapshot, nowMs);
+        _stepOps =
+        [
+            .. Enumerable.Range(0, ForecastLevels.StepsMax + 1)
+                .Select(step => state.Shards.Sum(shard => CostChanges.OpsOf(shard, step))),
+        ];
         _models = [.. state.Resources.Select(curves => ModelOf(state, curves)).OfType<ResourceModel>()];
+        _measuredMs = nowMs;
         _snapshotOps = snapshot.Shards.Sum(shard => shard.PresentOps);
         _horizonSeconds = 60 * snapshot.Policy.Triggers.HorizonMinutes;
     }
 
-    public double NodesFor(double ops, PeakUse? peak) => Need(ops, peak).Nodes;
+    private Step Present => new(0, new double[_models.Length]);
+
+    public double NodesFor(double ops, PeakUse? peak) => Need(ops, peak, Present).Nodes;
 
     /// <param name="ops">The forecast of all requests. Null assumes that the current load stays.</param>
     /// <param name="currentOps">The measured requests.</param>
     /// <param name="recentPeakOps">The highest recent step.</param>
     /// <param name="peak">Null if the CPU use at the peak is unknown.</param>
-    public NodeDemand Demand(QuantileForecast? ops, double currentOps, double recentPeakOps, PeakUse? peak)
+    /// <param name="nowMs">The time that the forecast's age refers to, if that is later than the snapshot.</param>
+    public NodeDemand Demand(
+        QuantileForecast? ops, double currentOps, double recentPeakOps, PeakUse? peak, long? nowMs = null)
     {
         var width = ForecastLevels.Count;
-        var (now, recent) = (Need(currentOps, peak), Need(recentPeakOps, peak));
-        var needs = ops?.Values.Select((value, at) => Need(value, peak, (at / width) + 1, ops.StepSeconds)).ToArray()
+        var (now, recent) = (Need(currentOps, peak, Present), Need(recentPeakOps, peak, Present));
+        Step[] steps = [.. Enumerable.Range(1, ops?.Steps ?? 0).Select(step => StepOf(ops!, step, nowMs))];
+        var needs = ops?.Values.Select((value, at) => Need(value, peak, steps[at / width])).ToArray()
             ?? [.. Enumerable.Repeat(now, width)];
         for (var row = 0; row < needs.Length; row += width)
             AddCostError(needs.AsSpan(row, width), now.Nodes, peak is null ? ExtrapolationError : InterpolationError);
@@ -83,33 +97,47 @@ public sealed class NodeSizing
         }
     }
 
-    private (double Nodes, Resource Resource) Need(double ops, PeakUse? peak, int step = 0, double stepSeconds = 0)
+    private Step StepOf(QuantileForecast ops, int step, long? nowMs)
+    {
+        var end = (((nowMs ?? _measuredMs) - _measuredMs) / 1000.0) + (step * ops.StepSeconds) - ops.AgeSeconds;
+        // A mix is read early in the step, because the second half already counts a rise in the next one.
+        var early = Math.Max(0, end - (0.75 * ops.StepSeconds));
+        var known = Math.Min(step, ForecastLevels.StepsMax);
+        return new Step(step, Array.ConvertAll(_models, model => model.Resource.IsFilled()
+            ? model.Changes.Bytes(Math.Max(0, end))
+            : model.Changes.Rate(early, known) / Math.Max(1, _stepOps[known])));
+    }
+
+    private (double Nodes, Resource Resource) Need(double ops, PeakUse? peak, Step step)
     {
         var highest = (Nodes: 0.0, Resource: Resource.Cpu);
-        foreach (var model in _models)
+        for (var at = 0; at < _models.Length; at++)
         {
-            // Growth is measured over a minute, which says nothing about the rest of the day.
-            var growth = model.GrowthPerSecond * Math.Min(step * stepSeconds, _horizonSeconds);
-            var nodes = (Amount(model, ops, peak, step) + growth) / model.Room;
+            var nodes = Amount(_models[at], ops, peak, step.Number, step.Added[at]) / _models[at].Room;
             if (nodes > highest.Nodes)
-                highest = (nodes, model.Resource);
+                highest = (nodes, _models[at].Resource);
         }
         return highest;
     }
 
     /// <summary>Requests are batched, so each one costs less CPU in a busy cluster than in an idle one.</summary>
-    private double Amount(ResourceModel model, double ops, PeakUse? peak, int step)
+    private double Amount(ResourceModel model, double ops, PeakUse? peak, int step, double added)
     {
+        if (model.Resource.IsFilled())
+            return model.Constant + added;
         if (model.Resource != Resource.Cpu || ops <= _snapshotOps
             || peak is null || peak.OpsPerSecond <= PeakRatioMin * _snapshotOps)
-            return model.Constant + (ops * model.PerOp[Math.Min(step, model.PerOp.Length - 1)]);
-        var now = Amount(model, _snapshotOps, peak, step);
+        {
+            var perOp = model.PerOp[Math.Min(step, model.PerOp.Length - 1)] + added;
+            return model.Constant + (ops * model.Factor * perOp);
+        }
+        var now = Amount(model, _snapshotOps, peak, step, added);
         var atPeak = Math.Max(now, peak.Cores - (peak.Nodes * model.Overhead));
         return double.Lerp(now, atPeak, (ops - _snapshotOps) / (peak.OpsPerSecond - _snapshotOps));
     }
 
     /// <summary>Null if no running node has a limit for the resource.</summary>
-    private static ResourceModel? ModelOf(PlanState state, ResourceCurves curves)
+    private ResourceModel? ModelOf(PlanState state, ResourceCurves curves)
     {
         int[] live = [.. Enumerable.Range(0, state.Nodes.Length).Where(at => state.Nodes[at].State != NodeState.Down)];
         int[] limited = [.. live.Where(node => double.IsFinite(curves.Capacity(node)))];
@@ -118,28 +146,29 @@ public sealed class NodeSizing
         var limit = curves.Limit * (curves.IsFilled ? 1 : EvenShare) * limited.Average(curves.Capacity);
         // The median ignores the few nodes that are starting or copying shards.
         var background = live.Select(curves.Background).Order().ElementAt((live.Length - 1) / 2);
-        double[] costs = [.. state.Shards.Select((shard, at) => curves.Costs.Of(at, ReplicaRole.Leader)
-            + ((shard.Replicas.Count(replica => replica.IsVoter) - 1) * curves.Costs.Of(at, ReplicaRole.Follower)))];
+        var entry = curves.EntryPerOp();
+        double[] costs = [.. state.Shards.Select((_, at) => CostChanges.CostOf(state, curves, at) + entry)];
+        var factor = 1.0;
         if (curves.Resource == Resource.Cpu)
-            background = Reconcile(state, live, background, costs);
+            (background, factor) = Reconcile(state, live, background, costs);
         var overhead = Math.Clamp(background, 0, OverheadShareMax * limit);
         return new ResourceModel(curves.Resource, limit - overhead, overhead)
         {
             Constant = (live.Length * (background - overhead)) + (curves.IsFilled ? costs.Sum() : 0),
-            GrowthPerSecond = live.Sum(node => state.Nodes[node].Growth[curves.Resource]),
-            PerOp = curves.IsFilled
-                ? [0]
-                : [.. Enumerable.Range(0, ForecastLevels.StepsMax + 1).Select(step => MeanCost(state, costs, step))],
+            Changes = new CostChanges(state, curves),
+            Factor = factor,
+            PerOp = curves.IsFilled ? [] : [.. _stepOps.Select((_, step) => MeanCost(state, costs, step))],
         };
     }
 
-    /// <summary>Corrects the CPU costs with what the nodes really use, and returns the background that is
-    /// left.</summary>
-    private static double Reconcile(PlanState state, int[] live, double background, double[] costs)
+    /// <summary>Compares the CPU costs with what the nodes really use. Returns the background that is left, and the
+    /// factor that corrects the costs.</summary>
+    private static (double Background, double Factor) Reconcile(
+        PlanState state, int[] live, double background, double[] costs)
     {
         var served = state.Shards.Zip(costs, (shard, cost) => shard.PresentOps * cost).Sum();
         if (served <= 0)
-            return background;
+            return (background, 1);
         // Most of what no shard explains still grows with the requests.
         var added = Math.Min(
             live.Length * (background - Math.Clamp(background, 0, IdleCores)), (UnattributedFactorMax - 1) * served);
@@ -147,31 +176,29 @@ public sealed class NodeSizing
         var measured = MeasuredSlack * live.Sum(node => state.Nodes[node].Used.CpuCores);
         var modeled = served + (live.Length * background);
         var factor = modeled > measured && measured > 0 ? measured / modeled : 1;
-        TensorPrimitives.Multiply(costs, factor * Math.Max(0, 1 + (added / served)), costs);
-        return factor * (background - (added / live.Length));
+        return (factor * (background - (added / live.Length)), factor * Math.Max(0, 1 + (added / served)));
     }
 
     /// <summary>Each shard counts with its part of the requests in that step. Step 0 is the present.</summary>
-    private static double MeanCost(PlanState state, double[] costs, int step)
-    {
-        var (amount, total) = (0.0, 0.0);
-        foreach (var (at, shard) in state.Shards.Index())
-        {
-            var ops = step > 0 && shard.Forecast is { } forecast
-                ? Math.Max(0, forecast.At(Math.Min(step, forecast.Steps), 0.5))
-                : shard.PresentOps;
-            (amount, total) = (amount + (ops * costs[at]), total + ops);
-        }
-        return total > 0 ? amount / total : costs.DefaultIfEmpty().Average();
-    }
+    private double MeanCost(PlanState state, double[] costs, int step) => _stepOps[step] > 0
+        ? state.Shards.Zip(costs, (shard, cost) => CostChanges.OpsOf(shard, step) * cost).Sum() / _stepOps[step]
+        : costs.DefaultIfEmpty().Average();
 
     /// <summary><paramref name="Room"/> is what a node can give to shards without exceeding its limit.</summary>
     private sealed record ResourceModel(Resource Resource, double Room, double Overhead)
     {
         public required double Constant { get; init; }
 
-        public required double GrowthPerSecond { get; init; }
+        public required CostChanges Changes { get; init; }
+
+        /// <summary>Corrects the cost of a request.</summary>
+        public required double Factor { get; init; }
 
         public required double[] PerOp { get; init; }
     }
+
+    /// <param name="Number">0 is the present.</param>
+    /// <param name="Added">For each model, what changes of the shards add: bytes if data fills the resource, and
+    /// otherwise the cost of a request.</param>
+    private sealed record Step(int Number, double[] Added);
 }

@@ -80,5 +80,11 @@ public readonly record struct ScaleTarget(int Nodes, ScaleCause Cause)
         + (HasUnusedReservations ? ", including the reservations of tenants" : "");
 }
 
+/// <summary>The resource that the present nodes run out of first, or else the one that comes closest.</summary>
+/// <param name="Resource">Which one.</param>
+/// <param name="Seconds">The time until it runs out. Null if it lasts as far as the forecast reaches.</param>
+/// <param name="Share">What the load needs then, or at its peak, as a fraction of what the nodes may use.</param>
+public readonly record struct ScaleShortage(Resource Resource, double? Seconds, double Share);
+
 /// <summary>A period with a constant number of nodes. Its times are seconds from now.</summary>
 public readonly record struct ScalePeriod(double StartSeconds, double EndSeconds, ScaleTarget Target);

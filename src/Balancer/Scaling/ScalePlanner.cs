@@ -63,6 +63,20 @@ public sealed class ScalePlanner
         return periods.ToImmutable();
     }
 
+    /// <summary>What the median forecast means for a cluster that keeps its size.</summary>
+    public ScaleShortage Shortage()
+    {
+        var nodes = Math.Max(1, _input.Nodes);
+        var (highest, seconds) = ((Step: 0, Load: _input.Demand.Now), 0.0);
+        for (var step = StepAt(0); step <= _forecast.Steps && Whole(highest.Load) <= nodes; step++)
+        {
+            if (Median(step) > highest.Load)
+                (highest, seconds) = ((step, Median(step)), Math.Max(0, StartOf(step)));
+        }
+        return new ScaleShortage(
+            _input.Demand.ResourceAt(highest.Step), Whole(highest.Load) > nodes ? seconds : null, highest.Load / nodes);
+    }
+
     private ScaleTarget TargetAt(double seconds, int nodes)
     {
         var arrival = StepAt(seconds + _input.LeadSeconds);

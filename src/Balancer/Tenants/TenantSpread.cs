@@ -11,6 +11,9 @@ public sealed class TenantSpread
 
     private Dictionary<int, double> _parts = [];
 
+    /// <summary>The fraction of the work on each of its busiest shards. It is replaced, and never changed.</summary>
+    public IReadOnlyDictionary<int, double> Busiest => _parts;
+
     /// <param name="measured">Work by shard id, where 0 stands for all shards that are not listed. An idle tenant
     /// keeps the shards that it had.</param>
     public void Observe(IReadOnlyCollection<(int Shard, double Units)> measured)
