@@ -8,7 +8,6 @@ using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Control.Consensus;
 using ShardStore.Node.Interfaces.Server;
-using ShardStore.Node.Interfaces.Server.Admission;
 using ShardStore.Node.Network.Transport;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
@@ -49,7 +48,6 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
         Listen = options.Listen,
         StandaloneListen = options.StandaloneListen,
         StandaloneTlsListen = options.Tls.StandaloneListen,
-        Pace = CpuPace.OfProcess(),
         Limits = new ServerLimits
         {
             HeldBytesMax = (long)options.ClientMb << 20,

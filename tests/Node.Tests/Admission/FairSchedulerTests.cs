@@ -27,20 +27,6 @@ public sealed class FairSchedulerTests
     }
 
     [Fact]
-    public void A_pause_stops_deep_pipelines_until_its_end_but_no_light_client()
-    {
-        var (bulk, light) = (_cluster.Add(5, 1000, s_one), _cluster.Add(1, depth: 1, s_other)[0]);
-        _cluster.Run(1);
-        var loop = _cluster.Loops[0];
-        loop.ResumeMicros = _cluster.NowMicros + 500_000;
-        _cluster.Run(0.2);
-        _cluster.Run(0.2);
-        Assert.Equal((0, 0, loop.ResumeMicros), (PartOf(bulk), light.Waits, loop.DueMicros));
-        Settle();
-        Assert.InRange(PartOf(bulk), 0.95, 1.01);
-    }
-
-    [Fact]
     public void Connections_get_equal_units_whatever_their_depth_and_the_size_of_their_commands()
     {
         ModelClient[] all = [.. _cluster.Add(4, 1000), .. _cluster.Add(4, 200), .. _cluster.Add(2, 1000, units: 400)];

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Net;
 using ShardStore.Node.Coordination.Eviction;
 using ShardStore.Node.Coordination.Forwarding;
-using ShardStore.Node.Interfaces.Server.Admission;
 using ShardStore.Node.Interfaces.Server.Scripting;
 using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Network.Clocks;
@@ -43,9 +42,6 @@ public sealed record RespServerOptions
     public UserDirectory? Users { get; init; }
 
     public TenantRegistry Tenants { get; init; } = new();
-
-    /// <summary>Null for a server that does not run on a real processor.</summary>
-    public CpuPace? Pace { get; init; }
 
     public ScriptDirectory Scripts { get; init; } = new();
 

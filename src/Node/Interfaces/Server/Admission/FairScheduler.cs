@@ -43,9 +43,6 @@ internal sealed class FairScheduler(AdmissionWindow window)
 
     public bool HasTenants { get; set; }
 
-    /// <summary>Until then, the scheduler acts as if its window were full. See <see cref="CpuPace"/>.</summary>
-    public long ResumeMicros { get; set; }
-
     /// <summary>The latest time that the scheduler has been given.</summary>
     public long NowMicros { get; private set; }
 
@@ -59,7 +56,7 @@ internal sealed class FairScheduler(AdmissionWindow window)
     {
         get
         {
-            var micros = _ready.Count == 0 ? long.MaxValue : IsPaused ? ResumeMicros : window.EpochEndMicros;
+            var micros = _ready.Count > 0 ? window.EpochEndMicros : long.MaxValue;
             foreach (var lane in _limited)
                 micros = Math.Min(micros, lane.ResumeMicros);
             return micros;
@@ -68,8 +65,6 @@ internal sealed class FairScheduler(AdmissionWindow window)
 
     /// <summary>A single connection delays nobody on this loop, so only the limits of its pipeline apply.</summary>
     private bool IsShared => NowMicros < _sharedUntilMicros;
-
-    private bool IsPaused => NowMicros < ResumeMicros;
 
     public void Advance(long nowMicros)
     {
@@ -91,7 +86,7 @@ internal sealed class FairScheduler(AdmissionWindow window)
             _busyUntilMicros = NowMicros + LongRoundMemoryMicros;
         var isUncontended = _ready.Count == 0 && lane.Waiting.Count == 0;
         var isSaturated = HasTenants
-            ? window.Lateness > 1 || NowMicros < _busyUntilMicros || IsPaused
+            ? window.Lateness > 1 || NowMicros < _busyUntilMicros
             : window.Lateness > LightLatenessMax;
         // What a flow uses while there is enough for all is not held against it later.
         if (isUncontended && !isSaturated)
@@ -193,7 +188,7 @@ internal sealed class FairScheduler(AdmissionWindow window)
         to.Add(lane);
     }
 
-    private bool HasRoom() => !IsPaused && (!IsShared || window.HasRoom());
+    private bool HasRoom() => !IsShared || window.HasRoom();
 
     /// <summary>More requests would only wait behind the overdue ones, and take the room of other flows.</summary>
     private bool IsStalled(Flow flow) =>

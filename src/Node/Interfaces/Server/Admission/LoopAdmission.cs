@@ -35,7 +35,6 @@ internal sealed class LoopAdmission(NodeAdmission node, IEventLoop loop, RespSer
     {
         if (Scheduler.Window.IsBulkOnly)
             Scheduler.Window.IsBulkOnly = Watch.IsBulkOnly(Scheduler.NowMicros);
-        Scheduler.ResumeMicros = node.ResumeMicrosAt(Scheduler.NowMicros);
         if (_isPosted || !Scheduler.HasWaiting)
             return;
         if (_isPosted = Scheduler.IsDue)

@@ -16,7 +16,6 @@ internal sealed class NodeAdmission(RespServerOptions options, IClusterView clus
     private readonly LoopAdmission?[] _loops = new LoopAdmission?[NodeOptions.LoopsMax];
     private readonly ConditionalWeakTable<Tenant, TenantBudget> _budgets = [];
     private long _nextUpdateMicros;
-    private volatile bool _doTenantsCompete;
 
     public BulkWatch Watch { get; } = new();
 
@@ -36,10 +35,6 @@ internal sealed class NodeAdmission(RespServerOptions options, IClusterView clus
         return budget;
     }
 
-    /// <summary>Pausing below a CPU quota costs throughput, so it is used only to protect tenants from each other.
-    /// </summary>
-    public long ResumeMicrosAt(long nowMicros) => _doTenantsCompete ? options.Pace?.ResumeMicrosAt(nowMicros) ?? 0 : 0;
-
     /// <summary>Must be called before the loops start.</summary>
     public void Connect(MetadataAccess node)
     {
@@ -49,17 +44,11 @@ internal sealed class NodeAdmission(RespServerOptions options, IClusterView clus
 
     private void UpdateShares(long nowMicros)
     {
-        if (Tenants is not { HasTenants: true, All: var tenants })
-        {
-            _doTenantsCompete = false;
-            return;
-        }
-        if (nowMicros < _nextUpdateMicros)
+        if (nowMicros < _nextUpdateMicros || Tenants is not { HasTenants: true, All: var tenants })
             return;
         _nextUpdateMicros = nowMicros + UpdateMicros;
-        _doTenantsCompete = tenants.Count(static tenant => tenant.Totals.Cluster.Served > 0) > 1;
         // A tenant gets its share of a long queue only if its own pipelines are as deep.
-        if (_doTenantsCompete)
+        if (tenants.Count(static tenant => tenant.Totals.Cluster.Served > 0) > 1)
             Watch.OnLightClient(nowMicros);
         var units = tenants.Sum(static tenant => tenant.Totals.Cluster.Served);
         var weighted = tenants.Sum(static tenant => tenant.Totals.Cluster.Served * tenant.Rules.Weight);
