@@ -7,6 +7,7 @@ using ShardStore.Scenarios.Ramp;
 using ShardStore.Scenarios.Scarcity;
 using ShardStore.Scenarios.Soak;
 using ShardStore.Scenarios.Tenants;
+using ShardStore.Scenarios.Unequal;
 using ShardStore.Tests.Nemesis;
 
 namespace ShardStore.Scenarios;
@@ -55,6 +56,11 @@ public static class Program
         {
             await using var tenants = new TenantSession(parsed.TenantTrials, Console.Out);
             return await UntilEndAsync(tenants, tenants.RunAsync);
+        }
+        if (parsed.Unequal is { } trial)
+        {
+            await using var unequal = new UnequalSession(trial, Console.Out);
+            return await UntilEndAsync(unequal, unequal.RunAsync);
         }
         if (parsed.Compare)
         {

@@ -4,6 +4,7 @@ using ShardStore.Scenarios.FaultRuns;
 using ShardStore.Scenarios.Foresight;
 using ShardStore.Scenarios.Scarcity;
 using ShardStore.Scenarios.Tenants;
+using ShardStore.Scenarios.Unequal;
 using ShardStore.Tests.Nemesis;
 
 namespace ShardStore.Scenarios;
@@ -18,6 +19,7 @@ internal sealed record SessionArguments
     public int Ramps { get; init; }
     public IReadOnlyList<Shortage> Shortages { get; init; } = [];
     public IReadOnlyList<string> TenantTrials { get; init; } = [];
+    public string? Unequal { get; init; }
     public bool Foresight { get; init; }
     public bool Compare { get; init; }
     public int Rounds { get; init; } = CompareArguments.RoundsUsual;
@@ -40,6 +42,7 @@ internal sealed record SessionArguments
         + "--failover kill|blackhole|stall|none, --soak MINUTES, --move-speed MB, --foresight, --compare, "
         + $"--ramp RUNS, --scarce all|{string.Join('|', Shortage.All.Select(shortage => shortage.Name))}, "
         + $"--tenants all|{string.Join('|', TenantSession.Trials)}, "
+        + $"--unequal {string.Join('|', UnequalSession.Trials)}, "
         + "--runs N, --rounds N, --trace FILE, --seconds N, --trials N, --seed S, --nodes 3..5, --shards 6..64, "
         + "--capacity-cores 0.1..4, "
         + "--idle-cores 0..4, --request-ms 0..100, "
@@ -62,10 +65,10 @@ internal sealed record SessionArguments
         }
         if (problem.Length == 0 && parsed.Faults.Count == 0 && parsed.Failover is null && parsed.SoakMinutes == 0
             && parsed.MoveMegabytes == 0 && parsed.Ramps == 0 && parsed.Shortages.Count == 0
-            && parsed.TenantTrials.Count == 0 && !parsed.Foresight && !parsed.Compare)
+            && parsed.TenantTrials.Count == 0 && parsed.Unequal is null && !parsed.Foresight && !parsed.Compare)
         {
             problem = "none of --nemesis, --failover, --soak, --move-speed, --ramp, --scarce, --tenants, "
-                + $"--foresight and --compare is given; {Usage}";
+                + $"--unequal, --foresight and --compare is given; {Usage}";
         }
         if (problem.Length == 0 && parsed.Record
             && parsed.Ramps + parsed.Shortages.Count + parsed.TenantTrials.Count > 0)
@@ -101,6 +104,8 @@ internal sealed record SessionArguments
                 ? (so with { TenantTrials = trials }, "")
                 : (so, $"{name} {text}: {Usage}");
         }
+        if (name == "--unequal" && UnequalSession.Trials.Contains(text))
+            return (so with { Unequal = text }, "");
         if (name == "--trace")
             return File.Exists(text) ? (so with { Trace = text }, "") : (so, $"{name} {text}: does not exist; {Usage}");
         if (name == "--failover")

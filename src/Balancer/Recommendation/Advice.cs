@@ -8,6 +8,8 @@ public enum AdviceKind : byte
     SpreadShard = 2,
     /// <summary>No node has room for what must leave: add a node or capacity.</summary>
     AddCapacity = 3,
+    /// <summary>Forwarding for the node's own clients is the load: connect some of them to other nodes.</summary>
+    SpreadClients = 4,
 }
 
 /// <summary>What a move cannot cure. <paramref name="Shard"/> is null for the whole node.</summary>

@@ -17,8 +17,12 @@ internal static class AdviceRules
         var own = rows.Where(row => row.From == before.Node && !row.IsReturn && !row.Cause.IsForPlacement())
             .ToList();
         var left = round.Outlooks.Of(NodeChange.None(node)).Worst;
+        var spread = ClientSpread.Of(round.State, node, before);
+        if (spread is not null)
+            yield return spread.Advice;
+        var relief = left.Resource == Resource.Cpu ? spread?.Relief ?? 0 : 0;
         // A mere chance is no reason to send anyone shopping.
-        if (left.Median.Max() > left.Threshold && !round.Refusals!.MayWait(node))
+        if (left.Median.Max() - relief > left.Threshold && !round.Refusals!.MayWait(node))
             yield return Write(round.State, node, left, AdviceKind.AddCapacity);
         if (own.Count > 0 && own.TrueForAll(row => !row.EndsInTime) && round.Policy.Mode != BalancerMode.Reactive)
             yield return Write(round.State, node, before, AdviceKind.Throttle);

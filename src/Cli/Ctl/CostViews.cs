@@ -19,16 +19,25 @@ internal static class CostViews
         table.Row(CostRow("a read", costs.ReadMicros, "µs"));
         table.Row(CostRow("a write on the leader", costs.WriteMicros, "µs"));
         table.Row(CostRow("a write on each follower", costs.FollowerWriteMicros, "µs"));
+        if (costs is { ForwardMicros: { } forward, FollowerReadMicros: { } read, TransactionMicros: { } transaction })
+        {
+            table.Row(CostRow("a read on a follower", read, "µs"));
+            table.Row(CostRow("forwarding a request", forward, "µs"));
+            table.Row(CostRow("coordinating a transaction", transaction, "µs"));
+        }
         table.Row(CostRow("an idle node", costs.IdleCores, "cores"));
         screen.Write(table);
-        var nodes = Table("node", "cores>", "overhead>");
+        var nodes = Table("node", "cores>", "overhead>", "for clients>", "speed>");
         foreach (var node in costs.Nodes)
         {
             nodes.Row(
-                Text(node.Node), Text(Quantity.Number(node.Cores)), Text(Quantity.Number(node.UnattributedCores)));
+                Text(node.Node), Text(Quantity.Number(node.Cores)), Text(Quantity.Number(node.UnattributedCores)),
+                Optional(node.EntryCores), Optional(node.Speed));
         }
         screen.Write(nodes);
     }
+
+    private static Cell Optional(double? value) => Text(value is { } known ? Quantity.Number(known) : "");
 
     /// <summary>Two standard errors: that far from the true figure it is once in twenty.</summary>
     private static Cell[] CostRow(string what, CostFigureView figure, string unit) =>

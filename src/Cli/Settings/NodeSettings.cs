@@ -94,7 +94,8 @@ public static class NodeSettings
     { DefaultWords = "none" };
 
     public static readonly Setting<double> CapacityCores = Number("capacity-cores", "cores", (0.05, 1024),
-        "CPU capacity of this node. CPU utilization is reported as a fraction of it.")
+        "CPU capacity of this node. CPU utilization is reported as a fraction of it. A lower container quota replaces "
+        + "it.")
         with
     { DefaultWords = "all cores of the machine or container" };
 

@@ -37,6 +37,7 @@ internal sealed class ControllerLoop(
             _shares.Note([.. looks.Select(loop => loop.Sending)]);
             (parts.Feed.Relays, var level) = await parts.Loops.AskFirstAsync(
                 () => (parts.Core.Meta.IsLeader, parts.Core.Meta.State.Level), AskTimeout);
+            parts.Quota.NoteSecond();
             PublishSample(level, looks.Aggregate(0UL, (sum, loop) => sum + loop.AppliedSum));
             parts.Core.SlotHistory.Add(clock.WallMs, traffic.TakeRequests());
             // A round of forecasts takes many seconds on a node that is short of CPU, and just then the others have to
@@ -113,7 +114,10 @@ internal sealed class ControllerLoop(
 
 /// <summary>The parts of a node that the controller's second goes through.</summary>
 internal sealed record ControllerParts(
-    NodeCore Core, NodeLoops Loops, UtilizationFeed Feed, ClusterTelemetry Telemetry, StallWatch Stalls);
+    NodeCore Core, NodeLoops Loops, UtilizationFeed Feed, ClusterTelemetry Telemetry, StallWatch Stalls)
+{
+    public required CpuQuotaWatch Quota { get; init; }
+}
 
 /// <summary>Divides what a node may send of checkpoints among its loops, by how many each of them sends.</summary>
 public sealed class TransferShares

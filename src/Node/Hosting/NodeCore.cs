@@ -106,6 +106,9 @@ public sealed class NodeCore
     public Gateway Gateway { get; }
     internal TransactionCoordinator Transactions { get; }
 
+    /// <summary>Publishes a new CPU capacity of this node. Any thread.</summary>
+    internal void ReportCapacity(double cores) => Hosts.First.Post(() => _reporter.SetCapacity(cores));
+
     public EvictionCoordinator Eviction { get; }
     public TenantExchange Tenants { get; }
     public MigrationRunner Migrations { get; }

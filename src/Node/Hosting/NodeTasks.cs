@@ -68,8 +68,17 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
             ?? new ProcessReadings();
         var capacity = NodeCapacity.OfThisProcess(node.Identity.Number, node.Options.CapacityCores);
         var sampler = new NodeSampler(readings, node.Counters, capacity, (uint)(node.Clock.WallMs / 1000));
-        var parts = new ControllerParts(node.Core, node.Loops, node.Feed, node.Telemetry, node.Stalls.Watch);
+        var parts = new ControllerParts(node.Core, node.Loops, node.Feed, node.Telemetry, node.Stalls.Watch)
+        {
+            Quota = new CpuQuotaWatch(capacity.Cores, static () => CgroupLimits.Read().CpuCores, SetCores, node.Logger),
+        };
         return new ControllerLoop(parts, sampler, node.Resp.State.KeyTraffic, node.Clock, node.Logger).RunAsync(stop);
+
+        void SetCores(double cores)
+        {
+            sampler.SetCores(cores);
+            node.Core.ReportCapacity(cores);
+        }
     }
 
     /// <summary>Without the shard map, a node could only reply with CLUSTERDOWN, which makes most clients throw. New

@@ -152,10 +152,20 @@ internal sealed class ArbitraryCluster(Random random)
     {
         var modeled = shards.Where(shard => shard.Replicas.Any(replica => replica.Node == node.Id)).Sum(
             shard => shard.Leader == node.Id ? costs.LeaderCores(shard.Demand) : costs.FollowerCores(shard.Demand));
+        var rate = _draw.OneIn(6) ? _draw.OrZero(0.1, 1e6) : 0;
+        var entry = new EntryLoad(rate)
+        {
+            ForwardedPerSecond = rate * _draw.Share(),
+            FollowerReadsPerSecond = rate * _draw.Share(),
+            Forecast = rate > 0 && _draw.OneIn(2) ? Forecast(rate, stepSeconds: 60) : null,
+        };
+        modeled += costs.EntryCores(entry);
         var cores = _draw.OneIn(4) ? _draw.OrZero(0.001, 10) : _draw.Around(modeled, 1.3);
         var share = cores / node.CapacityCores;
         return node with
         {
+            Entry = entry,
+            IsStarting = _draw.OneIn(12),
             Utilization = node.Utilization with { Cpu = share },
             Used = node.Used with { CpuCores = cores },
             RecentCpu = [.. Enumerable.Range(0, _draw.OneOf(0, 1, 10, 10, 10)).Select(_ => _draw.Around(share, 1.1))],

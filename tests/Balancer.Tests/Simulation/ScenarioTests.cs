@@ -31,8 +31,9 @@ public class ScenarioTests
         var (mean, peak) = demand.ScoredSums(Array.ConvertAll(
             design.Shards, shard => shard.LeaderCoresPerOp + (2 * shard.FollowerCoresPerOp)));
         var (meanLoad, peakLoad) = (Fill(mean), Fill(peak));
-        Assert.True(meanLoad < 0.65 + 1e-9 && peakLoad < 0.72 + 1e-9, $"{meanLoad} {peakLoad}");
-        Assert.True(meanLoad > 0.65 - 1e-9 || peakLoad > 0.72 - 1e-9, $"{meanLoad} {peakLoad}");
+        var asked = ScenarioCatalog.All.Single(scenario => scenario.Name == name).Change(SimulationRuns.Rules);
+        Assert.True(meanLoad < asked.Load + 1e-9 && peakLoad < asked.PeakLoad + 1e-9, $"{meanLoad} {peakLoad}");
+        Assert.True(meanLoad > asked.Load - 1e-9 || peakLoad > asked.PeakLoad - 1e-9, $"{meanLoad} {peakLoad}");
 
         double Fill(double cores) => (cores + design.IdleCores.Sum()) / design.CapacityCores.Sum();
     }

@@ -16,6 +16,13 @@ public sealed class AgentAnswerTests
         double current, double[] median, int percent) =>
         Assert.Equal(percent, AgentWeight.PercentOf(Outlook(current, median, stepSeconds: 300)));
 
+    [Theory]
+    [InlineData(0.1, 80)]
+    [InlineData(0.75, 73)]
+    [InlineData(0.3, 33)]
+    public void Where_forwarding_is_the_cause_it_must_shrink_by_the_whole_excess(double entry, int percent) =>
+        Assert.Equal(percent, AgentWeight.PercentOf(Outlook(0.1, [0.2, 1], 300) with { Entry = [0.05, entry] }));
+
     [Fact]
     public void Of_long_steps_the_first_counts() =>
         Assert.Equal(80, AgentWeight.PercentOf(Outlook(0.1, [1, 2], stepSeconds: 3600)));

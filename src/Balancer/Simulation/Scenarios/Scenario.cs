@@ -26,6 +26,8 @@ public sealed class Scenario
     /// <summary>Lets the drawn shards change their mix or size over time, and adapts the cluster to that.</summary>
     internal Func<ClusterDesign, DemandTable, (ClusterDesign, ShardChanges)>? Changes { get; init; }
 
+    internal ClusterRules Change(ClusterRules rules) => _change(rules);
+
     /// <summary>Steps that a run of that size takes.</summary>
     public static int Rounds(ScenarioSize size) => (size.Days * ScenarioDemand.DaySteps)
         + ShardForecasts.RunInRounds(size.Shards, ScenarioDemand.HistoryDays * ScenarioDemand.DaySteps);
@@ -36,7 +38,7 @@ public sealed class Scenario
     /// <param name="seed">Draws the demand and the cluster.</param>
     public SimulationCase Build(ClusterRules rules, BalancingPolicy policy, ScenarioSize size, int seed)
     {
-        var changed = _change(rules);
+        var changed = Change(rules);
         var raw = new ScenarioDemand(_shape, size.Shards, size.Days, (ulong)seed).Build(Name);
         var demand = ClusterDraw.Scale(raw, changed);
         var design = ClusterDraw.Of(demand, changed, (ulong)seed);

@@ -7,11 +7,13 @@ namespace ShardStore.Node.Coordination.Cluster;
 /// <summary>Keeps this node's own record in the cluster metadata true.</summary>
 public sealed class NodeReporter(IClock clock, MetaGroup meta, NodeRecord self)
 {
-    private readonly NodeRecord _self = self with { Level = CommandLevel.Automatic };
+    private NodeRecord _self = self with { Level = CommandLevel.Automatic };
     private const long RetryMicros = 500_000;
     private bool _underWay;
     private long _nextTryMicros;
     private (NodeRecord? Record, int Level)? _verified;
+
+    public void SetCapacity(double cores) => (_self, _verified) = (_self with { CapacityCores = cores }, null);
 
     public void Tick(long nowMicros)
     {

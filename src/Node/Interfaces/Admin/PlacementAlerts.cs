@@ -2,6 +2,7 @@ using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Interfaces.Admin.Views;
 
@@ -80,7 +81,7 @@ internal static class PlacementAlerts
             Nodes = [.. view.Nodes.Select(node => new NodeLoad
             {
                 Id = new NodeId(node.Number),
-                CapacityCores = node.CapacityCores,
+                CapacityCores = node.CapacityCores * (SpeedHistory.Read(reading.Loads, new NodeId(node.Number)) ?? 1),
                 State = reading.IsDown(node.Number) ? NodeState.Down
                     : node.Draining ? NodeState.Draining : NodeState.Active,
                 IsLeaving = node.Draining,

@@ -79,16 +79,21 @@ internal static class AgentWeight
     /// <summary>Connections made now bring load for about so long; what comes later is for moves of shards.</summary>
     private const double AheadSeconds = 900;
 
-    /// <summary>The load that comes with connections follows the weight. So the weight is the part of the expected load
-    /// that fits under the policy's threshold: a node that is expected to need 120 % of its CPU where 80 % is allowed
-    /// gets two thirds. It counts what the median of the forecast reaches within the next quarter of an hour, and the
-    /// present load; a node that stays below the threshold keeps its full weight.</summary>
+    /// <summary>From this part of a node's load on, the work for its own clients is the cause of an overload.</summary>
+    private const double EntryShareMin = 0.25;
+
+    /// <summary>The weight is the part of the expected load that fits under the policy's threshold: a node that is
+    /// expected to need 120 % of its CPU where 80 % is allowed gets two thirds. If forwarding is the cause, only that
+    /// work follows the weight, so it must shrink by the whole excess. The present load counts, and the median of the
+    /// forecast within the next quarter of an hour.</summary>
     public static int PercentOf(NodeForecastView outlook)
     {
         var steps = Math.Max(1, (int)(AheadSeconds / outlook.StepSeconds));
-        var peak = outlook.Median.Take(steps).Append(outlook.Current).Max();
-        return peak <= outlook.Threshold
-            ? FullPercent
-            : Math.Max(LeastPercent, (int)(FullPercent * outlook.Threshold / peak));
+        var (step, peak) = outlook.Median.Take(steps).Index().Append((0, outlook.Current)).MaxBy(load => load.Item2);
+        if (peak <= outlook.Threshold)
+            return FullPercent;
+        var entry = outlook.Entry.ElementAtOrDefault(step);
+        var fixedLoad = entry >= EntryShareMin * peak ? Math.Max(0, peak - entry) : 0;
+        return Math.Max(LeastPercent, (int)(FullPercent * (outlook.Threshold - fixedLoad) / (peak - fixedLoad)));
     }
 }

@@ -11,7 +11,7 @@ public sealed class NodeSampler
 
     private readonly INodeReadings _readings;
     private readonly NodeCounters _counters;
-    private readonly NodeCapacity _capacity;
+    private NodeCapacity _capacity;
     private readonly Lock _metersLock = new();
     private readonly SortedDictionary<int, ShardSampler> _shards = [];
     private readonly LatencyCounts _scratch = new();
@@ -48,6 +48,9 @@ public sealed class NodeSampler
 
     /// <summary>The caller adds its result to a sample, because that depends on which shards the node leads.</summary>
     public EntrySampler Entry { get; }
+
+    /// <summary>Changes what the CPU shares are shares of. On the sampling thread.</summary>
+    public void SetCores(double cores) => _capacity = _capacity with { Cores = cores };
 
     /// <summary>Any thread. A shard that comes back brings a new meter.</summary>
     public void AddMeter(ShardMeter meter)

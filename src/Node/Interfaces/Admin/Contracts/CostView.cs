@@ -11,6 +11,14 @@ public sealed record CostView
     /// <summary>Of a write, on each node that follows.</summary>
     public required CostFigureView FollowerWriteMicros { get; init; }
 
+    /// <summary>Of a forwarded request, on the client's node. This and the next two are null before 1.4.0.</summary>
+    public CostFigureView? ForwardMicros { get; init; }
+
+    public CostFigureView? FollowerReadMicros { get; init; }
+
+    /// <summary>Of a request across shards, on the node that coordinates it.</summary>
+    public CostFigureView? TransactionMicros { get; init; }
+
     /// <summary>Cores of a node without any demand.</summary>
     public required CostFigureView IdleCores { get; init; }
 
@@ -30,4 +38,11 @@ public sealed record CostView
 public sealed record CostFigureView(double Value, double? Error);
 
 /// <summary>What a node uses now, and the part of it that no shard accounts for.</summary>
-public sealed record NodeCostView(string Node, double Cores, double UnattributedCores);
+public sealed record NodeCostView(string Node, double Cores, double UnattributedCores)
+{
+    /// <summary>The work that one of its cores does, relative to the typical node. Null before 1.4.0.</summary>
+    public double? Speed { get; init; }
+
+    /// <summary>The part of <see cref="Cores"/> that is work for its own clients. Null before 1.4.0.</summary>
+    public double? EntryCores { get; init; }
+}

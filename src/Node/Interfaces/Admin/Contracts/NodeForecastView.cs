@@ -71,6 +71,10 @@ public sealed record NodeForecastView
 
     public required double BackgroundShare { get; init; }
 
+    /// <summary>The part of <see cref="Median"/> that is work for the node's own clients, such as forwarding. It is
+    /// empty if no node has any.</summary>
+    public IReadOnlyList<double> Entry { get => field ?? []; init; }
+
     /// <summary>Part of the load that rests on shards with too little history.</summary>
     public required double UntrustedShare { get; init; }
 

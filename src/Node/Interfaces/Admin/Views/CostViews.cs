@@ -18,20 +18,27 @@ internal static class CostViews
             ReadMicros = new(costs.ReadCpuSeconds * Micros, errors?.Read * Micros),
             WriteMicros = new(costs.WriteCpuSeconds * Micros, errors?.Write * Micros),
             FollowerWriteMicros = new(costs.FollowerWriteCpuSeconds * Micros, errors?.FollowerWrite * Micros),
+            ForwardMicros = new(costs.ForwardCpuSeconds * Micros, errors?.Forward * Micros),
+            FollowerReadMicros = new(costs.FollowerReadCpuSeconds * Micros, errors?.FollowerRead * Micros),
+            TransactionMicros = new(costs.TransactionCpuSeconds * Micros, errors?.Transaction * Micros),
             IdleCores = new(costs.IdleCores, errors?.Idle),
             Samples = costs.SampleWeight,
             ResidualCores = errors?.Residual,
-            Nodes = [.. reading.View.Nodes.OrderBy(node => node.Number).Select(node => Of(reading, node))
+            Nodes = [.. reading.View.Nodes.OrderBy(node => node.Number).Select(node => Of(reading, round, node))
                 .OfType<NodeCostView>()],
         };
     }
 
-    private static NodeCostView? Of(ClusterReading reading, NodeRecord node)
+    private static NodeCostView? Of(ClusterReading reading, ControllerRound round, NodeRecord node)
     {
         if (reading.IsDown(node.Number) || reading.Known(node.Number)?.Utilization is not { } used)
             return null;
         var unattributed = Math.Max(0, used.CpuShare - used.CpuAttributedShare);
-        return new NodeCostView(
-            node.Name, used.CpuShare * node.CapacityCores, unattributed * node.CapacityCores);
+        var load = round.Snapshot.Nodes.FirstOrDefault(load => load.Id.Value == node.Number);
+        return new NodeCostView(node.Name, used.CpuShare * node.CapacityCores, unattributed * node.CapacityCores)
+        {
+            Speed = load?.Speed ?? 1,
+            EntryCores = (load?.Entry.CoresPerRequest * load?.Entry.RequestsPerSecond / load?.Speed) ?? 0,
+        };
     }
 }

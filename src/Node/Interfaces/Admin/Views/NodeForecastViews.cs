@@ -48,6 +48,7 @@ internal static class NodeForecastViews
                     .Select(part => new ShardPartView(part.Shard.Value, part.Leads, part.Cores / cores)),
             ],
             BackgroundShare = outlook.BackgroundCores / cores,
+            Entry = outlook.Entry,
             UntrustedShare = outlook.UntrustedShare,
             Resources =
             [

@@ -67,6 +67,8 @@ internal sealed class ReliefPhrase(ClusterReading reading, ControllerRound round
         {
             { Kind: AdviceKind.SpreadShard, Shard: { } shard } =>
                 $"no move helps, because shard {shard} causes the load by itself: spread its keys or its reads",
+            { Kind: AdviceKind.SpreadClients } =>
+                "forwarding for its clients causes the load: spread them over the nodes",
             { Kind: AdviceKind.Throttle } => "no move can finish in time: throttle clients until one does",
             { Kind: AdviceKind.AddCapacity } => "no other node has room: add one",
             _ => "no move is worth its cost yet",
