@@ -18,6 +18,10 @@ internal sealed class SpeedEvidence
     private const int Samples = 55;
     private const int SettlingSamples = 5;
 
+    /// <summary>Fewer samples must do on both sides of a transfer, because a slow node loses its shards soon.</summary>
+    private const int BeforeTransferSamplesMin = 8;
+    private const int AfterTransferSamples = 20;
+
     /// <summary>Below these, housekeeping and wake-ups dominate the CPU that is attributed.</summary>
     private const double OpsMin = 10;
     private const double UtilizationMin = 0.1;
@@ -70,14 +74,14 @@ internal sealed class SpeedEvidence
     {
         if (current.Node != leader.Id || leader.IsStarting)
         {
-            previous = current.IsComplete && !leader.IsStarting ? current : default;
+            previous = leader.IsStarting ? default : current;
             current = new Tenure { Node = leader.Id, Count = -SettlingSamples };
         }
         if (!leader.IsSteady || leader.Utilization.Cpu < UtilizationMin || shard.Demand.OpsPerSecond < OpsMin
             || shard.AttributedCpuCores is not > 0)
             return;
         current.Add(shard, leader.Utilization.Cpu);
-        if (!current.IsComplete || !previous.IsComplete)
+        if (current.Count < AfterTransferSamples || previous.Count < BeforeTransferSamplesMin)
             return;
         var logRatio = current.LogCost - previous.LogCost;
         if (current.HasSameWork(previous) && IsFair(logRatio, current.Utilization, previous.Utilization))
@@ -89,7 +93,7 @@ internal sealed class SpeedEvidence
     private IEnumerable<SpeedComparison> BetweenShards(ClusterSnapshot second)
     {
         var nodes = second.Shards.Select((shard, at) => _shards.Find(at, shard.Id).Current)
-            .Where(tenure => tenure.IsComplete).GroupBy(tenure => tenure.Node)
+            .Where(tenure => tenure.Count == Samples).GroupBy(tenure => tenure.Node)
             .Select(led => (Id: led.Key, Costs: led.Select(tenure => tenure.LogCost).ToArray(),
                 Utilization: led.Average(tenure => tenure.Utilization)))
             .Where(node => node.Costs.Length >= ShardsPerNodeMin)
@@ -123,8 +127,6 @@ internal sealed class SpeedEvidence
         public double Utilization;
         private double _cores;
         private double _work;
-
-        public readonly bool IsComplete => Count == Samples;
 
         public readonly double LogCost => Math.Log(_cores / _work);
 

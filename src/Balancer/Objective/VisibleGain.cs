@@ -44,7 +44,8 @@ internal static class VisibleGain
             return 1e-9;
         var source = action.Away.From;
         var load = curves.Median(source, span);
-        var explained = load - ((curves.Background(source) + curves.EntryAmount(source, span)) / curves.Capacity(source));
+        var unmovable = curves.Background(source) + curves.EntryAmount(source, span);
+        var explained = load - (unmovable / curves.Capacity(source));
         return action.Back is null && explained > ExplainedMin * load
             ? Math.Min(SmallReliefMin, explained / (2 * state.ShardsOf(source).Length))
             : ReliefMin;
