@@ -13,6 +13,9 @@ internal sealed class NodeAdmission(RespServerOptions options, IClusterView clus
     private const long UpdateMicros = 50_000;
     private const double RelativeWeightMax = 8;
 
+    /// <summary>A tenant that uses less has only light clients, or only checks the health of the nodes.</summary>
+    private const double ActiveUnitsPerSecond = 4 * FairScheduler.LightUnits;
+
     private readonly LoopAdmission?[] _loops = new LoopAdmission?[NodeOptions.LoopsMax];
     private readonly ConditionalWeakTable<Tenant, TenantBudget> _budgets = [];
     private long _nextUpdateMicros;
@@ -48,7 +51,7 @@ internal sealed class NodeAdmission(RespServerOptions options, IClusterView clus
             return;
         _nextUpdateMicros = nowMicros + UpdateMicros;
         // A tenant gets its share of a long queue only if its own pipelines are as deep.
-        if (tenants.Count(static tenant => tenant.Totals.Cluster.Served > 0) > 1)
+        if (tenants.Count(static tenant => tenant.Totals.Cluster.Served > ActiveUnitsPerSecond) > 1)
             Watch.OnLightClient(nowMicros);
         var units = tenants.Sum(static tenant => tenant.Totals.Cluster.Served);
         var weighted = tenants.Sum(static tenant => tenant.Totals.Cluster.Served * tenant.Rules.Weight);
