@@ -6,6 +6,7 @@ using ShardStore.Scenarios.MoveSpeed;
 using ShardStore.Scenarios.Ramp;
 using ShardStore.Scenarios.Scarcity;
 using ShardStore.Scenarios.Soak;
+using ShardStore.Scenarios.Storage;
 using ShardStore.Scenarios.Tenants;
 using ShardStore.Scenarios.Unequal;
 using ShardStore.Tests.Nemesis;
@@ -51,6 +52,11 @@ public static class Program
         {
             await using var scarce = new ScarcitySession(parsed.Shortages, Console.Out);
             return await UntilEndAsync(scarce, scarce.RunAsync);
+        }
+        if (parsed.StorageTrial is not null)
+        {
+            await using var storage = new StorageSession(parsed.StorageTrial, parsed.Seconds, Console.Out);
+            return await UntilEndAsync(storage, storage.RunAsync);
         }
         if (parsed.TenantTrials.Count > 0)
         {

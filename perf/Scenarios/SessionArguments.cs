@@ -3,6 +3,7 @@ using ShardStore.Scenarios.Compare;
 using ShardStore.Scenarios.FaultRuns;
 using ShardStore.Scenarios.Foresight;
 using ShardStore.Scenarios.Scarcity;
+using ShardStore.Scenarios.Storage;
 using ShardStore.Scenarios.Tenants;
 using ShardStore.Scenarios.Unequal;
 using ShardStore.Tests.Nemesis;
@@ -20,6 +21,7 @@ internal sealed record SessionArguments
     public IReadOnlyList<Shortage> Shortages { get; init; } = [];
     public IReadOnlyList<string> TenantTrials { get; init; } = [];
     public string? Unequal { get; init; }
+    public string? StorageTrial { get; init; }
     public bool Foresight { get; init; }
     public bool Compare { get; init; }
     public int Rounds { get; init; } = CompareArguments.RoundsUsual;
@@ -43,6 +45,7 @@ internal sealed record SessionArguments
         + $"--ramp RUNS, --scarce all|{string.Join('|', Shortage.All.Select(shortage => shortage.Name))}, "
         + $"--tenants all|{string.Join('|', TenantSession.Trials)}, "
         + $"--unequal {string.Join('|', UnequalSession.Trials)}, "
+        + $"--storage {string.Join('|', StorageSession.Trials)}, "
         + "--runs N, --rounds N, --trace FILE, --seconds N, --trials N, --seed S, --nodes 3..5, --shards 6..64, "
         + "--capacity-cores 0.1..4, "
         + "--idle-cores 0..4, --request-ms 0..100, "
@@ -65,14 +68,15 @@ internal sealed record SessionArguments
         }
         if (problem.Length == 0 && parsed.Faults.Count == 0 && parsed.Failover is null && parsed.SoakMinutes == 0
             && parsed.MoveMegabytes == 0 && parsed.Ramps == 0 && parsed.Shortages.Count == 0
-            && parsed.TenantTrials.Count == 0 && parsed.Unequal is null && !parsed.Foresight && !parsed.Compare)
+            && parsed.TenantTrials.Count == 0 && parsed.StorageTrial is null && parsed.Unequal is null
+            && !parsed.Foresight && !parsed.Compare)
         {
-            problem = "none of --nemesis, --failover, --soak, --move-speed, --ramp, --scarce, --tenants, "
+            problem = "none of --nemesis, --failover, --soak, --move-speed, --ramp, --scarce, --storage, --tenants, "
                 + $"--unequal, --foresight and --compare is given; {Usage}";
         }
         if (problem.Length == 0 && parsed.Record
-            && parsed.Ramps + parsed.Shortages.Count + parsed.TenantTrials.Count > 0)
-            problem = $"--record: --ramp, --scarce and --tenants only print what they find; {Usage}";
+            && (parsed.Ramps + parsed.Shortages.Count + parsed.TenantTrials.Count > 0 || parsed.StorageTrial != null))
+            problem = $"--record: --ramp, --scarce, --storage and --tenants only print what they find; {Usage}";
         return problem.Length == 0;
     }
 
@@ -106,6 +110,8 @@ internal sealed record SessionArguments
         }
         if (name == "--unequal" && UnequalSession.Trials.Contains(text))
             return (so with { Unequal = text }, "");
+        if (name == "--storage" && StorageSession.Trials.Contains(text))
+            return (so with { StorageTrial = text }, "");
         if (name == "--trace")
             return File.Exists(text) ? (so with { Trace = text }, "") : (so, $"{name} {text}: does not exist; {Usage}");
         if (name == "--failover")

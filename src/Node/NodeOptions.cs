@@ -80,6 +80,9 @@ public sealed record NodeOptions
 
     /// <summary>What its disk can write and its network carry. Unit: MiB/s; 0: no limit.</summary>
     public double CapacityDiskMb { get; init; }
+
+    /// <summary>The keys per second that the node can read from disk, or 0 for no limit.</summary>
+    public int CapacityDiskReads { get; init; }
     public double CapacityNetworkMb { get; init; }
 
     /// <summary>Threads that serve the shards, each its own part of them.</summary>

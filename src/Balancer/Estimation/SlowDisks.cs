@@ -3,19 +3,20 @@ using System.Collections.Immutable;
 namespace ShardStore.Balancer;
 
 /// <summary>One second of a node's disk.</summary>
-/// <param name="SyncMs">The median time of its log syncs, or 0 if there were none.</param>
+/// <param name="SyncMs">The mean time of its log syncs, or 0 if there were none.</param>
 /// <param name="BytesPerSecond">What it read and wrote.</param>
 /// <param name="IsExcused">It copied a shard or was short of CPU, which delays the syncs of a healthy disk too.</param>
 public readonly record struct DiskSample(NodeId Node, double SyncMs, double BytesPerSecond, bool IsExcused);
 
 /// <summary>A node whose disk counts as slow, with its recent sync time and that of the other nodes.</summary>
-public sealed record SlowDisk(NodeId Node, double SyncMs, double PeerSyncMs);
+/// <param name="IsRecovering">It is fast again, but has not been for long enough.</param>
+public sealed record SlowDisk(NodeId Node, double SyncMs, double PeerSyncMs, bool IsRecovering);
 
 /// <summary>
 /// Finds the nodes whose log syncs stay several times slower than those of their peers at a similar load. The reference
 /// is the upper median of the other nodes, so several nodes can be slow at once, but never a majority of them.
-/// Checkpoints and copies delay only some syncs, or only for a while, and come with a burst of traffic.
-/// The rule therefore looks at the median sync of many seconds, and ignores bursts.
+/// Checkpoints and copies delay syncs only for a while, and come with a burst of traffic. The rule therefore asks for
+/// many slow seconds, and ignores those of a burst.
 /// </summary>
 public sealed class SlowDisks
 {
@@ -64,7 +65,7 @@ public sealed class SlowDisks
         Found =
         [
             .. _disks.Where(each => each.Value.IsSlow && ranked.Length > 2).OrderBy(each => each.Key.Value)
-                .Select(each => new SlowDisk(each.Key, each.Value.SyncMs, each.Value.PeerSyncMs)),
+                .Select(each => each.Value.Describe(each.Key, nowMs)),
         ];
     }
 
@@ -72,6 +73,7 @@ public sealed class SlowDisks
     {
         private readonly Queue<double> _syncs = new();
         private double _usualBytes;
+        private double _peerSyncMs;
         private int _seen;
         private long _burstEndMs = long.MinValue;
         private long _holdMs = HoldMsMin;
@@ -82,9 +84,9 @@ public sealed class SlowDisks
         /// <summary>The median of the samples that count, or 0 before the first.</summary>
         public double SyncMs { get; private set; }
 
-        public double PeerSyncMs { get; private set; }
-
         private double Load => _usualBytes + IdleBytesPerSecond;
+
+        public SlowDisk Describe(NodeId node, long nowMs) => new(node, SyncMs, _peerSyncMs, _lastSlowMs < nowMs);
 
         public void Add(DiskSample sample, double commonBytes, long nowMs)
         {
@@ -104,7 +106,7 @@ public sealed class SlowDisks
 
         public void Judge(Disk peer, long nowMs)
         {
-            PeerSyncMs = peer.SyncMs;
+            _peerSyncMs = peer.SyncMs;
             var limit = Math.Max(SyncMsMin, PeerFactor * peer.SyncMs) * Math.Max(1, Load / peer.Load);
             if (IsSlow)
             {

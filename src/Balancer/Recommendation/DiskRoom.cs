@@ -6,22 +6,26 @@ internal sealed class DiskRoom
 {
     private readonly double[] _used;
     private readonly double[] _max;
+    private readonly double[] _belowMaxMemory;
 
     public DiskRoom(NodeLoad[] nodes, double fillMax)
     {
         _used = Array.ConvertAll(nodes, node => node.Used.DiskBytes);
-        _max = Array.ConvertAll(nodes, node => Math.Min(Most(node, fillMax), MostByMaxMemory(node, fillMax)));
+        _max = Array.ConvertAll(nodes, node => Most(node, fillMax));
+        _belowMaxMemory = Array.ConvertAll(nodes, node => node.Capacity.MaxMemoryBytes > 0
+            ? (fillMax * node.Capacity.MaxMemoryBytes) - node.Used.MaxMemoryBytes
+            : double.PositiveInfinity);
     }
 
     /// <param name="node">By index.</param>
     /// <param name="incomingBytes">On their way to it already.</param>
     /// <param name="shardBytes">Of the shard that would follow.</param>
     public bool Fits(int node, double incomingBytes, long shardBytes) =>
-        _used[node] + incomingBytes + shardBytes <= _max[node];
+        FitsOnDisk(node, incomingBytes, shardBytes) && incomingBytes + shardBytes <= _belowMaxMemory[node];
 
-    private static double MostByMaxMemory(NodeLoad node, double fillMax) => node.Capacity.MaxMemoryBytes > 0
-        ? node.Used.DiskBytes + (fillMax * node.Capacity.MaxMemoryBytes) - node.Used.MaxMemoryBytes
-        : double.PositiveInfinity;
+    /// <summary>Enough for a split, whose copies do not count against maxmemory.</summary>
+    public bool FitsOnDisk(int node, double incomingBytes, long shardBytes) =>
+        _used[node] + incomingBytes + shardBytes <= _max[node];
 
     /// <summary>Bytes that the node may hold in the end; without limit where its disk is not known.</summary>
     private static double Most(NodeLoad node, double fillMax)

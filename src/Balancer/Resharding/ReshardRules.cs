@@ -25,5 +25,6 @@ internal sealed class ReshardRules(Round round)
     /// <summary>Whether every node of the shard can store this many more bytes until the old shards are deleted.
     /// </summary>
     public bool HasRoom(int shard, long bytes) => _state.Shards[shard].Replicas.All(replica =>
-        _state.TryNode(replica.Node, out var node) && round.Room.Fits(node, _state.IncomingBytes(node), bytes));
+        _state.TryNode(replica.Node, out var node)
+        && round.Room.FitsOnDisk(node, _state.IncomingBytes(node), bytes));
 }

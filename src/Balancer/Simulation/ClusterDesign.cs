@@ -12,8 +12,8 @@ public sealed record ClusterDesign
     /// <summary>Used whatever clients ask. Unit: cores.</summary>
     public required double[] IdleCores { get; init; }
 
-    /// <summary>Each node's disk space, maxmemory, disk writes and network, where 0 is no limit. Empty: only the CPU is
-    /// limited.</summary>
+    /// <summary>Each node's disk space, maxmemory, disk reads and writes, and network, where 0 is no limit. Empty: only
+    /// the CPU is limited.</summary>
     public ResourceAmounts[] Capacities { get; init; } = [];
 
     /// <summary>The work that a core of each node does, relative to the costs of the shards. If it is empty, all nodes
@@ -22,6 +22,9 @@ public sealed record ClusterDesign
 
     /// <summary>Null if all clients talk to the leaders directly.</summary>
     public SimulatedEntry? Entry { get; init; }
+
+    /// <summary>Each node's maxmemory in a cluster that evicts keys. Empty: it does not.</summary>
+    public double[] CacheBytes { get; init; } = [];
 
     /// <summary>Of each node; empty: all are in one without a name.</summary>
     public string[] Zones { get; init; } = [];
@@ -62,6 +65,9 @@ public readonly record struct ShardTraits(
 
     /// <inheritdoc cref="RequestMix.WrittenBytes"/>
     public double WrittenBytes { get; init; }
+
+    /// <summary>The part of its requests whose key has to be read from disk.</summary>
+    public double MissShare { get; init; }
 
     public RequestMix Mix => new(1 - ReadShare, Bytes, WrittenBytes);
 

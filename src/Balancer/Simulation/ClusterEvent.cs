@@ -8,6 +8,9 @@ public enum ClusterEventKind : byte
     Return = 2,
     /// <summary>An operator wants it empty, whether it is up or down.</summary>
     Drain = 3,
+    /// <summary>Each sync of its log takes 50 ms longer.</summary>
+    SlowDisk = 4,
+    DiskRecovers = 5,
 }
 
 /// <summary>Something that happens to a node.</summary>

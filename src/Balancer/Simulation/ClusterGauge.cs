@@ -107,6 +107,7 @@ internal sealed class ClusterGauge(ClusterDesign design, SimulatedPlacement plac
                 SizeBytes = traits.SizeBytes,
                 Demand = demand,
                 WrittenBytesPerSecond = ops[shard] * traits.WrittenBytes,
+                DiskReadsPerSecond = ops[shard] * traits.MissShare,
                 AttributedCpuCores = cores / design.SpeedOf(Math.Max(0, placement.Leader(shard)))
                     * Math.Max(0, 1 + (AttributionNoise * SeededDraw.Normal(draw))),
                 Forecast = forecasts?[shard],

@@ -5,8 +5,8 @@ internal sealed class NodeLoads(ClusterDesign design)
 {
     private static readonly Resource[] s_resources = Enum.GetValues<Resource>();
 
-    private readonly (double Stored, double Written, double Network)[] _bytes =
-        new (double, double, double)[design.Capacities.Length];
+    private readonly (double Stored, double Written, double Network, double Missed)[] _bytes =
+        new (double, double, double, double)[design.Capacities.Length];
 
     /// <summary>Used and wanted together: above capacity the rest has to wait.</summary>
     public double[] Cores { get; } = new double[design.Nodes];
@@ -15,12 +15,16 @@ internal sealed class NodeLoads(ClusterDesign design)
 
     public double[] LeaderWrites { get; } = new double[design.Nodes];
 
+    /// <summary>Set by <see cref="SimulatedStorage"/>. It counts like a breach of a limit.</summary>
+    public bool[] IsImpaired { get; } = new bool[design.Nodes];
+
     /// <summary>What a node uses of <see cref="ClusterDesign.Capacities"/>.</summary>
     public ResourceAmounts Others(int node) => _bytes.Length == 0 ? default
         : new ResourceAmounts(0, 0, _bytes[node].Stored, _bytes[node].Network)
         {
             MaxMemoryBytes = _bytes[node].Stored,
             DiskWriteBytesPerSecond = _bytes[node].Written,
+            DiskReadsPerSecond = _bytes[node].Missed,
         };
 
     public bool ExceedsOtherLimit(int node, double threshold, double fillMax)
@@ -31,7 +35,7 @@ internal sealed class NodeLoads(ClusterDesign design)
             if (capacity > 0 && Others(node)[resource] > (resource.IsFilled() ? fillMax : threshold) * capacity)
                 return true;
         }
-        return false;
+        return IsImpaired[node];
     }
 
     public EntryLoad[] Entries { get; } = new EntryLoad[design.Nodes];
@@ -94,6 +98,7 @@ internal sealed class NodeLoads(ClusterDesign design)
                 var written = ops * traits.WrittenBytes;
                 _bytes[node].Stored += traits.SizeBytes;
                 _bytes[node].Written += written;
+                _bytes[node].Missed += traits.MissShare * (node == leader ? ops : demand.WritesPerSecond);
                 _bytes[node].Network +=
                     node == leader ? (ops * traits.Bytes) + ((replicas.Length - 1) * written) : written;
             }

@@ -62,6 +62,7 @@ public static class NodeOptionsReader
             Region = values.TryGet(NodeSettings.Region, out var region) ? region : null,
             CapacityCores = capacityCores,
             CapacityDiskMb = values.TryGet(NodeSettings.CapacityDiskMb, out var disk) ? disk : 0,
+            CapacityDiskReads = values.TryGet(NodeSettings.CapacityDiskReads, out var reads) ? reads : 0,
             CapacityNetworkMb = values.TryGet(NodeSettings.CapacityNetworkMb, out var network) ? network : 0,
             Loops = Loops(values, capacityCores),
             MemoryMb = Given(values, NodeSettings.MemoryMb) ?? DefaultMemoryMb(),

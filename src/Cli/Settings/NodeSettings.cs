@@ -104,6 +104,12 @@ public static class NodeSettings
         with
     { DefaultWords = "no limit" };
 
+    public static readonly Setting<int> CapacityDiskReads = Whole("capacity-disk-reads", "keys/s", 0, (1, 100_000_000),
+        "Random reads that this node's disk sustains. The balancer keeps the reads of keys that are not in memory "
+        + "below the policy's threshold.")
+        with
+    { DefaultWords = "no limit" };
+
     public static readonly Setting<double> CapacityNetworkMb = Number("capacity-network-mb", "MiB/s", (0.1, 1_048_576),
         "Network throughput of this node, inbound and outbound combined.")
         with
@@ -181,7 +187,7 @@ public static class NodeSettings
         Id, Dir, Listen, StandaloneListen, PeerListen, AdminListen, AdminNames,
         AnnounceHost, AnnouncePort, AnnounceAdminPort,
         PeerAnnounceHost, Join, FoundingNodes, Enter, Shards, Replicas, ControlPlane, Zone, Region, CapacityCores,
-        CapacityDiskMb, CapacityNetworkMb, Loops,
+        CapacityDiskMb, CapacityDiskReads, CapacityNetworkMb, Loops,
         MemoryMb, ClientMb, ClientsMb, ForecastStepSeconds, ForecastSeasonSteps, Balancer, Model, ElectionMs,
         HeartbeatMs, ReadMode, CheckpointMb, DiskReserveMb, ScrubMbPerSecond, AllowRemote, .. TlsSettings.All,
         .. AccessSettings.All, .. SurroundingsSettings.All, .. ScalingSettings.All, .. ServerSettings.All,

@@ -70,7 +70,8 @@ public static class Features
         CommandLevel.Release14, "Nodes report their regions, and the links between all zones are measured.");
 
     public static Feature LoadDetails { get; } = new(
-        CommandLevel.Release14, "Nodes report their load in more detail, such as the requests that they forward.");
+        CommandLevel.Release14,
+        "The balancer accounts for forwarded requests, maxmemory, evictions, disk reads and slow disks.");
 
     public static Feature NodeReplacement { get; } = new(
         CommandLevel.Release14, "A node that has lost its data can rejoin under its name and replace itself.");

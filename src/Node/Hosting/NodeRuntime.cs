@@ -240,6 +240,12 @@ public sealed class NodeRuntime : IAsyncDisposable
         Entry = () => new EntryCounts(
             Resp.State.Entries.CountStandalone(), Core.Gateway.ForwardedCount, Core.Gateway.ReplicaReadCount,
             Core.Transactions.CompletedCount),
+        Storage = () => new StorageUse(
+            Core.Hosts.First.Memory.BytesMax, Core.Hosts.First.Memory.CanEvict, Options.CapacityDiskReads)
+        {
+            CountedBytes = Core.Hosts.First.Memory.StoredBytes,
+        },
+        SyncingSince = () => Committer.CommittingSinceMicros,
         Disk = () => (Space.UsedShare, Space.IsLow),
         Damaged = () => Core.Hosts.All.Sum(host => host.Damage.StoresNow) + Log.Damage.Count,
         ServingThreads = () => (Loops.CpuMicros, Loops.TurnMicros),

@@ -104,6 +104,21 @@ public class NodeSamplerTests
     }
 
     [Fact]
+    public void The_sync_time_is_the_mean_of_a_second_or_the_age_of_a_sync_that_is_stuck()
+    {
+        var since = 0L;
+        _counters = new NodeCounters { SyncingSince = () => since };
+        var sampler = Sampler(cores: 1);
+        foreach (var micros in (int[])[100, 100, 100, 100_000])
+            _counters.FsyncLatency.RecordShared(micros);
+        _readings.Pass(seconds: 1);
+        Assert.InRange(sampler.Sample()!.Node.Storage.SyncMicrosMean, 24_000u, 26_000u);
+        since = _readings.Read().MonotonicMicros;
+        _readings.Pass(seconds: 2);
+        Assert.Equal(2_000_000u, sampler.Sample()!.Node.Storage.SyncMicrosMean);
+    }
+
+    [Fact]
     public void Percentiles_are_of_the_last_window_only()
     {
         var meter = new ShardMeter(1);

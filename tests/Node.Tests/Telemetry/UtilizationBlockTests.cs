@@ -45,7 +45,10 @@ public class UtilizationBlockTests
         var block = new UtilizationBlock(node, 0, [new ShardDemand(1, 10, 1) { FollowerReadShare = 0.25f }]);
         Assert.Equal((4, 100), (Encode(block)[0], Encode(block).Length));
 
-        block = block with { Node = node with { Entry = new EntryWork(4, 3, 2, 1) } };
+        var storage = new StorageUse(1e9f, true, 3) { CountedBytes = 7, DiskReadsPerSecond = 2, SyncMicrosMean = 900 };
+        block = new UtilizationBlock(
+            node with { Entry = new EntryWork(4, 3, 2, 1), Storage = storage }, 0,
+            [block.Demands[0] with { DiskReadsPerSecond = 5, EvictedBytesPerSecond = 6 }]);
         var bytes = Encode(block);
 
         Assert.True(UtilizationBlock.TryDecode(bytes, out var read, out var consumed, out var error), error);

@@ -8,7 +8,8 @@ public static class ScenarioCatalog
     private static readonly ScenarioShape s_flat = new() { Curve = DayCurve.Flat };
     private static readonly ScenarioShape s_day = new();
 
-    public static IReadOnlyList<Scenario> All { get; } = [.. Daily(), .. Changing(), .. Random(), .. Clusters()];
+    public static IReadOnlyList<Scenario> All { get; } =
+        [.. Daily(), .. Changing(), .. Random(), .. Clusters(), .. Storage()];
 
     private static IEnumerable<Scenario> Daily() =>
     [
@@ -57,6 +58,26 @@ public static class ScenarioCatalog
         new("walk", "random walks", s_flat with { Walk = 0.04, LevelSpread = 0.2 }),
         new("bursts", "short bursts of four times the load", s_flat with { BurstChance = 0.004 }),
     ];
+
+    private static IEnumerable<Scenario> Storage() =>
+    [
+        Limited("maxmemory", "one node has half the maxmemory of the others, and the data grows to 80 % of the total",
+            StorageLimits.MaxMemory),
+        Limited("mixed-disks", "one node has twice the disk of the others, and the data grows to 80 % of the total",
+            StorageLimits.Disks),
+        Limited("cache", "all nodes evict keys, and one has half the maxmemory of the others", StorageLimits.Cache),
+        Limited("disk-reads", "the shards that two nodes lead are read from disk", StorageLimits.DiskReads),
+        new("slow-disk", "a node's syncs take 50 ms from 10:00 to 14:00", s_flat, StorageLimits.Rules,
+            events: start =>
+            [
+                new ClusterEvent(start + (10 * HourSteps), ClusterEventKind.SlowDisk, 1),
+                new ClusterEvent(start + (14 * HourSteps), ClusterEventKind.DiskRecovers, 1),
+            ]),
+    ];
+
+    private static Scenario Limited(
+        string name, string text, Func<ClusterDesign, DemandTable, (ClusterDesign, ShardChanges)> limits) =>
+        new(name, text, s_flat, StorageLimits.Rules) { Changes = limits };
 
     private static IEnumerable<Scenario> Clusters() =>
     [

@@ -29,6 +29,7 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
     private const long LeaderReportMs = 2_000;
 
     private readonly ResourceWatch _resources = new(telemetry);
+    private readonly StorageWatch _storage = new(telemetry);
     private Dictionary<int, long> _knownSinceMs = [];
     private long _leadingSinceMs;
     private long? _lastSecondMs;
@@ -41,6 +42,7 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
     public ClusterSnapshot OfSecond(MetaView view, long nowMonotonicMs)
     {
         _resources.Observe(view, nowMonotonicMs);
+        _storage.Observe(view, nowMonotonicMs);
         NoteTime(view, nowMonotonicMs);
         return new ClusterSnapshot
         {
@@ -68,9 +70,9 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
                     InMaintenance = node.IsInMaintenance(unixMs),
                     SilentSeconds = SilentMs(node.Number, nowMonotonicMs) / 1000.0,
                 },
-                node.Limits, policy.Limits.TargetFillMax))],
+                node.Limits, policy.Limits.TargetFillMax)).Select(_storage.Complete)],
             Shards = [.. view.Map.Shards.Select(shard => view.IsLeader ? SmoothedOf(shard) : ShardOf(shard))
-                .Select(shard => shard with
+                .Select(shard => _storage.Complete(shard) with
                 {
                     Forecast = forecasts.GetValueOrDefault(shard.Id.Value),
                     Leader = LeaderOf(shard, transfers[shard.Id].LastOrDefault()),

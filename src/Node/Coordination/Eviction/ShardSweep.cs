@@ -25,6 +25,7 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
     private (LogIndex Index, Term Term) _proposed;
     private (ulong Version, long Ms) _now;
     private double _creditBytes;
+    private double _proposedKeyBytes;
     private long _pendingBytes;
     private int _records;
 
@@ -79,8 +80,10 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
 
     public void OnCompleted(ClientRequest request, int replyBytes)
     {
-        if (replyBytes > 0 && Utf8Parser.TryParse(request.Reply.Written[1..], out long count, out _))
-            host.Memory.CountEvicted(count);
+        if (replyBytes <= 0 || !Utf8Parser.TryParse(request.Reply.Written[1..], out long count, out _))
+            return;
+        host.Memory.CountEvicted(count);
+        group.Shard!.Meter.AddEvicted((long)(count * _proposedKeyBytes));
     }
 
     /// <summary>A replica that lags does not count. It would keep asking until the others had evicted everything.
@@ -155,6 +158,6 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
         batch.Requests.Add(_request);
         ShardStateMachine.Encode(batch.Requests, _now.Ms, payload);
         if (group.Propose(payload.WrittenSpan.ToArray(), batch, out var index) == ProposeResult.Ok)
-            _proposed = (index, group.Raft.Term);
+            (_proposed, _proposedKeyBytes) = ((index, group.Raft.Term), MeanKeyBytes);
     }
 }

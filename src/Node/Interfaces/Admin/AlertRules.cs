@@ -46,7 +46,7 @@ internal static class AlertRules
             if (OfShard(reading, shard) is { } alert)
                 yield return alert;
         }
-        foreach (var alert in PlacementAlerts.Of(reading))
+        foreach (var alert in SlowDiskAlerts.Of(reading).Concat(PlacementAlerts.Of(reading)))
             yield return alert;
         if (TopologyViews.ElectionAlert(reading) is { } election)
             yield return election;

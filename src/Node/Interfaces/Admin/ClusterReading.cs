@@ -89,6 +89,12 @@ internal sealed class ClusterReading
 
     public IEnumerable<string> NodeNames => View.Nodes.Select(node => node.Name);
 
+    public IReadOnlyList<SlowDisk> SlowDisks => _source.Telemetry.SlowDisks;
+
+    /// <summary>Adds the node's storage limits and the state of its disk, on which its fair share depends.</summary>
+    public NodeLoad WithStorage(NodeLoad load) => new StorageWatch(_source.Telemetry).Complete(
+        new ResourceWatch(_source.Telemetry).Complete(load, Find(load.Id.Value)?.Limits, Policy.Limits.TargetFillMax));
+
     public KnownNode? Known(int node) => _known.GetValueOrDefault(node);
 
     public NodeRecord? Find(string name) => View.Nodes.FirstOrDefault(node => node.Name == name);

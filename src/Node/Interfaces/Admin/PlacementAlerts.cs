@@ -88,7 +88,7 @@ internal static class PlacementAlerts
                 InMaintenance = node.IsInMaintenance(reading.UnixMs),
                 Zone = node.Zone,
                 Region = reading.Regions.Of(node.Zone),
-            }).Concat(absent)],
+            }).Select(reading.WithStorage).Concat(absent)],
             Shards = [.. view.Shards.Select(shard => new ShardLoad
             {
                 Id = new ShardId(shard.Id),
@@ -98,6 +98,9 @@ internal static class PlacementAlerts
                 DeliberateMoves = shard.DeliberateMoves ?? [],
             })],
             ReplicaCount = view.ReplicaCount,
+            // In a cache, the balancer evens out evictions instead of bytes.
+            HasAllSizes = !view.Nodes.Any(
+                node => reading.Known(node.Number)?.Utilization.Storage is { Evicts: true, MaxMemoryBytes: > 0 }),
         });
     }
 
@@ -121,7 +124,7 @@ internal static class PlacementAlerts
             : "Repair is disabled (limits.repairAfterSeconds): start or drain the node that is down.";
     }
 
-    private static string? WhyNothingStarts(ClusterReading reading) => reading.Policy switch
+    public static string? WhyNothingStarts(ClusterReading reading) => reading.Policy switch
     {
         { Mode: BalancerMode.Off } => "No move starts automatically, because the policy's mode is off.",
         _ when reading.View.Level < CommandLevel.Release12 => "No move starts until all nodes run this release.",

@@ -88,6 +88,12 @@ internal static class Runbook
         Entry("backupGap", "The continuous backup has a gap",
             "Log entries were deleted before they could be archived. Earlier and later times can be restored.",
             "Check `ctl events` and the nodes' logs for an outage of the repository. The alert ends after an hour."),
+        Entry("slowDisk", "A disk is much slower than the others",
+            "The node's log syncs have been several times slower than those of the other nodes for 10 s. The balancer "
+            + "moves its leaders away, and returns them when the disk has recovered.",
+            "Check the disk and its limits, and whether another process is using it.",
+            "If it stays slow, add a node and run `ctl drain NAME`. Until then, the loss of another node makes writes "
+            + "wait for this disk."),
         Entry("fsyncSlow", "A disk is slow", "The 99th percentile of log sync time is over 500 ms.",
             "Check the disk, and whether another process is using it."),
         Entry("migrationStuck", "A move is stuck", "A stage of a move has taken more than 5 minutes.",

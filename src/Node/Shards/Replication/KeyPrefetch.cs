@@ -63,6 +63,7 @@ internal sealed class KeyPrefetch(IBackground background, ReplicaGroup group)
     /// <summary>Reads the keys that were found, and then calls back in a later turn of the loop.</summary>
     public void Fetch(Action done)
     {
+        group.Shard?.Meter.AddDiskReads(_found.Count);
         var fetch = new Countdown(_found.Count, done);
         foreach (var (space, key) in _found)
             _queue.Enqueue((space, key, fetch));

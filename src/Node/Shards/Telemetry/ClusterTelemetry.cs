@@ -17,6 +17,9 @@ public sealed class ClusterTelemetry
     private readonly SortedDictionary<int, KnownNode> _nodes = [];
     private readonly SortedDictionary<int, KnownDemand> _demands = [];
 
+    /// <summary>What the balancer on this node has concluded from the samples.</summary>
+    public IReadOnlyList<Balancer.SlowDisk> SlowDisks { get; set; } = [];
+
     /// <summary>Takes a block that came in a consensus frame. <paramref name="direct"/>: from the node itself; a
     /// relayed one counts only when it is newer than what is known. False when it was not news.</summary>
     public bool Accept(UtilizationBlock block, bool direct, long nowMs)

@@ -51,6 +51,10 @@ public sealed class LatencyCounts
         return LatencyHistogram.MicrosMax;
     }
 
+    /// <summary>0 without records.</summary>
+    public long MeanMicros =>
+        Counts.Select((count, bucket) => count * LatencyHistogram.MiddleOf(bucket)).Sum() / Math.Max(1, Total);
+
     public long P50Micros => PercentileMicros(0.50);
     public long P99Micros => PercentileMicros(0.99);
     public long P999Micros => PercentileMicros(0.999);

@@ -16,6 +16,12 @@ public sealed class NodeCounters
     /// </summary>
     public Func<(double UsedShare, bool IsLow)> Disk { get; init; } = () => (0, false);
 
+    /// <summary>The node's limits, which the sampler completes with its measurements.</summary>
+    public Func<StorageUse> Storage { get; init; } = () => default;
+
+    /// <summary>When the sync that is in progress began, in monotonic microseconds; 0 if there is none.</summary>
+    public Func<long> SyncingSince { get; init; } = () => 0;
+
     /// <summary>Error replies to clients so far, without redirects. CONFIG RESETSTAT sets the count back.</summary>
     public Func<long> Errors { get; init; } = () => 0;
 

@@ -118,6 +118,7 @@ public sealed class NodeSampler
         var (networkIn, networkOut) = _counters.Network();
         var (diskShare, isDiskLow) = _counters.Disk();
         var errors = _counters.Errors();
+        var (syncMean, syncP99) = Syncs(now.MonotonicMicros);
         var utilization = new NodeUtilization(_capacity.Node, _sequence++)
         {
             CpuShare = Rate(now.CpuMicros - _last.CpuMicros, seconds * 1e6 * _capacity.Cores),
@@ -132,12 +133,17 @@ public sealed class NodeSampler
             DiskWriteBytesPerSecond = Rate(now.DiskWriteBytes - _last.DiskWriteBytes, seconds),
             NetworkInBytesPerSecond = Rate(networkIn - _networkInLast, seconds),
             NetworkOutBytesPerSecond = Rate(networkOut - _networkOutLast, seconds),
-            FsyncMicrosP99 = FsyncP99(),
+            FsyncMicrosP99 = syncP99,
             RequestMicrosP99 = (uint)_requests.P99Micros,
             ReadsPerSecond = (float)reads,
             WritesPerSecond = (float)writes,
             StoredBytes = (float)storedBytes,
             ErrorsPerSecond = Rate(errors - _errorsLast, seconds),
+            Storage = _counters.Storage() with
+            {
+                DiskReadsPerSecond = demands.Sum(demand => demand.DiskReadsPerSecond),
+                SyncMicrosMean = syncMean,
+            },
         };
         _errorsLast = errors;
         _networkInLast = networkIn;
@@ -145,11 +151,14 @@ public sealed class NodeSampler
         return utilization;
     }
 
-    private uint FsyncP99()
+    private (uint Mean, uint P99) Syncs(long nowMicros)
     {
         _scratch.Clear();
         AddWindow(_counters.FsyncLatency, _fsyncSeen, _scratch);
-        return (uint)_scratch.P99Micros;
+        var since = _counters.SyncingSince();
+        var isStuck = since > 0 && since <= _last.MonotonicMicros;
+        var mean = isStuck ? Math.Min(nowMicros - since, uint.MaxValue) : _scratch.MeanMicros;
+        return ((uint)mean, (uint)_scratch.P99Micros);
     }
 
     private static void AddWindow(LatencyHistogram histogram, LatencyCounts seen, LatencyCounts into)

@@ -48,5 +48,7 @@ public readonly record struct NodeUtilization(int Node, uint Sequence)
     /// <inheritdoc cref="Balancer.NodeLoad.IsStarting"/>
     public bool IsStarting { get; init; }
 
+    public StorageUse Storage { get; init; }
+
     public float OpsPerSecond => ReadsPerSecond + WritesPerSecond;
 }

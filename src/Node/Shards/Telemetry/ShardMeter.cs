@@ -11,6 +11,8 @@ public sealed class ShardMeter(int shardId)
     private ImmutableArray<MeterPart> _parts = [];
     private long _sizeBytes;
     private long _keyCount;
+    private long _diskReads;
+    private long _evictedBytes;
 
     public int ShardId { get; } = shardId;
 
@@ -32,6 +34,10 @@ public sealed class ShardMeter(int shardId)
     /// <summary>Time the thread worked for this shard; the sampler takes off what it waited for a core meanwhile. Unit:
     /// <see cref="Stopwatch"/> ticks.</summary>
     public void AddCpuTicks(long ticks) => _own.AddCpuTicks(ticks);
+
+    public void AddDiskReads(int keys) => Volatile.Write(ref _diskReads, _diskReads + keys);
+
+    public void AddEvicted(long bytes) => Volatile.Write(ref _evictedBytes, _evictedBytes + bytes);
 
     public void SetSize(long liveBytes, long keyCount)
     {
@@ -72,6 +78,8 @@ public sealed class ShardMeter(int shardId)
         return new ShardTotals(reads + elsewhere, _own.Writes, bytesIn, bytesOut, cpuMicros)
         {
             ReadsElsewhere = elsewhere,
+            DiskReads = Volatile.Read(ref _diskReads),
+            EvictedBytes = Volatile.Read(ref _evictedBytes),
             SizeBytes = Volatile.Read(ref _sizeBytes),
             KeyCount = Volatile.Read(ref _keyCount),
         };
@@ -84,6 +92,8 @@ public readonly record struct ShardTotals(long Reads, long Writes, long BytesIn,
     /// <summary>The part of <see cref="Reads"/> that followers have answered.</summary>
     public long ReadsElsewhere { get; init; }
 
+    public long DiskReads { get; init; }
+    public long EvictedBytes { get; init; }
     public long SizeBytes { get; init; }
     public long KeyCount { get; init; }
 }

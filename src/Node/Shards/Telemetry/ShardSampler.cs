@@ -27,6 +27,8 @@ internal sealed class ShardSampler(ShardMeter meter)
             CpuMicrosPerSecond = (float)ranShare * Rate(totals.CpuMicros, _last.CpuMicros, seconds),
             FollowerReadShare =
                 (float)(totals.ReadsElsewhere - _last.ReadsElsewhere) / Math.Max(1, totals.Reads - _last.Reads),
+            DiskReadsPerSecond = Rate(totals.DiskReads, _last.DiskReads, seconds),
+            EvictedBytesPerSecond = Rate(totals.EvictedBytes, _last.EvictedBytes, seconds),
             RequestMicrosP99 = window,
             SizeBytes = totals.SizeBytes,
         };

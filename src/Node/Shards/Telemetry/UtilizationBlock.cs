@@ -31,9 +31,10 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
 
     /// <summary>Of the first byte of the node's details.</summary>
     private const byte StartingFlag = 0x01;
+    private const byte EvictsFlag = 0x02;
 
-    private const int NodeDetailBytes = 1 + (4 * sizeof(float));
-    private const int DemandDetailBytes = 2;
+    private const int NodeDetailBytes = 1 + (9 * sizeof(float));
+    private const int DemandDetailBytes = 2 + (2 * sizeof(float));
 
     public const int NodePartBytes = 64;
     public const int DemandBytes = 32;
@@ -168,18 +169,33 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     private static void EncodeDetails(ref FieldWriter writer, in NodeUtilization node)
     {
         var entry = node.Entry.GetValueOrDefault();
-        writer.Byte(node.IsStarting ? StartingFlag : default);
+        writer.Byte((byte)((node.IsStarting ? StartingFlag : 0) | (node.Storage.Evicts ? EvictsFlag : 0)));
         writer.Single(entry.Requests);
         writer.Single(entry.Forwarded);
         writer.Single(entry.FollowerReads);
         writer.Single(entry.Transactions);
+        writer.Single(node.Storage.MaxMemoryBytes);
+        writer.Single(node.Storage.DiskReadsMax);
+        writer.Single(node.Storage.CountedBytes);
+        writer.Single(node.Storage.DiskReadsPerSecond);
+        writer.UInt32(node.Storage.SyncMicrosMean);
     }
 
-    private static NodeUtilization DecodeDetails(ref FieldReader reader, in NodeUtilization node) => node with
+    private static NodeUtilization DecodeDetails(ref FieldReader reader, in NodeUtilization node)
     {
-        IsStarting = (reader.Byte() & StartingFlag) != 0,
-        Entry = new EntryWork(reader.Single(), reader.Single(), reader.Single(), reader.Single()),
-    };
+        var flags = reader.Byte();
+        return node with
+        {
+            IsStarting = (flags & StartingFlag) != 0,
+            Entry = new EntryWork(reader.Single(), reader.Single(), reader.Single(), reader.Single()),
+            Storage = new StorageUse(reader.Single(), (flags & EvictsFlag) != 0, reader.Single())
+            {
+                CountedBytes = reader.Single(),
+                DiskReadsPerSecond = reader.Single(),
+                SyncMicrosMean = reader.UInt32(),
+            },
+        };
+    }
 
     private static void EncodeDemand(ref FieldWriter writer, in ShardDemand demand, byte version)
     {
@@ -191,8 +207,11 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         writer.Single(demand.CpuMicrosPerSecond);
         writer.UInt32(demand.RequestMicrosP99);
         writer.UInt32(ToKiB(demand.SizeBytes));
-        if (version > VersionBeforeDetails)
-            writer.Half(demand.FollowerReadShare);
+        if (version <= VersionBeforeDetails)
+            return;
+        writer.Half(demand.FollowerReadShare);
+        writer.Single(demand.DiskReadsPerSecond);
+        writer.Single(demand.EvictedBytesPerSecond);
     }
 
     private static ShardDemand DecodeDemand(ref FieldReader reader, byte version) =>
@@ -204,6 +223,8 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
             RequestMicrosP99 = reader.UInt32(),
             SizeBytes = reader.UInt32() * (long)KiB,
             FollowerReadShare = version > VersionBeforeDetails ? Math.Min(1, reader.Half()) : 0,
+            DiskReadsPerSecond = version > VersionBeforeDetails ? reader.Single() : 0,
+            EvictedBytesPerSecond = version > VersionBeforeDetails ? reader.Single() : 0,
         };
 
     private static uint ToKiB(long bytes) => (uint)Math.Clamp((bytes + KiB - 1) / KiB, 0, uint.MaxValue);
@@ -278,6 +299,10 @@ public readonly record struct ShardDemand(int ShardId, float ReadsPerSecond, flo
     /// <inheritdoc cref="Balancer.ShardDemand.FollowerReadShare"/>
     public float FollowerReadShare { get; init; }
 
+    /// <summary>The keys that had to be read from disk.</summary>
+    public float DiskReadsPerSecond { get; init; }
+
+    public float EvictedBytesPerSecond { get; init; }
     public uint RequestMicrosP99 { get; init; }
     public long SizeBytes { get; init; }
 }

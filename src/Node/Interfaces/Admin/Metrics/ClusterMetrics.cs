@@ -65,6 +65,10 @@ internal static class ClusterMetrics
             known => known.Utilization.CpuAttributedShare);
         Each(set.Gauge("node_memory_bytes",
             "Resident memory of the node."), reading, known => known.Utilization.MemoryBytes);
+        Each(set.Gauge("node_disk_slow", "Whether the balancer keeps leaders off the node because its disk is slow."),
+            reading, known => reading.SlowDisks.Any(disk => disk.Node.Value == known.Utilization.Node) ? 1 : 0);
+        Each(set.Gauge("node_disk_reads_per_second", "Keys per second that the node reads from disk."), reading,
+            known => known.Utilization.Storage.DiskReadsPerSecond);
         Each(set.Gauge("node_reads_per_second", "Reads per second served by the node."), reading,
             known => known.Utilization.ReadsPerSecond);
         Each(set.Gauge("node_writes_per_second", "Writes per second served by the node."), reading,

@@ -21,6 +21,8 @@ internal sealed class WhyShard(ClusterReading reading, ControllerRound round, Sh
             yield return FormattableString.Invariant(
                 $"It serves {TenantMix.Describe(mix.Largest)}, which gives it a weight of {mix.Importance:0.##}.");
         }
+        foreach (var sentence in SlowDisks())
+            yield return sentence;
         var migrations = reading.View.Migrations.Where(migration => migration.Shard == shard.Id).ToArray();
         if (migrations.LastOrDefault() is { IsOver: false } running)
         {
@@ -50,6 +52,17 @@ internal sealed class WhyShard(ClusterReading reading, ControllerRound round, Sh
         var leader = shard.LeaderNode == 0 ? "has no leader" : $"is led by {reading.NameOf(shard.LeaderNode)}";
         var demand = Load is not { } load ? "" : $", and receives {Phrases.Rate(load.Demand.OpsPerSecond)}";
         return $"Shard {shard.Id} {leader}, has replicas on {copies}{demand}.";
+    }
+
+    private IEnumerable<string> SlowDisks()
+    {
+        var voters = shard.Replicas.Where(replica => replica.IsVoter).Select(replica => replica.Node).ToHashSet();
+        var slow = reading.SlowDisks.Where(disk => voters.Contains(disk.Node.Value)).ToArray();
+        foreach (var disk in slow)
+            yield return SlowDiskAlerts.Describe(reading, disk);
+        voters.ExceptWith(slow.Select(disk => disk.Node.Value));
+        if (slow.Length > 0 && 2 * voters.Count(node => !reading.IsDown(node)) <= voters.Count + slow.Length)
+            yield return "Another leader would not help, because every write has to wait for a slow disk. Add a node.";
     }
 
     private IEnumerable<string> Now()
