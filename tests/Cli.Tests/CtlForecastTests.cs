@@ -99,6 +99,26 @@ public sealed class CtlForecastTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Each_resource_of_a_node_has_its_range_and_its_accuracy()
+    {
+        _admin.Answer("GET /api/v1/forecasts/nodes/n2", """
+            {"node":"n2","metric":"cpuShare","stepSeconds":300,"startUnixMs":1800000000000,"current":0.5,
+             "threshold":0.8,"median":[0.5,0.5],"high":[0.7,0.7],"highLevel":0.9,"overloadProbability":0.02,
+             "peakUnixMs":1800000300000,"backgroundShare":0.05,"untrustedShare":0,"parts":[],
+             "resources":[{"resource":"disk","current":0.6,"peak":0.9,"threshold":0.85,"breachUnixMsP50":1800000400000,
+               "low":[0.65,0.8],"median":[0.7,0.9],"high":[0.75,1],
+               "accuracy":{"leadSeconds":900,"comparisons":40,"error":0.02,"presentError":0.1,"coverage":0.8}}]}
+            """);
+        var lines = (await CtlAsync("forecast", "n2")).Output.Split('\n');
+        Assert.Contains(
+            "disk: now 60 %, peak 90 %, limit 85 %, expected to exceed it by 01-15 08:06:40; forecasts 15 min ahead "
+            + "were off by 2 percentage points (the present value by 10), and the range held in 80 % of 40 comparisons",
+            lines);
+        Assert.Contains(lines, line => line.StartsWith("01-15 08:05:00", StringComparison.Ordinal)
+            && line.Contains("90 % (80 % to 100 %)", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Costs_are_shown_with_two_standard_errors()
     {
         _admin.Answer("GET /api/v1/costs", """

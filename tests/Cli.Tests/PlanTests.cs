@@ -51,6 +51,7 @@ public sealed class PlanTests : IAsyncLifetime
             cases[2].GetProperty("byNode").EnumerateArray().Select(node => node.GetProperty("node").GetString()));
         // A quarter of each node is used by what no request explains, and stays.
         Assert.All(cases, one => Assert.InRange(one.GetProperty("peakUtilization").GetDouble(), 0.25, 3));
+        Assert.Equal("cpu", cases[1].GetProperty("scarcestResource").GetString());
         Assert.Equal(96, cases[1].GetProperty("nodeHours").GetDouble(), 0.1);
         Assert.StartsWith("Demand over the next day is assumed to repeat the last day",
             root.GetProperty("sentences")[0].GetString());

@@ -1,9 +1,9 @@
 namespace ShardStore.Balancer;
 
 /// <summary>What a shard is expected to be like at a later time, apart from its request rate.</summary>
-internal static class ShardOutlook
+public static class ShardOutlook
 {
-    public static bool MayResize(this ShardLoad shard) =>
+    internal static bool MayResize(this ShardLoad shard) =>
         shard.GrowthBytesPerSecond > 0 || shard.DeclaredGrowthBytesPerSecond > 0 || shard.Levels.Size.IsUsed
         || shard.Levels.Size.Spread(LevelForecast.Lags[^1]) > 0;
 
@@ -21,7 +21,7 @@ internal static class ShardOutlook
     }
 
     /// <summary>The shard at its present request rate, but with another mix.</summary>
-    public static ShardLoad With(this ShardLoad shard, RequestMix mix)
+    internal static ShardLoad With(this ShardLoad shard, RequestMix mix)
     {
         var (ops, isBusy) = (Math.Max(1, shard.Demand.OpsPerSecond), shard.Demand.OpsPerSecond >= 1);
         var demand = mix.Demand(ops) with { FollowerReadShare = shard.Demand.FollowerReadShare };

@@ -33,6 +33,9 @@ public sealed class LevelForecaster
     private readonly int _season;
     private readonly bool _isSize;
     private readonly int _memorySteps;
+
+    // The values that are kept, and the newest that are scored when a long history is added at once.
+    private readonly int _weekSteps;
     private readonly double _fade;
 
     // For each method and lag.
@@ -44,17 +47,14 @@ public sealed class LevelForecaster
     public LevelForecaster(int seasonSteps, bool isSize)
     {
         (_season, _isSize) = (seasonSteps, isSize);
-        _memorySteps = 2 * (seasonSteps > 1 ? seasonSteps : UsualSeasonSteps);
+        var daySteps = seasonSteps > 1 ? Math.Min(seasonSteps, KeptMax) : UsualSeasonSteps;
+        (_memorySteps, _weekSteps) = (2 * daySteps, WeekDays * daySteps);
         _fade = Math.Pow(0.5, 1.0 / _memorySteps);
         _scores = new Score[s_lags * (1 + (int)(isSize ? LevelMethod.LongTrend : LevelMethod.Weekly))];
     }
 
     /// <summary>The number of predictions so far, as a measure of the work.</summary>
     internal long Predictions { get; private set; }
-
-    /// <summary>The steps that can affect a forecast: a week and a day for its backtest.</summary>
-    public static int StepsKept(int seasonSteps) => (int)Math.Min(
-        KeptMax, ((WeekDays + 1L) * (seasonSteps > 1 ? seasonSteps : UsualSeasonSteps)) + ForecastLevels.StepsMax);
 
     /// <summary>How far the forecasts of a running cluster reach: a season, for the schedule of its size.</summary>
     public static int StepsAhead(int seasonSteps) =>
@@ -71,7 +71,7 @@ public sealed class LevelForecaster
             if (_values.Count == _values.Capacity)
                 MakeRoom();
             _values.Add(isKnown ? values[i] : _values[^1]);
-            if (isKnown && values.Length - i <= _memorySteps)
+            if (isKnown && values.Length - i <= _weekSteps)
                 ScoreNewest();
         }
     }
@@ -95,7 +95,7 @@ public sealed class LevelForecaster
 
     private void MakeRoom()
     {
-        var capacity = StepsKept(_season) + DroppedSteps;
+        var capacity = Math.Min(KeptMax, _weekSteps + ForecastLevels.StepsMax + 1) + DroppedSteps;
         if (_values.Count >= capacity)
             _values.RemoveRange(0, DroppedSteps);
         else

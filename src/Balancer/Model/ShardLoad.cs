@@ -76,7 +76,7 @@ public sealed record ShardLoad
 
     internal int VotingFollowers => Replicas.Count(replica => replica.IsVoter) - 1;
 
-    internal RequestMix Mix => RequestMix.Of(Demand, WrittenBytesPerSecond);
+    public RequestMix Mix => RequestMix.Of(Demand, WrittenBytesPerSecond);
 
     internal double PresentOps => LatelyOpsPerSecond ?? Demand.OpsPerSecond;
 }

@@ -47,6 +47,7 @@ internal static class ForecastViews
         foreach (var part in forecast.Parts)
             screen.Say(PartOf(forecast, part));
         WriteRecord(forecast, screen);
+        RangeViews.DrawLevels(forecast, screen);
     }
 
     public static void DrawNode(AdminClient client, string json, IAnsiConsole screen)
@@ -60,13 +61,6 @@ internal static class ForecastViews
         }
         foreach (var line in Summary(forecast))
             screen.Say(line);
-        foreach (var other in forecast.Resources ?? [])
-        {
-            screen.Say($"{Terms.Of(other.Resource)}: now {Quantity.Share(other.Current)}, "
-                + $"peak {Quantity.Share(other.Peak)}, limit {Quantity.Share(other.Threshold)}"
-                + (other.BreachUnixMsP50 is { } breachMs ? ", expected to exceed it by "
-                    + $"{Quantity.Time(breachMs)}" : ""));
-        }
         var past = PastOf(forecast);
         var top = forecast.High.Append(forecast.Threshold).Append(forecast.Current)
             .Concat(past.Select(row => row.Came)).Max();
@@ -101,6 +95,7 @@ internal static class ForecastViews
         foreach (var move in forecast.Moves.TakeLast(MovesMax))
             screen.Say(MoveOf(move));
         WriteParts(forecast, screen);
+        RangeViews.DrawResources(forecast, screen);
     }
 
     /// <summary>What was measured, in as many rows as a shard has of the past: of each the highest.</summary>

@@ -10,6 +10,7 @@ internal static class Terms
     {
         "opsPerSecond" => "requests/s",
         "cpuShare" => "CPU",
+        "sizeBytes" => "size",
         "addReplica" => "new replica",
         "removeReplica" => "replica removal",
         _ => JsonNamingPolicy.KebabCaseLower.ConvertName(identifier).Replace('-', ' '),

@@ -92,7 +92,8 @@ public sealed class ResourcePlanTests
     {
         var (planned, sized) = (Plans(Input())[0].PeakShare, Sizing().NodesFor(16_000, null));
         var entry = new EntryLoad(8000) { ForwardedPerSecond = 6000, CoresPerRequest = TestCluster.CoresPerOp / 2 };
-        _cluster.ChangeNode(1, node => node with { Entry = entry, Utilization = new(0.6, 0, 0, 0) });
+        _cluster.ChangeNode(
+            1, node => node with { Entry = entry, Utilization = new(0.6, 0, 0, 0), Used = new(0.6, 0, 0, 0) });
 
         Assert.Equal(1.5 * planned, Plans(Input())[0].PeakShare, 6);
         Assert.Equal(1.5 * sized, Sizing().NodesFor(16_000, null), 6);

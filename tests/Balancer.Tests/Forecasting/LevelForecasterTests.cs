@@ -86,7 +86,7 @@ public sealed class LevelForecasterTests
         forecaster.Add([4000]);
         forecaster.Forecast(LevelForecaster.StepsAhead(288));
 
-        Assert.InRange(loading, 1, 12_000);
+        Assert.InRange(loading, 1, 41_000);
         Assert.InRange(forecaster.Predictions - loading, 1, 320);
     }
 

@@ -18,14 +18,14 @@ public sealed class TimeUntilLimitTests(ITestOutputHelper output)
     private const string SecondPod = "gentd26_pod_6ebc62_mem.csv";
 
     [Fact]
-    public void Daily_queues_are_noticed_earlier_and_with_fewer_false_alarms()
+    public void Daily_queues_are_noticed_earlier_and_with_fewer_wrong_answers()
     {
         var (forecast, extrapolated) = (new Tally(), new Tally());
         for (var queue = 0; queue < 8; queue++)
             Score(Queue(new Random(queue)), 60, 2 * DaySamples, forecast, extrapolated);
 
         output.WriteLine($"forecast: {forecast}\nextrapolation: {extrapolated}");
-        Assert.True(forecast.Error < 0.8 * extrapolated.Error && forecast.FalseAlarms < extrapolated.FalseAlarms);
+        Assert.True(forecast.Error < 0.5 * extrapolated.Error && forecast.Wrong < 0.5 * extrapolated.Wrong);
     }
 
     [TraceTheory(FirstPod, SecondPod)]
@@ -79,6 +79,8 @@ public sealed class TimeUntilLimitTests(ITestOutputHelper output)
                 forecaster.Add([], [(float)sizes[(now - SamplesPerStep)..(now + 1)].Average()]);
                 levels = forecaster.Forecast(ForecastLevels.StepsMax);
             }
+            if (now < first)
+                continue;
             var shard = new ShardLoad { Id = new(1), Replicas = [], Leader = NodeId.None } with
             {
                 SizeBytes = (long)sizes[now],
@@ -88,7 +90,7 @@ public sealed class TimeUntilLimitTests(ITestOutputHelper output)
             };
             double[] expected =
                 [.. Enumerable.Range(0, ahead + 1).Select(at => shard.SizeIn(at * sampleSeconds, HorizonSeconds))];
-            for (var tenth = 1; tenth < 10 && now >= first; tenth++)
+            for (var tenth = 1; tenth < 10; tenth++)
             {
                 var limit = double.Lerp(low, high, tenth / 10.0);
                 if (sizes[now] >= limit)
@@ -119,6 +121,8 @@ public sealed class TimeUntilLimitTests(ITestOutputHelper output)
         private double _seconds;
 
         public int FalseAlarms { get; private set; }
+
+        public int Wrong => FalseAlarms + _missed;
 
         public double Error => _seconds / _forecasts;
 

@@ -39,10 +39,5 @@ public sealed class DailyChangeTests(ITestOutputHelper output)
         Assert.True(ratesOnly > 0 && forecast <= 0.3 * ratesOnly);
     }
 
-    private double Breach(SimulationRun run)
-    {
-        var score = SimulationRuns.Run(run)[0].Score;
-        output.WriteLine($"{score.BreachSeconds} s, {score.Moves} moves, {score.LeaderTransfers} transfers");
-        return score.BreachSeconds;
-    }
+    private static double Breach(SimulationRun run) => SimulationRuns.Run(run)[0].Score.BreachSeconds;
 }

@@ -1,10 +1,13 @@
 namespace ShardStore.Balancer.Simulation;
 
-/// <summary>Groups of shards that take turns at a daily job which does not change their request rate. One group is at
-/// it at any time, so the cluster as a whole always needs about the same.</summary>
+/// <summary>Groups of shards that take turns at a daily job which does not change their request rate. The cluster is
+/// sized for one group's job.</summary>
 internal static class DailyChanges
 {
     private const int Groups = 6;
+
+    /// <summary>The part of its turn in which a group writes large values.</summary>
+    private const double JobPart = 0.75;
 
     /// <summary>A full queue is this many times the size of an empty one.</summary>
     private const double QueueFactor = 4;
@@ -22,7 +25,7 @@ internal static class DailyChanges
         Mean(s_usual.WriteShare, s_job.WriteShare), Mean(s_usual.Bytes, s_job.Bytes),
         Mean(s_usual.WrittenBytes, s_job.WrittenBytes));
 
-    /// <summary>The cluster is sized for the mean mix of the day.</summary>
+    /// <summary>The cluster is sized for the mean mix of all shards during a job.</summary>
     public static ClusterRules RulesForLargeWrites(ClusterRules rules) =>
         rules with { ReadShare = (1 - s_mean.WriteShare, 1 - s_mean.WriteShare) };
 
@@ -30,7 +33,7 @@ internal static class DailyChanges
     {
         var shards = Array.ConvertAll(
             design.Shards, shard => shard with { Bytes = s_mean.Bytes, WrittenBytes = s_mean.WrittenBytes });
-        var mixes = Rows(demand, (_, turn) => turn < 1 ? s_job : s_usual);
+        var mixes = Rows(demand, (_, turn) => turn < JobPart ? s_job : s_usual);
         return (design with { Shards = shards }, new ShardChanges(mixes, new float[]?[shards.Length]));
     }
 

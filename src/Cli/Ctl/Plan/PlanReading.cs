@@ -25,6 +25,11 @@ internal sealed class PlanReading
     private RecentMinutes _reads = null!;
     private RecentMinutes _writes = null!;
     private RecentMinutes _micros = null!;
+    private RecentMinutes _bytesIn = null!;
+    private RecentMinutes _bytesOut = null!;
+
+    // Null for an older release.
+    private RecentMinutes? _entries;
 
     private PlanReading(
         AdminClient client, ClusterView cluster, IReadOnlyList<NodeView> nodes, IReadOnlyList<ShardView> shards) =>
@@ -61,11 +66,19 @@ internal sealed class PlanReading
         _reads = await RecentMinutes.ReadAsync(_client, "shard", "readsPerSecond", stop);
         _writes = await RecentMinutes.ReadAsync(_client, "shard", "writesPerSecond", stop);
         _micros = await RecentMinutes.ReadAsync(_client, "shard", "cpuMicrosPerSecond", stop);
+        _bytesIn = await RecentMinutes.ReadAsync(_client, "shard", "bytesInPerSecond", stop);
+        _bytesOut = await RecentMinutes.ReadAsync(_client, "shard", "bytesOutPerSecond", stop);
+        if (costs.ForwardMicros is not null)
+            _entries = await RecentMinutes.ReadAsync(_client, "node", "entryRequestsPerSecond", stop);
         var table = await HistoryAsync(stop);
         var (rows, _) = table.Rows();
+        var history = new PlanHistory(_client, table.StartUnixS, table.StepSeconds, rows.Count);
+        var snapshot = Calibrated(costs, PolicyOf(policy.Document.GetRawText(), policy.Version));
         return new CapacityInput
         {
-            Snapshot = Calibrated(CostsOf(costs), PolicyOf(policy.Document.GetRawText(), policy.Version)),
+            Snapshot = await PlanLimits.CompleteAsync(snapshot, _client, stop),
+            Levels = await history.ShardsAsync(_shards, stop),
+            Tenants = await history.TenantsAsync(snapshot.Policy, _shards, stop),
             History = table.Shards.Select((shard, column) => (shard, column)).ToDictionary(
                 one => new ShardId(one.shard), one => rows.Select(row => row[one.column]).ToArray()),
             Forecast = await ForecastAsync(table.StartUnixS + ((long)rows.Count * table.StepSeconds), stop),
@@ -148,20 +161,26 @@ internal sealed class PlanReading
 
     /// <summary>The cluster of now, with what an op costs and what nodes use besides as the last hour shows it: learnt
     /// as the controller learns it, by the minute instead of the second.</summary>
-    private ClusterSnapshot Calibrated(CostModel costs, BalancingPolicy policy)
+    private ClusterSnapshot Calibrated(CostView view, BalancingPolicy policy)
     {
-        var calibration = new LoadCalibration();
+        var (calibration, costs) = (new LoadCalibration(), CostsOf(view));
+        var known = _nodes.ToDictionary(
+            node => new NodeId(node.Number), node => view.Nodes.FirstOrDefault(each => each.Node == node.Name)?.Speed);
+        var speeds = new NodeSpeeds(known.GetValueOrDefault);
         foreach (var bucket in _cpu.Buckets)
         {
-            calibration.Observe(SnapshotOf(costs, policy, (minutes, id) => minutes.At(id, bucket)));
+            calibration.Observe(speeds.Apply(SnapshotOf(costs, policy, (minutes, id) => minutes.At(id, bucket))));
         }
-        return calibration.Refine(SnapshotOf(costs, policy, (minutes, id) => minutes.Mean(id)));
+        return calibration.Refine(speeds.Apply(SnapshotOf(costs, policy, (minutes, id) => minutes.Mean(id))));
     }
 
     private ClusterSnapshot SnapshotOf(
         CostModel costs, BalancingPolicy policy, Func<RecentMinutes, int, double?> read) => new()
         {
-            Nodes = [.. _nodes.Select(node => NodeOf(node, read(_cpu, node.Number) ?? 0))],
+            Nodes = [.. _nodes.Select(node => NodeOf(node, read(_cpu, node.Number) ?? 0) with
+            {
+                Entry = EntryOf(node, read),
+            })],
             Shards = [.. _shards.Select(shard => ShardOf(shard, read))],
             Policy = policy,
             Costs = costs,
@@ -170,6 +189,7 @@ internal sealed class PlanReading
     private static NodeLoad NodeOf(NodeView node, double share) => new()
     {
         Id = new NodeId(node.Number),
+        Name = node.Name,
         CapacityCores = node.CapacityCores,
         State = node.State switch
         {
@@ -184,9 +204,22 @@ internal sealed class PlanReading
         Used = new ResourceAmounts(share * node.CapacityCores, 0, 0, 0),
     };
 
+    /// <summary>Only the entry rate has a history. The requests for shards that are led elsewhere count as forwarded.
+    /// </summary>
+    private EntryLoad EntryOf(NodeView node, Func<RecentMinutes, int, double?> read)
+    {
+        if (_entries is null || read(_entries, node.Number) is not (> 0 and var rate))
+            return default;
+        var foreign = _shards.Where(shard => shard.Leader != node.Name).Sum(Ops);
+        return new EntryLoad(rate) { ForwardedPerSecond = rate * foreign / Math.Max(1, _shards.Sum(Ops)) };
+
+        double Ops(ShardView shard) => (read(_reads, shard.Id) + read(_writes, shard.Id)) ?? 0;
+    }
+
     private ShardLoad ShardOf(ShardView shard, Func<RecentMinutes, int, double?> read)
     {
         var (reads, writes) = (read(_reads, shard.Id), read(_writes, shard.Id));
+        var (bytesIn, bytesOut) = (read(_bytesIn, shard.Id) ?? 0, read(_bytesOut, shard.Id) ?? 0);
         return new ShardLoad
         {
             Id = new ShardId(shard.Id),
@@ -194,7 +227,8 @@ internal sealed class PlanReading
                 replica => new Balancer.ShardReplica(Number(replica.Node), replica.IsVoter))],
             Leader = shard.Leader is { } leader ? Number(leader) : NodeId.None,
             SizeBytes = shard.Demand?.SizeBytes ?? 0,
-            Demand = new Balancer.ShardDemand(reads ?? 0, writes ?? 0, 0),
+            Demand = new Balancer.ShardDemand(reads ?? 0, writes ?? 0, bytesIn + bytesOut),
+            WrittenBytesPerSecond = writes > 0 ? bytesIn : 0,
             AttributedCpuCores = read(_micros, shard.Id) / MicrosPerSecond,
         };
     }
@@ -206,6 +240,8 @@ internal sealed class PlanReading
         ReadCpuSeconds = view.ReadMicros.Value / MicrosPerSecond,
         WriteCpuSeconds = view.WriteMicros.Value / MicrosPerSecond,
         FollowerWriteCpuSeconds = view.FollowerWriteMicros.Value / MicrosPerSecond,
+        ForwardCpuSeconds = (view.ForwardMicros?.Value ?? 0) / MicrosPerSecond,
+        FollowerReadCpuSeconds = (view.FollowerReadMicros?.Value ?? 0) / MicrosPerSecond,
         IdleCores = view.IdleCores.Value,
         SampleWeight = view.Samples,
         Errors = view is

@@ -71,8 +71,18 @@ internal static class PlanViews
         ["nodeHours"] = made.Score.NodeHours,
         ["fullFromUnixMs"] = made.FullMs,
         ["missingNodes"] = made.MissingNodes,
+        ["scarcestResource"] = Words.Of(made.Scarcest.Resource),
+        ["resources"] = new JsonArray([.. made.Resources.Select(Resource)]),
         ["byNode"] = new JsonArray([.. made.NodeScores.Select(
             (node, place) => Node(made.Names[place], node, startMs))]),
+    };
+
+    private static JsonNode Resource(ResourcePlan plan) => new JsonObject
+    {
+        ["resource"] = Words.Of(plan.Resource),
+        ["peakShare"] = plan.PeakShare,
+        ["fullFromUnixMs"] = plan.FullMs,
+        ["missingNodes"] = plan.MissingNodes,
     };
 
     private static JsonNode Node(string name, NodeScore node, long startMs) => new JsonObject

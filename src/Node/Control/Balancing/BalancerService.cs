@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Balancer.Scaling;
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Shards.Telemetry;
 
@@ -25,6 +26,8 @@ public sealed class BalancerService(
     private readonly CostLearning _costs = new(new NodeSpeeds(node => SpeedHistory.Read(loads, node)), LatelySeconds);
     private readonly EntryForecasts _entries = new(series);
     private readonly DemandCalibration _demand = new();
+    private readonly LevelSeries _levels = new(loads);
+    private readonly OutlookRecorder _recorder = new();
     private readonly EarlyForecasts _early = new(loads);
     private readonly PolicyInForce _policy = new();
     private readonly LearningInForce _learning = new(telemetry, loads);
@@ -55,7 +58,8 @@ public sealed class BalancerService(
     /// <summary>Each second on the meta leader: adds the newest samples to the history.</summary>
     public void AddSamples(MetaView view, long nowMonotonicMs, long unixMs)
     {
-        loads.AddSamples(telemetry, nowMonotonicMs, unixMs, SampleAgeMsMax);
+        loads.AddSamples(
+            telemetry, nowMonotonicMs, unixMs, SampleAgeMsMax, Features.LoadDetails.IsEnabledAt(view.Level));
         var second = Observe(view, nowMonotonicMs);
         _policy.Read(view, DefaultPolicy);
         SpeedHistory.Record(loads, _costs.Speeds, view, unixMs);
@@ -87,6 +91,7 @@ public sealed class BalancerService(
         var tenants = _tenantRound = _tenants.Plan(view, _policy, views, models.Acting, unixMs);
         round = tenants.Corrections.OfShards(round, tenants.Shards);
         _entries.Update(view, models.Acting, Steps);
+        _levels.Update(views);
         var policy = _learning.Tune(view, _policy.Policy);
         var snapshot = _demand.Refine(Measure(view, round, policy, nowMonotonicMs, unixMs), nowMonotonicMs);
         _learning.Learn(view, snapshot, unixMs);
@@ -96,6 +101,7 @@ public sealed class BalancerService(
         {
             Models = models.Report,
             Tenants = tenants.Outlooks,
+            Records = _recorder.Observe(snapshot, decision.Outlooks, unixMs),
         };
         latest = latest with
         {
@@ -160,6 +166,7 @@ public sealed class BalancerService(
         _recommendations.Forget();
         _scaling.Forget();
         _entries.Forget();
+        _levels.Forget();
     }
 
     private ClusterSnapshot Measure(
@@ -168,6 +175,7 @@ public sealed class BalancerService(
         var forecasts = round.Series.ToDictionary(
             shard => (int)shard.Id.Value, shard => shard.Forecast with { AgeSeconds = AgeOf(shard, unixMs) });
         var (snapshot, entries) = (snapshots.Build(view, forecasts, policy, nowMonotonicMs, unixMs), EntryNodes);
+        snapshot = _levels.Complete(snapshot, view, _tenantRound.Outlooks, unixMs);
         return _costs.Refine(snapshot with
         {
             Nodes = [.. snapshot.Nodes.Select(node => _entries.Complete(node, unixMs))],
@@ -205,6 +213,10 @@ public sealed record ControllerRound(
     public ScaleOutlook? Scaling { get; init; }
 
     public ImmutableArray<TenantOutlook> Tenants { get; init; } = [];
+
+    /// <summary>The past of each resource of each node, since this node became the controller.</summary>
+    public IReadOnlyDictionary<(NodeId, Resource), OutlookRecord> Records { get; init; } =
+        ImmutableDictionary<(NodeId, Resource), OutlookRecord>.Empty;
 
     public QuantileForecast? ForecastOf(int shard) =>
         Forecasts.Series.FirstOrDefault(series => series.Id.Value == shard)?.Forecast;

@@ -31,8 +31,10 @@ public sealed class LoadKeeper(int stepSeconds)
     /// <summary>Steps of the forecasts that are kept.</summary>
     public int StepsKept => _rollups.Levels.First(level => level.WidthSeconds == StepSeconds).BucketsMax;
 
-    /// <summary>Everything the cluster said of itself within the last seconds.</summary>
-    public void AddSamples(ClusterTelemetry telemetry, long nowMonotonicMs, long unixMs, long ageMsMax)
+    /// <summary>Everything the cluster said of itself within the last seconds. The sizes of shards are left out while a
+    /// rollback to an older release is possible.</summary>
+    public void AddSamples(
+        ClusterTelemetry telemetry, long nowMonotonicMs, long unixMs, long ageMsMax, bool withSizes = false)
     {
         lock (_lock)
         {
@@ -43,8 +45,12 @@ public sealed class LoadKeeper(int stepSeconds)
             }
             foreach (var demand in telemetry.Demands())
             {
-                if (demand.AgeMs(nowMonotonicMs) <= Shards.Telemetry.DemandDeltas.RefreshSeconds * 3_000)
-                    _rollups.Add(demand.Demand, unixMs);
+                if (demand.AgeMs(nowMonotonicMs) > Shards.Telemetry.DemandDeltas.RefreshSeconds * 3_000)
+                    continue;
+                _rollups.Add(demand.Demand, unixMs);
+                var size = new SeriesKey(SeriesKind.Shard, demand.Demand.ShardId, LoadMetric.StoredBytes);
+                if (withSizes)
+                    _rollups.Add(size, unixMs, demand.Demand.SizeBytes);
             }
         }
     }
@@ -93,6 +99,8 @@ public sealed class LoadKeeper(int stepSeconds)
             return own;
         LoadSeries[] parents =
             [.. origin.Parents.Select(id => Series(key with { Id = id }, widthSeconds, bucketsMax, firstBucket))];
+        if (key.Measure.Whole == LoadMetric.StoredBytes)
+            origin = origin with { LoadShares = [(float)origin.BytesShare] };
         var whole = InheritedLoad.Of(own, parents, origin, SeasonMs);
         var kept = Math.Min(bucketsMax, _rollups.Levels.First(level => level.WidthSeconds == widthSeconds).BucketsMax);
         var extra = Math.Max(0, whole.Values.Length - kept);

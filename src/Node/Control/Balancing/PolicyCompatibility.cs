@@ -13,6 +13,8 @@ public static class PolicyCompatibility
     /// <exception cref="PolicyException">The document needs a field that some node cannot read.</exception>
     public static string For(int level, string json)
     {
+        if (!Features.LoadDetails.IsEnabledAt(level))
+            json = WithoutDataGrowth(json);
         if (Features.Tenants.IsEnabledAt(level))
             return json;
         json = WithoutTenants(json);
@@ -34,6 +36,19 @@ public static class PolicyCompatibility
             Drop(document, "agent", policy.Agent == AgentRules.Default),
         ];
         return dropped.Contains(true) ? document.ToJsonString() : json;
+    }
+
+    private static string WithoutDataGrowth(string json)
+    {
+        const string name = "dataGrowthPercentPerDay";
+        var (document, isChanged) = (PolicyDocument.ReadObject(json), false);
+        foreach (var profile in (document["profiles"] as JsonArray ?? []).OfType<JsonObject>())
+        {
+            if (profile[name] is { } growth)
+                throw new PolicyException(growth.GetPath(), CommandLevel.Requirement(Features.LoadDetails.Level));
+            isChanged |= profile.Remove(name);
+        }
+        return isChanged ? document.ToJsonString() : json;
     }
 
     private static string WithoutTenants(string json)

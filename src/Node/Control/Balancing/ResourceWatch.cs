@@ -10,13 +10,10 @@ internal sealed class ResourceWatch(ClusterTelemetry telemetry)
     /// <summary>Rates are the median of so many seconds, as the CPU is: more would lag behind demand.</summary>
     private const int RateSeconds = CpuSmoothing.Over;
 
-    /// <summary>Growth is the lesser of that in the last two such times: one large write is no trend.</summary>
-    private const long GrowthMs = 30_000;
-
     private Dictionary<int, Queue<NodeUtilization>> _seconds = [];
 
     // By shard, not by node: a copy that arrives is no growth.
-    private readonly Dictionary<int, (long Bytes, long AtMs, double PerSecond, double Lasting)> _sizes = [];
+    private readonly Dictionary<int, RecentGrowth> _sizes = [];
     private readonly Dictionary<int, double> _growth = [];
 
     /// <summary>Each second.</summary>
@@ -39,7 +36,10 @@ internal sealed class ResourceWatch(ClusterTelemetry telemetry)
     }
 
     /// <summary>Unit: bytes/s.</summary>
-    public double GrowthOf(int shard) => _sizes.GetValueOrDefault(shard).Lasting;
+    public double GrowthOf(int shard) => _sizes.GetValueOrDefault(shard).BytesPerSecond;
+
+    /// <inheritdoc cref="RecentGrowth.Seconds"/>
+    public double GrowthSecondsOf(int shard) => _sizes.GetValueOrDefault(shard).Seconds;
 
     /// <param name="load">With what the node's last sample says.</param>
     /// <param name="limits">Null of a release that does not tell.</param>
@@ -69,6 +69,7 @@ internal sealed class ResourceWatch(ClusterTelemetry telemetry)
             {
                 DiskWriteBytesPerSecond = limits.DiskWriteBytesPerSecond,
             },
+            HasBoundedMemory = !mayFill,
             Growth = new ResourceAmounts(0, mayFill ? growth : 0, growth, 0),
         };
     }
@@ -84,15 +85,9 @@ internal sealed class ResourceWatch(ClusterTelemetry telemetry)
         foreach (var shard in view.Map.Shards)
         {
             if (telemetry.Demand(shard.Id)?.Demand.SizeBytes is not { } bytes)
-            {
                 _sizes.Remove(shard.Id);
-            }
-            else if (!_sizes.TryAdd(shard.Id, (bytes, nowMs, 0, 0)) && _sizes[shard.Id] is var last
-                && nowMs - last.AtMs >= GrowthMs)
-            {
-                var perSecond = Math.Max(0, bytes - last.Bytes) * 1000.0 / (nowMs - last.AtMs);
-                _sizes[shard.Id] = (bytes, nowMs, perSecond, Math.Min(perSecond, last.PerSecond));
-            }
+            else if (!_sizes.TryAdd(shard.Id, new RecentGrowth(bytes, nowMs)))
+                _sizes[shard.Id] = _sizes[shard.Id].Next(bytes, nowMs);
         }
     }
 }

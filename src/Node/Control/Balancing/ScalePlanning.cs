@@ -14,6 +14,8 @@ public sealed record ScaleOutlook(long AtMs, ScaleInput Input)
 
     public ScaleTarget Target { get; } = new ScalePlanner(Input).Target();
 
+    public ScaleShortage Shortage => new ScalePlanner(Input).Shortage();
+
     public ImmutableArray<ScalePeriod> Schedule => _schedule.Value;
 
     /// <summary>The <see cref="ScalingRecord.Version"/> that the plan is based on.</summary>
@@ -129,7 +131,8 @@ internal sealed class ScalePlanning(LoadKeeper loads)
         var ageSeconds = Math.Max(0, (round.AtMs / 1000.0) - ((_known.Step + 1) * loads.StepSeconds));
         return _samples.MedianSizing(_step?.Peak).Demand(
             _step?.Ops is { } ops ? ops with { AgeSeconds = ageSeconds } : null,
-            Math.Max(0, _samples.CurrentOps + tenants.ShortfallOps), _step?.RecentPeakOps ?? 0, _step?.Peak);
+            Math.Max(0, _samples.CurrentOps + tenants.ShortfallOps), _step?.RecentPeakOps ?? 0, _step?.Peak,
+            round.AtMs);
     }
 
     private StepForecast ForecastStep(

@@ -17,6 +17,12 @@ public sealed record TenantOutlook(TenantRules Rules)
 
     public double? GrowthBytesPerSecond { get; init; }
 
+    /// <summary>What it stores, and the longest measured trend of that in bytes per second.</summary>
+    public (double Bytes, double Trend) Storage { get; init; }
+
+    /// <inheritdoc cref="TenantSpread.Busiest"/>
+    public IReadOnlyDictionary<int, double>? BusiestShards { get; init; }
+
     /// <summary>When the data reaches its quota. Null if it does not, or has reached it already.</summary>
     public long? BytesMaxAtMs { get; init; }
 
@@ -39,15 +45,24 @@ public sealed record TenantOutlook(TenantRules Rules)
         };
     }
 
-    /// <summary>The trend that reaches the quota first counts, or else the longest one.</summary>
-    internal TenantOutlook WithStorage(StorageTrend[] trends, long storedBytes, long unixMs)
+    /// <summary>The trend that reaches the quota first counts, or else the longest one. Growth that a profile states,
+    /// in bytes per second, counts as a trend without end if it is faster than the longest measured one.</summary>
+    internal TenantOutlook WithStorage(StorageTrend[] trends, long storedBytes, long unixMs, double declared = 0)
     {
+        var measured = trends.DefaultIfEmpty().MaxBy(trend => trend.ReachSeconds).BytesPerSecond;
+        if (declared > Math.Max(0, measured))
+            trends = [.. trends, new StorageTrend(declared, double.PositiveInfinity)];
         if (trends.Length == 0)
             return this;
         var room = Rules.BytesMax - storedBytes;
         var (growth, seconds) = trends.OrderByDescending(trend => trend.ReachSeconds)
             .Select(trend => (trend.BytesPerSecond, Seconds: room > 0 ? trend.SecondsToGrow(room) : null))
             .MinBy(each => each.Seconds ?? double.PositiveInfinity);
-        return this with { GrowthBytesPerSecond = growth, BytesMaxAtMs = unixMs + (long?)(1000 * seconds) };
+        return this with
+        {
+            Storage = (storedBytes, measured),
+            GrowthBytesPerSecond = growth,
+            BytesMaxAtMs = unixMs + (long?)(1000 * seconds),
+        };
     }
 }

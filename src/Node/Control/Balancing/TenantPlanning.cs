@@ -67,9 +67,13 @@ internal sealed class TenantPlanning(LoadKeeper loads, DemandSeries shardSeries)
                 IsMeasured = present is not null,
                 Forecasts = forecasts.GetValueOrDefault(id),
             });
-            var outlook = TenantOutlook.Of(all[^1], unixMs, policy.Policy.Triggers.HorizonMinutes);
+            var outlook = TenantOutlook.Of(all[^1], unixMs, policy.Policy.Triggers.HorizonMinutes) with
+            {
+                BusiestShards = _spreads[id].Busiest,
+            };
             outlooks.Add(rules.HasDatabases && view.Tenants.Totals.TryGetValue(id, out var totals)
-                ? outlook.WithStorage(history.StorageTrends(id), totals.StoredBytes, unixMs)
+                ? outlook.WithStorage(history.StorageTrends(id), totals.StoredBytes, unixMs,
+                    DataGrowth.OfTenant(policy.Policy.Profiles, rules.Name, totals.StoredBytes))
                 : outlook);
         }
         (int Id, int Slots)[] layout = [.. view.Map.Shards.Select(one => (one.Id, one.LastSlot - one.FirstSlot + 1))];

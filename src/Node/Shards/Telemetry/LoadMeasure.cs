@@ -16,7 +16,7 @@ public sealed record LoadMeasure(LoadMetric Whole, params IReadOnlyList<LoadMetr
         new(LoadMetric.ReadsPerSecond), new(LoadMetric.WritesPerSecond), Ops,
         new(LoadMetric.BytesInPerSecond), new(LoadMetric.BytesOutPerSecond),
         new(LoadMetric.BytesPerSecond, LoadMetric.BytesInPerSecond, LoadMetric.BytesOutPerSecond),
-        new(LoadMetric.CpuMicrosPerSecond),
+        new(LoadMetric.CpuMicrosPerSecond), new(LoadMetric.StoredBytes),
     ];
 
     public static readonly IReadOnlyList<LoadMeasure> OfNodes =

@@ -10,9 +10,9 @@ namespace ShardStore.Node.Shards.Telemetry;
 /// </summary>
 public sealed class LoadRollups
 {
-    /// <summary>16,384 shards with seven metrics, 1,024 nodes with fourteen and 257 tenants with four need 130,052;
+    /// <summary>16,384 shards with eight metrics, 1,024 nodes with fourteen and 257 tenants with four need 146,436;
     /// damaged input stops here.</summary>
-    public const int SeriesMax = 131_000;
+    public const int SeriesMax = 147_000;
 
     /// <summary>After a pause longer than this many buckets the older ones are not published any more.</summary>
     private const int CatchUpBucketsMax = 8;

@@ -44,6 +44,23 @@ public sealed record ForecastView
 
     /// <summary>The newest steps, oldest first: what was said of each of them 12 steps before, and what came.</summary>
     public IReadOnlyList<PastForecastView> Past { get; init; } = [];
+
+    /// <summary>On the same steps. Only in the forecast of a single shard, and not before 1.4.0.</summary>
+    public IReadOnlyList<LevelForecastView>? MixAndSize { get; init; }
+}
+
+/// <summary>The quantiles 0.1, 0.5 and 0.9 of a property of a shard in each coming step.</summary>
+/// <param name="Metric">writeShare, bytesPerRequest, writtenBytesPerRequest or sizeBytes.</param>
+/// <param name="Current">The measured value.</param>
+/// <param name="Method">daily, weekly, shortTrend, longTrend, or present while none of them beats that.</param>
+/// <param name="RelativeError">Its error in the backtest, divided by that of the present value.</param>
+public sealed record LevelForecastView(string Metric, double Current, string Method, double RelativeError)
+{
+    public required IReadOnlyList<double> Low { get; init; }
+
+    public required IReadOnlyList<double> Median { get; init; }
+
+    public required IReadOnlyList<double> High { get; init; }
 }
 
 /// <summary>How a model did in the rolling backtest. <paramref name="Loss"/>: weighted quantile loss.</summary>

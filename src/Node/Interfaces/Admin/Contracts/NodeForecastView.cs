@@ -78,18 +78,45 @@ public sealed record NodeForecastView
     /// <summary>Part of the load that rests on shards with too little history.</summary>
     public required double UntrustedShare { get; init; }
 
+    /// <summary>Null until the controller has compared a forecast with a measurement.</summary>
+    public ForecastAccuracyView? Accuracy { get; init; }
+
     /// <summary>All else that the node has a limit of; null from a release that does not tell.</summary>
     public IReadOnlyList<ResourceForecastView>? Resources { get; init; }
 }
 
 /// <summary>In shares of what the node has. <paramref name="Resource"/>: memory, disk, diskWrites or network.</summary>
 public sealed record ResourceForecastView(
-    string Resource, double Current, double Peak, double Threshold, long? BreachUnixMsP50);
+    string Resource, double Current, double Peak, double Threshold, long? BreachUnixMsP50)
+{
+    /// <summary>In bytes, or per second for a rate. Older releases report neither this nor what follows.</summary>
+    public double? Capacity { get; init; }
+
+    /// <summary>True for memory that the stores cannot fill, because they reach their budget first.</summary>
+    public bool IsBounded { get; init; }
+
+    /// <summary>On the steps of the CPU's forecast, and with its levels.</summary>
+    public IReadOnlyList<double> Median { get => field ?? []; init; }
+
+    public IReadOnlyList<double> Low { get => field ?? []; init; }
+
+    public IReadOnlyList<double> High { get => field ?? []; init; }
+
+    public NodePastView? Past { get; init; }
+
+    public ForecastAccuracyView? Accuracy { get; init; }
+}
+
+/// <summary>How earlier forecasts compare with the measurements. Errors are mean absolute errors, in shares of the
+/// capacity. <paramref name="PresentError"/> is that of expecting no change, and <paramref name="Coverage"/> the share
+/// of the measurements within the range.</summary>
+public sealed record ForecastAccuracyView(
+    double LeadSeconds, int Comparisons, double Error, double PresentError, double Coverage);
 
 /// <summary>A shard's part of a node's load.</summary>
 public sealed record ShardPartView(int Shard, bool Leads, double Share);
 
-/// <summary>CPU share, one value a step; null where nothing was measured.</summary>
+/// <summary>A share of the capacity, one value a step; null where nothing was measured.</summary>
 public sealed record NodePastView(long StartUnixMs, int StepSeconds, IReadOnlyList<double?> Values);
 
 /// <summary>A move on the line of a node. <paramref name="State"/>: done, running, planned, or proposed where it does

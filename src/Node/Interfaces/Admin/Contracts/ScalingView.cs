@@ -15,6 +15,12 @@ public sealed record ScalingView(string Mode, int Nodes, int MinNodes, long Unix
 
     public required IReadOnlyList<ScalePeriodView> Schedule { get; init; }
 
+    /// <summary>The resource that the present nodes run out of first, or else the one that comes closest.</summary>
+    public string? ScarcestResource { get; init; }
+
+    /// <summary>When that happens. Null if it is not expected within the schedule.</summary>
+    public long? ShortageUnixMs { get; init; }
+
     /// <summary>Compared with keeping the schedule's largest size throughout.</summary>
     public double? PlannedNodeHoursSaved { get; init; }
 

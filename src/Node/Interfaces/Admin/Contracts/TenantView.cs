@@ -25,9 +25,15 @@ public sealed record TenantView(string Name, int Id, IReadOnlyList<string> Users
 
     public long? BytesMaxUnixMs { get; init; }
 
+    /// <summary>Up to 64. The rest of its work is spread over the other shards.</summary>
+    public IReadOnlyList<TenantShardView>? BusiestShards { get; init; }
+
     /// <summary>Only in GET /api/v1/tenants/{name}.</summary>
     public TenantForecastView? Forecast { get; init; }
 }
+
+/// <summary>The fraction of a tenant's work that goes to a shard.</summary>
+public sealed record TenantShardView(int Shard, double Share);
 
 public sealed record TenantUseView(double ServedUnits, double DemandUnits, double RefusedUnits, double DelaySeconds)
 {

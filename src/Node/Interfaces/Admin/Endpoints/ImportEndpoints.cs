@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Interfaces.Admin.Contracts;
@@ -15,7 +16,10 @@ internal sealed class ImportEndpoints(AdminContext context)
         var given = await AdminContext.BodyAsync(http, AdminJson.Default.SeriesImport);
         var reading = await context.ReadAsync(http.RequestAborted);
         var loads = context.Source.Loads;
-        var import = new LoadImport(loads, MeasureOf(given.Metric), reading.UnixMs);
+        var measure = MeasureOf(given.Metric);
+        if (measure.Whole == LoadMetric.StoredBytes && !Features.LoadDetails.IsEnabledAt(reading.View.Level))
+            throw AdminProblem.Refused($"{measure.Name} {CommandLevel.Requirement(Features.LoadDetails.Level)}");
+        var import = new LoadImport(loads, measure, reading.UnixMs);
         CheckGrid(given, loads, reading.UnixMs);
         CheckShards(given, reading);
         foreach (var row in given.Shards)

@@ -12,7 +12,8 @@ internal static class ForecastViews
 
     public static ForecastView? One(ControllerRound round, int shard) =>
         round.Forecasts.Series.FirstOrDefault(series => series.Id.Value == shard) is { } series
-            ? Of(round, series)
+            && Of(round, series) is var view
+            ? view with { MixAndSize = LevelViews.Of(round, view) }
             : null;
 
     private static ForecastView Of(ControllerRound round, SeriesForecast series)

@@ -34,7 +34,7 @@ internal static class NodeForecastViews
             Median = outlook.Median,
             High = outlook.High,
             HighLevel = Math.Max(OverloadOutlook.HighLevelMin, round.Snapshot.Policy.Triggers.ActQuantile),
-            Low = [.. outlook.Median.Zip(outlook.High, (median, high) => Math.Max(0, (2 * median) - high))],
+            Low = LowOf(outlook),
             Past = NodePast.Load(reading, node.Number, reachMs),
             Moves = NodePast.Moves(reading, round, node.Number, round.AtMs - reachMs),
             Peak = outlook.PeakFraction,
@@ -50,12 +50,34 @@ internal static class NodeForecastViews
             BackgroundShare = outlook.BackgroundCores / cores,
             Entry = outlook.Entry,
             UntrustedShare = outlook.UntrustedShare,
-            Resources =
-            [
-                .. outlook.Others.Select(other => new ResourceForecastView(
-                    Words.Of(other.Resource), other.CurrentFraction, other.PeakFraction, other.Threshold,
-                    other.BreachMsP50)),
-            ],
+            Accuracy = AccuracyOf(round.Records.GetValueOrDefault((outlook.Node, outlook.Resource))),
+            Resources = [.. outlook.Others.Select(other => ResourceOf(round, load, other))],
         };
     }
+
+    private static ResourceForecastView ResourceOf(ControllerRound round, NodeLoad load, OverloadOutlook outlook)
+    {
+        var record = round.Records.GetValueOrDefault((outlook.Node, outlook.Resource));
+        return new ResourceForecastView(
+            Words.Of(outlook.Resource), outlook.CurrentFraction, outlook.PeakFraction, outlook.Threshold,
+            outlook.BreachMsP50)
+        {
+            Capacity = load.Capacity[outlook.Resource],
+            IsBounded = outlook.Resource == Resource.Memory && load.HasBoundedMemory,
+            Median = outlook.Median,
+            Low = LowOf(outlook),
+            High = outlook.High,
+            Past = record is null ? null : new NodePastView(
+                record.StartMs, (int)Math.Max(1, Math.Round(record.StepSeconds)),
+                [.. record.Used.Select(share => (double?)share)]),
+            Accuracy = AccuracyOf(record),
+        };
+    }
+
+    private static double[] LowOf(OverloadOutlook outlook) =>
+        [.. outlook.Median.Zip(outlook.High, (median, high) => Math.Max(0, (2 * median) - high))];
+
+    private static ForecastAccuracyView? AccuracyOf(OutlookRecord? record) => record?.Accuracy is { } known
+        ? new(known.LeadSeconds, known.Comparisons, known.Error, known.PresentError, known.Coverage)
+        : null;
 }

@@ -26,6 +26,8 @@ internal static class ScalingViews
             DesiredNodes = plan?.Target.Nodes,
             LeadSeconds = plan?.Input.LeadSeconds,
             Schedule = schedule,
+            ScarcestResource = plan is null ? null : Words.Of(plan.Shortage.Resource),
+            ShortageUnixMs = plan?.AtMs + (long?)(1000 * plan?.Shortage.Seconds),
             PlannedNodeHoursSaved = Saved([.. schedule.Select(each => (each.ToUnixMs - each.FromUnixMs, each.Nodes))]),
             NodeHoursSaved = rules.Mode == ScalingMode.Automatic ? SavedLately(reading) : null,
             Operation = record.Operation is { } running
@@ -78,6 +80,7 @@ internal static class ScalingViews
             yield return $"The last operation failed: {problem}.";
         if (plan is null)
             yield break;
+        yield return Describe(plan.Shortage, plan.Schedule[^1].EndSeconds);
         yield return $"A new node takes {Duration(plan.StartupSeconds)} to start ({Source(record.StartupSeconds)}) and "
             + $"{Duration(plan.FillEstimateSeconds * (record.FillFactor ?? 1))} to fill "
             + $"({Source(record.FillFactor)}).";
@@ -91,6 +94,14 @@ internal static class ScalingViews
 
         static string Source(double? measured) => measured is null ? "estimated" : "measured";
     }
+
+    private static string Describe(ScaleShortage shortage, double reachSeconds) => shortage.Seconds switch
+    {
+        null => $"No resource is expected to run out within {Duration(reachSeconds)}; {shortage.Resource.Words()} "
+            + $"comes closest, at {100 * shortage.Share:0} % of what the nodes may use.",
+        < 1 => $"The present nodes are short of {shortage.Resource.Words()} now.",
+        var seconds => $"The present nodes run out of {shortage.Resource.Words()} first, in {Duration(seconds.Value)}.",
+    };
 
     private static string Describe(ScaleOperation operation) => operation.Stage switch
     {

@@ -78,6 +78,7 @@ internal static class TenantViews
         Databases = rules.Databases,
         BytesMax = rules.BytesMax > 0 ? rules.BytesMax : null,
         Use = totals is null ? null : UseOf(totals.Cluster, rules.HasDatabases ? totals.StoredBytes : null),
+        BusiestShards = outlook?.BusiestShards?.Select(part => new TenantShardView(part.Key, part.Value)).ToArray(),
         PeakUnits = outlook?.Peak?.Units,
         PeakUnixMs = outlook?.Peak?.AtMs,
         // A round may be older than the quotas.
