@@ -65,6 +65,14 @@ public sealed class NodeOptionsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_node_with_a_region_but_no_zone_uses_the_region_as_its_zone()
+    {
+        Assert.True(await NodeAsync([]) is { Zone: "default", Region: null });
+        Assert.True(await NodeAsync([], "--region", "eu") is { Zone: "eu", Region: "eu" });
+        Assert.True(await NodeAsync([], "--region", "eu", "--zone", "eu-a") is { Zone: "eu-a", Region: "eu" });
+    }
+
+    [Fact]
     public async Task The_command_line_wins_over_the_environment_and_that_over_the_file()
     {
         var config = Write("{ \"shards\": 8, \"replicas\": 5, \"zone\": \"z1\" }");

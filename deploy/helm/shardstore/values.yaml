@@ -27,8 +27,12 @@ scaleGuard:
   enabled: true
 
 zones:
-  # Spreads Pods and replicas by the label topology.kubernetes.io/zone. This creates a ClusterRole that can get nodes.
+  # Spreads Pods and replicas by the label topology.kubernetes.io/zone, and replicas also by the label
+  # topology.kubernetes.io/region. This creates a ClusterRole that can get nodes.
   enabled: false
+  # From Kubernetes 1.31 on, the standalone Service then sends a client to a Pod in its own zone if one is ready.
+  # Turn it off if the Pods of one zone could not carry all of that zone's connections.
+  preferLocal: true
 
 # Without existingSecret or issuerRef, the chart generates a CA and a certificate that is valid for ten years.
 tls:

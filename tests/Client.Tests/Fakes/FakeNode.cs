@@ -39,6 +39,9 @@ internal sealed class FakeNode : IAsyncDisposable
     /// <summary>Metadata of replicas in the map, as RESP behind the master's node entry.</summary>
     internal string ReplicaRows { get; set; } = "";
 
+    /// <summary>The reply to CLUSTER SLOTS, in place of the one that is built from the rows.</summary>
+    internal string? WholeMap { get; set; }
+
     /// <summary>The answer to a command: RESP bytes as text, or null to write nothing (yet).</summary>
     internal Func<string[], FakeConnection, string?> Answer { get; set; } = (_, _) => "+OK\r\n";
 
@@ -107,7 +110,7 @@ internal sealed class FakeNode : IAsyncDisposable
 
     private string? ConnectionTalk(string[] command) => string.Join(' ', command.Take(2)) switch
     {
-        "CLUSTER SLOTS" => Map(),
+        "CLUSTER SLOTS" => WholeMap ?? Map(),
         "COMMAND INFO" => KnowsOnce ? "*1\r\n*1\r\n$15\r\nshardstore.once\r\n" : "*1\r\n*-1\r\n",
         _ => null,
     };

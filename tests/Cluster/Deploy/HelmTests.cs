@@ -46,6 +46,9 @@ public sealed class HelmTests : IAsyncLifetime
 
         var nodes = await AwaitAsync<NodeView[]>("nodes", all => all.All(node => node.MaintenanceUntilUnixMs is null));
         Assert.Equal(["1 zone-0", "2 zone-1", "3 zone-2", "5 zone-0"], nodes.Select(at => $"{at.Number} {at.Zone}"));
+        Assert.All(nodes, node => Assert.Equal("north", node.Region));
+        var service = await Server.GetAsync("/api/v1/namespaces/default/services/shardstore");
+        Assert.Equal("PreferClose", (string?)service["spec"]!["trafficDistribution"]);
         await AwaitAsync<ScalingView>("scaling", view => view is { MaxNodes: 7, Problem: null });
         Assert.Equal("yes\n", await RedisAsync(3, "GET", "app:kept"));
         Assert.Contains("to rejoin", Kubelet.Logs());
@@ -88,7 +91,9 @@ public sealed class HelmTests : IAsyncLifetime
         var machines = Enumerable.Range(0, 3).Select(number => $$$"""
             apiVersion: v1
             kind: Node
-            metadata: {name: machine-{{{number}}}, labels: {topology.kubernetes.io/zone: "zone-{{{number}}}"}}
+            metadata:
+              name: machine-{{{number}}}
+              labels: {topology.kubernetes.io/zone: "zone-{{{number}}}", topology.kubernetes.io/region: north}
             """);
         var secret = $$"""
             apiVersion: v1

@@ -37,6 +37,14 @@ public sealed class ReadShiftTests
     }
 
     [Fact]
+    public void A_distant_destination_may_take_a_round_trip_longer()
+    {
+        Assert.Equal(100, _reads.Look(0, 310, 10, roundTripMs: 300));
+        Assert.Null(_reads.Look(Step, 540, 10, roundTripMs: 300));
+        Assert.True(_reads.IsDone);
+    }
+
+    [Fact]
     public void A_destination_that_suffers_gives_the_reads_back_and_is_tried_again()
     {
         Assert.Equal(100, _reads.Look(0, 5, 10));

@@ -111,6 +111,8 @@ public sealed class TcpPeerTransportTests(ITestOutputHelper output)
         Assert.InRange(link.RttMicros, 1, 5_000_000);
         Assert.InRange(link.BandwidthBytesPerSecond, 1_000_000, long.MaxValue);
         Assert.True(link.LastReceivedMicros > 0);
+        Assert.InRange(link.Sent.Other, 400L * chunk.Length, 401L * chunk.Length);
+        Assert.True(link.Sent is { Replication: > 0, Forwarding: 0, Copies: 0 });
         Assert.Null(first.Transport.Link(9));
     }
 

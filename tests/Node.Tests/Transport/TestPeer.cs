@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.Extensions.Logging;
 using ShardStore.Node.Network.Transport;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Node.Tests.Transport;
@@ -42,9 +43,16 @@ internal sealed class TestPeer : IAsyncDisposable
         foreach (var peer in peers)
             peer.Transport.SetPeers([.. peers.Select(other => other.Address)]);
         foreach (var peer in peers)
-            foreach (var other in peers)
-                if (peer != other)
-                    await peer.Log.Until($"Connected to {other.Address.Name} ");
+        {
+            foreach (var other in peers.Where(other => other != peer).Select(other => other.Address))
+            {
+                // The line is logged before the queue opens.
+                await peer.Log.Until($"Connected to {other.Name} ");
+                await Waiting.UntilAsync(
+                    () => peer.Transport.Link(other.Node) is { Connected: true }, Waiting.EndTimeout,
+                    () => $"{other.Name} is not connected");
+            }
+        }
     }
 
     public ValueTask DisposeAsync() => Transport.DisposeAsync();

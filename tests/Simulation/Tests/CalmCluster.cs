@@ -15,10 +15,10 @@ public sealed class CalmCluster
     private const long WaitMicrosMax = 20_000_000;
     private readonly Convergence _convergence;
 
-    public CalmCluster(int replicas = 3, int? loops = null, bool hasLeases = true)
+    public CalmCluster(int replicas = 3, int? loops = null, bool hasLeases = true, string? zones = null)
     {
         var shape = ClusterShape.Draw(World.Random) with { Nodes = 4, Shards = 2, Replicas = replicas, Loops = loops };
-        Cluster = new SimulatedCluster(World, shape with { HasLeases = hasLeases });
+        Cluster = new SimulatedCluster(World, shape with { HasLeases = hasLeases, Zones = zones });
         _convergence = new Convergence(Cluster);
         foreach (var node in Cluster.Nodes)
             node.Start();

@@ -28,10 +28,12 @@ public sealed class ReplicaReadTests
     public void The_follower_serves_them_and_the_leader_counts_their_demand()
     {
         var (served, demand) = (Served, _calm.Leader!.Shard!.Meter.Totals().Reads);
-        for (var i = 0; i < 100; i++)
+        // A late loop can let the group fall asleep, and the read that wakes it is forwarded.
+        var reads = 0;
+        for (; reads < 110 && Served < served + 100; reads++)
             Assert.Equal("old", Call(_reader, "GET b"));
         Assert.Equal(served + 100, Served);
-        Assert.Equal(demand + 100, _calm.Leader.Shard.Meter.Totals().Reads);
+        Assert.Equal(demand + reads, _calm.Leader.Shard.Meter.Totals().Reads);
         Assert.Equal(0, _follower.Group(CalmCluster.Shard)!.Shard!.Meter.Totals().Reads);
     }
 

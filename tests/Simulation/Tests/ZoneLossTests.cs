@@ -38,6 +38,20 @@ public sealed class ZoneLossTests
         Assert.True(result?.Ok, result?.Error);
     }
 
+    [Fact]
+    public void Every_node_learns_the_links_between_all_zones_and_the_voters()
+    {
+        var cluster = Start("aaabbcc", replicas: 3);
+        _world.Events.RunUntil(_world.NowMicros + SettleMicros);
+        foreach (var summary in cluster.Nodes.Select(node => node.Core!.Meta.ReadLinks()))
+        {
+            var pairs = summary.Links.Select(link => link.From + link.To);
+            Assert.Equal("aa ab ac ba bb bc ca cb cc", string.Join(' ', pairs));
+            Assert.All(summary.Links, link => Assert.Equal(500, link.RoundTripMicros));
+            Assert.Equal(Controller(cluster).Core!.Meta.Consensus.Members.Voters, summary.Voters);
+        }
+    }
+
     private static SimulatedNode Controller(SimulatedCluster cluster) =>
         cluster.Nodes.Single(node => node.Core is { Meta.IsLeader: true });
 

@@ -7,6 +7,13 @@ metadata:
   annotations: {{ toJson .Values.service.annotations }}
 spec:
   type: {{ .Values.service.type }}
+  {{- if and .Values.zones.enabled (ne .Values.zones.preferLocal false) }}
+  {{- if semverCompare ">=1.35-0" .Capabilities.KubeVersion.Version }}
+  trafficDistribution: PreferSameZone
+  {{- else if semverCompare ">=1.31-0" .Capabilities.KubeVersion.Version }}
+  trafficDistribution: PreferClose
+  {{- end }}
+  {{- end }}
   selector: {{- include "shardstore.selector" . | nindent 4 }}
   ports:
     - {name: standalone, port: 6379, targetPort: standalone}
