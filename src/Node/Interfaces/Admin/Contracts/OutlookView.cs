@@ -11,8 +11,8 @@ public sealed record OutlookView
     /// </summary>
     public required string State { get; init; }
 
-    /// <summary>The node that the sentence is about, and what it is short of: cpu, memory, disk, diskWrites or
-    /// network; null: none.</summary>
+    /// <summary>The node that the sentence is about, and what it is short of: cpu, memory, disk, maxMemory,
+    /// diskWrites, diskReads or network; null: none.</summary>
     public string? Node { get; init; }
     public string? Resource { get; init; }
 
