@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using ShardStore.Scenarios.Compare;
 using ShardStore.Scenarios.FaultRuns;
 using ShardStore.Scenarios.Foresight;
+using ShardStore.Scenarios.LargeWrites;
 using ShardStore.Scenarios.MoveSpeed;
 using ShardStore.Scenarios.Ramp;
 using ShardStore.Scenarios.Scarcity;
@@ -67,6 +68,11 @@ public static class Program
         {
             await using var unequal = new UnequalSession(trial, Console.Out);
             return await UntilEndAsync(unequal, unequal.RunAsync);
+        }
+        if (parsed.LargeWrites)
+        {
+            await using var writes = new LargeWritesSession(Console.Out);
+            return await UntilEndAsync(writes, writes.RunAsync);
         }
         if (parsed.Compare)
         {

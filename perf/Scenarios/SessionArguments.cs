@@ -24,6 +24,7 @@ internal sealed record SessionArguments
     public string? StorageTrial { get; init; }
     public bool Foresight { get; init; }
     public bool Compare { get; init; }
+    public bool LargeWrites { get; init; }
     public int Rounds { get; init; } = CompareArguments.RoundsUsual;
     public int Shards { get; init; }
     public double CapacityCores { get; init; } = CompareArguments.CapacityCoresUsual;
@@ -46,6 +47,7 @@ internal sealed record SessionArguments
         + $"--tenants all|{string.Join('|', TenantSession.Trials)}, "
         + $"--unequal {string.Join('|', UnequalSession.Trials)}, "
         + $"--storage {string.Join('|', StorageSession.Trials)}, "
+        + "--large-writes, "
         + "--runs N, --rounds N, --trace FILE, --seconds N, --trials N, --seed S, --nodes 3..5, --shards 6..64, "
         + "--capacity-cores 0.1..4, "
         + "--idle-cores 0..4, --request-ms 0..100, "
@@ -63,16 +65,18 @@ internal sealed record SessionArguments
                 parsed = parsed with { Foresight = true };
             else if (words[i] == "--compare")
                 parsed = parsed with { Compare = true };
+            else if (words[i] == "--large-writes")
+                parsed = parsed with { LargeWrites = true };
             else
                 (parsed, problem) = Take(parsed, words[i], i + 1 < words.Length ? words[++i] : "");
         }
         if (problem.Length == 0 && parsed.Faults.Count == 0 && parsed.Failover is null && parsed.SoakMinutes == 0
             && parsed.MoveMegabytes == 0 && parsed.Ramps == 0 && parsed.Shortages.Count == 0
             && parsed.TenantTrials.Count == 0 && parsed.StorageTrial is null && parsed.Unequal is null
-            && !parsed.Foresight && !parsed.Compare)
+            && !parsed.Foresight && !parsed.Compare && !parsed.LargeWrites)
         {
             problem = "none of --nemesis, --failover, --soak, --move-speed, --ramp, --scarce, --storage, --tenants, "
-                + $"--unequal, --foresight and --compare is given; {Usage}";
+                + $"--unequal, --large-writes, --foresight and --compare is given; {Usage}";
         }
         if (problem.Length == 0 && parsed.Record
             && (parsed.Ramps + parsed.Shortages.Count + parsed.TenantTrials.Count > 0 || parsed.StorageTrial != null))

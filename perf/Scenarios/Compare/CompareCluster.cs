@@ -45,7 +45,7 @@ internal sealed class CompareCluster : IAsyncDisposable
             UsesProcesses = true,
             Nodes = shape.Nodes,
             Shards = shape.Shards,
-            Replicas = Replicas,
+            Replicas = shape.Replicas,
             CapacityCores = shape.CapacityCores,
             Loops = 1,
             More =
@@ -132,4 +132,7 @@ internal sealed class CompareCluster : IAsyncDisposable
 }
 
 /// <summary>How a cluster is made. <paramref name="SeasonSteps"/>: steps after which load repeats itself.</summary>
-internal sealed record CompareShape(int Nodes, int Shards, double CapacityCores, int StepSeconds, int SeasonSteps);
+internal sealed record CompareShape(int Nodes, int Shards, double CapacityCores, int StepSeconds, int SeasonSteps)
+{
+    public int Replicas { get; init; } = CompareCluster.Replicas;
+}

@@ -178,6 +178,7 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
         {
             WrittenBytesPerSecond = factor * measured.WrittenBytesPerSecond,
             GrowthBytesPerSecond = _resources.GrowthOf(shard.Id),
+            GrowthSeconds = _resources.GrowthSecondsOf(shard.Id),
             Demand = measured.Demand with
             {
                 BytesPerSecond = factor * measured.Demand.BytesPerSecond,
