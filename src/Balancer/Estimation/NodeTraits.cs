@@ -14,24 +14,16 @@ internal sealed class NodeTraits
     private readonly bool[] _isUsable;
     private readonly bool[] _hasSlowDisk;
 
-    public NodeTraits(NodeLoad[] nodes)
+    public NodeTraits(NodeLoad[] nodes, ZoneTable zones)
     {
         _states = Array.ConvertAll(nodes, node => node.State);
-        var known = new Dictionary<string, int>(StringComparer.Ordinal);
-        _zones = Array.ConvertAll(nodes, node =>
-        {
-            known.TryAdd(node.Zone, known.Count);
-            return known[node.Zone];
-        });
-        ZoneCount = known.Count;
+        _zones = Array.ConvertAll(nodes, node => zones.NumberOf(node.Zone));
         _hasSlowDisk = Array.ConvertAll(nodes, node => node.HasSlowDisk);
         _isResponsive = Array.ConvertAll(
             nodes, node => node is { State: not NodeState.Down, SilentSeconds: < ResponsiveSeconds });
-        _isUsable = Array.ConvertAll(
-            nodes, node => node is { State: NodeState.Active, IsLeaving: false, InMaintenance: false });
+        _isUsable = Array.ConvertAll(nodes, node => zones.MayHoldReplicas(zones.NumberOf(node.Zone))
+            && node is { State: NodeState.Active, IsLeaving: false, InMaintenance: false });
     }
-
-    public int ZoneCount { get; }
 
     /// <summary>Whether the node may receive replicas and leaderships.</summary>
     public bool IsUsable(int node) => _isUsable[node];
@@ -42,6 +34,6 @@ internal sealed class NodeTraits
 
     public NodeState State(int node) => _states[node];
 
-    /// <summary>A number for the node's zone: equal where the names are.</summary>
+    /// <summary>The number of the node's zone in the <see cref="ZoneTable"/>.</summary>
     public int Zone(int node) => _zones[node];
 }

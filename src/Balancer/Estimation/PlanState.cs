@@ -23,6 +23,9 @@ internal sealed class PlanState
         Grid = new DemandGrid(snapshot, Shards);
         Entries = new EntryGrid(Nodes, Shards, Grid);
         Rules = new ReplicaRules(snapshot, layout);
+        (Zones, Distance) = (layout.Zones, DistanceHarm.Of(snapshot, layout, Grid.Times));
+        if (Distance is not null)
+            DistanceSearch.ReleaseLeaders(snapshot, layout, Distance, nowMs);
         Evenness = snapshot.MaintainsPlacement ? new Evenness(layout, snapshot.HasAllSizes) : null;
         Resources = new MeasuredCurves(snapshot, this, nowMs).All();
     }
@@ -32,7 +35,11 @@ internal sealed class PlanState
     public DemandGrid Grid { get; }
     public EntryGrid Entries { get; }
     public NodeTraits Traits { get; }
+    public ZoneTable Zones { get; }
     public ReplicaRules Rules { get; }
+
+    /// <summary>Null where distance plays no part.</summary>
+    public DistanceHarm? Distance { get; }
 
     /// <summary>Null where the planner does not maintain the placement.</summary>
     public Evenness? Evenness { get; }
@@ -86,6 +93,16 @@ internal sealed class PlanState
         Leader(move.Shard) == move.To ? ReplicaRole.Leader
         : move.Kind == MoveKind.AddReplica ? ReplicaRole.Follower
         : HolderRole(move.Shard, move.From));
+
+    public DistanceSaving SavingOf(MoveCandidate move) =>
+        Distance is null || Leader(move.Shard) == NoNode ? default : Distance.SavingOf(move);
+
+    /// <summary>Whether the move takes the shard's leadership to a zone that the policy prefers less.</summary>
+    public bool LeavesLeaderZones(MoveCandidate move) => Zones.HasPreference && Leader(move.Shard) == move.From
+        && move.Kind != MoveKind.AddReplica && LeaderRank(move.To) > LeaderRank(move.From);
+
+    /// <inheritdoc cref="TopologyRules.LeaderRankOf"/>
+    public int LeaderRank(int node) => Zones.LeaderRank(Traits.Zone(node));
 
     /// <summary>Counts a move as done from a span on. One that the placement has overtaken changes nothing.</summary>
     public void Apply(MoveCandidate move, int span = 0)

@@ -10,8 +10,8 @@ namespace ShardStore.Balancer.Learning;
 /// </summary>
 /// <param name="Overload">Node-seconds above the policy's threshold.</param>
 /// <param name="Latency">Seconds times the share of requests that took longer than <see cref="SlowMs"/>: at one in 100
-/// that is the 99th percentile.</param>
-/// <param name="Effort">Bytes sent, leaderships moved, moves undone, and hours of nodes.</param>
+/// that is the 99th percentile. The delay between zones is added to it.</param>
+/// <param name="Effort">Bytes sent, leaderships moved, moves undone, hours of nodes, and traffic charges.</param>
 public readonly record struct ObjectiveParts(double Overload, double Latency, double Effort)
     : IAdditionOperators<ObjectiveParts, ObjectiveParts, ObjectiveParts>,
         ISubtractionOperators<ObjectiveParts, ObjectiveParts, ObjectiveParts>
@@ -44,9 +44,10 @@ public readonly record struct ObjectiveParts(double Overload, double Latency, do
         new(left.Overload - right.Overload, left.Latency - right.Latency, left.Effort - right.Effort);
 
     public static ObjectiveParts Of(SimulationScore score) => new(
-        score.BreachSeconds, score.SlowSeconds,
+        score.BreachSeconds, score.SlowSeconds + score.DelayPoints,
         EffortOf(score.BytesMoved + score.BytesResharded, score.LeaderTransfers, score.Reversals)
-            + (PointsPerNodeHour * score.NodeHours) + (PointsPerShard * score.ShardsAdded));
+            + (PointsPerNodeHour * score.NodeHours) + (PointsPerShard * score.ShardsAdded)
+            + (DistanceHarm.PointsPerMoney * score.TrafficCharges));
 
     public static double EffortOf(double bytes, int transfers, int reversals) =>
         (PointsPerGigabyte * bytes / 1e9) + (PointsPerTransfer * transfers) + (PointsPerReversal * reversals);

@@ -16,6 +16,10 @@ public sealed record ClusterSnapshot
     /// </summary>
     public ImmutableArray<ZoneLink> Links { get; init; } = [];
 
+    /// <summary>Whether <see cref="EntryNode.Zones"/> has been measured. Distance counts only then, because clients
+    /// that have not been asked about yet would otherwise seem to be everywhere.</summary>
+    public bool KnowsClientZones { get; init; }
+
     /// <summary>Shards that an operator wants to stay for now. Drains, which an operator ordered too, go before that.
     /// </summary>
     public ImmutableArray<ShardId> VetoedShards { get; init; } = [];

@@ -41,6 +41,10 @@ internal sealed class ActionWorth
     /// <summary>Share by which the price of a shard's ops may be too low.</summary>
     private const double PriceDoubt = 0.1;
 
+    /// <summary>A leadership that leaves the preferred zones counts this many times, because it has to return.
+    /// </summary>
+    private const double OutsideFactor = 3;
+
     /// <summary>A policy that minds no cost would pass leaderships round for nothing.</summary>
     private const double EffortMin = 0.1;
 
@@ -92,6 +96,10 @@ internal sealed class ActionWorth
         return Mean(_gains);
     }
 
+    /// <summary>What a move saves in delay and traffic, less the charges for its copy.</summary>
+    public double DistanceGainOf(MoveCandidate move) =>
+        _round.State.SavingOf(move).Points - (_effort * ChargesOf(move) / DistanceHarm.PaybackSeconds);
+
     /// <summary>The most that an action adds to the harm of its two nodes together, in any span of the horizon.
     /// </summary>
     public double WorstLossOf(in PlannedAction action)
@@ -107,8 +115,10 @@ internal sealed class ActionWorth
     {
         Span<double> gains = [0, -RentOf(action)];
         _round.Harm.AddGains(action.AtSource(_round.State), gains);
-        if (gains[1] > 0)
-            _round.Harm.AddGains(action.AtTarget(_round.State), gains);
+        if (gains[1] <= 0)
+            return false;
+        _round.Harm.AddGains(action.AtTarget(_round.State), gains);
+        SubtractDistance(action, gains);
         return gains[1] > 0;
     }
 
@@ -121,7 +131,10 @@ internal sealed class ActionWorth
         Array.Clear(_sending);
         harm.AddGains(action.AtSource(state), _gains);
         if (hasTarget)
+        {
             harm.AddGains(action.AtTarget(state), _gains, HiddenCores(action));
+            SubtractDistance(action, _gains);
+        }
         var rent = RentOf(action);
         if (action.Slower.Kind == MoveKind.LeaderTransfer)
             return Best(action, starts, rent, seconds: 0);
@@ -139,19 +152,27 @@ internal sealed class ActionWorth
         var sight = (_sightFactor * CopySightSeconds) + (PerCopySecond * cost.Seconds);
         if (sight != _copySight)
             Fade(_afterCopy, _copySight = sight);
-        rent += _effort * _round.Policy.Tuning.CopyPrice * PointsOfCopy(cost.WireBytes)
+        rent += _effort * _round.Policy.Tuning.CopyPrice * (PointsOfCopy(cost.WireBytes) + ChargesOf(action.Slower))
             / (PaybackSeconds + (PerCopySecond * cost.Seconds));
         return Best(action, starts, rent, cost.Seconds);
     }
 
+    private double ChargesOf(MoveCandidate move) => DistanceHarm.PointsPerMoney * TransferCosts.PriceOf(_round, move);
+
+    private void SubtractDistance(in PlannedAction action, Span<double> gains)
+    {
+        _round.State.Distance?.SubtractLosses(action.Away, gains);
+        if (action.Back is { } back)
+            _round.State.Distance?.SubtractLosses(back, gains);
+    }
+
+    private double RentOf(in PlannedAction action) =>
+        RentOf(action.Away) + (action.Back is { } back ? RentOf(back) : 0);
+
     /// <summary>Each move holds up the clients of its shard for a moment, which counts as much as their tenants do.
     /// </summary>
-    private double RentOf(in PlannedAction action)
-    {
-        var shards = _round.State.Shards;
-        return TransferRent * (shards[action.Away.Shard].Tenants.Importance
-            + (action.Back is { } back ? shards[back.Shard].Tenants.Importance : 0));
-    }
+    private double RentOf(MoveCandidate move) => TransferRent * _round.State.Shards[move.Shard].Tenants.Importance
+        * (move.To != PlanState.NoNode && _round.State.LeavesLeaderZones(move) ? OutsideFactor : 1);
 
     private PlannedAction Best(in PlannedAction action, (int First, int Last) starts, double rent, double seconds)
     {

@@ -4,7 +4,7 @@ namespace ShardStore.Balancer;
 /// Transfers leaderships to where they save messages. A shard's leader belongs on its <see cref="EntryNode"/>, which
 /// then need not forward. Of the other shards, each of the <see cref="ShardGroups"/> gets a home node, so that a step
 /// of a transaction needs one message instead of several. A node is the home of about its fair share of the leaders at
-/// most, and evening out makes room with the other shards.
+/// most, and evening out makes room with the other shards. Both goals give way to <see cref="DistanceSearch"/>.
 /// </summary>
 internal sealed class AffinitySearch(Round round)
 {
@@ -102,7 +102,8 @@ internal sealed class AffinitySearch(Round round)
 
     /// <summary>Leaders return to their clients after an overload, but an operator's move stands.</summary>
     private static bool MayOverride(DeliberateMove? earlier, MoveCause cause) =>
-        earlier is null || (cause == MoveCause.NearClients && earlier.Value.Cause is not null);
+        earlier is null or { Cause: MoveCause.Distance }
+        || (cause == MoveCause.NearClients && earlier.Value.Cause is not null);
 
     private bool MayStart(PlannedAction action)
     {

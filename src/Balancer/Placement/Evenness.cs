@@ -47,10 +47,10 @@ internal sealed class Evenness
         double[] capacities = [.. nodes.Select((node, i) => traits.IsUsable(i) ? node.CapacityCores : 0)];
         var perShard = _replicas.Where((_, node) => traits.IsUsable(node)).Sum() / Math.Max(1, shards.Length);
         var weights = FairShares.WithinStorage(capacities, Array.ConvertAll(nodes, StorageNeeds.RoomOf), _bytes.Sum());
-        var shares = FairShares.OfReplicas(weights, traits, Math.Max(1, perShard));
+        var shares = FairShares.OfReplicas(weights, layout, Math.Max(1, perShard));
         double[] leading = [.. capacities.Select((capacity, node) => traits.HasSlowDisk(node) ? 0 : capacity)];
         var away = MovedAway(traits);
-        Leaders = new ShareTally(_leaders, away.Leaders, FairShares.OfLeaders(leading, shares), _ => 0);
+        Leaders = new ShareTally(_leaders, away.Leaders, FairShares.OfLeaders(leading, shares, layout), _ => 0);
         Replicas = new ShareTally(_replicas, away.Replicas, shares, _ => 0);
         var bandMin = hasAllSizes ? Math.Max(_largestBytes, BytesBandMin) : double.PositiveInfinity;
         Bytes = new ShareTally(_bytes, away.Bytes, shares, share => Math.Max(BytesBand * share, bandMin));
@@ -97,7 +97,7 @@ internal sealed class Evenness
 
     /// <summary>The number of leaders that follow their clients. Each raises the tolerated unevenness by one.</summary>
     public int LeadersNearClients =>
-        Enumerable.Range(0, _shards.Length).Count(shard => LeadershipMove(shard)?.Cause == MoveCause.NearClients);
+        Enumerable.Range(0, _shards.Length).Count(shard => LeadershipMove(shard)?.Cause?.FollowsClients() == true);
 
     /// <summary>
     /// Whether the move would take a leadership or a replica from where it was put deliberately. Even replicas matter
@@ -105,7 +105,7 @@ internal sealed class Evenness
     /// </summary>
     public bool WouldUndo(MoveCandidate move) =>
         (_placement.Leader(move.Shard) == move.From && LeadershipMove(move.Shard) is { } earlier
-            && (move.Kind == MoveKind.LeaderTransfer || earlier.Cause != MoveCause.NearClients))
+            && (move.Kind == MoveKind.LeaderTransfer || earlier.Cause?.FollowsClients() != true))
         || (move.Kind != MoveKind.LeaderTransfer && WasCopiedTo(move.From, move.Shard));
 
     /// <summary>

@@ -136,7 +136,8 @@ internal sealed class EvennessSearch(Round round, AffinitySearch affinity)
                     continue;
                 // A leader's replica takes the leadership along, which the clients of the shard notice.
                 var cost = 1 + (SizeCost * SizeOf(shard) / _evenness.MeanShardBytes)
-                    + (TrafficCost * Traffic(shard, source)) + (_state.Leader(shard) == source ? SizeCost : 0);
+                    + (TrafficCost * Traffic(shard, source)) + (_state.Leader(shard) == source ? SizeCost : 0)
+                    + (Math.Max(0, -round.Worth.DistanceGainOf(move)) / Evenness.Points);
                 offers.Add((new PlannedAction(move) { Cause = cause }, gain / cost));
             }
         }

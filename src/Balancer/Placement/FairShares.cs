@@ -1,11 +1,21 @@
+using System.Numerics.Tensors;
+
 namespace ShardStore.Balancer;
 
 /// <summary>The part of the replicas and leaderships that each usable node should have. Shares follow CPU capacity as
-/// far as a valid placement allows: a node holds a shard once at most, and a shard is spread over the zones. They are
-/// found by water-filling, and are given per shard, so a node with a share of 1 holds (or leads) every shard.</summary>
+/// far as a valid placement allows: a node holds a shard once at most, and a shard is spread over the regions and
+/// zones. They are found by water-filling, and are given per shard, so a node with a share of 1 holds (or leads) every
+/// shard.</summary>
 internal static class FairShares
 {
     private const int Bisections = 24;
+
+    /// <summary>The weight of the preferred zones rises by this factor at a time, up to a limit.</summary>
+    private const double WeightStep = 1.25;
+    private const double WeightMax = 1000;
+
+    /// <summary>A smaller remainder is rounding.</summary>
+    private const double ShareMin = 0.01;
 
     /// <summary>Up to this part of a node's storage, its size does not matter. An almost empty cluster should not put
     /// all its replicas, and their CPU load, on the nodes with the largest disks.</summary>
@@ -25,16 +35,60 @@ internal static class FairShares
             : capacities;
     }
 
+    /// <summary>The zones that are preferred for leaders count for more until they hold a majority of each shard, or as
+    /// much of it as spreading allows.</summary>
     /// <param name="capacities">By node; 0 for one that is not usable.</param>
-    /// <param name="traits">The zones of the nodes.</param>
+    /// <param name="layout">The zones of the nodes.</param>
     /// <param name="replicas">The mean number of replicas that a shard has on usable nodes.</param>
-    public static double[] OfReplicas(double[] capacities, NodeTraits traits, double replicas)
+    public static double[] OfReplicas(double[] capacities, PlanLayout layout, double replicas)
     {
-        var zones = Enumerable.Range(0, capacities.Length).Where(node => capacities[node] > 0)
-            .GroupBy(traits.Zone).Select(zone => zone.ToArray()).ToArray();
+        var (shares, majority) = (OverRegions(capacities, layout, replicas), Math.Floor(Math.Round(replicas) / 2) + 1);
+        for (var weight = WeightStep; layout.Zones.HasPreference && weight < WeightMax; weight *= WeightStep)
+        {
+            if (shares.Where((_, node) => RankOf(layout, node) == 0).Sum() > majority - ShareMin)
+                break;
+            double[] weights = [.. capacities.Select((own, node) => RankOf(layout, node) == 0 ? weight * own : own)];
+            shares = OverRegions(weights, layout, replicas);
+        }
+        return shares;
+    }
+
+    /// <summary>A node cannot lead more shards than it holds. A zone gets only what the more preferred ones cannot
+    /// lead.</summary>
+    public static double[] OfLeaders(double[] capacities, double[] replicaShares, PlanLayout layout)
+    {
+        var (shares, nodes) = (new double[capacities.Length], Enumerable.Range(0, capacities.Length));
+        foreach (var rank in nodes.Select(node => RankOf(layout, node)).Distinct().Order())
+        {
+            double[] own = [.. nodes.Select(node => RankOf(layout, node) == rank ? capacities[node] : 0)];
+            if (1 - shares.Sum() is > ShareMin and var left)
+                TensorPrimitives.Add(shares, Capped(own, replicaShares, left), shares);
+        }
+        return shares;
+    }
+
+    private static int RankOf(PlanLayout layout, int node) => layout.Zones.LeaderRank(layout.Traits.Zone(node));
+
+    private static double[] OverRegions(double[] capacities, PlanLayout layout, double replicas)
+    {
         var shares = new double[capacities.Length];
-        if (zones.Length == 0)
-            return shares;
+        var regions = Enumerable.Range(0, capacities.Length).Where(node => capacities[node] > 0)
+            .GroupBy(node => layout.Zones.Region(layout.Traits.Zone(node))).ToArray();
+        if (regions.Length > 1)
+            Spread(shares, capacities, regions, replicas);
+        foreach (var region in regions)
+        {
+            var held = regions.Length > 1 ? region.Sum(node => shares[node]) : replicas;
+            Spread(shares, capacities, region.GroupBy(layout.Traits.Zone), held);
+        }
+        return shares;
+    }
+
+    /// <summary>Sets the shares of the nodes in some zones, or likewise in some regions.</summary>
+    private static void Spread(
+        double[] shares, double[] capacities, IEnumerable<IEnumerable<int>> groups, double replicas)
+    {
+        int[][] zones = [.. groups.Select(zone => zone.ToArray())];
         // Every zone holds this many replicas of each shard if it has the nodes, and some zones hold one more.
         var depth = 0;
         while (depth < replicas && zones.Sum(zone => Math.Min(zone.Length, depth + 1)) <= replicas)
@@ -46,7 +100,6 @@ internal static class FairShares
             foreach (var node in zone)
                 shares[node] = Math.Min(1, within * capacities[node]);
         }
-        return shares;
 
         double OfZone(int[] zone, double level) =>
             Math.Clamp(Filled(zone, level), Math.Min(zone.Length, depth), Math.Min(zone.Length, depth + 1));
@@ -60,13 +113,10 @@ internal static class FairShares
         }
     }
 
-    /// <summary>A node cannot lead more shards than it holds.</summary>
-    public static double[] OfLeaders(double[] capacities, double[] replicaShares) => Capped(capacities, replicaShares);
-
-    /// <summary>Shares that add up to 1, and follow the capacities up to a bound for each node.</summary>
-    private static double[] Capped(double[] capacities, double[] most)
+    /// <summary>Shares that add up to a total, and follow the capacities up to a bound for each node.</summary>
+    private static double[] Capped(double[] capacities, double[] most, double total = 1)
     {
-        var level = Level(capacities, 1, level =>
+        var level = Level(capacities, total, level =>
         {
             var sum = 0.0;
             for (var node = 0; node < capacities.Length; node++)

@@ -19,10 +19,12 @@ internal static class PlacementExplanations
                 $"{from} has been silent for {Explanations.Duration(state.Nodes[move.From].SilentSeconds)}, and shard "
                 + $"{shard} has {voters.Live} of {voters.Wanted} live replicas.",
             MoveCause.ReplicaCount => $"Shard {shard} has {Replicas(voters.All)} and should have {voters.Wanted}.",
-            MoveCause.ZoneSpread =>
-                $"Shard {shard} has {Replicas(state.Rules.InZone(move.Shard, state.Traits.Zone(move.From)))} in "
-                + $"{Zone(move.From)} and {state.Rules.InZone(move.Shard, state.Traits.Zone(move.To))} in "
-                + $"{Zone(move.To)}.",
+            MoveCause.ZoneSpread => Crowded(state, move),
+            MoveCause.PreferredZone =>
+                $"The policy prefers {ZoneOf(state, move.To)} to {ZoneOf(state, move.From)} for leaders.",
+            MoveCause.Distance =>
+                $"A leader in {ZoneOf(state, move.To)} is nearer to the expected clients of shard {shard}, or to a "
+                + $"majority of its replicas, than one in {ZoneOf(state, move.From)}.",
             MoveCause.NearClients =>
                 $"Most requests for shard {shard} arrive at the standalone port of {to}, which has room to lead it.",
             MoveCause.UsedTogether =>
@@ -43,13 +45,32 @@ internal static class PlacementExplanations
         };
         return $"{reason} {deed}";
 
-        string Zone(int node) => state.Nodes[node].Zone is { Length: > 0 } zone ? $"zone {zone}" : "the unnamed zone";
-
         string Uneven(string what, ShareTally tally, Func<double, string> text) =>
             $"{what} are uneven: {from} has {text(tally.Amount(move.From))} (fair share "
             + $"{text(tally.Share(move.From))}) and {to} has {text(tally.Amount(move.To))} (fair share "
             + $"{text(tally.Share(move.To))}).";
     }
+
+    private static string Crowded(PlanState state, MoveCandidate move)
+    {
+        var (shard, rules) = (state.IdOf(move.Shard), state.Rules);
+        var before = rules.CrowdingOf(move.Shard, state.Traits.Zone(move.From), move.From);
+        var after = rules.CrowdingOf(move.Shard, state.Traits.Zone(move.To), move.From);
+        return before.IsForbidden ? $"The policy allows no replicas in {RegionOf(state, move.From)}."
+            : before.InRegion > after.InRegion
+                ? $"Shard {shard} has {Replicas(before.InRegion + 1)} in {RegionOf(state, move.From)} and "
+                    + $"{after.InRegion} in {RegionOf(state, move.To)}."
+            : before.InZone > after.InZone
+                ? $"Shard {shard} has {Replicas(before.InZone + 1)} in {ZoneOf(state, move.From)} and {after.InZone} "
+                    + $"in {ZoneOf(state, move.To)}."
+            : $"Shard {shard} lacks a majority of its replicas in the zones that the policy prefers for leaders.";
+    }
+
+    private static string ZoneOf(PlanState state, int node) => Named("zone", state.Nodes[node].Zone);
+
+    private static string RegionOf(PlanState state, int node) => Named("region", state.Nodes[node].Region);
+
+    private static string Named(string kind, string name) => name.Length > 0 ? $"{kind} {name}" : $"the unnamed {kind}";
 
     private static string Replicas(int count) => count == 1 ? "1 replica" : $"{count} replicas";
 

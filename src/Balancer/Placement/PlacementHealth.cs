@@ -29,7 +29,7 @@ public sealed record PlacementHealth
     /// <summary>In the order of their ids.</summary>
     public required ImmutableArray<UnderReplicatedShard> UnderReplicated { get; init; }
 
-    /// <summary>Shards that could be spread better over the zones of the usable nodes.</summary>
+    /// <summary>Shards with a replica that belongs in another zone; see <see cref="Crowding"/>.</summary>
     public required ImmutableArray<ShardId> ZoneViolations { get; init; }
 
     public required Unevenness Leaders { get; init; }
@@ -43,6 +43,10 @@ public sealed record PlacementHealth
         var (nodes, shards) = (layout.Nodes, layout.Shards);
         var (rules, evenness) = (new ReplicaRules(snapshot, layout), new Evenness(layout, snapshot.HasAllSizes));
         var all = Enumerable.Range(0, shards.Length);
+        var distance = DistanceHarm.Of(snapshot, layout, new PlanTimes(1, 1, 1));
+        var excused = Math.Max(evenness.LeadersNearClients, distance is null ? 0 : all.Count(
+            shard => shards[shard].Replicas.Any(
+                replica => layout.Index.TryFind(replica.Node, out var node) && distance.IsFar(shard, node))));
         return new PlacementHealth
         {
             UnderReplicated =
@@ -52,7 +56,7 @@ public sealed record PlacementHealth
                     .Select(shard => new UnderReplicatedShard(shard.Id, shard.Voters.Live, shard.Voters.Wanted)),
             ],
             ZoneViolations = [.. all.Where(rules.IsCrowded).Select(shard => shards[shard].Id)],
-            Leaders = Worst(nodes, evenness.Leaders, CountSlackMin + evenness.LeadersNearClients),
+            Leaders = Worst(nodes, evenness.Leaders, CountSlackMin + excused),
             Replicas = Worst(nodes, evenness.Replicas, CountSlackMin),
             Bytes = Worst(nodes, evenness.Bytes, CountSlackMin * evenness.MeanShardBytes),
         };

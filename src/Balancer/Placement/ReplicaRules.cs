@@ -1,11 +1,12 @@
 namespace ShardStore.Balancer;
 
-/// <summary>What a valid placement of one shard is: enough live voters, spread over the zones as evenly as the nodes
-/// allow. The planner and <see cref="PlacementHealth"/> both ask here, so alerts and moves agree.</summary>
+/// <summary>What a valid placement of one shard is: enough live voters, with as little <see cref="Crowding"/> as the
+/// nodes allow. The planner and <see cref="PlacementHealth"/> both ask here, so alerts and moves agree.</summary>
 internal sealed class ReplicaRules
 {
     private readonly PlanPlacement _placement;
     private readonly NodeTraits _traits;
+    private readonly ZoneTable _zones;
     private readonly int _replicaCount;
     private readonly int _members;
     private readonly int _usableNodes;
@@ -16,14 +17,14 @@ internal sealed class ReplicaRules
     public ReplicaRules(ClusterSnapshot snapshot, PlanLayout layout)
     {
         var (nodes, traits) = (layout.Nodes, layout.Traits);
-        (_placement, _traits, _replicaCount) = (layout.Placement, traits, snapshot.ReplicaCount);
+        (_placement, _traits, _zones, _replicaCount) = (layout.Placement, traits, layout.Zones, snapshot.ReplicaCount);
         var graceSeconds = snapshot.Policy.Limits.RepairAfterSeconds;
         _isLost = Array.ConvertAll(nodes, node => graceSeconds > 0
             && node is { State: NodeState.Down, InMaintenance: false } && node.SilentSeconds >= graceSeconds);
         _stays = [.. nodes.Select(
             (node, i) => !_isLost[i] && node is { IsLeaving: false, State: not NodeState.Draining })];
         _members = nodes.Count(node => node is { IsLeaving: false, State: not NodeState.Draining });
-        _usableIn = new int[traits.ZoneCount];
+        _usableIn = new int[_zones.Count];
         for (var node = 0; node < nodes.Length; node++)
             _usableIn[traits.Zone(node)] += traits.IsUsable(node) ? 1 : 0;
         _usableNodes = _usableIn.Sum();
@@ -51,29 +52,50 @@ internal sealed class ReplicaRules
         return new VoterCount(all, live, lost, wanted);
     }
 
-    /// <summary>The shard's voters in a zone that will stay there, leaving one node aside.</summary>
-    public int InZone(int shard, int zone, int except = PlanPlacement.NoNode)
+    /// <summary>What a voter in that zone would add to the others.</summary>
+    /// <param name="shard">By index.</param>
+    /// <param name="zone">By number.</param>
+    /// <param name="except">A node that is left aside.</param>
+    /// <param name="countsAll">Whether learners count too, and replicas that will not stay.</param>
+    public Crowding CrowdingOf(int shard, int zone, int except = PlanPlacement.NoNode, bool countsAll = false)
     {
-        var count = 0;
+        int all = 1, inRegion = 0, inZone = 0, preferred = 0;
         foreach (var (node, isVoter) in _placement.Replicas(shard))
-            count += isVoter && node != except && _stays[node] && _traits.Zone(node) == zone ? 1 : 0;
-        return count;
+        {
+            if (node == except || !(countsAll || (isVoter && _stays[node])))
+                continue;
+            var other = _traits.Zone(node);
+            all++;
+            inRegion += _zones.HasRegions && _zones.Region(other) == _zones.Region(zone) ? 1 : 0;
+            inZone += other == zone ? 1 : 0;
+            preferred += _zones.LeaderRank(other) == 0 ? 1 : 0;
+        }
+        return new Crowding(
+            !_zones.MayHoldReplicas(zone), inRegion, inZone, _zones.LeaderRank(zone) > 0 && preferred <= all / 2);
     }
 
-    /// <summary>Whether moving one voter to a usable node would spread the shard better over the zones.</summary>
     public bool IsCrowded(int shard)
     {
-        if (_usableIn.Length < 2)
-            return false;
-        var most = 0;
-        foreach (var (node, _) in _placement.Replicas(shard))
-            most = Math.Max(most, InZone(shard, _traits.Zone(node)));
-        for (var zone = 0; most >= 2 && zone < _usableIn.Length; zone++)
+        foreach (var (node, isVoter) in _placement.Replicas(shard))
         {
-            if (InZone(shard, zone) <= most - 2 && HasFreeNode(shard, zone))
+            if (isVoter && IsMisplaced(shard, node))
                 return true;
         }
         return false;
+    }
+
+    /// <summary>Whether the voter is in a region that may not hold it, or could move to a better zone.</summary>
+    public bool IsMisplaced(int shard, int node)
+    {
+        if (_zones.Count < 2 || !_stays[node])
+            return false;
+        var own = CrowdingOf(shard, _traits.Zone(node), node);
+        for (var zone = 0; own != default && zone < _zones.Count; zone++)
+        {
+            if (own.IsWorseThan(CrowdingOf(shard, zone, node)) && HasFreeNode(shard, zone))
+                return true;
+        }
+        return own.IsForbidden;
     }
 
     /// <summary>Whether any usable node does not hold the shard yet.</summary>
@@ -97,3 +119,18 @@ internal sealed class ReplicaRules
 /// <summary>A shard's voters: all, those on nodes that are up, those on lost nodes, and how many it should have.
 /// </summary>
 internal readonly record struct VoterCount(int All, int Live, int Lost, int Wanted);
+
+/// <summary>What speaks against a zone for one of a shard's voters, in order of importance. Every move that lowers it
+/// lowers its sum over the shard too, so spreading comes to rest.</summary>
+/// <param name="IsForbidden">The policy allows no replicas in its region.</param>
+/// <param name="InRegion">The other voters in its region, if there are several regions.</param>
+/// <param name="InZone">The other voters in the zone itself.</param>
+/// <param name="IsUnpreferred">The zones that are preferred for leaders lack a majority, and it is none of them.
+/// </param>
+internal readonly record struct Crowding(bool IsForbidden, int InRegion, int InZone, bool IsUnpreferred)
+{
+    /// <summary>Lower is better.</summary>
+    public int Rank => (IsForbidden ? 1 << 24 : 0) + (InRegion << 16) + (InZone << 8) + (IsUnpreferred ? 1 : 0);
+
+    public bool IsWorseThan(Crowding other) => Rank > other.Rank;
+}

@@ -114,7 +114,7 @@ internal sealed class ReplicaSearch(Round round)
         // The drain takes a replica away, and chooses its new zone itself.
         if (!Voters(shard).All(_rules.Stays))
             return null;
-        var from = Spare(shard);
+        var from = Spare(shard, Voters(shard).Where(node => need == Need.Removal || _rules.IsMisplaced(shard, node)));
         if (need == Need.Removal)
             return Remove(shard, from, MoveCause.ReplicaCount);
         // A node that may come back costs no copy.
@@ -123,8 +123,8 @@ internal sealed class ReplicaSearch(Round round)
 
     /// <summary>The voter that the shard misses least: one in its most crowded zone. Among those it is one that is
     /// down, or else one that nobody put there on purpose, on the node that is farthest above its share.</summary>
-    private int Spare(int shard) => Voters(shard).MaxBy(node => (
-        _rules.InZone(shard, _state.Traits.Zone(node)),
+    private int Spare(int shard, IEnumerable<int> voters) => voters.MaxBy(node => (
+        _rules.CrowdingOf(shard, _state.Traits.Zone(node), node).Rank,
         _state.Traits.State(node) == NodeState.Down,
         round.HasKept(shard, node),
         !_state.Evenness!.WouldUndo(new MoveCandidate(shard, node, PlanState.NoNode, MoveKind.ReplicaMove)),
@@ -167,7 +167,8 @@ internal sealed class ReplicaSearch(Round round)
     private int LeaderWithout(int shard, int from) => _state.Leader(shard) != from
         ? _state.Leader(shard)
         : Voters(shard).Where(node => node != from && _state.Traits.IsResponsive(node))
-            .OrderByDescending(node => (_state.Traits.IsUsable(node), _state.Evenness!.Leaders.Gain(node, 1), node))
+            .OrderByDescending(node => (
+                _state.Traits.IsUsable(node), -_state.LeaderRank(node), _state.Evenness!.Leaders.Gain(node, 1), node))
             .FirstOrDefault(PlanState.NoNode);
 
     private IEnumerable<int> Voters(int shard) =>

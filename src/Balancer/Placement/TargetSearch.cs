@@ -1,8 +1,8 @@
 namespace ShardStore.Balancer;
 
 /// <summary>Chooses the target of a move that has to be made anyway, by the remaining terms of the objective in their
-/// order: the zone with the fewest replicas of the shard, the least harm from load, and evenness. Getting all three
-/// right at once saves the second copy that would otherwise correct the first.</summary>
+/// order: the least crowded zone for a replica and the most preferred one for a leader, the least harm from load and
+/// distance, and evenness. Getting all three right at once saves a second move that would correct the first.</summary>
 internal sealed class TargetSearch(Round round)
 {
     /// <summary>Load is weighed for this many of the least loaded nodes, and as many of those that hold least.
@@ -31,7 +31,7 @@ internal sealed class TargetSearch(Round round)
         var evenest = actions.OrderByDescending(EvennessGain).Take(WeighedMax).ToList();
         var best = EvennessGain(evenest[0]);
         return evenest.Union(actions.Take(WeighedMax)).MaxBy(action => round.Worth.GainOf(action.AtTarget(_state))
-            + (Evenness.Points * Math.Max(-1, EvennessGain(action) - best)));
+            + round.Worth.DistanceGainOf(action.Away) + (Evenness.Points * Math.Max(-1, EvennessGain(action) - best)));
     }
 
     /// <summary>The nodes of the best zones that may receive it now, least loaded first. If they are only busy with
@@ -41,9 +41,9 @@ internal sealed class TargetSearch(Round round)
         var check = new PlacementCheck(round, away, cause);
         var isCopy = away.Kind.CopiesData();
         var leaving = away.Kind == MoveKind.ReplicaMove ? away.From : PlanState.NoNode;
-        // A move that only spreads the shard must reach a zone with fewer replicas than it leaves behind.
+        // A move that only spreads the shard must reach a zone that is less crowded than the one it leaves.
         var least = cause == MoveCause.ZoneSpread
-            ? _state.Rules.InZone(away.Shard, _state.Traits.Zone(away.From), leaving) - 1
+            ? _state.Rules.CrowdingOf(away.Shard, _state.Traits.Zone(away.From), leaving).Rank - 1
             : int.MaxValue;
         var allowed = new List<int>();
         foreach (var to in isCopy ? round.Emptiest : round.Holders(away.Shard))
@@ -52,7 +52,9 @@ internal sealed class TargetSearch(Round round)
             if (to == away.From || (isCopy && _state.Holds(to, away.Shard)))
                 continue;
             var move = away with { To = to };
-            var crowd = isCopy ? _state.Rules.InZone(away.Shard, _state.Traits.Zone(to), leaving) : 0;
+            var crowd = isCopy
+                ? _state.Rules.CrowdingOf(away.Shard, _state.Traits.Zone(to), leaving).Rank
+                : _state.LeaderRank(to);
             if (!Allows(move, check.CheckSafety(to)) || crowd > least || !Allows(move, CheckLoad(move, cause)))
                 continue;
             if (crowd < least)

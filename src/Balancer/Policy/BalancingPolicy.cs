@@ -58,6 +58,8 @@ public sealed record BalancingPolicy
 
     public ScalingRules Scaling { get => field ?? ScalingRules.Default; init; } = ScalingRules.Default;
 
+    public TopologyRules Topology { get => field ?? TopologyRules.Default; init; } = TopologyRules.Default;
+
     /// <summary>Shards that are never moved, nor their leadership. Ids from 1.</summary>
     public ImmutableArray<int> PinnedShards { get; init; } = [];
 

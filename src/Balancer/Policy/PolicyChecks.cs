@@ -41,6 +41,10 @@ public static class PolicyChecks
         new("$.scaling.marginSeconds", 0, 86_400, "seconds", p => p.Scaling.MarginSeconds),
         new("$.scaling.providerTimeoutSeconds", 1, 3600, "seconds", p => p.Scaling.ProviderTimeoutSeconds),
         new("$.scaling.progressTimeoutSeconds", 1, 86_400, "seconds", p => p.Scaling.ProgressTimeoutSeconds),
+        new("$.topology.pricePerGigabyte.betweenZones", 0, 1000, "currency units",
+            p => p.Topology.PricePerGigabyte.BetweenZones),
+        new("$.topology.pricePerGigabyte.betweenRegions", 0, 1000, "currency units",
+            p => p.Topology.PricePerGigabyte.BetweenRegions),
     ];
 
     /// <summary>Fields that are read, checked and written back, and change nothing.</summary>
@@ -95,6 +99,7 @@ public static class PolicyChecks
                 + "at least that");
         }
         policy.Scaling.Check();
+        policy.Topology.Check();
         CheckLists(policy);
     }
 

@@ -38,6 +38,16 @@ public static class PolicyDocument
             : OverlayItems(ItemDefault("tenants")!, listed, "$.tenants")
                 .Deserialize(PolicyJson.Default.ImmutableArrayTenantRules);
 
+    /// <summary>The same for its topology.</summary>
+    public static TopologyRules TopologyOf(string json)
+    {
+        if (ReadObject(json)["topology"] is not JsonObject given)
+            return TopologyRules.Default;
+        var merged = JsonSerializer.SerializeToNode(TopologyRules.Default, PolicyJson.Default.TopologyRules)!;
+        Overlay(merged.AsObject(), given, "$.topology");
+        return merged.Deserialize(PolicyJson.Default.TopologyRules)!;
+    }
+
     public static string Write(BalancingPolicy policy)
     {
         PolicyChecks.Check(policy);
@@ -111,6 +121,7 @@ public static class PolicyDocument
         "tenants" => JsonSerializer.SerializeToNode(new TenantRules(), PolicyJson.Default.TenantRules),
         "windows" => JsonSerializer.SerializeToNode(new UsageWindow(), PolicyJson.Default.UsageWindow),
         "events" => JsonSerializer.SerializeToNode(new UsageEvent(), PolicyJson.Default.UsageEvent),
+        "clientSubnets" => JsonSerializer.SerializeToNode(new ClientSubnet(), PolicyJson.Default.ClientSubnet),
         "quietHours" => JsonSerializer.SerializeToNode(new QuietWindow(), PolicyJson.Default.QuietWindow),
         _ => null,
     };
@@ -151,6 +162,8 @@ public static class PolicyDocument
         "$.learning" => Words<LearningMode>(),
         "$.splits" => Words<SplitMode>(),
         "$.scaling.mode" => Words<ScalingMode>(),
+        not null when path.StartsWith("$.topology.leaderZones", StringComparison.Ordinal) =>
+            "; use groups of zones in order of preference, such as [[\"a\", \"b\"], [\"c\"]]",
         not null when path.EndsWith(".excess", StringComparison.Ordinal) => Words<ExcessMode>(),
         _ => "",
     };

@@ -32,6 +32,9 @@ public static class PolicySpelling
                 JsonArray list when PolicyDocument.ItemDefault(name) is JsonObject item =>
                     new JsonArray([.. list.Select((one, i) =>
                         one is JsonObject part ? Spelled(part, item, $"{path}.{name}[{i}]") : one?.DeepClone())]),
+                // A zone by itself is a group of one.
+                JsonArray groups when name == "leaderZones" => new JsonArray([.. groups.Select(
+                    group => group is JsonValue ? new JsonArray(group.DeepClone()) : group?.DeepClone())]),
                 JsonValue number when known[name]?.GetValueKind() == JsonValueKind.Number =>
                     Number(number, $"{path}.{name}"),
                 // At the top all texts are words of ours; below, some are names that people chose.

@@ -2,7 +2,8 @@ namespace ShardStore.Balancer;
 
 /// <summary>The moves that have ended, asked by shard: is it still resting, would this undo the last one? Failed moves
 /// count too, or a move that cannot succeed would be tried for ever. Moves that maintain the placement start no
-/// cool-down, so they never stand in the way of relieving a node; after a failure they back off instead.</summary>
+/// cool-down, so they never stand in the way of relieving a node; after a failure they back off instead. Only a move
+/// for distance also waits for the previous one of its kind.</summary>
 internal sealed class MoveHistory
 {
     /// <summary>The wait after a failure doubles with each further one, between these bounds.</summary>
@@ -10,6 +11,7 @@ internal sealed class MoveHistory
     private const double RetrySecondsMax = 60;
 
     private readonly Dictionary<int, List<FinishedMove>> _byShard = [];
+    private readonly Dictionary<int, List<FinishedMove>> _forDistance = [];
     private readonly Dictionary<int, (int Count, long LastMs)> _failures = [];
     private readonly HashSet<int> _failedTargets = [];
     private readonly long[] _lastLeftMs;
@@ -36,10 +38,12 @@ internal sealed class MoveHistory
                 continue;
             if (!move.Succeeded && move.Cause?.IsForLoad() == false)
                 NoteFailure(move, shard, state);
-            if (move.Cause?.IsForPlacement() == true)
+            var isForDistance = move is { Cause: MoveCause.Distance, Succeeded: true };
+            if (move.Cause?.IsForPlacement() == true && !isForDistance)
                 continue;
-            if (!_byShard.TryGetValue(shard, out var list))
-                _byShard[shard] = list = [];
+            var moves = isForDistance ? _forDistance : _byShard;
+            if (!moves.TryGetValue(shard, out var list))
+                moves[shard] = list = [];
             list.Add(move);
         }
     }
@@ -47,29 +51,19 @@ internal sealed class MoveHistory
     /// <summary>Whether the shard has moved at all.</summary>
     public bool Knows(int shard) => _byShard.ContainsKey(shard);
 
-    public bool IsCoolingDown(int shard)
-    {
-        if (!_byShard.TryGetValue(shard, out var moves))
-            return false;
-        foreach (var move in moves)
-        {
-            if (IsWithin(move.EndedMs, Cooldown(move)))
-                return true;
-        }
-        return false;
-    }
+    public bool IsCoolingDown(int shard) => IsCoolingDown(_byShard, shard);
 
-    public bool WouldReverse(int shard, NodeId from, NodeId to)
+    public bool WouldReverse(int shard, NodeId from, NodeId to) => WouldReverse(_byShard, shard, from, to);
+
+    /// <summary>What a transfer for distance, or to a preferred zone, still has to wait for.</summary>
+    public RejectionReason Wait(int shard, NodeId from, NodeId to, MoveCause cause)
     {
-        if (!_byShard.TryGetValue(shard, out var moves))
-            return false;
-        foreach (var move in moves)
-        {
-            var restSeconds = Math.Max(_limits.CooldownSeconds, Cooldown(move) * _limits.ReversalCooldowns);
-            if (move.From == to && move.To == from && IsWithin(move.EndedMs, restSeconds))
-                return true;
-        }
-        return false;
+        var isForDistance = cause == MoveCause.Distance;
+        return IsCoolingDown(shard) || (isForDistance && IsCoolingDown(_forDistance, shard))
+            ? RejectionReason.CoolingDown
+            : WouldReverse(shard, from, to) || (isForDistance && WouldReverse(_forDistance, shard, from, to))
+                ? RejectionReason.WouldReverse
+                : RejectionReason.None;
     }
 
     /// <summary>Whether the node's measured load may still hold what has just left it.</summary>
@@ -85,6 +79,31 @@ internal sealed class MoveHistory
 
     /// <summary>Whether such a move to the node has just failed, so that the next one probably would too.</summary>
     public bool HasJustFailed(int target) => _failedTargets.Contains(target);
+
+    private bool IsCoolingDown(Dictionary<int, List<FinishedMove>> history, int shard)
+    {
+        if (!history.TryGetValue(shard, out var moves))
+            return false;
+        foreach (var move in moves)
+        {
+            if (IsWithin(move.EndedMs, Cooldown(move)))
+                return true;
+        }
+        return false;
+    }
+
+    private bool WouldReverse(Dictionary<int, List<FinishedMove>> history, int shard, NodeId from, NodeId to)
+    {
+        if (!history.TryGetValue(shard, out var moves))
+            return false;
+        foreach (var move in moves)
+        {
+            var restSeconds = Math.Max(_limits.CooldownSeconds, Cooldown(move) * _limits.ReversalCooldowns);
+            if (move.From == to && move.To == from && IsWithin(move.EndedMs, restSeconds))
+                return true;
+        }
+        return false;
+    }
 
     private void NoteFailure(FinishedMove move, int shard, PlanState state)
     {

@@ -26,6 +26,13 @@ internal readonly struct PlacementCheck
     /// <summary>A slow destination is better than none for these moves.</summary>
     private bool IsRequired => _cause is MoveCause.Repair or MoveCause.ReplicaCount || _cause?.IsOrder() == true;
 
+    /// <summary>Whether the move serves a goal that counts for less than distance and the preferred zones.</summary>
+    private bool IsMinor =>
+        _cause is MoveCause.NearClients or MoveCause.UsedTogether || _cause?.IsForEvenness() == true;
+
+    private bool MayLeaveLeaderZones =>
+        _cause is null ? _round.Policy.Topology.OverloadOverridesLeaderZones : !IsMinor;
+
     public RejectionReason Of(int target)
     {
         var reason = CheckSafety(target);
@@ -37,12 +44,16 @@ internal readonly struct PlacementCheck
     public RejectionReason CheckSafety(int target)
     {
         var state = _round.State;
+        if (!state.Zones.MayHoldReplicas(state.Traits.Zone(target)))
+            return RejectionReason.OutsideReplicaRegions;
         if (!state.Traits.IsUsable(target))
             return RejectionReason.TargetNotActive;
         if (state.Traits.HasSlowDisk(target) && !IsRequired)
             return RejectionReason.TargetDiskSlow;
+        if (state.LeavesLeaderZones(_move with { To = target }) && !MayLeaveLeaderZones)
+            return RejectionReason.OutsideLeaderZones;
         if (_move.Kind == MoveKind.LeaderTransfer)
-            return IsVoter(target) ? RejectionReason.None : RejectionReason.TargetIsNoVoter;
+            return IsVoter(target) ? CheckDistance(target) : RejectionReason.TargetIsNoVoter;
         if (state.Holds(target, _move.Shard))
             return RejectionReason.TargetHoldsReplica;
         if (!_mayMove)
@@ -64,6 +75,11 @@ internal readonly struct PlacementCheck
         return double.IsInfinity(TransferCosts.Of(_round, _move with { To = target }).Seconds)
             ? RejectionReason.LinkTooSlow : RejectionReason.None;
     }
+
+    private RejectionReason CheckDistance(int target) =>
+        IsMinor && _round.State.Distance?.WouldStray(_move with { To = target }) == true
+            ? RejectionReason.TooDistant
+            : RejectionReason.None;
 
     private bool WouldReverse(int target)
     {

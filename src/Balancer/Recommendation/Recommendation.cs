@@ -18,7 +18,7 @@ public enum MoveCause : byte
     Repair = 4,
     /// <summary>The shard has more or fewer replicas than the cluster's replica count.</summary>
     ReplicaCount = 5,
-    /// <summary>The shard's replicas can be spread over more zones.</summary>
+    /// <summary>The shard's replicas can be spread better over the regions and zones that may hold them.</summary>
     ZoneSpread = 6,
     /// <summary>The source is in maintenance and hands over its leaderships.</summary>
     Maintenance = 7,
@@ -34,6 +34,10 @@ public enum MoveCause : byte
     NearClients = 12,
     /// <summary>The source syncs its log much more slowly than the other nodes.</summary>
     SlowDisk = 13,
+    /// <summary>A leader in the target's zone saves delay or traffic.</summary>
+    Distance = 14,
+    /// <summary>The policy prefers the target's zone for leaders.</summary>
+    PreferredZone = 15,
 }
 
 public static class MoveCauses
@@ -45,7 +49,9 @@ public static class MoveCauses
     public static bool IsForLoad(this MoveCause cause) => cause is MoveCause.ForecastOverload or MoveCause.Overload;
 
     /// <summary>Whether the move is meant to make the placement uneven; see <see cref="DeliberateMove"/>.</summary>
-    public static bool IsDeliberate(this MoveCause cause) => cause.IsForLoad() || cause == MoveCause.NearClients;
+    public static bool IsDeliberate(this MoveCause cause) => cause.IsForLoad() || cause.FollowsClients();
+
+    public static bool FollowsClients(this MoveCause cause) => cause is MoveCause.NearClients or MoveCause.Distance;
 
     /// <summary>Whether the move maintains the placement. Releases before 1.2.0 do not know these causes.</summary>
     public static bool IsForPlacement(this MoveCause cause) => cause >= MoveCause.Repair;

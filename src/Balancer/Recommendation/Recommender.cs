@@ -3,7 +3,8 @@ namespace ShardStore.Balancer;
 /// <summary>One round: take the node with the most harm to come, find the action that is worth most, count it as done,
 /// and go on until none is worth its cost. Leaderships come first, those of now and then those of later: bytes are only
 /// sent against what they leave. The objective's terms are taken in the order of their weight, so that the heavier ones
-/// get the moves that the limits allow: live replicas, zones, drains, overload, affinity, evenness.</summary>
+/// get the moves that the limits allow: live replicas, zones, drains, overload, distance, affinity, evenness.
+/// </summary>
 internal sealed class Recommender(Round round)
 {
     /// <summary>Searches of one kind in a round, however many nodes cannot be helped.</summary>
@@ -43,6 +44,7 @@ internal sealed class Recommender(Round round)
         Relieve(MoveKind.ReplicaMove, (0, int.MaxValue), IsEndangered);
         if (maintains)
         {
+            TakeAll(new DistanceSearch(round).LeaderTransfers());
             var affinity = new AffinitySearch(round);
             TakeAll(affinity.LeaderTransfers());
             var evening = new EvennessSearch(round, affinity);

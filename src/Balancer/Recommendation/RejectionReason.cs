@@ -18,6 +18,8 @@ public enum RejectionReason : byte
     /// <summary>Every usable node holds the shard already.</summary>
     NoFreeNode = 18,
     TargetDiskSlow = 19,
+    OutsideLeaderZones = 20,
+    OutsideReplicaRegions = 21,
 
     // Not now.
     CoolingDown = 30,
@@ -41,6 +43,8 @@ public enum RejectionReason : byte
     NoGain = 54,
     /// <summary>Allowed, but another move does more.</summary>
     LessUseful = 56,
+    /// <summary>Evening out would take the leader away from its clients or its majority.</summary>
+    TooDistant = 57,
 
     // Only in what earlier releases have put on record.
     TargetIsSource = 33,

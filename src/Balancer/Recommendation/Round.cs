@@ -12,7 +12,6 @@ internal sealed class Round
     private readonly HashSet<int> _pinned;
     private readonly HashSet<ShardId> _vetoed;
     private readonly int[] _replicaMovesOf;
-    private readonly Dictionary<(string, string), ZoneLink> _links = [];
     private readonly Dictionary<(MoveCandidate Away, int Back), bool> _kept = [];
     private readonly HashSet<int> _keptShards = [];
     private int _leaderTransfers;
@@ -30,8 +29,6 @@ internal sealed class Round
         Room = new DiskRoom(State.Nodes, Policy.Limits.TargetFillMax);
         Outlooks = new OutlookReport(State, Policy.Triggers, nowMs);
         Refusals = isExplained ? new RefusalLog(State) : null;
-        foreach (var link in snapshot.Links)
-            _links[(link.From, link.To)] = link;
         foreach (var kept in snapshot.Kept)
             Keep(kept);
         foreach (var running in snapshot.InFlight.Sort((a, b) => a.Shard.CompareTo(b.Shard)))
@@ -114,9 +111,6 @@ internal sealed class Round
         : _isQuiet && move.Kind.CopiesData() && cause != MoveCause.Repair ? RejectionReason.QuietHours
         : History.IsBackingOff(move.Shard) ? RejectionReason.RetryingLater
         : Limit(move.From, move.Kind);
-
-    public ZoneLink? Link(MoveCandidate move) => _links.Count > 0 && move.To != PlanState.NoNode
-        && _links.TryGetValue((State.Nodes[move.From].Zone, State.Nodes[move.To].Zone), out var link) ? link : null;
 
     /// <summary>Counts an action as done from its start on. One that starts later holds no place among the running
     /// ones yet.</summary>

@@ -65,9 +65,9 @@ internal static class RowBuilder
             Alternatives = round.Refusals?.Alternatives(move) ?? [],
             PolicyVersion = round.Policy.Version,
             Strategy = round.Policy.Mode == BalancerMode.Reactive ? "reactive" : "predictive",
-            Explanation = isForLoad
+            Explanation = (isForLoad
                 ? Explanations.ForOverload(round, action, before, after)
-                : PlacementExplanations.Of(state, action),
+                : PlacementExplanations.Of(state, action)) + DistanceExplanations.Of(round, action),
         };
         return row with { Urgency = UrgencyScore.Of(round, row, action.Slower, slowest) };
     }

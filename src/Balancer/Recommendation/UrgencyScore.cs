@@ -53,6 +53,8 @@ internal static class UrgencyScore
         MoveCause.ReplicaCount => row.Kind == MoveKind.AddReplica ? 70 : 30,
         MoveCause.SlowDisk => 60,
         MoveCause.ZoneSpread => 55,
+        MoveCause.PreferredZone => 35,
+        MoveCause.Distance => 30,
         MoveCause.NearClients or MoveCause.UsedTogether => 25,
         MoveCause.EvenLeaders => 20,
         MoveCause.EvenReplicas => 15,

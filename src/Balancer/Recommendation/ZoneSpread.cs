@@ -1,25 +1,18 @@
 namespace ShardStore.Balancer;
 
-/// <summary>A move may not leave a shard spread worse over the zones than it is. It need not improve the spread: that
-/// is the work of <see cref="ReplicaSearch"/>, and this rule only guards.</summary>
+/// <summary>A move may not leave a shard spread worse over the regions and zones than it is. It need not improve the
+/// spread: that is the work of <see cref="ReplicaSearch"/>, and this rule only guards.</summary>
 internal static class ZoneSpread
 {
-    /// <summary>Where there are more replicas than zones, a drain may crowd a zone as long as it leaves none empty.
-    /// </summary>
+    /// <summary>A drain may crowd a zone or a region, as long as the shard stays in as many zones.</summary>
     public static bool IsKept(PlanState state, MoveCandidate move, bool isDrain)
     {
         // Most often all zones are one; then nothing can be lost.
         var (from, to) = (state.Traits.Zone(move.From), state.Traits.Zone(move.To));
         if (from == to)
             return true;
-        var (othersAtFrom, othersAtTo) = (0, 0);
-        foreach (var (node, _) in state.Replicas(move.Shard))
-        {
-            if (node == move.From)
-                continue;
-            othersAtFrom += state.Traits.Zone(node) == from ? 1 : 0;
-            othersAtTo += state.Traits.Zone(node) == to ? 1 : 0;
-        }
-        return othersAtTo <= othersAtFrom || (isDrain && othersAtFrom > 0);
+        var before = state.Rules.CrowdingOf(move.Shard, from, move.From, countsAll: true);
+        var after = state.Rules.CrowdingOf(move.Shard, to, move.From, countsAll: true);
+        return !after.IsWorseThan(before) || (isDrain && (before.InZone > 0 || after.InZone == 0));
     }
 }

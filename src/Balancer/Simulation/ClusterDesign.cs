@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace ShardStore.Balancer.Simulation;
 
 /// <summary>The cluster that demand meets: what nodes can, what an op of each shard truly costs, and where shards lie
@@ -29,6 +31,12 @@ public sealed record ClusterDesign
     /// <summary>Of each node; empty: all are in one without a name.</summary>
     public string[] Zones { get; init; } = [];
 
+    /// <summary>The region of each node. If it is empty, all are in one without a name.</summary>
+    public string[] Regions { get; init; } = [];
+
+    /// <summary>If there are none, distance is neither simulated nor scored.</summary>
+    public ImmutableArray<ZoneLink> Links { get; init; } = [];
+
     public required ShardTraits[] Shards { get; init; }
 
     /// <summary>Nodes of each shard's replicas, the leader first.</summary>
@@ -45,6 +53,8 @@ public sealed record ClusterDesign
     public double LinkBytesPerSecond { get; init; } = 125e6;
 
     public int Nodes => CapacityCores.Length;
+
+    public string RegionOf(int node) => Regions.Length > 0 ? Regions[node] : "";
 
     public double SpeedOf(int node) => Speeds.Length > 0 ? Speeds[node] : 1;
 }

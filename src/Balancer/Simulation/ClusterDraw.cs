@@ -31,7 +31,7 @@ public static class ClusterDraw
 
     private const double TransactionShare = 0.02;
 
-    private static readonly CostModel s_entryCosts =
+    internal static readonly CostModel EntryCosts =
         new() { ForwardCpuSeconds = 28e-6, FollowerReadCpuSeconds = 32e-6, TransactionCpuSeconds = 100e-6 };
 
     private enum Trait
@@ -79,7 +79,7 @@ public static class ClusterDraw
                 : [.. Enumerable.Range(0, rules.Nodes).Select(node => $"z{Zone(rules, node)}")],
             Speeds = rules.FirstSpeed == 1 ? [] : [rules.FirstSpeed, .. Enumerable.Repeat(1.0, rules.Nodes - 1)],
             Entry = rules.FirstEntryShare == 0 ? null
-                : new SimulatedEntry([rules.FirstEntryShare, .. new double[rules.Nodes - 1]], s_entryCosts)
+                : new SimulatedEntry([rules.FirstEntryShare, .. new double[rules.Nodes - 1]], EntryCosts)
                 {
                     TransactionShare = TransactionShare,
                 },

@@ -76,6 +76,7 @@ internal sealed class ClusterGauge(ClusterDesign design, SimulatedPlacement plac
         Id = new NodeId(node + 1),
         CapacityCores = design.CapacityCores[node],
         Zone = design.Zones.Length > 0 ? design.Zones[node] : "",
+        Region = design.RegionOf(node),
         State = placement.State(node),
         IsLeaving = placement.IsLeaving(node),
         SilentSeconds = placement.SilentSeconds(node),

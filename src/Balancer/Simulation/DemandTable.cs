@@ -80,6 +80,10 @@ public sealed class DemandTable
 
     public DemandTable With(ShardChanges? changes) => Copy(_factor, TicksPerStep, changes);
 
+    /// <summary>The same demand, times a factor for the start of each step.</summary>
+    internal DemandTable Times(Func<int, double> factorAt) => Copy(_factor, TicksPerStep, Changes, Array.ConvertAll(
+        _points, row => row.Select((point, step) => (float)(point * factorAt(step))).ToArray()));
+
     /// <summary>Demand at the start of a step, on the line. Unit: ops/s.</summary>
     internal double Point(int shard, int step) => Scale(_points[shard][step]);
 
@@ -145,8 +149,8 @@ public sealed class DemandTable
         return (sum / (ScoredSteps + 1), max);
     }
 
-    private DemandTable Copy(double factor, int ticksPerStep, ShardChanges? changes) => new(
-        Name, _points, HistorySteps, StepSeconds, factor)
+    private DemandTable Copy(double factor, int ticksPerStep, ShardChanges? changes, float[][]? points = null) => new(
+        Name, points ?? _points, HistorySteps, StepSeconds, factor)
     {
         SeasonSteps = SeasonSteps,
         FirstStep = FirstStep,

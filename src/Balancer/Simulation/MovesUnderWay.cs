@@ -25,6 +25,9 @@ internal sealed class MovesUnderWay(ClusterDesign design, BalancingPolicy policy
     /// <summary>Raised for every move as it starts.</summary>
     public event Action<Recommendation>? Started;
 
+    /// <summary>Null if all links are alike.</summary>
+    public SimulatedNetwork? Network { get; init; }
+
     public double BytesMoved { get; private set; }
 
     public int ReplicaMoves { get; private set; }
@@ -60,6 +63,8 @@ internal sealed class MovesUnderWay(ClusterDesign design, BalancingPolicy policy
         _running.Add(new Transfer
         {
             Move = new MoveInFlight(row.Shard, row.From, row.To, row.Kind, nowMs) { Cause = row.Cause },
+            LinkRate = (isReplica ? Network?.StartCopy(row.Shard.Value - 1, row.To.Value - 1) : null)
+                ?? double.PositiveInfinity,
             BytesLeft = isReplica ? traits.SizeBytes : 0,
             WriteRate = isReplica ? opsPerSecond * (1 - traits.ReadShare) * ShardTraits.BytesPerOp : 0,
             StagesLeftSeconds = isReplica ? ReplicaStagesSeconds : LeaderTransferSeconds,
@@ -106,7 +111,8 @@ internal sealed class MovesUnderWay(ClusterDesign design, BalancingPolicy policy
         _running.RemoveAll(transfer => transfer.EndMs <= untilMs);
         var forgetMs = untilMs - (long)(1000 * policy.Limits.ReversalCooldowns
             * Math.Max(policy.Limits.CooldownSeconds, policy.Limits.LeaderCooldownSeconds));
-        _finished.RemoveAll(move => move.EndedMs < forgetMs);
+        var lastForDistance = _finished.FindLast(move => move.Cause == MoveCause.Distance);
+        _finished.RemoveAll(move => move.EndedMs < forgetMs && move != lastForDistance);
     }
 
     /// <summary>Nothing goes to or comes from a node that is gone.</summary>
@@ -131,7 +137,7 @@ internal sealed class MovesUnderWay(ClusterDesign design, BalancingPolicy policy
         if (transfer.BytesLeft > 0)
         {
             var share = design.LinkBytesPerSecond / Math.Max(_transfersOf[from], _transfersOf[to]);
-            var rate = Math.Min(policy.Limits.BytesPerSecondMax, share);
+            var rate = Math.Min(policy.Limits.BytesPerSecondMax, Math.Min(share, transfer.LinkRate));
             var headway = Math.Max(rate - transfer.WriteRate, HeadwayMin * rate);
             sending = Math.Min(seconds, transfer.BytesLeft / headway);
             transfer.BytesLeft = sending < seconds ? 0 : transfer.BytesLeft - (headway * seconds);
@@ -183,6 +189,7 @@ internal sealed class MovesUnderWay(ClusterDesign design, BalancingPolicy policy
     {
         public required MoveInFlight Move { get; init; }
         public required double BytesLeft { get; set; }
+        public required double LinkRate { get; init; }
         public required double WriteRate { get; init; }
         public required double StagesLeftSeconds { get; set; }
 

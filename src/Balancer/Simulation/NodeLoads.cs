@@ -45,13 +45,13 @@ internal sealed class NodeLoads(ClusterDesign design)
     {
         var traits = placement.Traits(shard);
         var (all, cores) = (traits.Demand(ops), ops * traits.LeaderCoresPerOp);
-        if (design.Entry is not { } entry || ops <= 0)
+        if (design.Entry is null || ops <= 0)
             return (all, cores);
         var share = 0.0;
         foreach (var replica in placement.Replicas(shard))
         {
             var node = replica.Node.Value - 1;
-            share += node != placement.Leader(shard) && placement.IsUp(node) ? entry.Shares[node] : 0;
+            share += node != placement.Leader(shard) && placement.IsUp(node) ? placement.EntryShares[node] : 0;
         }
         var demand = all with { FollowerReadShare = share };
         return (demand, cores * CostModel.Prior.LeaderCores(demand) / CostModel.Prior.LeaderCores(all));
@@ -116,7 +116,7 @@ internal sealed class NodeLoads(ClusterDesign design)
     {
         for (var node = 0; node < Entries.Length; node++)
         {
-            if (entry.Shares[node] is not (> 0 and var share) || !placement.IsUp(node))
+            if (placement.EntryShares[node] is not (> 0 and var share) || !placement.IsUp(node))
             {
                 continue;
             }

@@ -9,4 +9,18 @@ public sealed record SimulatedEntry(double[] Shares, CostModel Costs)
 {
     /// <summary>The part of the requests that the entry node coordinates across shards.</summary>
     public double TransactionShare { get; init; }
+
+    /// <summary>For clients that move during the day: the requests that enter at each node, in place of each shard.
+    /// They are forecast as on a real cluster, and replace <see cref="Shares"/>.</summary>
+    public DemandTable? Rates { get; init; }
+
+    internal double[] SharesAt(TickDemand tick)
+    {
+        if (Rates is null)
+            return Shares;
+        var table = Rates.WithTicksOf(tick.Seconds);
+        double[] rates = [.. Enumerable.Range(0, table.Shards).Select(node => table.Ops(node, tick.Tick))];
+        var total = rates.Sum();
+        return Array.ConvertAll(rates, rate => total > 0 ? rate / total : 0);
+    }
 }

@@ -20,6 +20,7 @@ internal sealed class SimulatedPlacement
     public SimulatedPlacement(ClusterDesign design)
     {
         _traits = [.. design.Shards];
+        EntryShares = design.Entry is { Rates: not null } ? new double[design.Nodes] : design.Entry?.Shares ?? [];
         _replicas = [.. design.Placement.Select(nodes => ImmutableArray.Create(Array.ConvertAll(nodes, Replica)))];
         _leader = [.. design.Placement.Select(nodes => nodes[0])];
         _states = new NodeState[design.Nodes];
@@ -33,6 +34,9 @@ internal sealed class SimulatedPlacement
             _held[node]++;
         }
     }
+
+    /// <summary>The part of the requests that enters at each node now; see <see cref="SimulatedEntry"/>.</summary>
+    public double[] EntryShares { get; set; }
 
     public bool AnyLeaving { get; private set; }
 

@@ -40,6 +40,19 @@ public sealed record SimulationScore
     /// <see cref="Learning.ObjectiveParts.SlowMs"/>. Unlike a percentile it can be added up.</summary>
     public required double SlowSeconds { get; init; }
 
+    /// <summary>The mean time that a request spent on the network. This and the next three are 0 for a cluster without
+    /// <see cref="ClusterDesign.Links"/>.</summary>
+    public double DelayMs { get; init; }
+
+    /// <summary>The time on the network that one write in 100 exceeded.</summary>
+    public double WriteDelayMs99 { get; init; }
+
+    /// <summary>All delay, in the points of the objective.</summary>
+    public double DelayPoints { get; init; }
+
+    /// <summary>For forwarding, replication and copies, at the policy's prices.</summary>
+    public double TrafficCharges { get; init; }
+
     /// <summary>All of it in points under the policy's weights, as <see cref="Learning.ObjectiveParts"/> counts them.
     /// </summary>
     public double Objective { get; init; }

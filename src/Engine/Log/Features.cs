@@ -73,6 +73,10 @@ public static class Features
         CommandLevel.Release14,
         "The balancer accounts for forwarded requests, maxmemory, evictions, disk reads and slow disks.");
 
+    public static Feature Distance { get; } = new(
+        CommandLevel.Release14,
+        "Leaders follow the zones of their clients and of the policy, and a move copies from the nearest replica.");
+
     public static Feature NodeReplacement { get; } = new(
         CommandLevel.Release14, "A node that has lost its data can rejoin under its name and replace itself.");
 

@@ -150,7 +150,8 @@ internal sealed class BalancingLoop(MetadataAccess cluster, ControllerSeams part
     private void AskNodes(MetaView view, ControllerRound round)
     {
         JointUseQuery.Ask(cluster.Questions, view.Map, uses => parts.Balancer.JointUses = uses);
-        EntryNodeQuery.Ask(cluster.Questions, view.Map, entries => parts.Balancer.EntryNodes = entries);
+        var subnets = round.Snapshot.Policy.Topology.ClientSubnets;
+        EntryNodeQuery.Ask(cluster.Questions, view.Map, subnets, entries => parts.Balancer.EntryNodes = entries);
         var slots = new SlotLoadQuery(cluster.Meta, cluster.Questions);
         foreach (var range in ShardLayouts.ToMeasure(round.Snapshot))
             slots.BySlot(range, loads => parts.Balancer.Layouts.Note(range, loads));

@@ -32,7 +32,9 @@ internal sealed class ClientFront(NodeCore core, ILogger logger)
         server.Questions.Connect(core.Metadata);
         server.Admission.Connect(core.Metadata);
         JointUseQuery.Serve(core.Questions, () => core.Transactions.JointUses.Read(core.Hosts.First.NowMicros));
-        EntryNodeQuery.Serve(core.Questions, () => server.Entries.Take(server.NowMicros));
+        EntryNodeQuery.Serve(
+            core.Questions, () => server.Entries.Take(server.NowMicros),
+            subnets => server.Subnets.Take(subnets, server.NowMicros));
         core.Hosts.First.Ticked += _ => server.Tick();
         return server;
     }

@@ -17,8 +17,8 @@ public sealed class Handover(ReplicaHost host, MetaLink meta, LeaderTally tally)
     public bool IsPossible(ReplicaGroup group) =>
         group.Raft.Role == RaftRole.Leader && Successors(group, s_any).Any();
 
-    /// <summary>Before a stop: gives every leadership to an up-to-date follower, on the node that leads the fewest
-    /// shards. Returns how many.</summary>
+    /// <summary>Before a stop: gives every leadership to an up-to-date follower in the most preferred zone, on the
+    /// node that leads the fewest shards. Returns how many.</summary>
     public int GiveAll() => GiveAll(s_any);
 
     /// <summary>The same, to those that <paramref name="mayTake"/> them.</summary>
@@ -54,7 +54,9 @@ public sealed class Handover(ReplicaHost host, MetaLink meta, LeaderTally tally)
         var nowMs = host.Clock.WallMs;
         var staying = Array.FindAll(near, replica => meta.Record.Nodes.GetValueOrDefault(ReplicaHost.NodeOf(replica))
             is not { } node || !(node.Draining || node.IsInMaintenance(nowMs)));
-        return tally.Assign(shard, staying.Length > 0 ? staying : near, meta.Record.Shards);
+        var preferred = (staying.Length > 0 ? staying : near)
+            .GroupBy(replica => meta.Record.Places.LeaderRank(ReplicaHost.NodeOf(replica))).MinBy(rank => rank.Key)!;
+        return tally.Assign(shard, [.. preferred], meta.Record.Shards);
     }
 
     private void Give(ReplicaGroup group, ReplicaId successor)

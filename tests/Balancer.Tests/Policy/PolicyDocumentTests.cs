@@ -67,7 +67,7 @@ public class PolicyDocumentTests
     {
         PolicyChecks.Check(BalancingPolicy.Default);
         var numbers = new[] { typeof(ObjectiveWeights), typeof(TriggerRules), typeof(MoveLimits), typeof(AgentRules) }
-            .Append(typeof(ScalingRules))
+            .Append(typeof(ScalingRules)).Append(typeof(TrafficPrices))
             .Sum(type => type.GetProperties().Count(property => property.CanWrite && !property.PropertyType.IsEnum));
         Assert.Equal(numbers, PolicyChecks.Numbers.Count + PolicyChecks.Retired.Count);
     }

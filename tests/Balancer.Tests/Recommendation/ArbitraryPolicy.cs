@@ -31,7 +31,8 @@ internal static class ArbitraryPolicy
         {
             var (path, value) = (range.Path.Split('.'), double.Lerp(range.Min, range.Max, Math.Pow(draw.Share(), 2)));
             var isWhole = range.Unit is "samples" or "moves" or "transfers" or "rows" or "nodes";
-            (document[path[1]] ??= new JsonObject())[path[2]] = isWhole ? Math.Round(value) : value;
+            var section = path[1..^1].Aggregate(document, (parent, name) => parent[name] ??= new JsonObject());
+            section[path[^1]] = isWhole ? Math.Round(value) : value;
         }
         try
         {

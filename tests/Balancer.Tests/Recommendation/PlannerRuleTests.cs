@@ -57,12 +57,13 @@ public class PlannerRuleTests
         }
         // A holder is not even looked at as a target, one is given to alternatives of a row only, and the rest is only
         // read from records. PlacementPlannerTests and EvennessTests have the rules that only placement moves meet,
-        // and SlowDiskTests the one for slow disks.
+        // SlowDiskTests the one for slow disks, and DistanceTests and TopologyPolicyTests those for zones.
         var silent = Enum.GetValues<RejectionReason>().Except(
         [
             RejectionReason.None, RejectionReason.TargetHoldsReplica, RejectionReason.LessUseful,
             RejectionReason.TargetIsSource, RejectionReason.OneShardIsTheLoad, RejectionReason.BelowFloor,
             RejectionReason.GapTooSmall, RejectionReason.BelowUrgency, RejectionReason.TargetDiskSlow,
+            RejectionReason.OutsideLeaderZones, RejectionReason.OutsideReplicaRegions, RejectionReason.TooDistant,
         ]).Where(reason => !reason.IsOfRelease12()).Except(spoken);
         Assert.Empty(silent);
     }

@@ -63,8 +63,11 @@ internal static class RuleChecks
         if (after < before)
             yield return RejectionReason.ZoneSpreadLost;
         var limit = snapshot.Policy.Limits.BytesPerSecondMax;
-        var measured = snapshot.Links
-            .Where(link => link.From == Node(snapshot, row.From).Zone && link.To == Node(snapshot, row.To).Zone)
+        var zone = Node(snapshot, row.To).Zone;
+        var source = shard.Leader.IsNone || voters.Except(lost).Any(node => Node(snapshot, node).Zone == zone)
+            ? zone
+            : Node(snapshot, shard.Leader).Zone;
+        var measured = snapshot.Links.Where(link => link.From == source && link.To == zone)
             .Select(link => link.BytesPerSecond).FirstOrDefault(rate => rate > 0, limit);
         var share = shard.Demand.OpsPerSecond > 0 ? shard.Demand.WritesPerSecond / shard.Demand.OpsPerSecond : 0;
         if (share * shard.Demand.BytesPerSecond >= Math.Min(limit, measured))

@@ -28,6 +28,12 @@ public sealed class Scenario
 
     internal ClusterRules Change(ClusterRules rules) => _change(rules);
 
+    /// <summary>Changes the drawn demand before the cluster is sized for it.</summary>
+    internal Func<DemandTable, DemandTable>? Reshape { get; init; }
+
+    /// <summary>Adds the links between the zones, and the places of the clients.</summary>
+    internal Func<ClusterDesign, DemandTable, ClusterDesign>? Network { get; init; }
+
     /// <summary>Steps that a run of that size takes.</summary>
     public static int Rounds(ScenarioSize size) => (size.Days * ScenarioDemand.DaySteps)
         + ShardForecasts.RunInRounds(size.Shards, ScenarioDemand.HistoryDays * ScenarioDemand.DaySteps);
@@ -40,8 +46,9 @@ public sealed class Scenario
     {
         var changed = Change(rules);
         var raw = new ScenarioDemand(_shape, size.Shards, size.Days, (ulong)seed).Build(Name);
-        var demand = ClusterDraw.Scale(raw, changed);
+        var demand = ClusterDraw.Scale(Reshape?.Invoke(raw) ?? raw, changed);
         var design = ClusterDraw.Of(demand, changed, (ulong)seed);
+        design = Network?.Invoke(design, demand) ?? design;
         if (Changes is not null)
         {
             (design, var changes) = Changes(design, demand);

@@ -94,6 +94,14 @@ public static class ScenarioCatalog
         new("one-entry", "all clients use the standalone port of one node, which cannot forward their daily peak",
             s_day with { Phases = 1, Swing = 0.5 },
             rules => rules with { FirstEntryShare = 1, PeakLoad = Math.Clamp(1.8 / rules.Nodes, 0.05, 0.6) }),
+        new("distant-zone", "a lightly loaded cluster has its clients in one of three zones, and another is 80 ms away",
+            s_flat, DistantZones.Rules) { Network = DistantZones.LocalClients },
+        new("two-regions", "the clients of a lightly loaded cluster work in two zones by turns, 80 ms apart",
+            s_flat, DistantZones.Rules)
+        {
+            Reshape = DistantZones.WithWorkingDays,
+            Network = DistantZones.TwoWorkingDays,
+        },
         new("drain", "a node is drained at 8:00", s_day,
             events: start => [new ClusterEvent(start + (8 * HourSteps), ClusterEventKind.Drain, 1)]),
         new("failure", "a node fails at 10:00 and returns four hours later", s_day,

@@ -184,6 +184,7 @@ public sealed class BalancerService(
                 Entry = entries?.GetValueOrDefault(shard.Id.Value) ?? default,
                 Tenants = _tenantRound.Mixes.GetValueOrDefault(shard.Id.Value, TenantMix.None),
             })],
+            KnowsClientZones = entries is not null && Features.Distance.IsEnabledAt(view.Level),
             JointUses = JointUses,
             Resharding = [.. (view.Reshards.Active?.Shards ?? []).Select(id => new ShardId(id))],
             VetoedShards = RecommendationKeeper.VetoedShards(view, unixMs),

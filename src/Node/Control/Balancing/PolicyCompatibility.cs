@@ -15,6 +15,7 @@ public static class PolicyCompatibility
     {
         if (!Features.LoadDetails.IsEnabledAt(level))
             json = WithoutDataGrowth(json);
+        json = Features.Distance.IsEnabledAt(level) ? json : WithoutTopology(json);
         if (Features.Tenants.IsEnabledAt(level))
             return json;
         json = WithoutTenants(json);
@@ -49,6 +50,16 @@ public static class PolicyCompatibility
             isChanged |= profile.Remove(name);
         }
         return isChanged ? document.ToJsonString() : json;
+    }
+
+    private static string WithoutTopology(string json)
+    {
+        var document = PolicyDocument.ReadObject(json);
+        if (!document.Remove("topology"))
+            return json;
+        return PolicyDocument.Parse(json).Topology == TopologyRules.Default
+            ? document.ToJsonString()
+            : throw new PolicyException("$.topology", CommandLevel.Requirement(Features.Distance.Level));
     }
 
     private static string WithoutTenants(string json)

@@ -61,8 +61,9 @@ internal sealed record ScaleRequest(long Operation, string Action, int Nodes, IR
         var (operation, members) = (view.Scaling.Operation!, view.Nodes.Length);
         var isOut = operation.Stage == ScaleStage.Starting;
         var zones = view.Nodes.Select(node => node.Zone).ToList();
+        var weights = new ZoneWeights(view);
         while (isOut && zones.Count < operation.Nodes)
-            zones.Add(zones.CountBy(zone => zone).MinBy(zone => zone.Value).Key);
+            zones.Add(zones.CountBy(zone => zone).MinBy(zone => weights.Fullness(zone.Key, zone.Value)).Key);
         string[] names = [.. view.Nodes.Select(node => node.Name)];
         return new ScaleRequest(operation.Id, isOut ? ScaleOut : ScaleIn, zones.Count, names)
         {

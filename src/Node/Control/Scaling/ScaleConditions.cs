@@ -62,14 +62,14 @@ internal sealed record ScaleConditions
         : view.Shards.All(shard => policy.PinnedShards.Contains(shard.Id)) ? "all shards are pinned"
         : null;
 
-    /// <summary>The newest node of the largest zone.</summary>
+    /// <summary>The newest node of the zone that has the most nodes for its load.</summary>
     private static NodeRecord? LeaverOf(MetaView view, BalancingPolicy policy, IEnumerable<NodeRecord> stoppable)
     {
-        var zones = view.Nodes.CountBy(node => node.Zone).ToDictionary();
+        var (zones, weights) = (view.Nodes.CountBy(node => node.Zone).ToDictionary(), new ZoneWeights(view));
         var pinned = view.Shards.Where(shard => policy.PinnedShards.Contains(shard.Id))
             .SelectMany(shard => shard.Replicas).Select(replica => replica.Node).ToHashSet();
         return stoppable.Where(node => node.Number > Math.Min(view.InitialNodes, ScalePlanning.ProtectedNodes))
             .Where(node => zones[node.Zone] > 1 && !pinned.Contains(node.Number))
-            .MaxBy(node => (zones[node.Zone], node.Number));
+            .MaxBy(node => (weights.Fullness(node.Zone, zones[node.Zone]), node.Number));
     }
 }

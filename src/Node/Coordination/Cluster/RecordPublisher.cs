@@ -9,6 +9,7 @@ public sealed class RecordPublisher
 {
     private readonly List<MetaLink> _links = [];
     private ShardMap? _published;
+    private long? _policyVersion;
     private bool _isCurrent;
 
     public RecordPublisher(ReplicaHost first, MetaGroup meta)
@@ -29,9 +30,9 @@ public sealed class RecordPublisher
         var wasCurrent = _isCurrent;
         _isCurrent = wasCurrent || Meta.Consensus.IsCurrent;
         // The map is made anew whenever something about shards or nodes changes.
-        if (_published == Meta.Machine.Map && _isCurrent == wasCurrent)
+        if (_published == Meta.Machine.Map && _isCurrent == wasCurrent && _policyVersion == Meta.State.Policy?.Version)
             return;
-        _published = Meta.Machine.Map;
+        (_published, _policyVersion) = (Meta.Machine.Map, Meta.State.Policy?.Version);
         var record = ShardsOnRecord.Of(Meta.State, Host.Options.Node) with { IsCurrent = _isCurrent };
         foreach (var link in _links)
             Host.Tell(link.Host, () => link.Update(record));

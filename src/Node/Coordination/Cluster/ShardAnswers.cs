@@ -144,12 +144,12 @@ internal sealed class ShardAnswers(ReplicaHosts hosts, MetaGroup meta, QuestionE
         var configuration = raft.Configuration;
         var peers = new List<PeerProgress>();
         raft.CopyProgress(peers);
-        var sender = host.Snapshots.Sending.FirstOrDefault(sending => sending.Group == group);
+        var copy = host.Snapshots.ProgressOf(group);
         return new ShardStatus(
             raft.Self.Value, raft.Term.Value, raft.AppliedIndex.Value, raft.LastIndex.Value,
             Ids(configuration.Voters), Ids(configuration.VotersOutgoing), Ids(configuration.Learners),
             [.. peers.Select(peer => StatusOf(host, peer, raft.IsAsleep))],
-            sender?.AcknowledgedBytes ?? 0, sender?.TotalBytes ?? 0,
+            copy.AcknowledgedBytes, copy.TotalBytes,
             group.Machine.Store.LiveBytes, group.Machine.Store.KeyCount);
     }
 

@@ -19,6 +19,8 @@ public sealed record ShardsOnRecord(
     /// <summary>The members by number.</summary>
     public ImmutableDictionary<int, NodeRecord> Nodes { get; init; } = ImmutableDictionary<int, NodeRecord>.Empty;
 
+    public NodePlaces Places { get; init; } = new(ImmutableDictionary<int, NodeRecord>.Empty, policy: null);
+
     /// <summary>At least as new as what this node had seen before it was started. An older state, on its way through
     /// replay, names replicas that are retired.</summary>
     public bool IsCurrent { get; init; }
@@ -40,6 +42,7 @@ public sealed record ShardsOnRecord(
         {
             NodeName = state.Nodes.GetValueOrDefault(node)?.Name ?? "",
             Nodes = state.Nodes.ToImmutableDictionary(),
+            Places = new NodePlaces(state.Nodes.ToImmutableDictionary(), state.Policy),
             Level = state.Level,
             Reshard = state.Reshards.Active,
             LastShard = state.LastShard,

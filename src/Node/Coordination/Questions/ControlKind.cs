@@ -37,5 +37,6 @@ public enum ControlKind : byte
     ReleaseClients = 40,
     ReportTenants = 41,
     HasLightClients = 45,
+    SubnetRates = 61,
     ReportLinks = 63,
 }

@@ -40,8 +40,7 @@ internal static class PlacementAlerts
         {
             yield return New(
                 "zoneViolation", health.ZoneViolations.Length,
-                $"One zone holds more replicas than necessary of {Shards([.. health.ZoneViolations])}. "
-                    + (WhyNothingStarts(reading) ?? "They are being moved to other zones."));
+                Misplaced(reading, Shards([.. health.ZoneViolations])));
         }
         if (ShouldSurviveALoss(reading) && LossTolerance.Of(reading) is { FatalLosses.Count: > 0 } tolerance)
             yield return New("singleLoss", tolerance.FatalLosses.Count, tolerance.Summary);
@@ -63,9 +62,12 @@ internal static class PlacementAlerts
     }
 
     /// <summary>Null while an initial node that holds a replica may still be starting.</summary>
-    public static PlacementHealth? Measure(ClusterReading reading, Func<int, long> bytesOf)
+    /// <param name="reading">The placement.</param>
+    /// <param name="bytesOf">The size of a shard.</param>
+    /// <param name="planned">What the controller last planned with, which shows where the clients are.</param>
+    public static PlacementHealth? Measure(ClusterReading reading, Func<int, long> bytesOf, ClusterSnapshot? planned)
     {
-        var view = reading.View;
+        var (view, loads) = (reading.View, (planned?.Shards ?? []).ToDictionary(shard => shard.Id.Value));
         if (view.Shards.IsEmpty || !reading.Unregistered.All(reading.IsDown))
             return null;
         // Without these, the nodes that remain would look like a small cluster that has all the replicas it can hold.
@@ -96,13 +98,27 @@ internal static class PlacementAlerts
                 Leader = shard.Replicas.Any(r => r.Node == shard.LeaderNode) ? new(shard.LeaderNode) : NodeId.None,
                 SizeBytes = bytesOf(shard.Id),
                 DeliberateMoves = shard.DeliberateMoves ?? [],
+                Demand = loads.GetValueOrDefault(shard.Id)?.Demand ?? default,
+                WrittenBytesPerSecond = loads.GetValueOrDefault(shard.Id)?.WrittenBytesPerSecond ?? 0,
+                Entry = loads.GetValueOrDefault(shard.Id)?.Entry ?? default,
             })],
             ReplicaCount = view.ReplicaCount,
+            Policy = reading.Policy,
+            Links = planned?.Links ?? [],
+            KnowsClientZones = planned?.KnowsClientZones == true,
             // In a cache, the balancer evens out evictions instead of bytes.
             HasAllSizes = !view.Nodes.Any(
                 node => reading.Known(node.Number)?.Utilization.Storage is { Evicts: true, MaxMemoryBytes: > 0 }),
         });
     }
+
+    private static string Misplaced(ClusterReading reading, string shards) =>
+        reading.Policy.Topology is { LeaderZones: [], ReplicaRegions: [] }
+            ? $"One zone{(reading.View.Nodes.Any(node => node.Region is not null) ? " or region" : "")} holds more "
+                + $"replicas than necessary of {shards}. "
+                + (WhyNothingStarts(reading) ?? "They are being moved to other zones.")
+            : $"The replicas of {shards} are not spread over the zones and regions as the policy's topology requires. "
+                + (WhyNothingStarts(reading) ?? "They are moved as soon as a suitable node can accept them.");
 
     private static string RepairOutlook(ClusterReading reading, int wanted)
     {

@@ -8,6 +8,7 @@ using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Network.Sockets;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Node.Shards.Routing;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Interfaces.Server;
 
@@ -31,6 +32,7 @@ public sealed class ConnectionSession
     private volatile bool _isHeld;
     private ShardMap? _map;
     private int _retiredShards;
+    private SubnetMeters.Membership _subnet;
 
     internal ConnectionSession(
         ServerState server, RespConnection? connection, long id, EndPoint? remote, EndPoint? local)
@@ -217,6 +219,8 @@ public sealed class ConnectionSession
             Server.Options.Crossings.Add(target.Span.Lowest, target.Span.Highest);
         target.Address(request);
         Server.Entries.Add(LoopIndex, target.ShardId, IsStandalone);
+        if (!IsStandalone)
+            Server.Subnets.Add(ref _subnet, Address, LoopIndex, target.ShardId);
         if (Blocked is null)
             Tracking?.Track(request);
         if (request.IsWrite && !Server.Awaited.IsEmpty)

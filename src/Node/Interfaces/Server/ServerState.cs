@@ -70,6 +70,7 @@ public sealed class ServerState
     public ClientTraffic Traffic { get; } = new();
     public KeyTraffic KeyTraffic { get; }
     internal EntryMeter Entries { get; }
+    internal SubnetMeters Subnets { get; } = new();
     public SlowLog SlowLog { get; } = new();
     public LatencyEvents Latency { get; } = new();
     public LiveSettings Live { get; }

@@ -7,7 +7,7 @@ using ShardStore.Storage;
 namespace ShardStore.Node.Shards.Replication;
 
 /// <summary>The values are on the wire: never renumber.</summary>
-public enum SnapshotMessageType : byte { Offer = 1, Chunk = 2, Progress = 3, Done = 4 }
+public enum SnapshotMessageType : byte { Offer = 1, Chunk = 2, Progress = 3, Done = 4, Order = 5, Report = 6 }
 
 /// <summary>Who a snapshot message is about: the same in each of them.</summary>
 public readonly record struct SnapshotKey(ulong Group, ReplicaId To, ulong Transfer);
@@ -47,19 +47,27 @@ public static class SnapshotMessages
     }
 
     /// <summary>"Everything before <paramref name="nextChunk"/> is safe here": acknowledgement and credit.</summary>
-    public static byte[] Progress(SnapshotKey key, int nextChunk)
-    {
-        var writer = Begin(SnapshotMessageType.Progress, key);
-        Put(writer, (ulong)nextChunk);
-        return writer.WrittenSpan.ToArray();
-    }
+    public static byte[] Progress(SnapshotKey key, int nextChunk) =>
+        Numbers(SnapshotMessageType.Progress, key, (ulong)nextChunk);
 
-    public static byte[] Done(SnapshotKey key, bool installed)
-    {
-        var writer = Begin(SnapshotMessageType.Done, key);
-        Put(writer, installed ? 1UL : 0UL);
-        return writer.WrittenSpan.ToArray();
-    }
+    public static byte[] Done(SnapshotKey key, bool installed) =>
+        Numbers(SnapshotMessageType.Done, key, installed ? 1UL : 0UL);
+
+    public static byte[] Order(SnapshotKey key, CopyOrder order) =>
+        Numbers(SnapshotMessageType.Order, key, order.Source.Value, order.AtLeast.Value, order.IsFirst ? 1UL : 0UL);
+
+    public static byte[] Report(SnapshotKey key, CopyReport report) => Numbers(
+        SnapshotMessageType.Report, key, (ulong)report.State, report.Index.Value, (ulong)report.AcknowledgedBytes,
+        (ulong)report.TotalBytes, (ulong)report.WireBytes);
+
+    /// <summary>Null if the body is too short.</summary>
+    public static CopyOrder? ReadOrder(ReadOnlyMemory<byte> body) => body.Length < 3 * 8 ? null : new CopyOrder(
+        new ReplicaId(ReadNumber(body)), new LogIndex(ReadNumber(body[8..])), ReadNumber(body[16..]) == 1);
+
+    /// <inheritdoc cref="ReadOrder"/>
+    public static CopyReport? ReadReport(ReadOnlyMemory<byte> body) => body.Length < 5 * 8 ? null : new CopyReport(
+        (CopyState)ReadNumber(body), new LogIndex(ReadNumber(body[8..])), (long)ReadNumber(body[16..]),
+        (long)ReadNumber(body[24..]), (long)ReadNumber(body[32..]));
 
     /// <summary>False for bytes that are no snapshot message of this version.</summary>
     public static bool TryReadHead(
@@ -92,6 +100,14 @@ public static class SnapshotMessages
             return false;
         offer = new SnapshotOffer(key, new ReplicaId(fields[0]), state, fields[4], (long)fields[5], (int)fields[6]);
         return true;
+    }
+
+    private static byte[] Numbers(SnapshotMessageType type, SnapshotKey key, params ReadOnlySpan<ulong> numbers)
+    {
+        var writer = Begin(type, key);
+        foreach (var number in numbers)
+            Put(writer, number);
+        return writer.WrittenSpan.ToArray();
     }
 
     private static ArrayBufferWriter<byte> Begin(SnapshotMessageType type, SnapshotKey key)

@@ -35,6 +35,16 @@ public sealed class SnapshotSender(ReplicaHost host, ReplicaGroup group, Snapsho
     /// <summary>The receiver asked for it in the place of a damaged store; the core knows nothing of it.</summary>
     public bool IsRepair { get; init; }
 
+    /// <summary>The leader's node if this is a follower that sends in its place; see <see cref="DelegatedCopy"/>.
+    /// </summary>
+    public int? OrderedBy { get; init; }
+
+    /// <summary>When that leader last repeated its order.</summary>
+    public long OrderedMicros { get; set; } = host.NowMicros;
+
+    /// <summary>What has been sent so far, after compression.</summary>
+    public long WireBytes { get; private set; }
+
     public ReplicaGroup Group => group;
 
     public LogIndex Index { get; private set; }
@@ -46,9 +56,13 @@ public sealed class SnapshotSender(ReplicaHost host, ReplicaGroup group, Snapsho
     /// <summary>About how much of <see cref="TotalBytes"/> the receiver has.</summary>
     public long AcknowledgedBytes => TotalBytes * _acknowledged / Math.Max(1, ChunkCount);
 
-    /// <summary>True when the transfer should end unfinished: silence, or this replica no longer leads.</summary>
-    public bool IsOver(long nowMicros) =>
-        group.Stopped || group.Raft.Role != RaftRole.Leader || nowMicros - _heardMicros > SilenceMicrosMax;
+    /// <summary>True when the transfer should end unfinished: silence, or its leader no longer wants it.</summary>
+    public bool IsOver(long nowMicros) => group.Stopped || nowMicros - _heardMicros > SilenceMicrosMax
+        || (OrderedBy is null
+            ? group.Raft.Role != RaftRole.Leader
+            : nowMicros - OrderedMicros > DelegatedCopy.OrderValidMicros(host) || !host.Damage.IsSound(group));
+
+    public CopyReport Report(CopyState state) => new(state, Index, AcknowledgedBytes, TotalBytes, WireBytes);
 
     /// <summary>Sends as much as window, budget and the connection allow.</summary>
     public void Pump()
@@ -61,6 +75,7 @@ public sealed class SnapshotSender(ReplicaHost host, ReplicaGroup group, Snapsho
             && host.Transport.SendBulk(ReplicaHost.NodeOf(key.To), SnapshotMessages.Channel, message))
         {
             _budget.Spend(message.Length);
+            WireBytes += message.Length;
             host.Snapshots.Sent(this, message.Length);
             _chunks.Pop();
         }

@@ -9,6 +9,7 @@ namespace ShardStore.Node.Shards.Replication;
 public sealed class SnapshotTraffic(ReplicaHost host)
 {
     private readonly Dictionary<SnapshotKey, SnapshotSender> _sending = [];
+    private readonly Dictionary<SnapshotKey, DelegatedCopy> _delegated = [];
     private readonly Dictionary<ulong, SnapshotReceiver> _receiving = [];
     private readonly Dictionary<ReplicaId, uint> _generations = [];
     private readonly SortedDictionary<ReplicaId, SentCopy> _copies = [];
@@ -26,6 +27,14 @@ public sealed class SnapshotTraffic(ReplicaHost host)
 
     public IEnumerable<SnapshotSender> Sending => _sending.Values;
 
+    /// <summary>How far apart two nodes are. While it is the same for all, leaders send every checkpoint.</summary>
+    public Func<int, int, int> Separation { get; set; } = static (_, _) => 0;
+
+    /// <summary>How far a checkpoint for one of the group's followers has come, whichever replica sends it.</summary>
+    public CopyReport ProgressOf(ReplicaGroup group) =>
+        _sending.Values.FirstOrDefault(sender => sender.Group == group)?.Report(CopyState.Running)
+        ?? _delegated.Values.FirstOrDefault(copy => copy.Group == group)?.Latest ?? default;
+
     /// <summary>Index of the checkpoint that is on its way to a follower, or null.</summary>
     public LogIndex? IndexSentTo(ReplicaGroup group, ReplicaId follower)
     {
@@ -33,6 +42,11 @@ public sealed class SnapshotTraffic(ReplicaHost host)
         {
             if (sender.Group == group && sender.Key.To == follower)
                 return sender.Index;
+        }
+        foreach (var copy in _delegated.Values)
+        {
+            if (copy.Group == group && copy.Key.To == follower)
+                return copy.Index;
         }
         return null;
     }
@@ -67,7 +81,7 @@ public sealed class SnapshotTraffic(ReplicaHost host)
     private bool TakesPart(int node) =>
         node == host.Options.Node || _sending.Keys.Any(key => ReplicaHost.NodeOf(key.To) == node);
 
-    /// <summary>What a follower was sent by this node since it leads its group.</summary>
+    /// <summary>What a follower was sent by this node, or on its order, since it leads its group.</summary>
     public SentCopy CopyTo(ReplicaId follower) => _copies.GetValueOrDefault(follower);
 
     /// <summary>Starts streaming the newest checkpoint to a follower. Without one, asks for one and tries again.
@@ -77,8 +91,17 @@ public sealed class SnapshotTraffic(ReplicaHost host)
         // One that was asked for does the same, but the core knows nothing of it.
         if (SenderTo(group, follower) is { } repair)
             Finish(repair, installed: false);
-        // Compaction can cause a checkpoint before the first entry, and a new replica would never install that one.
-        Start(group, follower, new LogIndex(1), isRepair: false);
+        foreach (var earlier in _delegated.Keys.Where(key => key.To == follower && key.Group == group.Id).ToArray())
+            _delegated.Remove(earlier);
+        if (DelegatedCopy.SourceFor(host, group, follower) is { } source)
+        {
+            var key = NewKey(group, follower);
+            (_delegated[key] = new DelegatedCopy(host, group, key, source)).Order();
+        }
+        else
+        {
+            StartOwn(group, follower);
+        }
     }
 
     /// <summary>A replica asks for a copy of the store in the place of its own, which is damaged; it needs one at
@@ -108,12 +131,18 @@ public sealed class SnapshotTraffic(ReplicaHost host)
     private SnapshotSender? SenderTo(ReplicaGroup group, ReplicaId follower) =>
         _sending.Values.FirstOrDefault(sender => sender.Group == group && sender.Key.To == follower);
 
+    // Compaction can cause a checkpoint before the first entry, and a new replica would never install that one.
+    private void StartOwn(ReplicaGroup group, ReplicaId follower) =>
+        Start(group, follower, new LogIndex(1), isRepair: false);
+
     private void Start(ReplicaGroup group, ReplicaId follower, LogIndex atLeast, bool isRepair)
     {
-        var transfer = (host.NextSeed() & 0xFFFF_FFFF_0000_0000UL) | ++_nextTransfer;
-        var key = new SnapshotKey(group.Id, follower, transfer);
+        var key = NewKey(group, follower);
         _sending[key] = new SnapshotSender(host, group, key) { AtLeast = atLeast, IsRepair = isRepair };
     }
+
+    private SnapshotKey NewKey(ReplicaGroup group, ReplicaId follower) =>
+        new(group.Id, follower, (host.NextSeed() & 0xFFFF_FFFF_0000_0000UL) | ++_nextTransfer);
 
     /// <summary>A message of the snapshot channel; disposes it, or has the receiver of its chunk do so.</summary>
     public void OnBulk(int fromNode, PooledBytes message)
@@ -144,11 +173,53 @@ public sealed class SnapshotTraffic(ReplicaHost host)
             case SnapshotMessageType.Done when _sending.TryGetValue(key, out var sender):
                 Finish(sender, SnapshotMessages.ReadNumber(body) == 1);
                 break;
+            case SnapshotMessageType.Order when SnapshotMessages.ReadOrder(body) is { } order:
+                OnOrder(fromNode, key, order);
+                break;
+            case SnapshotMessageType.Report
+                when _delegated.TryGetValue(key, out var copy) && SnapshotMessages.ReadReport(body) is { } report:
+                NoteCopy(key.To, report.TotalBytes, Math.Max(0, report.WireBytes - copy.Latest.WireBytes));
+                copy.OnReport(report);
+                Supervise(copy);
+                break;
         }
+    }
+
+    private void OnOrder(int leader, SnapshotKey key, CopyOrder order)
+    {
+        if (order.IsFirst && host.Group(key.Group) is { } group && group.Identity.Replica == order.Source)
+            _sending.TryAdd(key, new SnapshotSender(host, group, key) { AtLeast = order.AtLeast, OrderedBy = leader });
+        var sender = _sending.GetValueOrDefault(key);
+        sender?.OrderedMicros = host.NowMicros;
+        SendReport(leader, key, sender?.Report(CopyState.Running) ?? new CopyReport { State = CopyState.Failed });
+    }
+
+    private void SendReport(int leader, SnapshotKey key, CopyReport report) =>
+        host.Transport.SendBulk(leader, SnapshotMessages.Channel, SnapshotMessages.Report(key, report));
+
+    private void Supervise(DelegatedCopy copy)
+    {
+        var (group, follower, isInstalled) = (copy.Group, copy.Key.To, copy.Latest.State == CopyState.Installed);
+        if (copy.IsWanted && !isInstalled && !copy.HasFailed)
+        {
+            copy.Order();
+            return;
+        }
+        _delegated.Remove(copy.Key);
+        // The follower may have acknowledged the checkpoint itself, although the last report was lost.
+        if (!(copy.IsWanted && group.Raft.TryGetProgress(follower, out var peer)
+            && peer.State == ProgressState.Snapshot))
+            return;
+        if (isInstalled)
+            ReportToRaft(group, follower, copy.Index, installed: true);
+        else
+            StartOwn(group, follower);
     }
 
     public void Tick(long nowMicros)
     {
+        foreach (var copy in _delegated.Values.ToArray())
+            Supervise(copy);
         foreach (var sender in _sending.Values.ToArray())
         {
             if (sender.IsOver(nowMicros))
@@ -172,21 +243,30 @@ public sealed class SnapshotTraffic(ReplicaHost host)
     {
         _budget.Spend(bytes);
         SentBytes += bytes;
-        var before = CopyTo(sender.Key.To);
-        _copies[sender.Key.To] = new SentCopy(sender.TotalBytes, before.WireBytes + bytes);
-        if (_copies.Count > CopiesMax)
-            _copies.Remove(_copies.Keys.First());
+        NoteCopy(sender.Key.To, sender.TotalBytes, bytes);
     }
 
     public void Finish(SnapshotSender sender, bool installed)
     {
         _sending.Remove(sender.Key);
+        if (sender.OrderedBy is { } leader)
+            SendReport(leader, sender.Key, sender.Report(installed ? CopyState.Installed : CopyState.Failed));
         sender.Close();
-        if (!sender.Group.Stopped && !sender.IsRepair)
-        {
-            sender.Group.Raft.ReportSnapshot(sender.Key.To, sender.Index, installed);
-            host.MarkDirty(sender.Group);
-        }
+        if (sender is { Group.Stopped: false, IsRepair: false, OrderedBy: null })
+            ReportToRaft(sender.Group, sender.Key.To, sender.Index, installed);
+    }
+
+    private void ReportToRaft(ReplicaGroup group, ReplicaId follower, LogIndex index, bool installed)
+    {
+        group.Raft.ReportSnapshot(follower, index, installed);
+        host.MarkDirty(group);
+    }
+
+    private void NoteCopy(ReplicaId follower, long bytes, long addedWireBytes)
+    {
+        _copies[follower] = new SentCopy(bytes, CopyTo(follower).WireBytes + addedWireBytes);
+        if (_copies.Count > CopiesMax)
+            _copies.Remove(_copies.Keys.First());
     }
 
     /// <summary>Ends a transfer to this node, finished or not.</summary>
