@@ -13,7 +13,7 @@ internal sealed class EntryTrial(AdminApi api, TextWriter output)
     public const int StepSeconds = 2;
     public const int DaySeconds = 60;
 
-    private const int Seconds = (3 * DaySeconds) + LeadSeconds;
+    private const int Seconds = (2 * DaySeconds) + (2 * LeadSeconds);
     private const int LeadSeconds = DaySeconds / 4;
     private const double PeakShare = 0.9;
     private const double NightShare = 0.25;
@@ -53,10 +53,10 @@ internal sealed class EntryTrial(AdminApi api, TextWriter output)
 
     private async Task<double> FindPeakRateAsync(OpenLoad load, CancellationToken stop)
     {
-        load.PerSecond = 300;
+        load.PerSecond = 500;
         // The nodes compile the code for these requests first.
-        await Task.Delay(TimeSpan.FromSeconds(15), stop);
-        for (var round = 0; round < 5; round++)
+        await Task.Delay(TimeSpan.FromSeconds(10), stop);
+        for (var round = 0; round < 4; round++)
         {
             var shares = new List<double>();
             for (var second = 0; second < 5; second++)

@@ -33,7 +33,7 @@ public sealed class LoadCalibration(int latelySamples = 0)
     // By work and not by op, so that a shard's price follows a change of its mix at once.
     private readonly ShardTable<FadingSum> _coresPerWork = new();
     private readonly Dictionary<NodeId, Queue<double>> _unexplained = [];
-    private readonly Dictionary<NodeId, FadingSum> _coresPerEntry = [];
+    private readonly Dictionary<NodeId, EntryCalibration> _entries = [];
     private FadingSum _lift;
     private FadingSum _scale;
 
@@ -65,8 +65,8 @@ public sealed class LoadCalibration(int latelySamples = 0)
         _lift.Add(Believed(snapshot.Costs, served, attributed), attributed);
         foreach (var node in snapshot.Nodes.Where(node => node.Entry.RequestsPerSecond >= OpsMin))
         {
-            CollectionsMarshal.GetValueRefOrAddDefault(_coresPerEntry, node.Id, out _)
-                .Add(snapshot.Costs.EntryCores(node.Entry), node.Entry.RequestsPerSecond);
+            (CollectionsMarshal.GetValueRefOrAddDefault(_entries, node.Id, out _) ??= new())
+                .AddPrice(node.Entry, snapshot.Costs);
         }
         AddUnexplained(snapshot, nodes);
     }
@@ -88,7 +88,7 @@ public sealed class LoadCalibration(int latelySamples = 0)
                     BackgroundCores = backgrounds[i] ?? 0,
                     LatelyUnexplainedCores = latelySamples > 0 ? MedianOf(node.Id, latelySamples) : null,
                     NoiseCores = latelySamples > 0 ? NoiseOf(node.Id) : 0,
-                    Entry = node.Entry with { CoresPerRequest = Scale * CoresPerEntry(node.Id) },
+                    Entry = _entries.GetValueOrDefault(node.Id)?.Refine(node.Entry, Scale) ?? node.Entry,
                 })]
                 : snapshot.Nodes,
             Shards = Priced(snapshot.Shards, isKnown ? Scale : 1),
@@ -132,7 +132,8 @@ public sealed class LoadCalibration(int latelySamples = 0)
             ? coresPerWork * factor * RequestMix.WorkOf(shard.Demand)
             : shard.AttributedCpuCores;
 
-    private double? CoresPerEntry(NodeId node) => _coresPerEntry.GetValueOrDefault(node).Ratio;
+    private double EntryCores(NodeLoad node) =>
+        _entries.TryGetValue(node.Id, out var entry) ? entry.CoresPerRequest * node.Entry.RequestsPerSecond : 0;
 
     private double? Background(NodeId node) =>
         _unexplained.TryGetValue(node, out var samples) && samples.Count >= BackgroundSamplesMin
@@ -155,8 +156,7 @@ public sealed class LoadCalibration(int latelySamples = 0)
 
     private void AddUnexplained(ClusterSnapshot snapshot, NodeIndex nodes)
     {
-        double[] explained =
-            [.. snapshot.Nodes.Select(node => (CoresPerEntry(node.Id) ?? 0) * node.Entry.RequestsPerSecond)];
+        double[] explained = [.. snapshot.Nodes.Select(EntryCores)];
         var (lift, costs) = (Lift, snapshot.Costs);
         for (var i = 0; i < snapshot.Shards.Length; i++)
         {
@@ -179,8 +179,12 @@ public sealed class LoadCalibration(int latelySamples = 0)
         _scale.Add(used, modelled);
         for (var node = 0; node < explained.Length; node++)
         {
-            if (snapshot.Nodes[node] is { Used.CpuCores: > 0 and var cores } load)
-                AddUnexplained(load.Id, load.Lasting(cores - (Scale * explained[node]), costs));
+            if (snapshot.Nodes[node] is not { Used.CpuCores: > 0 and var cores } load)
+                continue;
+            var unexplained = cores - (Scale * explained[node]);
+            AddUnexplained(load.Id, load.Lasting(unexplained, costs));
+            if (load.IsSteady)
+                _entries.GetValueOrDefault(load.Id)?.AddUse(load.Entry, unexplained + (Scale * EntryCores(load)));
         }
     }
 
@@ -210,7 +214,7 @@ public sealed class LoadCalibration(int latelySamples = 0)
     {
         foreach (var gone in _unexplained.Keys.Where(node => !nodes.TryFind(node, out _)).ToArray())
             _unexplained.Remove(gone);
-        foreach (var gone in _coresPerEntry.Keys.Where(node => !nodes.TryFind(node, out _)).ToArray())
-            _coresPerEntry.Remove(gone);
+        foreach (var gone in _entries.Keys.Where(node => !nodes.TryFind(node, out _)).ToArray())
+            _entries.Remove(gone);
     }
 }

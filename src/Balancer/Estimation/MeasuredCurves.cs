@@ -49,7 +49,7 @@ internal sealed class MeasuredCurves(ClusterSnapshot snapshot, PlanState state, 
         var modelled = Modelled(curves);
         var entry = state.Entries.IsEmpty ? null : new EntryCosts(state, snapshot.Costs);
         for (var node = 0; entry is not null && node < _nodes.Length; node++)
-            modelled[node] += entry.PerRequest(node) * state.Entries.Median(node)[0];
+            modelled[node] += entry.Cores(node, 0).Median;
         // Known over many seconds: then the costs have been brought into line with it too.
         var isKnown = Array.TrueForAll(_nodes, node => node.BackgroundCores is not null);
         // Only down: what is measured beyond the model belongs to no shard.

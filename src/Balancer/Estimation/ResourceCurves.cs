@@ -82,8 +82,7 @@ internal sealed class ResourceCurves(
     }
 
     /// <summary>What a node spends on its own clients, with the leaders where the snapshot has them.</summary>
-    public double EntryAmount(int node, int span) =>
-        _entry is null ? 0 : _entry.PerRequest(node) * _entry.Rates.Median(node)[span];
+    public double EntryAmount(int node, int span) => _entry?.Cores(node, span).Median ?? 0;
 
     /// <summary>What all nodes together spend on their own clients now, for each op of the cluster.</summary>
     public double EntryPerOp()
@@ -101,8 +100,8 @@ internal sealed class ResourceCurves(
         {
             for (var span = 0; span < _spans; span++)
             {
-                var sigma = entry.PerRequest(node) * entry.Rates.Sigma(node)[span];
-                _sums[(3 * node * _spans) + span] += EntryAmount(node, span);
+                var (median, sigma) = entry.Cores(node, span);
+                _sums[(3 * node * _spans) + span] += median;
                 _sums[(((3 * node) + 1) * _spans) + span] += sigma;
                 _sums[(((3 * node) + 2) * _spans) + span] += sigma * sigma;
             }

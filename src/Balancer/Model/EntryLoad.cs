@@ -16,6 +16,9 @@ public readonly record struct EntryLoad(double RequestsPerSecond)
     /// <summary>The CPU seconds of that work for each request, if <see cref="LoadCalibration"/> knows them.</summary>
     public double? CoresPerRequest { get; init; }
 
+    /// <summary>Null if only the present price is known.</summary>
+    public EntryCurve? Curve { get; init; }
+
     /// <summary>The forecast of the entry rate. Without one, the rate follows the demand of all shards.</summary>
     public QuantileForecast? Forecast { get; init; }
 }

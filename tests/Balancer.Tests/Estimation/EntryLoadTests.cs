@@ -56,6 +56,34 @@ public class EntryLoadTests
     }
 
     [Fact]
+    public void A_node_that_batches_is_expected_to_use_what_it_used_at_that_rate_before()
+    {
+        var learning = new CostLearning(new NodeSpeeds(), latelySamples: 7);
+        for (var second = 0; second < 300; second++)
+            learning.Observe(Second(second < 280 ? 8000 - (25 * second) : 1000));
+
+        var outlook = Planner.Decide(learning.Refine(Second(1000)), TestCluster.NowMs, 1).Outlooks[0];
+
+        Assert.Equal(CoresAt(7000), outlook.Median[^1], 0.05);
+
+        static double CoresAt(double rate) => 0.1 + (0.008 * Math.Sqrt(rate));
+
+        static ClusterSnapshot Second(double rate)
+        {
+            var peak = TestCluster.Curve(step => step < 3 ? 0.1 : 0.7);
+            var cluster = new TestCluster().AddNodes(3).ChangeNode(1, node => node with
+            {
+                Entry = new EntryLoad(rate) { ForwardedPerSecond = rate, Forecast = peak },
+                Utilization = node.Utilization with { Cpu = CoresAt(rate) },
+                Used = node.Used with { CpuCores = CoresAt(rate) },
+            });
+            for (var id = 1; id <= 3; id++)
+                cluster.AddShard(0.1, [id], TestCluster.Flat(0.1));
+            return cluster.Snapshot();
+        }
+    }
+
+    [Fact]
     public void Clients_that_are_already_spread_need_capacity()
     {
         var advice = Steady(TestCluster.Ramp(0.2, 0.9), _ => true).Decide().Advice;

@@ -6,7 +6,7 @@ namespace ShardStore.Balancer.Tests.Simulation;
 /// <summary>A day in which the first node differs from the others.</summary>
 public class UnequalNodeTests
 {
-    private const int Shards = 24;
+    private const int Shards = 42;
 
     [Fact]
     public void The_peak_of_a_node_that_all_clients_enter_through_is_forecast_and_blamed_on_forwarding()
@@ -56,7 +56,7 @@ public class UnequalNodeTests
     private static List<(ClusterSnapshot Snapshot, long NowMs)> Run(
         string scenario, BalancingPolicy policy, out SimulationScore score)
     {
-        var made = SimulationRuns.Case(scenario, seed: 1, shards: Shards);
+        var made = SimulationRuns.Case(scenario, seed: 1, SimulationRuns.Rules with { Load = 0.4 }, Shards);
         var ticks = new List<(ClusterSnapshot, long)>();
         var lane = new SimulationLane(made.Clusters[0] with { Policy = policy }, SimulatedStrategy.Predictive, null)
         {
