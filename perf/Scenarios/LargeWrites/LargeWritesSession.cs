@@ -63,6 +63,8 @@ internal sealed class LargeWritesSession(TextWriter output) : IAsyncDisposable
             output.WriteLine(missing);
             return false;
         }
+        // The nodes inherit this. Compiling hot code a second time would count as load.
+        Environment.SetEnvironmentVariable("DOTNET_TieredCompilation", "0");
         await using var cluster = await CompareCluster.StartAsync(
             new CompareShape(Nodes, Shards, CapacityCores, StepSeconds, DaySeconds / StepSeconds) { Replicas = 1 });
         await using var client = await ShardStoreClient.ConnectAsync(
@@ -101,8 +103,9 @@ internal sealed class LargeWritesSession(TextWriter output) : IAsyncDisposable
     {
         await cluster.SetPolicyAsync(Policy with { Execution = ExecutionMode.Advise });
         var rehearsal = load.RunAsync(TrialRate, TimeSpan.FromSeconds(10), (_, _) => true, stop);
-        for (var node = 1; node <= Nodes; node++)
-            await cluster.Api.MigrateAsync(Shards, $"n{node}", $"n{(node % Nodes) + 1}");
+        // The last shard visits every node, and returns to the first.
+        foreach (var node in Enumerable.Range(1, Nodes).Select(hop => (hop % Nodes) + 1))
+            await new LeaderLayout(cluster.Api, shard => $"n{(shard == Shards ? node : shard)}").ReachAsync();
         await rehearsal;
         var (reading, writing) = (await CoresAsync(writes: false), await CoresAsync(writes: true));
         return TrialRate * JobShare * CapacityCores / Math.Max(0.01, (writing - reading) / Shards);

@@ -78,6 +78,17 @@ public sealed class LevelSeriesTests
         Assert.Equal([0, 500], snapshot.Shards.Select(shard => shard.DeclaredGrowthBytesPerSecond));
     }
 
+    [Fact]
+    public void The_profile_of_a_tenant_still_applies_after_a_split()
+    {
+        UsageProfile profile = new() { Tenant = "shop", DataGrowthPercentPerDay = 5 };
+        var map = _cluster.ViewOf(1).Map;
+
+        var resolved = ProfileShards.Resolve([profile], map with { Retired = map.Retired.Add(99, new(99, 0, 9)) });
+
+        Assert.Equal("shop", Assert.Single(resolved).Tenant);
+    }
+
     private LevelForecastView Shown(string metric)
     {
         _cluster.Decide();

@@ -12,7 +12,7 @@ internal static class DailyChanges
     /// <summary>A full queue is this many times the size of an empty one.</summary>
     private const double QueueFactor = 4;
 
-    /// <summary>The part of its turn in which a queue fills, and the part in which it drains.</summary>
+    /// <summary>The part of its turn in which a queue fills, and also the part in which it drains.</summary>
     private const double QueueRampPart = 1 / 24.0;
 
     /// <summary>The part of all disks that the data takes at its peak.</summary>

@@ -66,7 +66,9 @@ internal static class ProfileShards
         {
             var taken = kept.Where(earlier => ProfileChecks.Contradict(earlier, profile))
                 .SelectMany(earlier => earlier.Shards);
-            if (profile.Shards.Except(taken).ToImmutableArray() is [_, ..] shards)
+            if (profile.Tenant is not null)
+                kept.Add(profile);
+            else if (profile.Shards.Except(taken).ToImmutableArray() is [_, ..] shards)
                 kept.Add(profile with { Shards = shards });
         }
         return [.. kept];
