@@ -34,9 +34,9 @@ public sealed record RecommendationView
     /// <summary>leaderTransfer, replicaMove, addReplica or removeReplica.</summary>
     public required string Kind { get; init; }
 
-    /// <summary>forecastOverload, overload, drain, maintenance, repair, replicaCount, zoneSpread, slowDisk, nearClients,
-    /// usedTogether, evenLeaders, evenReplicas or evenBytes. Null for one that has not started and is no longer
-    /// proposed.</summary>
+    /// <summary>forecastOverload, overload, drain, maintenance, repair, replicaCount, zoneSpread, slowDisk,
+    /// nearClients, usedTogether, evenLeaders, evenReplicas or evenBytes. Null for one that has not started and is no
+    /// longer proposed.</summary>
     public string? Cause { get; init; }
 
     /// <summary>Of a swap the shard whose leadership comes back for it at the same time, and the number of that half.
