@@ -46,7 +46,9 @@ internal sealed class Evenness
         MeanShardBytes = Math.Max(1, allBytes / Math.Max(1, shards.Length));
         double[] capacities = [.. nodes.Select((node, i) => traits.IsUsable(i) ? node.CapacityCores : 0)];
         var perShard = _replicas.Where((_, node) => traits.IsUsable(node)).Sum() / Math.Max(1, shards.Length);
-        var weights = FairShares.WithinStorage(capacities, Array.ConvertAll(nodes, StorageNeeds.RoomOf), _bytes.Sum());
+        // A learned speed is an estimate. It is worth leader transfers, but copies only if the node is overloaded.
+        double[] declared = [.. capacities.Select((capacity, node) => capacity / nodes[node].Speed)];
+        var weights = FairShares.WithinStorage(declared, Array.ConvertAll(nodes, StorageNeeds.RoomOf), _bytes.Sum());
         var shares = FairShares.OfReplicas(weights, layout, Math.Max(1, perShard));
         double[] leading = [.. capacities.Select((capacity, node) => traits.HasSlowDisk(node) ? 0 : capacity)];
         var away = MovedAway(traits);

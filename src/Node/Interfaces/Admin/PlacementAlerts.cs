@@ -83,7 +83,8 @@ internal static class PlacementAlerts
             Nodes = [.. view.Nodes.Select(node => new NodeLoad
             {
                 Id = new NodeId(node.Number),
-                CapacityCores = node.CapacityCores * (SpeedHistory.Read(reading.Loads, new NodeId(node.Number)) ?? 1),
+                Speed = SpeedOf(node),
+                CapacityCores = SpeedOf(node) * node.CapacityCores,
                 State = reading.IsDown(node.Number) ? NodeState.Down
                     : node.Draining ? NodeState.Draining : NodeState.Active,
                 IsLeaving = node.Draining,
@@ -110,6 +111,8 @@ internal static class PlacementAlerts
             HasAllSizes = !view.Nodes.Any(
                 node => reading.Known(node.Number)?.Utilization.Storage is { Evicts: true, MaxMemoryBytes: > 0 }),
         });
+
+        double SpeedOf(NodeRecord node) => SpeedHistory.Read(reading.Loads, new NodeId(node.Number)) ?? 1;
     }
 
     private static string Misplaced(ClusterReading reading, string shards) =>
