@@ -71,7 +71,7 @@ public static class Features
 
     public static Feature LoadDetails { get; } = new(
         CommandLevel.Release14,
-        "The balancer accounts for forwarded requests, maxmemory, evictions, disk reads and slow disks.");
+        "The balancer accounts for forwarded requests, maxmemory, evictions, disk reads, slow disks and data growth.");
 
     public static Feature Distance { get; } = new(
         CommandLevel.Release14,
