@@ -23,7 +23,7 @@ internal static class TopologyMetrics
         {
             var (name, zone) = (reading.NameOf(node), reading.Find(node)?.Zone ?? "");
             foreach (var (purpose, bytes) in link.Sent.ByPurpose())
-                set.Sample(bytes, ("peer", name), ("peer_zone", zone), ("purpose", purpose));
+                set.Sample(bytes, ("peer", name), ("zone", zone), ("purpose", purpose));
         }
     }
 }
