@@ -20,6 +20,7 @@ internal sealed class EntryTrial(AdminApi api, TextWriter output)
     private const double ErrorMax = 0.15;
 
     private readonly List<NodeForecastView> _seconds = [];
+    private readonly List<string> _advice = [];
 
     /// <summary>Nothing moves, because a move would invalidate the forecasts before it.</summary>
     public static BalancingPolicy Policy { get; } = BalancingPolicy.Default with
@@ -39,16 +40,12 @@ internal sealed class EntryTrial(AdminApi api, TextWriter output)
                     continue;
             },
             stop, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        AlertView? advice;
         await using (var load = new OpenLoad((number, isWrite) => socket.Send(target.Command(number, isWrite))))
-        {
             await ReplayAsync(load, await FindPeakRateAsync(load, stop), stop);
-            advice = (await api.AlertsAsync()).FirstOrDefault(alert => alert.Kind == "spreadClients");
-        }
         socket.Shutdown(System.Net.Sockets.SocketShutdown.Both);
         await receiving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        output.WriteLine($"advice: {advice?.Text ?? "none"}");
-        return Report(await api.CostsAsync()) <= ErrorMax && advice is not null;
+        output.WriteLine($"advice in {_advice.Count} of {_seconds.Count} s: {_advice.LastOrDefault()}");
+        return Report(await api.CostsAsync()) <= ErrorMax && 2 * _advice.Count > _seconds.Count;
     }
 
     private async Task<double> FindPeakRateAsync(OpenLoad load, CancellationToken stop)
@@ -77,8 +74,11 @@ internal sealed class EntryTrial(AdminApi api, TextWriter output)
         while (clock.Elapsed.TotalSeconds is < Seconds and var now && await pace.WaitForNextTickAsync(stop))
         {
             load.PerSecond = peak * double.Lerp(NightShare, 1, (1 + Math.Cos(2 * Math.PI * now / DaySeconds)) / 2);
-            if (now >= Seconds - DaySeconds - LeadSeconds)
-                _seconds.AddRange((await api.NodeForecastsAsync()).Where(node => node.Node == "n1"));
+            if (now < Seconds - DaySeconds - LeadSeconds)
+                continue;
+            _seconds.AddRange((await api.NodeForecastsAsync()).Where(node => node.Node == "n1"));
+            var alerts = await api.AlertsAsync();
+            _advice.AddRange(alerts.Where(alert => alert.Kind == "spreadClients").Select(alert => alert.Text));
         }
     }
 
