@@ -83,8 +83,9 @@ public sealed class LevelSeriesTests
     {
         UsageProfile profile = new() { Tenant = "shop", DataGrowthPercentPerDay = 5 };
         var map = _cluster.ViewOf(1).Map;
+        map = new(map.Epoch, map.ClusterId, map.Nodes, map.Shards) { Retired = map.Retired.Add(99, new(99, 0, 9)) };
 
-        var resolved = ProfileShards.Resolve([profile], map with { Retired = map.Retired.Add(99, new(99, 0, 9)) });
+        var resolved = ProfileShards.Resolve([profile], map);
 
         Assert.Equal("shop", Assert.Single(resolved).Tenant);
     }
