@@ -12,6 +12,9 @@ namespace ShardStore.Balancer;
 internal readonly record struct DistanceSaving(
     double Points, double PointsNow, double Margin, double Seconds, double MoneyPerSecond)
 {
+    /// <summary>Two savings for one shard that differ by no more points than this are the same.</summary>
+    public double Resolution { get; init; }
+
     /// <summary>A leader goes ahead of its clients only while that costs the present ones little.</summary>
     public bool IsWorthAMove => Points > Margin && PointsNow > -Margin / 2;
 
@@ -111,7 +114,8 @@ internal sealed class DistanceHarm
 
     private DistanceSaving Compare(in Sites before, in Sites after)
     {
-        double rate = 0, seconds = 0, money = 0, pointsNow = 0, delay = 0, stake = 0;
+        double rate = 0, seconds = 0, money = 0, pointsNow = 0, delay = 0;
+        var (least, most) = (double.PositiveInfinity, double.NegativeInfinity);
         foreach (var origin in _clients.Origins)
         {
             var (part, was, becomes) = (
@@ -122,12 +126,17 @@ internal sealed class DistanceHarm
             seconds += expected * (was.Seconds - becomes.Seconds);
             money += expected * (was.Money - becomes.Money);
             pointsNow += part * origin.Rates[1] * points;
-            stake = Math.Max(stake, Math.Abs(points));
+            (least, most) = (Math.Min(least, points), Math.Max(most, points));
         }
-        var margin = _rent + (_clients.ShareDoubt * rate * stake)
-            + (_pointsPerSecond * ((DoubtSeconds * rate) + (DoubtOfDelay * delay)));
+        // An error in the shares shifts requests from the clients that gain most to those that gain least.
+        var resolution = _pointsPerSecond * DoubtSeconds * rate;
+        var margin = _rent + resolution + (_pointsPerSecond * DoubtOfDelay * delay)
+            + (_clients.ShareDoubt * rate * (most - least) / 2);
         return new DistanceSaving(
-            Points((seconds, money), default), pointsNow, margin, rate > 0 ? seconds / rate : 0, money);
+            Points((seconds, money), default), pointsNow, margin, rate > 0 ? seconds / rate : 0, money)
+        {
+            Resolution = resolution,
+        };
     }
 
     private double Points((double Seconds, double Money) was, (double Seconds, double Money) becomes) =>

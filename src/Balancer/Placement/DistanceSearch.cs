@@ -52,8 +52,11 @@ internal sealed class DistanceSearch(Round round)
         foreach (var shard in offers.TakeWhile(_ => round.MayTransfer(1)))
         {
             round.Refusals?.BeginSearch();
-            if (shard.Where(Allows).ToList() is [_, ..] allowed)
-                yield return allowed.MaxBy(Merit);
+            if (shard.Where(Allows).ToList() is not [_, ..] allowed)
+                continue;
+            var best = allowed.MaxBy(action => (-_state.LeaderRank(action.Away.To), action.Worth));
+            var enough = best.Worth - _state.SavingOf(best.Away).Resolution;
+            yield return allowed.MaxBy(action => Merit(action, enough));
         }
     }
 
@@ -79,13 +82,12 @@ internal sealed class DistanceSearch(Round round)
 
     /// <summary>Targets that are about equally near share the leaders. A proposal that people have seen comes first.
     /// </summary>
-    private (bool, int, double, double, int) Merit(PlannedAction action)
+    private (bool, int, double, double, int) Merit(PlannedAction action, double enough)
     {
-        var (shard, _, to, _) = action.Away;
-        var led = 1;
+        var (to, led) = (action.Away.To, 1);
         foreach (var held in _state.ShardsOf(to))
             led += _state.Leader(held) == to ? 1 : 0;
-        var saving = _state.Distance?.IsFar(shard, to) == true ? action.Worth : double.PositiveInfinity;
+        var saving = Math.Min(action.Worth, enough);
         return (round.IsKept(action, out _), -_state.LeaderRank(to), saving, _state.Cpu.Capacity(to) / led, -to);
     }
 

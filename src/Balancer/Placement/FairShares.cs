@@ -75,24 +75,29 @@ internal static class FairShares
         var regions = Enumerable.Range(0, capacities.Length).Where(node => capacities[node] > 0)
             .GroupBy(node => layout.Zones.Region(layout.Traits.Zone(node))).ToArray();
         if (regions.Length > 1)
-            Spread(shares, capacities, regions, replicas);
+            Spread(shares, capacities, regions, replicas, layout.Traits);
         foreach (var region in regions)
         {
             var held = regions.Length > 1 ? region.Sum(node => shares[node]) : replicas;
-            Spread(shares, capacities, region.GroupBy(layout.Traits.Zone), held);
+            Spread(shares, capacities, region.GroupBy(layout.Traits.Zone), held, layout.Traits);
         }
         return shares;
     }
 
     /// <summary>Sets the shares of the nodes in some zones, or likewise in some regions.</summary>
     private static void Spread(
-        double[] shares, double[] capacities, IEnumerable<IEnumerable<int>> groups, double replicas)
+        double[] shares, double[] capacities, IEnumerable<IEnumerable<int>> groups, double replicas, NodeTraits traits)
     {
         int[][] zones = [.. groups.Select(zone => zone.ToArray())];
         // Every zone holds this many replicas of each shard if it has the nodes, and some zones hold one more.
         var depth = 0;
         while (depth < replicas && zones.Sum(zone => Math.Min(zone.Length, depth + 1)) <= replicas)
             depth++;
+        // A region gets that one only if no other has an emptier zone for it. Between zones, this makes no difference.
+        var crowding = zones.ToDictionary(
+            zone => zone, zone => zone.Length > depth ? depth / zone.DistinctBy(traits.Zone).Count() : int.MaxValue);
+        var extra = (int)Math.Ceiling(replicas - ShareMin) - zones.Sum(zone => Math.Min(zone.Length, depth));
+        var tolerated = crowding.Values.Order().Take(Math.Max(1, extra)).Last();
         var level = Level(capacities, replicas, level => zones.Sum(zone => OfZone(zone, level)));
         foreach (var zone in zones)
         {
@@ -101,8 +106,9 @@ internal static class FairShares
                 shares[node] = Math.Min(1, within * capacities[node]);
         }
 
-        double OfZone(int[] zone, double level) =>
-            Math.Clamp(Filled(zone, level), Math.Min(zone.Length, depth), Math.Min(zone.Length, depth + 1));
+        double OfZone(int[] zone, double level) => Math.Clamp(
+            Filled(zone, level), Math.Min(zone.Length, depth + (crowding[zone] < tolerated ? 1 : 0)),
+            Math.Min(zone.Length, depth + (crowding[zone] > tolerated ? 0 : 1)));
 
         double Filled(int[] zone, double level)
         {

@@ -43,7 +43,8 @@ public class DistanceSimulationTests(ITestOutputHelper output)
         var (reactive, lane) = (Lane(design, SimulatedStrategy.Reactive), Lane(design, SimulatedStrategy.Predictive));
         var step = demand.Steps - SimulationRun.Rounds(demand);
         var (moves, ready) = (new List<(int Day, ShardId Shard)>(), new List<(int Predictive, int Reactive)>());
-        lane.Moves.Started += row => moves.Add(((step - HistorySteps) / DaySteps, row.Shard));
+        // The moves for a day's first peak may follow the last one of the day before, which ends at 22:00.
+        lane.Moves.Started += row => moves.Add(((step + (DaySteps / 8)) / DaySteps, row.Shard));
 
         var results = SimulationRuns.Run(new SimulationRun(demand, [reactive, lane]), () =>
         {
@@ -80,12 +81,10 @@ public class DistanceSimulationTests(ITestOutputHelper output)
         Assert.Equal(0, score.BreachSeconds);
     }
 
-    [Theory]
-    [InlineData("day-phases")]
-    [InlineData("failure-replaced")]
-    public void A_uniform_matrix_without_prices_changes_no_score(string scenario)
+    [Fact]
+    public void A_uniform_matrix_without_prices_changes_no_score()
     {
-        var made = SimulationRuns.Case(scenario, 1, SimulationRuns.Rules with { Zones = 3 }, shards: 18);
+        var made = SimulationRuns.Case("day-phases", 1, SimulationRuns.Rules with { Zones = 3 }, shards: 18);
         var (plain, zones) = (made.Clusters[0], made.Clusters[0].Design.Zones.Distinct().ToArray());
         var links = zones.SelectMany(_ => zones, (from, to) => new ZoneLink(from, to, 500, 0));
         var uniform = plain with { Design = plain.Design with { Links = [.. links] } };

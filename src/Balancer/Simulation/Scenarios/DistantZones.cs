@@ -12,7 +12,7 @@ internal static class DistantZones
 
     /// <summary>One zone must have room for all leaders.</summary>
     public static ClusterRules Rules(ClusterRules rules) =>
-        rules with { Zones = 3, Load = 0.15, ReadShare = (0.7, 0.95) };
+        rules with { Zones = 3, Load = 0.1, ReadShare = (0.7, 0.95) };
 
     /// <summary>All clients use the standalone ports of the first zone.</summary>
     public static ClusterDesign LocalClients(ClusterDesign design, DemandTable demand) =>
@@ -49,6 +49,8 @@ internal static class DistantZones
             .ToArray());
         return design with
         {
+            Shards = Array.ConvertAll(
+                design.Shards, shard => shard with { WrittenBytes = (1 - shard.ReadShare) * shard.Bytes }),
             Regions = Array.ConvertAll(zones, zone => zone == Distant ? "far" : "near"),
             Links =
                 [new(Home, Neighbor, 2000, 0), new(Home, Distant, 80_000, 40e6), new(Neighbor, Distant, 80_000, 40e6)],
