@@ -17,7 +17,7 @@ internal sealed class LargeWritesSession(TextWriter output) : IAsyncDisposable
 {
     private const int Nodes = 3;
     private const int Shards = SwitchingLoad.Shards;
-    private const double CapacityCores = 0.4;
+    private const double CapacityCores = 0.25;
     private const int StepSeconds = 2;
     private const int TurnSeconds = 16;
     private const int JobSeconds = 10;
@@ -25,7 +25,7 @@ internal sealed class LargeWritesSession(TextWriter output) : IAsyncDisposable
     private const int Days = 4;
 
     /// <summary>The part of a node's capacity that one shard's job takes.</summary>
-    private const double JobShare = 0.58;
+    private const double JobShare = 0.55;
 
     private const double TrialRate = 60;
 
@@ -71,6 +71,7 @@ internal sealed class LargeWritesSession(TextWriter output) : IAsyncDisposable
             new ClientOptions { Endpoints = cluster.Endpoints }, stop);
         var load = new SwitchingLoad(client);
         var rate = await CalibrateAsync(cluster, load, stop);
+        output.WriteLine(Invariant($"{rate:0} requests/s per shard"));
         await cluster.ImportAsync(FlatHistory(rate));
         await cluster.SetPolicyAsync(Policy);
         await load.RunAsync(rate, TimeSpan.FromSeconds(6), (_, _) => false, stop);
@@ -94,7 +95,7 @@ internal sealed class LargeWritesSession(TextWriter output) : IAsyncDisposable
                 .Where(second => second is >= 0 and < DaySeconds).Order();
             output.WriteLine($"day {day + 1}: {over[day]} s over capacity; moves at seconds {string.Join(' ', own)}");
         }
-        output.WriteLine(Invariant($"{rate:0} requests/s per shard, {load.Errors} errors"));
+        output.WriteLine($"{load.Errors} requests failed or were dropped");
         return over[0] > 0 && over[2..].Average() <= 0.3 * over[0];
     }
 

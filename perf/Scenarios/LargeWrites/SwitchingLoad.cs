@@ -5,12 +5,15 @@ using ShardStore.Tests.Load;
 namespace ShardStore.Scenarios.LargeWrites;
 
 /// <summary>Sends each shard either small reads or large writes, at the same rate. Requests leave when they are due,
-/// whatever has become of the earlier ones.</summary>
+/// without waiting for the earlier ones.</summary>
 internal sealed class SwitchingLoad(ShardStoreClient client)
 {
     public const int Shards = 4;
 
     private const int ValueBytes = 64 << 10;
+
+    /// <summary>Further requests are dropped and count as errors, so that an overload ends with its job.</summary>
+    private const int PendingMax = 2000;
 
     /// <summary>Shorter than a period of the CPU limit, so that the load is even within it.</summary>
     private static readonly TimeSpan s_pace = TimeSpan.FromMilliseconds(10);
@@ -35,8 +38,13 @@ internal sealed class SwitchingLoad(ShardStoreClient client)
         {
             pending.RemoveAll(request => request.IsCompletedSuccessfully);
             var second = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
-            for (; sent < rate * Shards * time.Elapsed.TotalSeconds; sent++)
+            for (var due = rate * Shards * time.Elapsed.TotalSeconds; sent < due; sent++)
             {
+                if (pending.Count >= PendingMax)
+                {
+                    Interlocked.Increment(ref _errors);
+                    continue;
+                }
                 var keys = _keys[sent % Shards];
                 pending.Add(CountAsync(writes(sent % Shards, second)
                     ? client.SetAsync(keys[0], value, cancellationToken: stop).AsTask()
