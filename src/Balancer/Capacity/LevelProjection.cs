@@ -12,7 +12,7 @@ internal static class LevelProjection
     public static ShardChanges? Of(CapacityInput input, BalancingPolicy policy)
     {
         ShardLoad[] shards = [.. input.Snapshot.Shards.OrderBy(shard => shard.Id)];
-        var declared = new DataGrowth(
+        var declared = new DeclaredGrowth(
             policy.Profiles, input.Tenants.Select(each => (each.Name, each.StoredBytes, each.GrowthBytesPerSecond)),
             shards.Sum(shard => (double)shard.SizeBytes));
         var (mixes, sizes) = (new RequestMix[]?[shards.Length], new float[]?[shards.Length]);
@@ -41,7 +41,7 @@ internal static class LevelProjection
         }
     }
 
-    private static float[]? Sizes(CapacityInput input, float[] known, ShardLoad shard, DataGrowth declared)
+    private static float[]? Sizes(CapacityInput input, float[] known, ShardLoad shard, DeclaredGrowth declared)
     {
         var cycle = Forecast(input, known, isSize: true) is { Method: LevelMethod.Daily or LevelMethod.Weekly } found
             ? found

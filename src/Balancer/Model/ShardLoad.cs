@@ -50,7 +50,7 @@ public sealed record ShardLoad
     /// <summary>How long that growth has lasted; see <see cref="RecentGrowth"/>.</summary>
     public double GrowthSeconds { get; init; } = double.PositiveInfinity;
 
-    /// <summary>What profiles add to the forecast of its size; see <see cref="DataGrowth"/>.</summary>
+    /// <summary>What profiles add to the forecast of its size; see <see cref="DeclaredGrowth"/>.</summary>
     public double DeclaredGrowthBytesPerSecond { get; init; }
 
     public ShardLevels Levels { get; init; } = ShardLevels.None;

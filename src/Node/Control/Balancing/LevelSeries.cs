@@ -52,18 +52,18 @@ internal sealed class LevelSeries(LoadKeeper loads)
         ClusterSnapshot snapshot, MetaView view, IEnumerable<TenantOutlook> tenants, long unixMs)
     {
         var declared = snapshot.Policy.Profiles.Any(profile => profile.DataGrowthPercentPerDay is not null)
-            ? new DataGrowth(
+            ? new DeclaredGrowth(
                 ProfileShards.Resolve(
                     [.. snapshot.Policy.Profiles.Where(profile => profile.DataGrowthPercentPerDay is not null)
                         .Select(profile => profile with { GrowthPercentPerDay = null, Windows = [], Events = [] })],
                     view.Map),
                 tenants.Select(tenant => (tenant.Rules.Name, tenant.Storage.Bytes, tenant.Storage.Trend)),
                 snapshot.Shards.Sum(shard => (double)shard.SizeBytes))
-            : DataGrowth.None;
+            : DeclaredGrowth.None;
         return snapshot with { Shards = [.. snapshot.Shards.Select(shard => Complete(shard, declared, unixMs))] };
     }
 
-    private ShardLoad Complete(ShardLoad shard, DataGrowth declared, long unixMs)
+    private ShardLoad Complete(ShardLoad shard, DeclaredGrowth declared, long unixMs)
     {
         var levels = !_known.TryGetValue(shard.Id.Value, out var known) ? ShardLevels.None : known.Levels with
         {

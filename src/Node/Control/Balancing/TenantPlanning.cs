@@ -73,7 +73,7 @@ internal sealed class TenantPlanning(LoadKeeper loads, DemandSeries shardSeries)
             };
             outlooks.Add(rules.HasDatabases && view.Tenants.Totals.TryGetValue(id, out var totals)
                 ? outlook.WithStorage(history.StorageTrends(id), totals.StoredBytes, unixMs,
-                    DataGrowth.OfTenant(policy.Policy.Profiles, rules.Name, totals.StoredBytes))
+                    DeclaredGrowth.OfTenant(policy.Policy.Profiles, rules.Name, totals.StoredBytes))
                 : outlook);
         }
         (int Id, int Slots)[] layout = [.. view.Map.Shards.Select(one => (one.Id, one.LastSlot - one.FirstSlot + 1))];

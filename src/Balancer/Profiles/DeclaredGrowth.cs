@@ -4,7 +4,7 @@ namespace ShardStore.Balancer;
 
 /// <summary>The growth in data that profiles state. It is a lower bound: growth that the history shows already counts
 /// only once.</summary>
-public sealed class DataGrowth
+public sealed class DeclaredGrowth
 {
     private const double DaySeconds = 86_400;
 
@@ -15,7 +15,7 @@ public sealed class DataGrowth
     /// <param name="tenants">What each tenant stores, and the trend of that in bytes per second.</param>
     /// <param name="totalBytes">The size of all shards. Keys are hashed, so a tenant's data is assumed to be spread
     /// like all other data.</param>
-    public DataGrowth(
+    public DeclaredGrowth(
         ImmutableArray<UsageProfile> profiles, IEnumerable<(string Name, double Bytes, double Trend)> tenants,
         double totalBytes)
     {
@@ -28,7 +28,7 @@ public sealed class DataGrowth
             / Math.Max(1, totalBytes);
     }
 
-    public static DataGrowth None { get; } = new([], [], 0);
+    public static DeclaredGrowth None { get; } = new([], [], 0);
 
     /// <summary>In bytes per second, or 0 if no profile states it.</summary>
     public static double OfTenant(ImmutableArray<UsageProfile> profiles, string tenant, double bytes) =>
