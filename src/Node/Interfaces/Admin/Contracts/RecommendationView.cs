@@ -35,8 +35,8 @@ public sealed record RecommendationView
     public required string Kind { get; init; }
 
     /// <summary>forecastOverload, overload, drain, maintenance, repair, replicaCount, zoneSpread, slowDisk,
-    /// nearClients, usedTogether, evenLeaders, evenReplicas or evenBytes. Null for one that has not started and is no
-    /// longer proposed.</summary>
+    /// preferredZone, distance, nearClients, usedTogether, evenLeaders, evenReplicas or evenBytes. Null for one that
+    /// has not started and is no longer proposed.</summary>
     public string? Cause { get; init; }
 
     /// <summary>Of a swap the shard whose leadership comes back for it at the same time, and the number of that half.
