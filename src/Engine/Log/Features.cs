@@ -128,6 +128,9 @@ public static class Features
     public static Feature SurplusArguments { get; } = new(
         CommandLevel.Release14, "JSON and Bloom filter commands that write reject surplus arguments.");
 
+    public static Feature QuietConnections { get; } = new(
+        CommandLevel.Release14, "Nodes that do not work together send each other no frames.");
+
     public static Feature KeyUsage { get; } = new(
         CommandLevel.Release14, "Scripts, and transactions that write, may use OBJECT FREQ and OBJECT IDLETIME.");
 

@@ -7,7 +7,7 @@ using ShardStore.Node.Coordination.Transactions;
 namespace ShardStore.Node.Hosting;
 
 /// <summary>Runs the balancer, one round at a time: on the controller it gathers, forecasts, decides and acts, and on
-/// the other nodes it forecasts along. Between its regular rounds the controller continues as soon as a move ends or
+/// the other voters it forecasts along. Between its regular rounds the controller continues as soon as a move ends or
 /// the members change, because a drain or a repair consists of many moves and the policy allows few at once. The first
 /// loop takes a view and proposes the results, and everything in between runs in the background.</summary>
 internal sealed class BalancingLoop(MetadataAccess cluster, ControllerSeams parts)
@@ -113,6 +113,12 @@ internal sealed class BalancingLoop(MetadataAccess cluster, ControllerSeams part
     private void Follow(MetaView view, long monotonicMs, long unixMs)
     {
         parts.Balancer.StepDown();
+        // Only a voter can become the controller. A node that gains a vote forecasts from the replicated history.
+        if (!view.Voters.Contains(cluster.Routing.SelfNode))
+        {
+            parts.Balancer.FollowMetadata(view);
+            return;
+        }
         parts.Balancer.Observe(view, monotonicMs);
         if (IsTime(monotonicMs))
             parts.Balancer.Follow(view, monotonicMs, unixMs);

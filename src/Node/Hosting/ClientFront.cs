@@ -36,6 +36,8 @@ internal sealed class ClientFront(NodeCore core, ILogger logger)
             core.Questions, () => server.Entries.Take(server.NowMicros),
             subnets => server.Subnets.Take(subnets, server.NowMicros));
         core.Hosts.First.Ticked += _ => server.Tick();
+        core.Hosts.First.Ticked += new PeerWatch(
+            core.Metadata, () => server.KeyChanges.Tracking.Clients.Any(client => client.IsStandalone)).Tick;
         return server;
     }
 

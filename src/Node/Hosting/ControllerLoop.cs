@@ -32,11 +32,13 @@ internal sealed class ControllerLoop(
     {
         try
         {
+            // Both questions are asked at once, so that they wake the first loop only once.
+            var role = parts.Loops.AskFirstAsync(
+                () => (parts.Core.Meta.IsLeader, parts.Core.Meta.State.Level), AskTimeout);
             var looks = await parts.Loops.AskEachAsync(LookAt, AskTimeout);
             NoteMeters([.. looks.SelectMany(loop => loop.Meters)]);
             _shares.Note([.. looks.Select(loop => loop.Sending)]);
-            (parts.Feed.Relays, var level) = await parts.Loops.AskFirstAsync(
-                () => (parts.Core.Meta.IsLeader, parts.Core.Meta.State.Level), AskTimeout);
+            (parts.Feed.Relays, var level) = await role;
             parts.Quota.NoteSecond();
             PublishSample(level, looks.Aggregate(0UL, (sum, loop) => sum + loop.AppliedSum));
             parts.Core.SlotHistory.Add(clock.WallMs, traffic.TakeRequests());

@@ -43,7 +43,7 @@ public sealed class HostLoop : ILoopWork, IDisposable
 
     bool ILoopWork.IsDue => !_host.Mailbox.IsEmpty || _host.HasWorkLeft || _host.NowMicros >= _host.NextTickMicros;
 
-    int ILoopWork.SleepMsMax => (int)Math.Clamp(((_host.NextTickMicros - _host.NowMicros) / 1000) + 1, 0, 100);
+    int ILoopWork.SleepMsMax => (int)Math.Max(0, ((_host.NextTickMicros - _host.NowMicros) / 1000) + 1);
 
     public void Start() => Events.Start();
 

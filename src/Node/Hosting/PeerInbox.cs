@@ -69,12 +69,15 @@ public sealed class PeerInbox(IReadOnlyList<Mailbox> mailboxes, ClusterTelemetry
     }
 
     /// <summary>For leases, elections and transfers that is no event: they have their own deadlines, and a connection
-    /// that comes back within them changes nothing.</summary>
+    /// that comes back within them changes nothing. Followers notice it at a tick, which any work item brings forward.
+    /// </summary>
     public void OnPeerDown(int node)
     {
         Streams?.OnPeerDown(node);
         Relay?.OnPeerDown(node);
         _core?.Messenger.OnPeerDown(node);
+        foreach (var mailbox in mailboxes)
+            mailbox.Post(static () => { });
     }
 
     private Mailbox MailboxOf(ulong group) => mailboxes[LoopSpread.LoopOf(group, mailboxes.Count)];

@@ -1,5 +1,6 @@
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Consensus;
+using ShardStore.Node.Hosting;
 using ShardStore.Node.Network.Transport;
 using ShardStore.Tests;
 
@@ -59,7 +60,16 @@ public sealed class DecisionFollowerTests
         var returned = nodes[5].Core.Meta.Consensus;
         await OrderedNodes.UntilAsync(
             () => returned.Members.Voters.Count == 0, () => $"n5 lists {returned.Members.Voters.Count} voters");
+        await UntilHeardOnlyThroughControllerAsync(nodes[5], others: [4, 6]);
     }
+
+    /// <summary>Without a vote or a common shard, a node gets no frames from another, but still knows its load.
+    /// </summary>
+    private static Task UntilHeardOnlyThroughControllerAsync(NodeRuntime node, int[] others) => OrderedNodes.UntilAsync(
+        () => others.Any(other => node.Transport.Link(other) is { Connected: true } link
+            && node.Clock.MonotonicMicros - link.LastReceivedMicros > 4_000_000
+            && node.Telemetry.Node(other)?.AgeMs(node.Clock.MonotonicMicros / 1000) < 3_000),
+        () => string.Join('\n', others.Select(other => node.Transport.Link(other))));
 
     private static Task UntilVotersAsync(OrderedNodes nodes, int[] voters) => OrderedNodes.UntilAsync(
         () => nodes[1].Core.Meta.Consensus.Members.Voters.SequenceEqual(voters),

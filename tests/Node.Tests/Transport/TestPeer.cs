@@ -10,13 +10,14 @@ namespace ShardStore.Node.Tests.Transport;
 /// <summary>A running transport on a loopback port, with all it received and logged.</summary>
 internal sealed class TestPeer : IAsyncDisposable
 {
-    public TestPeer(int node, string cluster = "c1", int port = 0, string? name = null)
+    public TestPeer(int node, string cluster = "c1", int port = 0, string? name = null, int level = 0)
     {
         var options = new TransportOptions
         {
             Node = node,
             Name = name ?? $"n{node}",
             ClusterId = cluster,
+            FinalizedLevel = () => level,
             Listen = new IPEndPoint(IPAddress.Loopback, port),
             HandshakeMs = 2000,
             RedialMsMin = 10,
@@ -40,10 +41,10 @@ internal sealed class TestPeer : IAsyncDisposable
 
     public static async Task Connect(params TestPeer[] peers)
     {
-        foreach (var peer in peers)
-            peer.Transport.SetPeers([.. peers.Select(other => other.Address)]);
-        foreach (var peer in peers)
+        // If both sides dialed, one connection would be closed with what was sent on it.
+        foreach (var peer in peers.OrderBy(each => each.Address.Node))
         {
+            peer.Transport.SetPeers([.. peers.Select(other => other.Address)]);
             foreach (var other in peers.Where(other => other != peer).Select(other => other.Address))
             {
                 // The line is logged before the queue opens.

@@ -20,6 +20,7 @@ public sealed class SimulatedTransport(SimulatedWorld world, SimulatedNetwork ne
 
     public void Send(int toNode, ulong group, in Message message)
     {
+        network.OnMessage?.Invoke(self.Number, toNode, group);
         if (toNode <= nodes && network.IsConnected(self.Number, toNode) && !network.Mute.Contains((self.Number, group))
             && !network.Deaf.Contains((toNode, group)))
             RaftMessageCodec.Write(_frames[toNode], group, message);

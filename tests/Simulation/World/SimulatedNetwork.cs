@@ -23,6 +23,9 @@ public sealed class SimulatedNetwork(SimulatedWorld world, int nodes)
     /// <summary>Replicas that receive nothing, on such nodes.</summary>
     public HashSet<(int Node, ulong Group)> Deaf { get; } = [];
 
+    /// <summary>Hears of the sender, the receiver and the group of every Raft message.</summary>
+    public Action<int, int, ulong>? OnMessage { get; set; }
+
     /// <summary>Whether a node's process runs.</summary>
     public Func<int, bool> IsAlive { get; set; } = _ => true;
 

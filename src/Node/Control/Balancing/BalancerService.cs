@@ -9,7 +9,7 @@ using ShardStore.Node.Shards.Telemetry;
 namespace ShardStore.Node.Control.Balancing;
 
 /// <summary>The controller: on the meta leader, gathers the cluster's load, forecasts it, asks the planner, and
-/// starts what is due. Other nodes forecast and learn along, so that the next controller goes on with the same records
+/// starts what is due. The other voters forecast and learn along, so that the next controller has the same records
 /// of who forecasts well and of what demand costs. One round at a time; the planner and the forecasters run here, off
 /// the loop.</summary>
 public sealed class BalancerService(
@@ -67,19 +67,26 @@ public sealed class BalancerService(
         _learning.Observe(view, second with { Policy = _policy.Policy }, nowMonotonicMs, unixMs);
     }
 
-    /// <summary>Each second on every node, since every one hears the load of all: learns what demand costs, so that the
+    /// <summary>Each second on every voter, since each hears the load of all: learns what demand costs, so that the
     /// next controller need not start again. Returns what it measured.</summary>
     public ClusterSnapshot Observe(MetaView view, long nowMonotonicMs)
+    {
+        FollowMetadata(view);
+        var second = snapshots.OfSecond(view, nowMonotonicMs);
+        _costs.Observe(second);
+        _scaling.NoteSecond();
+        return second;
+    }
+
+    /// <summary>Each second on every node: keeps the history and the samples in line with the shards and members.
+    /// </summary>
+    public void FollowMetadata(MetaView view)
     {
         loads.Origins = view.Reshards.Origins;
         if (!view.Map.Retired.IsEmpty)
             telemetry.ForgetShards(view.Map.Retired.ContainsKey);
         foreach (var node in telemetry.Nodes().Select(known => known.Utilization.Node).Where(view.Removed.ContainsKey))
             telemetry.Forget(node);
-        var second = snapshots.OfSecond(view, nowMonotonicMs);
-        _costs.Observe(second);
-        _scaling.NoteSecond();
-        return second;
     }
 
     /// <summary>Forecasts and decides anew.</summary>

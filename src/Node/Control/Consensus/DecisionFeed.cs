@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using Microsoft.AspNetCore.Connections;
+using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Network.Transport;
 using ShardStore.Node.Shards.Replication;
 
@@ -55,7 +56,7 @@ internal sealed class DecisionFeed(
                 await new DecisionFrame(DecisionKind.Reached, position, bytes).WriteAsync(output, token);
                 // Closing the stream discards what is in transit, so a node without a leader pauses after every batch.
                 if (news.Sum(decided => decided.Command.Length) <= BatchBytes || leader() == 0)
-                    await Task.WhenAny(next, Task.Delay(s_pause, token));
+                    await Task.WhenAny(next, Polling.NextAsync(s_pause, token));
             }
         }
         catch (Exception ended) when (ended is IOException or OperationCanceledException or ConnectionAbortedException)

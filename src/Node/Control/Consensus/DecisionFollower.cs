@@ -17,17 +17,26 @@ internal sealed class DecisionFollower(
     ReplicaHost host, DecidedCommands commands, StateReplacement replacement, PeerStreams streams)
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan s_unneededPause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan s_unneededPause = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Of a voter that says nothing: it tells every half second that there is nothing new.</summary>
     private static readonly TimeSpan s_silenceMax = TimeSpan.FromSeconds(3);
 
+    /// <summary>A little more than the half second after which a voter reports that there is nothing new.</summary>
+    private const long OverdueMs = 600;
+
     /// <summary>Longer, since a copy that is given up begins anew.</summary>
     private static readonly TimeSpan s_chunkWaitMax = TimeSpan.FromSeconds(30);
     private int _leader;
+    private int _source;
+    private long _heardAtMs;
 
     /// <summary>Whom the voters follow, as last heard; 0 while nobody tells.</summary>
     public int Leader => Volatile.Read(ref _leader);
+
+    /// <summary>The node that this one listens to if its next report is late, and otherwise 0.</summary>
+    public int OverdueNode =>
+        Environment.TickCount64 - Volatile.Read(ref _heardAtMs) > OverdueMs ? Volatile.Read(ref _source) : 0;
 
     /// <summary>Whether this node needs to be told, asked all the time.</summary>
     public required Func<bool> IsNeeded { get; init; }
@@ -38,13 +47,14 @@ internal sealed class DecisionFollower(
     /// <summary>Numbers of the other nodes.</summary>
     public required Func<IReadOnlyList<int>> Others { get; init; }
 
+    /// <summary>The voters as the controller last reported them, if it has.</summary>
+    public Func<IReadOnlyList<int>> RecentVoters { get; set; } = () => [];
+
     public async Task RunAsync(CancellationToken stop)
     {
         for (var turn = 0; !stop.IsCancellationRequested; turn++)
         {
-            // The leader, where one is known: it also passes on the load of all nodes.
-            if (IsNeeded() && Others() is { Count: > 0 } others
-                && await ListenAsync(others.Contains(Leader) ? Leader : others[turn % others.Count], stop))
+            if (IsNeeded() && Others() is { Count: > 0 } others && await ListenAsync(SourceFor(turn, others), stop))
                 continue;
             var isNeeded = IsNeeded();
             if (!isNeeded)
@@ -52,6 +62,18 @@ internal sealed class DecisionFollower(
             await (isNeeded ? Task.Delay(s_pause, stop) : Polling.NextAsync(s_unneededPause, stop))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    /// <summary>The leader, where one is known, because it also relays the load of all nodes. Otherwise, every second
+    /// turn goes to a recent voter, so that the search does not take longer in a large cluster.</summary>
+    private int SourceFor(int turn, IReadOnlyList<int> others)
+    {
+        if (Leader is var leader && others.Contains(leader))
+            return leader;
+        int[] voters = [.. RecentVoters().Intersect(others)];
+        return voters.Length == 0 ? others[turn % others.Count]
+            : turn % 2 == 0 ? voters[turn / 2 % voters.Length]
+            : others[turn / 2 % others.Count];
     }
 
     /// <summary>True when another node is the better one to listen to.</summary>
@@ -67,10 +89,12 @@ internal sealed class DecisionFollower(
                 ? new DecisionFrame(DecisionKind.CopyOf, replacement.Prepare(), default)
                 : new DecisionFrame(DecisionKind.After, commands.Position, default));
             await question.WriteAsync(output, silence.Token);
+            Volatile.Write(ref _source, node);
             var wantsCopy = question.Kind == DecisionKind.CopyOf;
             while (IsNeeded() && IsDamaged() == wantsCopy && (wantsCopy || !KnowsBetterThan(node)))
             {
                 silence.CancelAfter(s_silenceMax);
+                Volatile.Write(ref _heardAtMs, Environment.TickCount64);
                 var said = await DecisionFrame.ReadAsync(input, silence.Token);
                 if (said.Kind == DecisionKind.Command)
                     await TakeAsync(said, silence.Token);
@@ -93,6 +117,10 @@ internal sealed class DecisionFollower(
             Volatile.Write(ref _leader, 0);
             host.Post(replacement.GiveUp);
             return false;
+        }
+        finally
+        {
+            Volatile.Write(ref _source, 0);
         }
     }
 

@@ -59,7 +59,9 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
         var alone = new Configuration { Voters = [BootstrapLayout.MetaReplica(host.Options.Node)] };
         var (group, machine) = new ReplicaFactory(host).OpenMeta(alone, inner => ordered = new OrderedMachine(inner));
         var consensus = new DotNextConsensus(host, group, ordered!, settings);
-        return new MetaGroup(host.Options.Node, consensus, machine, questions);
+        var meta = new MetaGroup(host.Options.Node, consensus, machine, questions);
+        consensus._follower.RecentVoters = () => meta.ReadLinks().Voters;
+        return meta;
     }
 
     public bool IsLeader => _order.IsLeading;
@@ -139,9 +141,20 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
     {
         _commands.GoOn();
         _replacement.Tick();
+        WatchSilentNodes();
         // As for shards: whoever can write should lead.
         if (_host.Space.IsLow && IsLeader && _order.Voters.Any(CanTakeOver))
             _order.StepAside();
+    }
+
+    /// <summary>A node that only listens would not notice that a machine is gone. With those connections closed, an
+    /// election need not wait for their answers, and a node without a vote looks for the next leader.</summary>
+    private void WatchSilentNodes()
+    {
+        if (_follower.OverdueNode is not 0 and var source)
+            _host.Transport.Watch(source);
+        foreach (var voter in _order.IsLeaderOverdue ? _order.Voters : [])
+            _host.Transport.Watch(voter);
     }
 
     private bool CanTakeOver(int voter) => voter != _host.Options.Node

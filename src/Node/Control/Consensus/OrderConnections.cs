@@ -12,12 +12,16 @@ internal sealed class OrderConnections(PeerStreams streams, int self)
 {
     private readonly Channel<ConnectionContext> _accepted = Channel.CreateUnbounded<ConnectionContext>();
     private readonly ConcurrentDictionary<int, PeerStream> _opened = new();
+    private readonly ConcurrentDictionary<int, long> _askedAtMs = new();
     private long _answeredAtMs;
 
     public EndPoint EndPoint { get; } = OrderMembers.EndPointOf(self);
 
     /// <summary>Since any node last answered a request of this one.</summary>
     public long SilentMs => Environment.TickCount64 - Volatile.Read(ref _answeredAtMs);
+
+    /// <summary>The time since that node last sent a request, such as a heartbeat.</summary>
+    public long UnaskedMs(int node) => Environment.TickCount64 - _askedAtMs.GetValueOrDefault(node);
 
     /// <summary>Raised when a response arrives, before DotNext reads it.</summary>
     public event Action? Answered;
@@ -56,7 +60,11 @@ internal sealed class OrderConnections(PeerStreams streams, int self)
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
-        streams.Serve(PeerService.Order, stream => _accepted.Writer.TryWrite(stream));
+        streams.Serve(PeerService.Order, stream =>
+        {
+            stream.Heard += () => _askedAtMs[stream.Node] = Environment.TickCount64;
+            _accepted.Writer.TryWrite(stream);
+        });
         return new(this);
     }
 

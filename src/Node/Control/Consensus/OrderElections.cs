@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using DotNext.Net.Cluster.Consensus.Raft;
+using ShardStore.Node.Network.Clocks;
 
 namespace ShardStore.Node.Control.Consensus;
 
@@ -48,17 +49,18 @@ internal sealed class OrderElections(RaftCluster cluster, OrderConnections conne
     }
 
     /// <param name="isLeader">Whether DotNext names this node as the leader.</param>
+    /// <param name="mayCampaign">Whether this node may start an election within half an election timeout.</param>
     /// <param name="stop">Ends the loop.</param>
-    public async Task RunAsync(Func<bool> isLeader, CancellationToken stop)
+    public async Task RunAsync(Func<bool> isLeader, Func<bool> mayCampaign, CancellationToken stop)
     {
         cluster.LeaderChanged += (_, leader) =>
         {
             if (leader is not null)
                 Volatile.Write(ref _giveUps, 0);
         };
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(settings.ElectionMs / 8.0));
-        while (await timer.WaitForNextTickAsync(stop))
+        while (true)
         {
+            await Polling.NextAsync(TimeSpan.FromMilliseconds(settings.ElectionMs / (mayCampaign() ? 8 : 2)), stop);
             if (isLeader())
                 continue;
             GiveUpOnSilentVoters();

@@ -30,6 +30,7 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
     private const int RetryMs = 5_000;
     private const int SpareThreads = 6;
     private const double HeartbeatShareMin = 0.2;
+    private const double OverdueShare = 0.3;
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(20);
 
@@ -50,7 +51,8 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
     public IReadOnlyList<int> Voters => Volatile.Read(ref _cluster) is { } cluster
         ? NodesOf(cluster.Members.Select(member => member.EndPoint)) : Volatile.Read(ref _recovered) ?? [];
 
-    public bool IsVoter => Voters.Contains(self);
+    public bool IsVoter => Volatile.Read(ref _cluster) is { } cluster
+        ? cluster.Members.Any(member => OrderMembers.NodeOf(member.EndPoint) == self) : Voters.Contains(self);
 
     /// <summary>0 while there is none.</summary>
     public int Leader => Volatile.Read(ref _cluster)?.Leader is { } leader && (leader.IsRemote || IsFollowed)
@@ -58,6 +60,11 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
 
     /// <summary>This node leads, and its state has all that was decided before.</summary>
     public bool IsLeading => _leadership is { Token.IsCancellationRequested: false } && IsFollowed;
+
+    /// <summary>No leader is known, or its heartbeat is late. Otherwise, this node starts no election within the next
+    /// half of an election timeout.</summary>
+    public bool IsLeaderOverdue => Leader is var leader && leader != self
+        && (leader == 0 || _connections.UnaskedMs(leader) > OverdueShare * settings.ElectionMs);
 
     public bool IsChanging => !_changing.IsCompleted;
 
@@ -233,7 +240,12 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
         Volatile.Write(ref _recovered, NodesOf(configuration.Members));
     }
 
-    private static int[] NodesOf(IEnumerable<EndPoint> members) => [.. members.Select(OrderMembers.NodeOf).Order()];
+    private static int[] NodesOf(IEnumerable<EndPoint> members)
+    {
+        var nodes = members.Select(OrderMembers.NodeOf).ToArray();
+        Array.Sort(nodes);
+        return nodes;
+    }
 
     private async Task FollowLeadershipAsync(RaftCluster cluster)
     {
@@ -252,8 +264,8 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
     {
         try
         {
-            await await Task.WhenAny(
-                FollowLeadershipAsync(cluster), WatchAsync(log), elections.RunAsync(() => Leader == self, _stop.Token));
+            var electing = elections.RunAsync(() => Leader == self, () => IsLeaderOverdue && IsVoter, _stop.Token);
+            await await Task.WhenAny(FollowLeadershipAsync(cluster), WatchAsync(log), electing);
         }
         catch (Exception failed) when (failed.GetBaseException() is IOException reason)
         {

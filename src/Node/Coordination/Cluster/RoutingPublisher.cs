@@ -40,8 +40,13 @@ public sealed class RoutingPublisher : IClusterView
 
     public bool IsDown(int node) => node != SelfNode && _peers.IsSilent(node);
 
-    public bool IsReachable(int node) => node == SelfNode || (_transport.Link(node) is { } link
-        && (link.Connected ? !_peers.IsSilent(node) : _peers.IsHeardByOthers(node, link.LastReceivedMicros)));
+    public bool IsReachable(int node)
+    {
+        // A node that redirects clients to another one may have no other traffic with it.
+        _transport.Watch(node);
+        return node == SelfNode || (_transport.Link(node) is { } link
+            && (link.Connected ? !_peers.IsSilent(node) : _peers.IsHeardByOthers(node, link.LastReceivedMicros)));
+    }
 
     public IEnumerable<int> LedWithin(TimeSpan time) => _left.Within(time);
 

@@ -18,6 +18,14 @@ public interface IPeerTransport
     /// <summary>Sends what this loop has buffered: one frame a peer for the messages of all its groups.</summary>
     void Flush();
 
+    /// <summary>The caller needs to know soon if that node's machine fails. For the next
+    /// <see cref="TransportLimits.WatchMicros"/>, the connection is probed whenever it is silent. A message of the
+    /// <see cref="PeerMessenger"/> has the same effect. Any thread. A transport that notices every failure at once has
+    /// nothing to do.</summary>
+    void Watch(int node)
+    {
+    }
+
     /// <summary>Null for a node that is not a peer.</summary>
     PeerLink? Link(int node);
 }

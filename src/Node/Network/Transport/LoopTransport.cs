@@ -41,14 +41,18 @@ internal sealed class LoopTransport(TcpPeerTransport transport) : IPeerTransport
 
     public void Flush()
     {
+        foreach (var (node, block) in _gathering)
+            _full.Add((node, block));
+        _gathering.Clear();
         foreach (var (node, block) in _full)
             transport.Enqueue(node, block);
+        foreach (var (node, _) in _full)
+            transport.Flush(node);
         _full.Clear();
-        foreach (var (node, block) in _gathering)
-            transport.Enqueue(node, block);
-        _gathering.Clear();
-        transport.Flush();
+        transport.Probe();
     }
+
+    public void Watch(int node) => transport.Watch(node);
 
     public PeerLink? Link(int node) => transport.Link(node);
 }

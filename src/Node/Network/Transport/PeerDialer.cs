@@ -7,7 +7,7 @@ namespace ShardStore.Node.Network.Transport;
 /// doubles with each failure in a row. The lower number dials. The higher one leaves that to its peer for a while,
 /// which may know it by another address, or may have been told that it is no member any more.</summary>
 internal sealed class PeerDialer(
-    TransportOptions options, PeerAddress address, EventLoop loop, Func<bool> isConnected,
+    TransportOptions options, PeerAddress address, EventLoop loop, Func<Task?> conversation,
     Func<LoopSocket, Task<bool>> converse)
 {
     // Seeded by who dials whom: the pauses only have to differ between nodes.
@@ -23,10 +23,19 @@ internal sealed class PeerDialer(
         while (!cancel.IsCancellationRequested)
         {
             // The peer may have dialled meanwhile.
-            var wasConnected = isConnected() || await DialAsync(cancel);
+            var wasConnected = await OutlastAsync(cancel) || await DialAsync(cancel);
             pauseMs = wasConnected ? options.RedialMsMin : Math.Min(pauseMs * 2, options.RedialMsMax);
             await PauseAsync(IsPatient ? options.AskMs : pauseMs, cancel);
         }
+    }
+
+    /// <summary>Waits for the end of the connection that the peer has made. False if there is none.</summary>
+    private async Task<bool> OutlastAsync(CancellationToken cancel)
+    {
+        if (conversation() is not { } running)
+            return false;
+        await running.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return true;
     }
 
     private async Task PauseAsync(int pauseMs, CancellationToken cancel) =>

@@ -16,6 +16,7 @@ internal sealed class PeerQueue(TransportCounters counters)
     private long _messageBytes;
     private bool _isOpen;
     private long _lastFrameMicros;
+    private long _watchedUntilMicros;
 
     /// <summary>Called when something may be written, on the thread that has queued it.</summary>
     public Action Flushed { get; set; } = () => { };
@@ -24,6 +25,8 @@ internal sealed class PeerQueue(TransportCounters counters)
     {
         lock (_gate)
             _isOpen = true;
+        // The first frames measure the round trip.
+        Watch(SystemClock.NowMicros);
     }
 
     /// <summary>The connection is gone: what waited for it is dropped, for it may be out of date when the next one
@@ -69,26 +72,30 @@ internal sealed class PeerQueue(TransportCounters counters)
         set => Volatile.Write(ref _lastFrameMicros, value);
     }
 
-    public void Flush()
+    /// <summary>Writes rarely, because all loops share the field.</summary>
+    public void Watch(long nowMicros)
     {
-        lock (_gate)
-        {
-            if (_messages.Count == 0 && !IsFrameDue(SystemClock.NowMicros))
-                return;
-        }
-        Flushed();
+        var untilMicros = nowMicros + TransportLimits.WatchMicros;
+        if (untilMicros - Volatile.Read(ref _watchedUntilMicros) > TransportLimits.QuietMicrosMax)
+            Volatile.Write(ref _watchedUntilMicros, untilMicros);
     }
 
-    /// <summary>Nothing was sent for a while. Only what was sent can stay unacknowledged, and so show that the other
-    /// machine is gone: a follower alone would listen to its silence.</summary>
-    public bool IsFrameDue(long nowMicros) => nowMicros - LastFrameMicros > TransportLimits.QuietMicrosMax;
+    /// <summary>The peer is watched, and nothing was sent for a while. Only what was sent can stay unacknowledged, and
+    /// so show that the other machine is gone: a follower alone would listen to its silence.</summary>
+    public bool IsFrameDue(long nowMicros) =>
+        nowMicros < Volatile.Read(ref _watchedUntilMicros)
+        && nowMicros - LastFrameMicros > TransportLimits.QuietMicrosMax;
 
     public bool TryAddBulk(ulong channel, ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length > TransportLimits.BulkChunkBytesMax)
             throw new ArgumentException($"a bulk chunk has {bytes.Length} bytes; the limit is "
                 + $"{TransportLimits.BulkChunkBytesMax}", nameof(bytes));
-        return TryAdd(channel == PeerMessenger.Channel ? _messenger : _bulk, channel, bytes);
+        if (channel != PeerMessenger.Channel)
+            return TryAdd(_bulk, channel, bytes);
+        // A forwarded request is sent elsewhere when its connection breaks.
+        Watch(SystemClock.NowMicros);
+        return TryAdd(_messenger, channel, bytes);
     }
 
     /// <summary>For <see cref="PeerStreams"/>: goes ahead of everything else and without credit, since the streams have

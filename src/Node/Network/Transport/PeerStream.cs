@@ -16,7 +16,10 @@ public sealed class PeerStream : ConnectionContext
     /// <summary>DotNext writes in pieces as large as the first piece of memory that it is given.</summary>
     private const int SegmentBytes = 32 * 1024;
 
+    /// <summary>Readers continue on the writer's thread, which is never an event loop. Waking another thread would cost
+    /// more than a heartbeat does.</summary>
     private static readonly PipeOptions s_pipes = new(
+        readerScheduler: PipeScheduler.Inline,
         pauseWriterThreshold: 2 * SegmentBytes, resumeWriterThreshold: SegmentBytes, minimumSegmentSize: SegmentBytes,
         useSynchronizationContext: false);
 

@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
+using ShardStore.Engine;
+using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Network.Sockets;
 
 namespace ShardStore.Node.Network.Transport;
@@ -10,6 +12,9 @@ namespace ShardStore.Node.Network.Transport;
 /// both directions.</summary>
 public sealed class TcpPeerTransport : IAsyncDisposable
 {
+    /// <summary>A busy loop must not visit every peer in every iteration.</summary>
+    private const long ProbePauseMicros = 10_000;
+
     private readonly IReadOnlyList<EventLoop> _loops;
     private readonly EventLoop? _ownLoop;
     private readonly TransportOptions _options;
@@ -26,6 +31,7 @@ public sealed class TcpPeerTransport : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private Socket? _listener;
     private int _accepted;
+    private long _nextProbeMicros;
 
     /// <summary>Connections are spread over <paramref name="loops"/>, which stay their owner's; without any the
     /// transport has a loop of its own.</summary>
@@ -152,15 +158,30 @@ public sealed class TcpPeerTransport : IAsyncDisposable
             Counters.CountDropped(block.Count);
     }
 
-    internal void Flush()
+    internal void Flush(int node) => _peers.GetValueOrDefault(node)?.Queue.Flushed();
+
+    internal void Watch(int node) => _peers.GetValueOrDefault(node)?.Queue.Watch(SystemClock.NowMicros);
+
+    /// <summary>Sends the empty frames that are due. Release 1.3.0 infers from the last frame when a node has failed,
+    /// so all peers are watched until no member can run it.</summary>
+    internal void Probe()
     {
+        var now = SystemClock.NowMicros;
+        if (now < Volatile.Read(ref _nextProbeMicros))
+            return;
+        Volatile.Write(ref _nextProbeMicros, now + ProbePauseMicros);
+        var watchesAll = !Features.QuietConnections.IsEnabledAt(_options.FinalizedLevel());
         foreach (var (_, peer) in _peers)
-            peer.Queue.Flush();
+        {
+            if (watchesAll)
+                peer.Queue.Watch(now);
+            if (peer.IsConnected && peer.Queue.IsFrameDue(now))
+                peer.Queue.Flushed();
+        }
     }
 
     /// <summary>Null for a node that is not a peer.</summary>
-    public PeerLink? Link(int node) =>
-        _peers.TryGetValue(node, out var peer) ? peer.Meter.Link(peer.IsConnected) : null;
+    public PeerLink? Link(int node) => _peers.GetValueOrDefault(node)?.Link;
 
     /// <summary>Closes the listener and all connections and waits until their loops have ended.</summary>
     public async ValueTask DisposeAsync()
@@ -185,7 +206,7 @@ public sealed class TcpPeerTransport : IAsyncDisposable
         var cancel = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         _dialers[address.Node] = cancel;
         var dialer = new PeerDialer(
-            _options, address, LoopOf(address), () => peer.IsConnected,
+            _options, address, LoopOf(address), () => peer.Conversation,
             socket => ConverseAsync(socket, EndpointOf(address), address, cancel.Token));
         Track(BackgroundLoop.RestartOnFailureAsync(
             $"connecting to {EndpointOf(address)}", () => dialer.RunAsync(cancel.Token), _log, cancel.Token));

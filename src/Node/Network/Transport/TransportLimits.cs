@@ -34,8 +34,12 @@ public static class TransportLimits
     /// <summary>Largest utilization block of a frame.</summary>
     public const int UtilizationBytesMax = 64 * 1024;
 
-    /// <summary>After so long without a frame an empty one is sent. Unit: microseconds. Two heartbeats.</summary>
+    /// <summary>After so long without a frame, a watched peer is sent an empty one. Unit: microseconds. Two heartbeats.
+    /// </summary>
     public const long QuietMicrosMax = 200_000;
+
+    /// <summary>How long a peer stays watched after the last reason for it. Unit: microseconds.</summary>
+    public const long WatchMicros = 2_000_000;
 
     /// <summary>Largest payload of one consensus message, entries included.</summary>
     public const int MessageBytesMax = FrameBytesMax / 2;

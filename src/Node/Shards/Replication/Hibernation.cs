@@ -1,15 +1,20 @@
 using ShardStore.Raft;
+using Turn = (ShardStore.Node.Shards.Replication.ReplicaGroup Group, ShardStore.Raft.ReplicaId Peer);
 
 namespace ShardStore.Node.Shards.Replication;
 
 /// <summary>Detects failures for the groups of one loop that are asleep and so have no heartbeats. The groups that
 /// depend on the same node take turns to check it. If a check stays unanswered or the connection breaks, all of them
 /// are woken, and their election timeouts count from the last answer. Because the turn passes from group to group, a
-/// single hung loop or replica is found too. Owned by the loop.</summary>
+/// single hung loop or replica is found too. Both nodes check the group that has been silent longest, so their turns
+/// come into the same order, and then one check serves both. Owned by the loop.</summary>
 public sealed class Hibernation(ReplicaHost host)
 {
     private const int WakesPerTickMax = 256;
     private const int ChecksPerElectionTimeout = 4;
+
+    /// <summary>Checks that are this frequent also reveal a dead connection, without the transport's probes.</summary>
+    private const long ProbingPeriodMicros = 250_000;
 
     private readonly List<WatchedNode> _nodes = [];
     private readonly Queue<(ReplicaGroup Group, long HeardMicros)> _waking = new();
@@ -45,12 +50,26 @@ public sealed class Hibernation(ReplicaHost host)
             Watch(group, member, nowMicros);
     }
 
+    /// <summary>Called after a sleeping group has received a message. The other node's check replaces this loop's next
+    /// one only if it concerns the same group, because it proves nothing about any other.</summary>
+    internal void OnHeard(ReplicaGroup group, ReplicaId peer)
+    {
+        var (node, nowMicros) = (NodeOf(peer), host.NowMicros);
+        if (!node.Listed.TryGetValue((group, peer), out var turn))
+            return;
+        if (node.Check is null && node.Turns.First == turn)
+            (node.HeardMicros, node.NextCheckMicros) = (nowMicros, nowMicros + PeriodMicros);
+        node.MoveToEnd(turn);
+    }
+
     internal void Tick(long nowMicros)
     {
         foreach (var node in _nodes)
         {
             if (node.Turns.Count == 0)
                 continue;
+            if (PeriodMicros > ProbingPeriodMicros)
+                host.Transport.Watch(node.Number);
             if (host.Transport.Link(node.Number) is not { Connected: true } || IsUnanswered(node, nowMicros))
                 WakeAll(node);
             else if (node.Check is null && nowMicros >= node.NextCheckMicros)
@@ -72,8 +91,8 @@ public sealed class Hibernation(ReplicaHost host)
         var node = NodeOf(peer);
         if (node.Turns.Count == 0)
             node.HeardMicros = nowMicros;
-        if (node.Listed.Add((group, peer)))
-            node.Turns.Enqueue((group, peer));
+        if (!node.Listed.ContainsKey((group, peer)))
+            node.Listed[(group, peer)] = node.Turns.AddLast((group, peer));
     }
 
     private WatchedNode NodeOf(ReplicaId peer)
@@ -102,14 +121,15 @@ public sealed class Hibernation(ReplicaHost host)
 
     private void CheckNext(WatchedNode node, long nowMicros)
     {
-        while (node.Turns.TryDequeue(out var next))
+        while (node.Turns.First is { Value: var next } turn)
         {
             if (next.Group.Stopped || !next.Group.Raft.TryCheck(next.Peer, nowMicros))
             {
                 node.Listed.Remove(next);
+                node.Turns.Remove(turn);
                 continue;
             }
-            node.Turns.Enqueue(next);
+            node.MoveToEnd(turn);
             node.Check = (next.Group, next.Peer, nowMicros);
             node.NextCheckMicros = nowMicros + PeriodMicros;
             host.MarkDirty(next.Group);
@@ -119,8 +139,9 @@ public sealed class Hibernation(ReplicaHost host)
 
     private void WakeAll(WatchedNode node)
     {
-        while (node.Turns.TryDequeue(out var next))
-            _waking.Enqueue((next.Group, node.HeardMicros));
+        foreach (var (group, _) in node.Turns)
+            _waking.Enqueue((group, node.HeardMicros));
+        node.Turns.Clear();
         node.Listed.Clear();
         node.Check = null;
     }
@@ -129,10 +150,16 @@ public sealed class Hibernation(ReplicaHost host)
     private sealed class WatchedNode(int number)
     {
         public int Number { get; } = number;
-        public Queue<(ReplicaGroup Group, ReplicaId Peer)> Turns { get; } = new();
-        public HashSet<(ReplicaGroup Group, ReplicaId Peer)> Listed { get; } = [];
+        public LinkedList<Turn> Turns { get; } = new();
+        public Dictionary<Turn, LinkedListNode<Turn>> Listed { get; } = [];
         public (ReplicaGroup Group, ReplicaId Peer, long SentMicros)? Check { get; set; }
         public long HeardMicros { get; set; }
         public long NextCheckMicros { get; set; }
+
+        public void MoveToEnd(LinkedListNode<Turn> turn)
+        {
+            Turns.Remove(turn);
+            Turns.AddLast(turn);
+        }
     }
 }

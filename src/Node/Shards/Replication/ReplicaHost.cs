@@ -328,6 +328,8 @@ public sealed class ReplicaHost : IShardLoop
             // The clock is read for each message: a follower's promise to its leader counts from it, and this
             // process may have been stopped since the turn began.
             group.Raft.Step(item.Message, NowMicros);
+            if (group.Raft.IsAsleep)
+                Hibernation.OnHeard(group, item.Message.From);
             EntryMemory.Return(item.Message.Entries);
             MarkDirty(group);
         }
@@ -342,7 +344,7 @@ public sealed class ReplicaHost : IShardLoop
         for (var i = 0; i < TickedGroups.Count; i++)
         {
             var group = TickedGroups[i];
-            if (group.Raft.Role == RaftRole.Follower && !CanReach(group.Raft.Leader))
+            if (group.Raft.Role == RaftRole.Follower && !group.Raft.IsAsleep && !CanReach(group.Raft.Leader))
                 group.Raft.SuspectLeader(now);
             group.Raft.Tick(now);
             Hibernation.Look(group, now);
@@ -369,9 +371,10 @@ public sealed class ReplicaHost : IShardLoop
         if (replica.IsNone)
             return true;
         var node = NodeOf(replica);
-        if (!_reachable.TryGetValue(node, out var canReach))
-            _reachable[node] = canReach = Transport.Link(node) is not { Connected: false };
-        return canReach;
+        if (_reachable.TryGetValue(node, out var canReach))
+            return canReach;
+        Transport.Watch(node);
+        return _reachable[node] = Transport.Link(node) is not { Connected: false };
     }
 
     private void ProcessDirty()

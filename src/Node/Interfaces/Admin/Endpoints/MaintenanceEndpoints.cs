@@ -13,8 +13,8 @@ internal sealed class MaintenanceEndpoints(AdminContext context)
     {
         var reading = await context.ReadAsync(http.RequestAborted);
         var node = Find(http, reading);
-        // With DotNext only the voters know who votes.
-        if (reading.View.Voters.Count == 0 && await context.TryRelayAsync(http, reading))
+        // Only the voters watch each other, and with DotNext only they know who votes.
+        if (!reading.View.Voters.Contains(reading.SelfNode) && await context.TryRelayAsync(http, reading))
             return;
         var figures = await context.Source.FiguresAsync(http.RequestAborted);
         var view = await new StopCheck(context.Source, reading, figures, node).RunAsync(http.RequestAborted);
