@@ -38,13 +38,25 @@ public sealed class PeerMeterTests
     [InlineData(100_000, 1_000_000_000, TransportLimits.BulkCreditBytesMax)]
     public void The_credit_grows_only_where_it_limits_a_copy(long rttMicros, long bytesPerSecond, long creditBytes)
     {
-        _meter.OnBulkStarted(_nowMicros, 0);
+        _meter.OnBulkSent(_nowMicros, 0, int.MaxValue);
         for (long trip = 0, taken = 0; trip < 40; trip++)
         {
             taken += Math.Min(_meter.CreditBytes, bytesPerSecond * rttMicros / Second);
             Receive(rttMicros, rttMicros, bytesTaken: taken);
         }
         Assert.Equal(creditBytes, _meter.CreditBytes);
+    }
+
+    [Fact]
+    public void A_trickle_of_small_chunks_is_not_taken_for_the_bandwidth()
+    {
+        _meter.OnBulkSent(_nowMicros, 0, 32_000);
+        for (long sent = 32_000; sent < 500_000; sent += 500)
+        {
+            _meter.OnBulkSent(_nowMicros, sent, 500);
+            Receive(50_000, rttMicros: 80_000, bytesTaken: sent);
+        }
+        Assert.Equal(0, Link.BandwidthBytesPerSecond);
     }
 
     private void Receive(long afterMicros, long rttMicros, long heldMicros = 0, long bytesTaken = 0)

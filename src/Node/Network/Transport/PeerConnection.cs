@@ -185,7 +185,7 @@ internal sealed class PeerConnection(
         _messages.Clear();
         if (queue.TryTakeStream(out var chunk))
         {
-            BuildBulk(chunk, head, isFirst: false);
+            BuildBulk(chunk, head);
         }
         else if (queue.TryTakeMessages(_messages))
         {
@@ -199,7 +199,7 @@ internal sealed class PeerConnection(
         }
         else if (queue.TryTakeBulk(credit, out chunk))
         {
-            BuildBulk(chunk, head, isFirst: _bulkBytesSent == _bulkBytesAcknowledged);
+            BuildBulk(chunk, head);
         }
         else if (head.BulkBytesTaken != _bulkBytesTold || queue.IsFrameDue(now))
         {
@@ -228,10 +228,10 @@ internal sealed class PeerConnection(
             block.Return();
     }
 
-    private void BuildBulk(in BulkChunk chunk, in PeerFrameHead head, bool isFirst)
+    private void BuildBulk(in BulkChunk chunk, in PeerFrameHead head)
     {
-        if (isFirst && chunk.NeedsCredit)
-            meter.OnBulkStarted(head.SentAt, _bulkBytesSent);
+        if (chunk.NeedsCredit)
+            meter.OnBulkSent(head.SentAt, _bulkBytesSent, chunk.Length);
         writer.BuildBulk(chunk, head);
         _bulkBytesSent += chunk.NeedsCredit ? chunk.Length : 0;
         ArrayPool<byte>.Shared.Return(chunk.Bytes);

@@ -7,6 +7,7 @@ internal sealed class PeerMeter
     // Short: on a fast link a queue of bulk drains in less than 50 ms, and a window ends where the queue runs empty.
     private const int BandwidthWindowMicros = 5_000;
     private const int BandwidthWindowBytes = 64 * 1024;
+    private const int LargeChunkBytes = 16 * 1024;
 
     /// <summary>The minimum round trip is that of the current window and the one before.</summary>
     private const long MinimumWindowMicros = 30_000_000;
@@ -25,6 +26,7 @@ internal sealed class PeerMeter
     private long _lastReceivedMicros;
     private long _windowStartMicros;
     private long _windowStartBytes;
+    private long _largeEndBytes;
     private LinkTraffic _sent;
 
     /// <summary>How many bulk bytes may be unacknowledged. It is twice what the link has carried in a round trip, so it
@@ -51,12 +53,19 @@ internal sealed class PeerMeter
             (_windowStartMicros, _windowStartBytes) = (0, 0);
     }
 
-    /// <summary>The first bulk bytes after a pause begin to flow; <paramref name="bytesTaken"/> were taken before.
+    /// <summary>Bandwidth is measured only while large chunks are unacknowledged. On a long link some small one always
+    /// is, and their rate says nothing about the link. The first window starts when an acknowledgment can first arrive.
     /// </summary>
-    public void OnBulkStarted(long nowMicros, long bytesTaken)
+    public void OnBulkSent(long nowMicros, long bytesSentBefore, int length)
     {
+        if (length < LargeChunkBytes)
+            return;
         lock (_gate)
-            (_windowStartMicros, _windowStartBytes) = (nowMicros, bytesTaken);
+        {
+            if (_windowStartMicros == 0)
+                (_windowStartMicros, _windowStartBytes) = (nowMicros + _minRttMicros, bytesSentBefore);
+            _largeEndBytes = bytesSentBefore + length;
+        }
     }
 
     public void OnSent(in LinkTraffic frame)
@@ -74,6 +83,8 @@ internal sealed class PeerMeter
             if (head.EchoedAt > 0 && rtt >= 0 && head.HeldMicros <= HeldMicrosMax)
                 MeasureRoundTrip(Math.Max(1, rtt), nowMicros);
             MeasureBandwidth(head.BulkBytesTaken, nowMicros);
+            if (head.BulkBytesTaken >= _largeEndBytes)
+                _windowStartMicros = 0;
         }
     }
 
