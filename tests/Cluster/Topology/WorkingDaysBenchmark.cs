@@ -21,7 +21,7 @@ public sealed class WorkingDaysBenchmark(ITestOutputHelper output)
     private const int BatchMs = 250;
 
     /// <summary>The entry rates of nodes cannot be imported, so the forecasts learn them from these days.</summary>
-    private const int LearningDays = 3;
+    private const int LearningDays = 4;
     private const int ScoredDays = 3;
 
     /// <summary>The horizon and the cooldowns shrink with the day.</summary>
