@@ -105,5 +105,5 @@ public sealed class WorkingDaysBenchmark(ITestOutputHelper output)
         }
     }
 
-    private static Task UntilAsync(long unixMs) => Task.Delay(TimeSpan.FromMilliseconds(Math.Max(0, unixMs - NowMs)));
+    private static Task UntilAsync(long unixMs) => Waiting.LastAsync(TimeSpan.FromMilliseconds(unixMs - NowMs));
 }
