@@ -85,7 +85,7 @@ internal sealed class FairScheduler(AdmissionWindow window)
         if (!hasTime)
             _busyUntilMicros = NowMicros + LongRoundMemoryMicros;
         var isUncontended = _ready.Count == 0 && lane.Waiting.Count == 0;
-        var isSaturated = HasTenants
+        var isSaturated = HasTenants && !window.IsBulkOnly
             ? window.Lateness > 1 || NowMicros < _busyUntilMicros
             : window.Lateness > LightLatenessMax;
         // What a flow uses while there is enough for all is not held against it later.
