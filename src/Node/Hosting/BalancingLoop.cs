@@ -116,7 +116,7 @@ internal sealed class BalancingLoop(MetadataAccess cluster, ControllerSeams part
         // Only a voter can become the controller. A node that gains a vote forecasts from the replicated history.
         if (!view.Voters.Contains(cluster.Routing.SelfNode))
         {
-            parts.Balancer.FollowMetadata(view);
+            parts.Balancer.ObserveWithoutVote(view, monotonicMs);
             return;
         }
         parts.Balancer.Observe(view, monotonicMs);

@@ -78,15 +78,11 @@ public sealed class BalancerService(
         return second;
     }
 
-    /// <summary>Each second on every node: keeps the history and the samples in line with the shards and members.
-    /// </summary>
-    public void FollowMetadata(MetaView view)
+    /// <summary>Each second on a node without a vote. It forecasts nothing, but reports slow disks too.</summary>
+    public void ObserveWithoutVote(MetaView view, long nowMonotonicMs)
     {
-        loads.Origins = view.Reshards.Origins;
-        if (!view.Map.Retired.IsEmpty)
-            telemetry.ForgetShards(view.Map.Retired.ContainsKey);
-        foreach (var node in telemetry.Nodes().Select(known => known.Utilization.Node).Where(view.Removed.ContainsKey))
-            telemetry.Forget(node);
+        FollowMetadata(view);
+        snapshots.ObserveStorage(view, nowMonotonicMs);
     }
 
     /// <summary>Forecasts and decides anew.</summary>
@@ -201,6 +197,16 @@ public sealed class BalancerService(
 
     /// <summary>Time since the last step that the forecast knows.</summary>
     private static double AgeOf(SeriesForecast shard, long unixMs) => Math.Max(0, unixMs - shard.StartUnixMs) / 1000.0;
+
+    /// <summary>Keeps the history and the samples in line with the shards and members.</summary>
+    private void FollowMetadata(MetaView view)
+    {
+        loads.Origins = view.Reshards.Origins;
+        if (!view.Map.Retired.IsEmpty)
+            telemetry.ForgetShards(view.Map.Retired.ContainsKey);
+        foreach (var node in telemetry.Nodes().Select(known => known.Utilization.Node).Where(view.Removed.ContainsKey))
+            telemetry.Forget(node);
+    }
 
     private SeriesView[] Read(MetaView view)
     {

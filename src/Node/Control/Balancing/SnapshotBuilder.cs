@@ -42,7 +42,7 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
     public ClusterSnapshot OfSecond(MetaView view, long nowMonotonicMs)
     {
         _resources.Observe(view, nowMonotonicMs);
-        _storage.Observe(view, nowMonotonicMs);
+        ObserveStorage(view, nowMonotonicMs);
         NoteTime(view, nowMonotonicMs);
         return new ClusterSnapshot
         {
@@ -51,6 +51,8 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
             InFlight = MoveRecords.InFlight(view),
         };
     }
+
+    public void ObserveStorage(MetaView view, long nowMonotonicMs) => _storage.Observe(view, nowMonotonicMs);
 
     public ClusterSnapshot Build(
         MetaView view, IReadOnlyDictionary<int, QuantileForecast> forecasts, BalancingPolicy policy,
