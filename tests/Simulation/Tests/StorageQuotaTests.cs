@@ -1,3 +1,4 @@
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Simulation.Clients;
@@ -115,7 +116,9 @@ public sealed class StorageQuotaTests
             victim.Crash(losesPower: false, "failover");
             Probe(() => refusals++);
             victim.Start();
-            _calm.WaitUntil(() => victim.Core!.Tenants.UpdatedMicros is not null);
+            // Its loops close the databases at their next tick after the first totals have arrived.
+            _calm.WaitUntil(
+                () => victim.Core!.Hosts.All.All(host => host.Admission.FullDatabases != FullDatabases.None));
             Probe(() => refusals++);
         }
         moves.Stop();

@@ -125,8 +125,10 @@ public sealed class TenantExchange
     {
         var (map, nowMicros) = (_node.Routing.Map, _node.Host.NowMicros);
         (_ledger ??= new TenantLedger(nowMicros)).Add(report, nowMicros);
-        // The nodes on each side of a partition must not both get a tenant's whole rate.
-        return _ledger.HasHeardEnough(map, nowMicros) && (_node.Meta.IsLeader || _ledger.HasMajority(map, nowMicros))
+        // The nodes on each side of a partition must not both get a tenant's whole rate. A deputy also needs earlier
+        // totals, which stand in for the shards of the failed controller.
+        var mayAnswer = _node.Meta.IsLeader || (_ledger.HasMajority(map, nowMicros) && UpdatedMicros is not null);
+        return mayAnswer && _ledger.HasHeardEnough(map, nowMicros)
             ? _ledger.Totals(Directory, map, nowMicros)
             : new Refusal("this node has not heard from enough other nodes");
     }

@@ -12,7 +12,7 @@ namespace ShardStore.Node.Coordination.Cluster;
 /// <param name="Shards">Where the units went. Only some reports have this table.</param>
 internal sealed record TenantReport(int Node, TenantRateRow[] Rates, TenantBytesRow[] Bytes, TenantShardRow[]? Shards)
 {
-    /// <summary>Only the controller answers.</summary>
+    /// <summary>Only the controller or its deputy answers.</summary>
     public static Question<TenantReport, TenantTotalRow[]> Question { get; } =
         new(ControlKind.ReportTenants, new(Write, Read), Formats.Rows<TenantTotalRow>());
 
