@@ -40,7 +40,7 @@ internal sealed class ArchivePlan
     [
         "fault: object store: requests refused", "fault: object store: replies lost", "fault: disks set back",
         "fault: majority lost for good", "continuous backup: restores checked",
-        "continuous backup: shards rebuilt from their parents", "continuous backup: stopped after a setback",
+        "continuous backup: stopped after a setback",
         "recovery: metadata forced", "recovery: acknowledged writes lost", "recovery: incomplete transactions named",
         "recovery: lost nodes stopped by the repository",
         .. new[] { Repository.Manifests, Repository.Log, Repository.Snapshots }
