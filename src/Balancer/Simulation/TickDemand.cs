@@ -26,11 +26,11 @@ internal sealed record TickDemand
     /// <summary>How much of its step has passed at its end.</summary>
     public double StepPart { get; init; }
 
-    /// <summary>Of each node's entry rate, if the lane is told about them.</summary>
+    /// <summary>Of each node's entry rate, if the lane receives them.</summary>
     public IReadOnlyList<QuantileForecast>? EntryForecasts { get; init; }
 
     public ShardChanges? Changes { get; init; }
 
-    /// <summary>What the lane is told about those changes, for each of the original shards. Null: nothing.</summary>
+    /// <summary>What the lane knows about those changes, for each of the original shards. Null: nothing.</summary>
     public IReadOnlyList<ShardLevels>? Levels { get; init; }
 }
