@@ -45,7 +45,8 @@ public sealed class RoutingPublisher : IClusterView
         // A node that redirects clients to another one may have no other traffic with it.
         _transport.Watch(node);
         return node == SelfNode || (_transport.Link(node) is { } link
-            && (link.Connected ? !_peers.IsSilent(node) : _peers.IsHeardByOthers(node, link.LastReceivedMicros)));
+            && (link.Connected ? !_peers.IsSilent(node)
+                : _peers.IsHeardByOthers(node, link.LastReceivedMicros) && !Map.HasLostAddress(node)));
     }
 
     public IEnumerable<int> LedWithin(TimeSpan time) => _left.Within(time);

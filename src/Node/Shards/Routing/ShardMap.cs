@@ -115,6 +115,11 @@ public sealed class ShardMap
     public ShardEntry? ShardOfSlot(int slot) => _placeOfSlot[slot] is > 0 and var place ? Shards[place - 1] : null;
     public NodeEntry? Node(int number) => _nodesByNumber.GetValueOrDefault(number);
 
+    /// <summary>Whether a node that joined later has this node's client address. A redirect would reach that node.
+    /// </summary>
+    public bool HasLostAddress(int number) => Node(number) is { } old
+        && Nodes.Any(node => node.Number > number && node.Port == old.Port && node.Host == old.Host);
+
     public ShardEntry? Shard(int id) =>
         (uint)id < _placeOfId.Length && _placeOfId[id] is > 0 and var place ? Shards[place - 1] : null;
 }
