@@ -51,6 +51,8 @@ internal static class PlanCommand
                 Policy = document is null ? null : PolicyOf(reading, values, document),
             };
             var input = await reading.ReadAsync(days, stop);
+            foreach (var warning in reading.Warnings)
+                parsed.InvocationConfiguration.Error.WriteLine($"warning: {warning}");
             var outcome = Study(input, change, parsed.InvocationConfiguration.Error, stop);
             var output = parsed.InvocationConfiguration.Output;
             if (session.AsJson)

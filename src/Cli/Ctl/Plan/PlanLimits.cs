@@ -7,22 +7,7 @@ namespace ShardStore.Cli.Ctl.Plan;
 /// <summary>Adds the resources other than the CPU to the snapshot of a plan, from the forecasts of the nodes.</summary>
 internal static class PlanLimits
 {
-    /// <summary>Without a controller, the snapshot stays as it is.</summary>
-    public static async Task<ClusterSnapshot> CompleteAsync(
-        ClusterSnapshot snapshot, AdminClient client, CancellationToken stop)
-    {
-        try
-        {
-            var views = await client.GetAsync("forecasts/nodes", AdminJson.Default.IReadOnlyListNodeForecastView, stop);
-            return Complete(snapshot, views);
-        }
-        catch (AdminProblemException)
-        {
-            return snapshot;
-        }
-    }
-
-    private static ClusterSnapshot Complete(ClusterSnapshot snapshot, IReadOnlyList<NodeForecastView> forecasts)
+    public static ClusterSnapshot Complete(ClusterSnapshot snapshot, IReadOnlyList<NodeForecastView> forecasts)
     {
         var byName = forecasts.ToDictionary(forecast => forecast.Node, forecast => forecast.Resources ?? []);
         var nodes = snapshot.Nodes.Select(node => Complete(node, byName.GetValueOrDefault(node.Name, [])))

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization.Metadata;
 using ShardStore.Balancer;
 using ShardStore.Balancer.Capacity;
 using ShardStore.Engine;
@@ -20,6 +21,7 @@ internal sealed class PlanReading
     private readonly ClusterView _cluster;
     private readonly IReadOnlyList<NodeView> _nodes;
     private readonly IReadOnlyList<ShardView> _shards;
+    private readonly List<string> _warnings = [];
     private ImmutableDictionary<int, ShardRange> _retired = [];
     private RecentMinutes _cpu = null!;
     private RecentMinutes _reads = null!;
@@ -37,6 +39,9 @@ internal sealed class PlanReading
 
     /// <summary>What the cluster itself says of the next hour; null: its release says nothing.</summary>
     public string? Outlook => _cluster.Outlook?.Sentence;
+
+    /// <summary>What the plan lacks, because the cluster did not provide it.</summary>
+    public IReadOnlyList<string> Warnings => _warnings;
 
     /// <summary>Members and placement, against which the question can be checked.</summary>
     public static async Task<PlanReading> OpenAsync(AdminClient client, CancellationToken stop)
@@ -76,7 +81,9 @@ internal sealed class PlanReading
         var snapshot = Calibrated(costs, PolicyOf(policy.Document.GetRawText(), policy.Version));
         return new CapacityInput
         {
-            Snapshot = await PlanLimits.CompleteAsync(snapshot, _client, stop),
+            Snapshot = PlanLimits.Complete(snapshot, await ForecastsAsync(
+                "forecasts/nodes", AdminJson.Default.IReadOnlyListNodeForecastView,
+                "The plan ignores all resources except the CPU", stop)),
             Levels = await history.ShardsAsync(_shards, stop),
             Tenants = await history.TenantsAsync(snapshot.Policy, _shards, stop),
             History = table.Shards.Select((shard, column) => (shard, column)).ToDictionary(
@@ -135,13 +142,22 @@ internal sealed class PlanReading
     /// <summary>What the controller expects from that moment on; nothing while there is no controller.</summary>
     private async Task<Dictionary<ShardId, double[]>> ForecastAsync(long fromUnixS, CancellationToken stop)
     {
+        var views = await ForecastsAsync(
+            "forecasts", AdminJson.Default.IReadOnlyListForecastView, "The plan uses only the load history", stop);
+        return views.ToDictionary(view => new ShardId(view.Shard), view => MediansFrom(view, fromUnixS));
+    }
+
+    /// <summary>Only a controller has forecasts, and a cluster without one can still be planned for.</summary>
+    private async Task<IReadOnlyList<T>> ForecastsAsync<T>(
+        string path, JsonTypeInfo<IReadOnlyList<T>> type, string consequence, CancellationToken stop)
+    {
         try
         {
-            var views = await _client.GetAsync("forecasts", AdminJson.Default.IReadOnlyListForecastView, stop);
-            return views.ToDictionary(view => new ShardId(view.Shard), view => MediansFrom(view, fromUnixS));
+            return await _client.GetAsync(path, type, stop);
         }
-        catch (AdminProblemException)
+        catch (AdminProblemException problem)
         {
+            _warnings.Add($"{consequence}, because /{path} failed: {problem.Message}");
             return [];
         }
     }
