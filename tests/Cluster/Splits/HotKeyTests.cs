@@ -1,8 +1,12 @@
 using System.Diagnostics;
+using System.Globalization;
+using System.Text;
 using ShardStore.Client;
 using ShardStore.Cluster.Tests.Support;
+using ShardStore.Resp;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Splits;
@@ -15,6 +19,7 @@ public sealed class HotKeyTests(ITestOutputHelper output) : IDisposable
     private const double Cores = 0.15;
     private const int Readers = 4_096;
     private const string Key = "hot";
+    private static readonly int Slot = HashSlot.Of(Encoding.ASCII.GetBytes(Key));
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
     private readonly Figures _figures = new(output);
     private readonly List<CpuLimit> _limits = [];
@@ -32,11 +37,15 @@ public sealed class HotKeyTests(ITestOutputHelper output) : IDisposable
         await using var leaderOnly = await ShardStoreClient.ConnectAsync(options with { FollowReadWeights = false });
         (await spread.SetAsync(Key, "v")).EnsureDone();
 
-        await Waiting.UntilAsync(
+        await Waiting.WatchAsync(
             async () =>
             {
-                await ReadsPerSecondAsync(spread);
-                return (await api.ShardsAsync()).Any(shard => shard.Replicas.All(replica => replica.ReadWeight > 0));
+                var hot = (await api.ShardsAsync()).Single(shard => shard.FirstSlot <= Slot && Slot <= shard.LastSlot);
+                if (hot.Replicas.All(replica => replica.ReadWeight > 0))
+                    return true;
+                if (hot.Leader is { } leader)
+                    await SaturateAsync(cluster, int.Parse(leader[1..], CultureInfo.InvariantCulture) - 1);
+                return false;
             },
             LiveCluster.ReadyTimeout, () => "the reads are not spread");
         // The client fetches the weights in the first period, and the followers compile their code in the second.
@@ -50,6 +59,22 @@ public sealed class HotKeyTests(ITestOutputHelper output) : IDisposable
         }
         if (LongTests.SoakUnasked is null && CpuLimit.Missing() is null)
             await CompareAsync(cluster, leaderOnly, spread);
+    }
+
+    /// <summary>The SDK needs more CPU for a read than the node does, so it cannot overload one on a busy machine.
+    /// </summary>
+    private static async Task SaturateAsync(LiveCluster cluster, int node)
+    {
+        const int Depth = 2_000;
+        byte[] pipeline = [.. Enumerable.Repeat($"GET {Key}", Depth).SelectMany(RespClient.Encode)];
+        using var client = await cluster.ConnectAsync(node);
+        client.SendRaw(pipeline);
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < Period / 2;)
+        {
+            client.SendRaw(pipeline);
+            for (var reply = 0; reply < Depth; reply++)
+                client.Read();
+        }
     }
 
     private async Task CompareAsync(LiveCluster cluster, ShardStoreClient leaderOnly, ShardStoreClient spread)

@@ -1,6 +1,7 @@
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Utilization;
@@ -22,6 +23,9 @@ public sealed class BlockedChannelsTests(ITestOutputHelper output)
         // consensus frames that they send or receive are DotNext's.
         await using var cluster = new LanCluster(Nodes, shards: 2, replicas: 1);
         await cluster.WaitReadyAsync();
+        await Waiting.UntilAsync(
+            async () => (await ReadAsync(cluster)).All(nodes => nodes.Count(HasSettled) >= Nodes - 1),
+            LiveCluster.ReadyTimeout, () => "the nodes have not exchanged five samples since their start");
         var open = await LookAsync(cluster);
         Assert.True(cluster.Lan.Reaches(0, 1, LanCluster.AdminPort), "the way to the admin port should be open still");
         cluster.Lan.AllowOnly(LanCluster.PeerPort);
@@ -40,6 +44,9 @@ public sealed class BlockedChannelsTests(ITestOutputHelper output)
         Assert.True(Enumerable.Range(0, Nodes).Sum(cluster.Lan.Refused) > 0, "the filters never refused anything");
     }
 
+    /// <summary>The first samples arrive while the nodes still compile their code and change the voters.</summary>
+    private static bool HasSettled(NodeView node) => node.InConsensusFrames >= 5;
+
     /// <summary>Two nodes that need the controller to hear of each other: neither leads the meta group.</summary>
     private static (int One, int Other) PartTwoFollowers(LanCluster cluster, NodeView[][] seen)
     {
@@ -49,11 +56,17 @@ public sealed class BlockedChannelsTests(ITestOutputHelper output)
         return (followers[0], followers[1]);
     }
 
-    private static async Task<NodeView[][]> LookAsync(LanCluster cluster)
+    private static async Task<NodeView[][]> ReadAsync(LanCluster cluster)
     {
         var seen = new NodeView[Nodes][];
         for (var host = 0; host < Nodes; host++)
             seen[host] = await cluster.NodesSeenByAsync(host);
+        return seen;
+    }
+
+    private static async Task<NodeView[][]> LookAsync(LanCluster cluster)
+    {
+        var seen = await ReadAsync(cluster);
         for (var host = 0; host < Nodes; host++)
         {
             Assert.Equal(Nodes, seen[host].Length);
