@@ -28,7 +28,7 @@ internal static class ServerSettings
             "Number of databases that clients can select. Use the same value on all nodes."),
         Parameter("split-transactions", "yes or no", "yes or no",
             "Whether the standalone port gives up atomicity across shards for speed, in MULTI, MGET, MSET and DEL."),
-        Parameter("pipeline-order", "order", "one of shard, queues, strict",
+        Parameter("pipeline-order", "order", "one of shard, queues, writes, strict",
             "Which pipelined commands on the standalone port wait for earlier ones on other shards."),
         Parameter("redis-version", "version", "auto, or a version from 7.0 to 8.0",
             "Redis version that the node reports, for programs that depend on an older one."),

@@ -28,8 +28,8 @@ public enum ShardEntryKind : byte
 
 /// <summary>Encodes the entries of a shard's log: the format version, the kind, the leader's time and a count, followed
 /// by the expired keys or by the commands (flags, the optional logarithm of a memory limit, an optional ticket,
-/// argument lengths and argument bytes). A database other than 0 precedes the number of arguments, behind a zero. A
-/// marker is its kind alone.</summary>
+/// argument lengths and argument bytes). A database other than 0 precedes the number of arguments, behind a zero, and
+/// a ticket's group precedes its ordinal in the same way. A marker is its kind alone.</summary>
 public static class EntryCodec
 {
     public const byte FormatVersion = 1;
@@ -119,6 +119,11 @@ public static class EntryCodec
         BinaryPrimitives.WriteUInt64LittleEndian(bytes, ticket.Lane);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[8..], ticket.Round);
         into.Advance(16);
+        if (ticket.Group != 0)
+        {
+            WriteByte(0, into);
+            Varint.Write(into, ticket.Group);
+        }
         Varint.Write(into, ticket.Ordinal);
         Varint.Write(into, ticket.After);
     }

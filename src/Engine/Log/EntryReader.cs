@@ -48,9 +48,7 @@ public ref struct EntryReader
     {
         int flags = ReadByte();
         MemoryBytesMax = (flags & EntryCodec.FlagMemoryLimit) == 0 ? 0 : 1 << ReadByte();
-        Ticket = (flags & EntryCodec.FlagTicket) == 0 ? default : new WriteTicket(
-            BinaryPrimitives.ReadUInt64LittleEndian(Take(8)), BinaryPrimitives.ReadInt64LittleEndian(Take(8)),
-            ReadNumber(), ReadNumber());
+        Ticket = (flags & EntryCodec.FlagTicket) == 0 ? default : ReadTicket();
         flags &= ~(EntryCodec.FlagTicket | EntryCodec.FlagMemoryLimit);
         protocol = (flags & EntryCodec.FlagResp3) != 0 ? 3 : 2;
         Level = Math.Max(flags >> EntryCodec.LevelShift, (flags & EntryCodec.FlagLevel1) != 0 ? 1 : 0);
@@ -90,6 +88,16 @@ public ref struct EntryReader
     [DoesNotReturn]
     public readonly void Throw(string what) =>
         throw new InvalidDataException($"Raft entry {_index} {what} (byte {_at} of {_payload.Length}).");
+
+    private WriteTicket ReadTicket()
+    {
+        var lane = BinaryPrimitives.ReadUInt64LittleEndian(Take(8));
+        var round = BinaryPrimitives.ReadInt64LittleEndian(Take(8));
+        var (group, ordinal) = (0, ReadNumber());
+        if (ordinal == 0)
+            (group, ordinal) = (ReadNumber(), ReadNumber());
+        return new WriteTicket(lane, round, ordinal, ReadNumber()) { Group = group };
+    }
 
     private byte ReadByte() => Take(1)[0];
 

@@ -131,6 +131,9 @@ public static class Features
     public static Feature QuietConnections { get; } = new(
         CommandLevel.Release14, "Nodes that do not work together send each other no frames.");
 
+    public static Feature OrderedWrites { get; } = new(
+        CommandLevel.Release14, "The writes of a pipeline become visible in order, also across shards.");
+
     public static Feature KeyUsage { get; } = new(
         CommandLevel.Release14, "Scripts, and transactions that write, may use OBJECT FREQ and OBJECT IDLETIME.");
 

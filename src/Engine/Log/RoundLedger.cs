@@ -13,6 +13,16 @@ namespace ShardStore.Engine;
 public readonly record struct WriteTicket(ulong Lane, long Round, int Ordinal, int After)
 {
     public bool IsNone => Ordinal == 0;
+
+    /// <summary>Identifies, within the round, the writes of a pipeline that were sent to several shards at once. They
+    /// hold their keys until all of them are committed. It is 0 for other writes.</summary>
+    public int Group { get; init; }
+}
+
+/// <summary>Hears of the keys that a write with a <see cref="WriteTicket.Group"/> is about to change.</summary>
+public interface IKeyHolds
+{
+    void Hold(in WriteTicket ticket, ReadOnlySpan<byte> key);
 }
 
 /// <summary>Applies writes with a <see cref="WriteTicket"/> exactly once and in order. A session record for each lane

@@ -63,6 +63,8 @@ public sealed class ShardStateMachine
     /// <summary>Receives the keyspace notifications of the entries that this replica proposed.</summary>
     public IKeyEvents? Events { get => _context.NodeEvents; set => _context.NodeEvents = value; }
 
+    public IKeyHolds? Holds { get; init; }
+
     /// <summary>Highest leader time applied; part of every checkpoint. Unit: Unix milliseconds.</summary>
     public long ClockMs { get; private set; }
 
@@ -169,6 +171,9 @@ public sealed class ShardStateMachine
             if (spec is not { RunsOnShard: true } || !spec.TakesCount(arguments.Count))
                 reader.Throw($"contains a command that this node does not know: {RespErrorText.Show(arguments[0])}");
             BeginCommand(reader, VersionAt(index) + (uint)i);
+            if (reader.Ticket.Group != 0 && Holds is not null)
+                EffectsCommand.VisitLoggedKeys(spec, arguments, (Holds, reader.Ticket),
+                    static (write, _, key) => write.Holds.Hold(write.Ticket, key));
             var request = waiting?[next++];
             if (next < waiting?.Count)
                 waiting[next].Prefetch();

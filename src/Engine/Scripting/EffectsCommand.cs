@@ -11,12 +11,13 @@ internal static class EffectsCommand
     /// <summary>The command that returns its argument. Inside SHARDSTORE.ONCE, it records a script's reply.</summary>
     public const string ReplyName = "shardstore.reply";
 
+    private const string Name = "shardstore.effects";
     private const int FirstCommand = 2;
     private const CommandFlags Flags = CommandFlags.Write | CommandFlags.Internal | CommandFlags.Metered;
 
     public static CommandSpec[] All =>
     [
-        new("shardstore.effects", -FirstCommand, Flags) { OnShard = Apply, Level = CommandLevel.Release12 },
+        new(Name, -FirstCommand, Flags) { OnShard = Apply, Level = CommandLevel.Release12 },
         new(ReplyName, 2, Flags)
         {
             OnShard = (context, arguments) => context.Reply.WriteRaw(arguments[1]),
@@ -60,6 +61,23 @@ internal static class EffectsCommand
     public static long LoggedReplyBytes(Invocation request) =>
         (request.Spec.InnerAt > 0 ? Math.Min(request.Reply.Length, OnceCommand.KeptElementsBytesMax + 1) : 0)
         + (request.Ticket.IsNone ? 0 : Math.Min(request.Reply.Length, RoundLedger.KeptBytesMax + 1));
+
+    /// <summary>Visits the keys of any command in the log, which for effects are the keys that were written.</summary>
+    public static void VisitLoggedKeys<TState>(
+        CommandSpec spec, ArgumentList arguments, TState state, Action<TState, CommandSpec, ReadOnlySpan<byte>> visit)
+    {
+        if (spec.Name != Name)
+        {
+            ShardCommands.VisitKeys(spec, arguments, state, visit);
+            return;
+        }
+        for (var at = FirstCommand; at < arguments.Count && Token.Integer(arguments[at]) is > 0 and var count;)
+        {
+            var command = arguments.Slice(at + 1, (int)count);
+            ShardCommands.VisitKeys(ShardCommands.Table.Resolve(command)!, command, state, visit);
+            at += 1 + command.Count;
+        }
+    }
 
     /// <summary>On the leader, the reply already holds the script's result.</summary>
     private static void Apply(ShardContext context, ArgumentList arguments)

@@ -135,7 +135,8 @@ public sealed class NodeCore
     private LoopCore NewLoop(ReplicaHost host, NodeFounding founding, LeaderTally tally, LegacyCalls legacy)
     {
         var moved = new MovedShards(Gateway.ForwarderOf(host.Options.Loop), legacy);
-        var requests = new RequestDispatcher(host, new Redirector(host, Routing, Router, moved.Forward));
+        var redirector = new Redirector(host, Routing, Router, moved.Forward);
+        var requests = new RequestDispatcher(host, redirector, host.Reads.Holds);
         host.Requests = requests;
         var recovery = new IntentRecovery(Gateway.ForwarderOf(host.Options.Loop));
         host.Ticked += now => recovery.Tick(now, host.InspectedGroups);
@@ -155,6 +156,7 @@ public sealed class NodeCore
         Eviction.Tick(nowMicros);
         Tenants.Tick(nowMicros);
         _links.Tick(nowMicros);
+        Gateway.Holds.Tick(nowMicros, 1000L * Hosts.First.Options.HoldMsMax);
         Messenger.Flush();
         _records.PublishIfStale();
         Bootstrap.Tick(nowMicros);

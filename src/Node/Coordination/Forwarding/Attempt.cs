@@ -11,5 +11,8 @@ internal struct Attempt(ClientRequest request)
     public ShardEntry? Shard;
     public bool IsSent;
 
+    /// <summary>Set if the other node has answered from a key that it still holds.</summary>
+    public HeldReplies? Held;
+
     public readonly ClientRequest Request => request;
 }

@@ -13,6 +13,9 @@ public enum PipelineOrder
     /// <summary>A write that may hand work to another client waits for earlier writes.</summary>
     Queues,
 
+    /// <summary>The same, and other writes become visible in order, as a <see cref="WriteGroup"/>.</summary>
+    Writes,
+
     Strict,
 }
 
@@ -74,6 +77,25 @@ internal sealed class BatchRules
         return countMax;
     }
 
+    /// <summary>Whether the writes of a batch could become visible in another order without a group.</summary>
+    public static bool NeedsGroup(ReadOnlySpan<Attempt> batch, PipelineOrder order)
+    {
+        if (order != PipelineOrder.Writes || batch.Length < 2)
+            return false;
+        var (shard, isSpread, isOrdered) = (0, false, false);
+        foreach (ref readonly var attempt in batch)
+        {
+            if (attempt.Request is not { IsWrite: true } write)
+                continue;
+            isSpread |= shard != 0 && shard != write.ShardId;
+            isOrdered |= write.Forwarding.MayCrossShards && Features.OrderedWrites.IsEnabledAt(write.Level);
+            if (isSpread && isOrdered)
+                return true;
+            shard = write.ShardId;
+        }
+        return false;
+    }
+
     /// <summary>Whether a request may be added to the transaction that its connection has in progress.</summary>
     public static bool MayFollow(TransactionSubmission submission, ClientRequest next) =>
         submission.IsWrite && next.Forwarding.IsCrossShard && MayJoin(submission.First) && MayJoin(next);
@@ -91,7 +113,7 @@ internal sealed class BatchRules
             if (!next.Forwarding.MayCrossShards || !(next.IsWrite || order == PipelineOrder.Strict))
                 continue;
             if ((unproven != 0 && unproven != shard) || (written != 0 && written != shard
-                && (order == PipelineOrder.Strict || (order == PipelineOrder.Queues && HandsOver(next)))))
+                && (order == PipelineOrder.Strict || (order != PipelineOrder.Shard && HandsOver(next)))))
                 return count;
             written = written == 0 || written == shard ? shard : -1;
             // A script that turns out to need other shards runs again, and later writes there must not be earlier.

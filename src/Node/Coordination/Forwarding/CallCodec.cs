@@ -10,7 +10,7 @@ namespace ShardStore.Node.Coordination.Forwarding;
 
 /// <summary>Encodes calls, each of which holds the requests that one client connection sends to one node at a time.
 /// <code>message: senderLoop (callId count request*)*, or receiverLoop (callId count reply*)*
-/// request: flags shard slot+1 [writer] [database] [lane round ordinal after] arguments [scripts]
+/// request: flags shard slot+1 [writer] [database] [lane round ordinal after [group]] arguments [scripts]
 /// reply: outcome found missed bytes</code>
 /// The bytes of a request that was not executed are empty, or an error line that may end in the leader's address.
 /// </summary>
@@ -29,6 +29,7 @@ internal static class CallCodec
         Database = 64,
         Writer = 128,
         ForFollower = 256,
+        Group = 512,
     }
 
     /// <summary>The values are sent to other nodes.</summary>
@@ -37,6 +38,9 @@ internal static class CallCodec
         NotExecuted = 0,
         Answered = 1,
         Unknown = 2,
+
+        /// <summary>The client gets the reply after <see cref="MessageTopic.RepliesReleased"/>.</summary>
+        Held = 3,
     }
 
     public static void WriteRequest(FrameBuffer message, ClientRequest request, ArgumentList scripts)
@@ -48,6 +52,7 @@ internal static class CallCodec
             | (request.Database != 0 ? RequestFlags.Database : 0)
             | (request.Forwarding.MayHaveRun ? RequestFlags.MayHaveRun : 0)
             | (request.Forwarding.IsForFollower ? RequestFlags.ForFollower : 0)
+            | (request.Ticket.Group != 0 ? RequestFlags.Group : 0)
             | (request.Writer != 0 ? RequestFlags.Writer : 0)));
         message.WriteNumber(request.ShardId);
         message.WriteNumber(request.Slot + 1);
@@ -61,6 +66,8 @@ internal static class CallCodec
             message.WriteNumber(ticket.Round);
             message.WriteNumber(ticket.Ordinal);
             message.WriteNumber(ticket.After);
+            if (ticket.Group != 0)
+                message.WriteNumber(ticket.Group);
         }
         message.WriteList(request.Arguments.List);
         if (scripts.Count > 0)
@@ -71,7 +78,7 @@ internal static class CallCodec
     {
         var flags = (RequestFlags)message.ReadInt();
         request.Prepare(flags.HasFlag(RequestFlags.Resp3) ? 3 : 2);
-        request.IsWrite = flags.HasFlag(RequestFlags.Write);
+        (request.IsWrite, request.Forwarding.IsFromPeer) = (flags.HasFlag(RequestFlags.Write), true);
         request.Options.WatchesKeys = flags.HasFlag(RequestFlags.WatchesKeys);
         request.Options.IsNoTouch = flags.HasFlag(RequestFlags.NoTouch);
         request.Forwarding.MayHaveRun = flags.HasFlag(RequestFlags.MayHaveRun);
@@ -83,7 +90,10 @@ internal static class CallCodec
         if (request.IsWrite)
         {
             request.Ticket = new WriteTicket(
-                (ulong)message.ReadNumber(), message.ReadNumber(), message.ReadInt(), message.ReadInt());
+                (ulong)message.ReadNumber(), message.ReadNumber(), message.ReadInt(), message.ReadInt())
+            {
+                Group = flags.HasFlag(RequestFlags.Group) ? message.ReadInt() : 0,
+            };
         }
         message.ReadList(request.Arguments);
         scripts.Clear();
@@ -100,32 +110,34 @@ internal static class CallCodec
         return spec is { RunsOnShard: true } && spec.TakesCount(request.Arguments.Count);
     }
 
-    public static void WriteReply(FrameBuffer message, ClientRequest request)
+    public static void WriteReply(FrameBuffer message, ClientRequest request, bool isHeld = false)
     {
         request.WriteOutcome();
-        message.WriteNumber((int)(request.Outcome.IsFinal ? Outcome.Answered
+        message.WriteNumber((int)(isHeld ? Outcome.Held : request.Outcome.IsFinal ? Outcome.Answered
             : request.Outcome == RequestOutcome.Unknown ? Outcome.Unknown : Outcome.NotExecuted));
         message.WriteNumber(request.KeysFound);
         message.WriteNumber(request.KeysMissed);
         message.WriteBytes(request.Reply.Written);
     }
 
-    /// <summary>The request's outcome is unknown until then. The reply is skipped if there is no request.</summary>
-    public static void ReadReply(ref MessageReader message, ClientRequest? request, ShardMap map)
+    /// <summary>The request's outcome is unknown until then. The reply is skipped if there is no request. Returns
+    /// whether it is held.</summary>
+    public static bool ReadReply(ref MessageReader message, ClientRequest? request, ShardMap map)
     {
-        var outcome = (Outcome)message.ReadInt((int)Outcome.Unknown);
+        var outcome = (Outcome)message.ReadInt((int)Outcome.Held);
         var (found, missed) = (message.ReadInt(), message.ReadInt());
         var reply = message.ReadBytes();
         if (request is null || outcome == Outcome.Unknown)
-            return;
+            return false;
         if (outcome == Outcome.NotExecuted)
         {
             request.Outcome = reply.IsEmpty ? RequestOutcome.Skipped : ReadRedirect(reply, request.Slot, map);
-            return;
+            return false;
         }
         (request.Outcome, request.KeysFound, request.KeysMissed) = (RequestOutcome.Answered, found, missed);
         request.Reply.MayOverdraw = request.IsWrite;
         request.Reply.WriteRaw(reply);
+        return outcome == Outcome.Held;
     }
 
     private static RequestOutcome ReadRedirect(ReadOnlySpan<byte> line, int slot, ShardMap map)

@@ -24,6 +24,7 @@ internal sealed class CallServer(IRequestLoop host, Gateway gateway, ReplicaRead
     private readonly ConcurrentQueue<ServedCall> _finished = new();
     private readonly Stack<ServedCall> _spare = new();
     private readonly RespArguments _scripts = new();
+    private readonly FrameBuffer _release = new();
     private List<ServedCall>? _delayed;
     private Action? _answerFinished;
     private int _spareRequests;
@@ -61,6 +62,8 @@ internal sealed class CallServer(IRequestLoop host, Gateway gateway, ReplicaRead
             // The sender may have learned of the finalized upgrade before this node.
             if (request.Database != 0)
                 request.Level = Math.Max(level, Features.Databases.Level);
+            if (request.Ticket.Group != 0)
+                request.Level = Math.Max(level, Features.OrderedWrites.Level);
             request.Reply.BytesMax = host.Admission.SmallestHeap.Replies.ReplyBytesMax;
             if (room > 0 && TryAccept(call, request))
             {
@@ -149,14 +152,20 @@ internal sealed class CallServer(IRequestLoop host, Gateway gateway, ReplicaRead
         }
         var (message, nowMicros) = (_outbox.Begin(call.Node, call.Loop, call.Id, call.Count), host.NowMicros);
         message.GetSpan((int)Math.Min(bytes, Array.MaxLength / 2));
+        HoldWaiter? waiter = null;
         for (var i = 0; i < call.Count; i++)
         {
             var request = call.Requests[i];
             if (request.Outcome.IsFinal)
                 gateway.Hooks.OnServed(request, nowMicros);
-            CallCodec.WriteReply(message, request);
+            // The sender must learn at once that its writes are committed, because it may hold other keys until then.
+            var isHeld = request.Outcome == RequestOutcome.Answered && gateway.Holds.Delays(request);
+            if (isHeld)
+                gateway.Holds.Await(request, waiter ??= NewWaiter(call.Node, call.Loop, call.Id));
+            CallCodec.WriteReply(message, request, isHeld);
             request.Release();
         }
+        waiter?.Leave();
         if (bytes > SlowReplyBytes)
             _outbox.Flush();
         if (_spareRequests >= SpareRequestsMax)
@@ -164,6 +173,15 @@ internal sealed class CallServer(IRequestLoop host, Gateway gateway, ReplicaRead
         _spareRequests += call.Requests.Count;
         _spare.Push(call);
     }
+
+    /// <summary>The message is sent from this loop, so that it follows the call's replies.</summary>
+    private HoldWaiter NewWaiter(int node, int loop, long callId) => new(() => host.Post(() =>
+    {
+        _release.Reset();
+        _release.WriteNumber(loop);
+        _release.WriteNumber(callId);
+        gateway.Messenger.Send(node, MessageTopic.RepliesReleased, _release.Written, isUrgent: false);
+    }));
 
     private sealed class ServedCall(CallServer server, RequestSource source, ReplyBudget budget)
         : IRequestOwner, IReadWaiter

@@ -26,6 +26,7 @@ public sealed class ForwardedClient : IReadWaiter
     private readonly RequestSource _source;
     private readonly Action _onLocalEnded;
     private WriteLane? _lane;
+    private WriteGroup? _group;
     private TransactionSubmission? _submission;
     private bool _isActive;
     private bool _isRetry;
@@ -121,13 +122,16 @@ public sealed class ForwardedClient : IReadWaiter
             EndAttempt();
     }
 
-    internal void ReadReplies(int node, ref MessageReader message)
+    /// <summary>Returns null unless the node holds some of the replies.</summary>
+    internal HeldReplies? ReadReplies(int node, ref MessageReader message)
     {
+        HeldReplies? held = null;
         foreach (ref var attempt in Batch)
         {
-            if (attempt.Node == node)
-                CallCodec.ReadReply(ref message, attempt.Request, _forwarder.Map);
+            if (attempt.Node == node && CallCodec.ReadReply(ref message, attempt.Request, _forwarder.Map))
+                attempt.Held = held ??= new HeldReplies(Loop.NowMicros);
         }
+        return held;
     }
 
     internal void OnCallEnded()
@@ -168,6 +172,8 @@ public sealed class ForwardedClient : IReadWaiter
 
     private void RunAcrossShards(List<ClientRequest> requests)
     {
+        // The transaction may need keys that the group holds.
+        EndGroup();
         var count = requests.Count;
         var submission = new TransactionSubmission(requests, () => Loop.Post(() => EndTransaction(requests, count)));
         // Later requests must not overtake the rest of the batch.
@@ -224,6 +230,7 @@ public sealed class ForwardedClient : IReadWaiter
         // After a split, requests that one shard would have kept in order may have to wait for each other.
         var count = !_isReassigned ? _batch.Count : BatchRules.CountOrdered(
             [.. _batch.Select(static each => each.Request)], Order);
+        var isGrouped = _group?.IsOpen == true || BatchRules.NeedsGroup(Batch, Order);
         foreach (ref var attempt in Batch[..Math.Min(count, BatchRequestsMax)])
         {
             var request = attempt.Request;
@@ -236,6 +243,8 @@ public sealed class ForwardedClient : IReadWaiter
             Invariant.Check(
                 !request.Forwarding.MayHaveRun || !request.Ticket.IsNone, "a write is repeated only with its ticket");
             var ticket = request.Ticket.IsNone ? (_lane ??= _forwarder.Lanes.Join()).Issue() : request.Ticket;
+            if (isGrouped)
+                ticket = (_group ??= new WriteGroup()).Add(ticket, attempt.Shard);
             request.Ticket = ticket with { After = _forwarder.LastWriteOfShard.GetValueOrDefault(request.ShardId) };
             _forwarder.LastWriteOfShard[request.ShardId] = ticket.Ordinal;
         }
@@ -329,6 +338,7 @@ public sealed class ForwardedClient : IReadWaiter
     {
         if (_batch.Count == 0 && _lane is not null)
         {
+            EndGroup();
             _forwarder.Lanes.Leave(_lane);
             _lane = null;
         }
@@ -336,6 +346,12 @@ public sealed class ForwardedClient : IReadWaiter
         if (_isActive)
             _forwarder.Schedule(this, afterPause);
         _isRetry = true;
+    }
+
+    private void EndGroup()
+    {
+        if (_group?.IsOpen == true)
+            _group.End(_forwarder.Gateway.Messenger, _forwarder.Message);
     }
 
     private void CompleteAnswered()
@@ -353,7 +369,7 @@ public sealed class ForwardedClient : IReadWaiter
             if (outcome.IsFinal && !request.Forwarding.IsCrossShard && (request.IsWrite || left == 0))
             {
                 request.Forwarding.WasForwarded = attempt.Node != 0;
-                request.Complete();
+                _forwarder.Complete(request, attempt.Held);
                 continue;
             }
             // A local shard may have passed the request to a successor that the map does not have yet.

@@ -20,15 +20,17 @@ internal sealed class Forwarder
     private readonly Gateway _gateway;
     private readonly CallOutbox _outbox;
     private readonly Dictionary<long, Call> _calls = [];
+    private readonly Dictionary<long, HeldReplies> _heldCalls = [];
     private readonly Queue<ForwardedClient> _ready = new();
     private readonly List<ForwardedClient> _paused = [];
     private readonly RespArguments _scripts = new();
     private readonly Action _run;
+    private readonly Func<ClientRequest, bool> _tryDelay;
     private long _lastCallId;
 
     public Forwarder(IRequestLoop loop, Gateway gateway, ReadBoard replicas)
     {
-        (Loop, _gateway, _run) = (loop, gateway, Run);
+        (Loop, _gateway, _run, _tryDelay) = (loop, gateway, Run, replicas.Holds.DelayerFor(loop.Post));
         _outbox = new CallOutbox(gateway.Messenger, MessageTopic.ForwardedCalls);
         // Both must differ from those of other loops, other nodes and this node's earlier processes.
         Lanes = new WriteLanes(loop.NextSeed());
@@ -53,6 +55,7 @@ internal sealed class Forwarder
     // The clients share these, and use them only within one step.
     public BatchRules Rules { get; } = new();
     public Dictionary<int, int> LastWriteOfShard { get; } = [];
+    public FrameBuffer Message { get; } = new();
 
     /// <summary>Lets the client send in this turn, or at the next tick if it is to pause.</summary>
     public void Schedule(ForwardedClient client, bool afterPause = false)
@@ -92,13 +95,30 @@ internal sealed class Forwarder
             var (id, count) = (message.ReadNumber(), message.ReadInt());
             if (_calls.TryGetValue(id, out var call) && call.Count == count)
             {
-                call.Client.ReadReplies(call.Node, ref message);
+                if (call.Client.ReadReplies(call.Node, ref message) is { } held)
+                    _heldCalls.Add(id, held);
                 End(id, call);
                 continue;
             }
             for (; count > 0; count--)
                 CallCodec.ReadReply(ref message, request: null, Map);
         }
+    }
+
+    /// <summary>Completes a request on this loop, once the node that has served it no longer holds its keys.</summary>
+    public void Complete(ClientRequest request, HeldReplies? heldByPeer)
+    {
+        if (heldByPeer is not null)
+            heldByPeer.Complete(request);
+        else if (request.Forwarding.WasForwarded || !_tryDelay(request))
+            request.Complete();
+    }
+
+    public void OnRepliesReleased(MessageReader message)
+    {
+        message.ReadInt();
+        if (_heldCalls.Remove(message.ReadNumber(), out var held))
+            held.Release();
     }
 
     private void Run()
@@ -117,6 +137,12 @@ internal sealed class Forwarder
             Schedule(client);
         _paused.Clear();
         ReplicaReads.Tick(nowMicros);
+        foreach (var (id, held) in _heldCalls)
+        {
+            // No key is held for longer, so the message was lost.
+            if (nowMicros - held.SinceMicros > 1000L * Loop.Options.HoldMsMax && _heldCalls.Remove(id))
+                held.Release();
+        }
         foreach (var (id, call) in _calls)
         {
             var age = nowMicros - call.SentMicros;

@@ -39,7 +39,7 @@ public sealed class Gateway
         IEnumerable<IRequestLoop> loops, IClusterView cluster, PeerMessenger messenger, IRequestRouter router,
         ReadBoard replicas)
     {
-        (Cluster, Messenger, Router) = (cluster, messenger, router);
+        (Cluster, Messenger, Router, Holds) = (cluster, messenger, router, replicas.Holds);
         _forwarders = [.. loops.Select(loop => new Forwarder(loop, this, replicas))];
         _servers = [.. _forwarders.Select(forwarder => new CallServer(forwarder.Loop, this, forwarder.ReplicaReads))];
         _settlements = [.. _forwarders.Select(forwarder => new SettlementSender(forwarder))];
@@ -49,6 +49,8 @@ public sealed class Gateway
             MessageTopic.ReadIndexRequests,
             (loop, node, message) => _forwarders[loop].ReplicaReads.OnQuestion(node, message));
         Handle(MessageTopic.ReadIndexes, (loop, _, message) => _forwarders[loop].ReplicaReads.OnAnswer(message));
+        Handle(MessageTopic.RepliesReleased, (loop, _, message) => _forwarders[loop].OnRepliesReleased(message));
+        messenger.Handle(MessageTopic.GroupCommitted, (_, message) => Holds.Release(WriteGroup.Read(message)));
 
         void Handle(MessageTopic topic, Receiver receiver) =>
             messenger.Handle(topic, (node, message) => Deliver(node, message, receiver));
@@ -60,6 +62,8 @@ public sealed class Gateway
     public IForwardingHooks Hooks { get; set; } = null!;
 
     public PeerMessenger Messenger { get; }
+
+    public KeyHolds Holds { get; }
 
     /// <summary>The attempts that were sent to other nodes.</summary>
     public long ForwardedCount => _forwarders.Sum(forwarder => forwarder.ForwardedCount);

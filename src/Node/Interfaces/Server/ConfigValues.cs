@@ -101,8 +101,8 @@ public sealed class ConfigValues
         ConfigRow.Number("timeout", (0, int.MaxValue), () => live.IdleSecondsMax,
             value => live.IdleSecondsMax = (int)value),
         ConfigRow.Of("pipeline-order", () => live.PipelineOrder.ToString().ToLowerInvariant(),
-            static text => text.ToLowerInvariant() is "shard" or "queues" or "strict"
-                ? null : "argument must be 'shard', 'queues' or 'strict'",
+            static text => text.ToLowerInvariant() is "shard" or "queues" or "writes" or "strict"
+                ? null : "argument must be 'shard', 'queues', 'writes' or 'strict'",
             text => live.PipelineOrder = Enum.Parse<PipelineOrder>(text, ignoreCase: true)),
         ConfigRow.Of("split-transactions", () => live.SplitsTransactions ? "yes" : "no",
             static text => text.ToLowerInvariant() is "yes" or "no" ? null : "argument must be 'yes' or 'no'",

@@ -19,6 +19,8 @@ public enum MessageTopic : byte
     KeyChangedBy = 11,
     ReadIndexRequests = 12,
     ReadIndexes = 13,
+    GroupCommitted = 14,
+    RepliesReleased = 15,
 }
 
 /// <summary>Exchanges messages of any size with other nodes. They arrive in order, and are lost only together with the

@@ -20,7 +20,7 @@ public enum LeasedRead
 /// own loop says until when, and takes it back before a message leaves that could end the lease or show more than the
 /// store has. A read counts only if lease and content were the same after it as before; else the shard's loop
 /// answers. A follower is read in the same way, with a read index from the leader in place of the lease.</summary>
-public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
+public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock, KeyHolds holds)
 {
     // One for each loop, and the last for what is read beside them.
     private readonly LeasedReader?[] _readers = new LeasedReader?[loops + 1];
@@ -139,7 +139,7 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock)
         var isAnswered = reader.TryRead(request, TimeAt(startMicros), Volatile.Read(ref _clockMs));
         Volatile.ReadBarrier();
         untilMicros = ValidUntil(request);
-        if (isAnswered && Volatile.Read(ref _version) == version)
+        if (isAnswered && Volatile.Read(ref _version) == version && !holds.Delays(request))
         {
             NoteRead();
             return LeasedRead.Answered;

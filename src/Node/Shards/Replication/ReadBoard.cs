@@ -11,10 +11,12 @@ public sealed class ReadBoard(int loops, IClock clock)
     private readonly Lock _opening = new();
     private volatile LeasedReads?[] _shards = [];
 
+    public KeyHolds Holds { get; } = new();
+
     /// <summary>For a replica that begins; in the place of the one before.</summary>
     public LeasedReads Open(ShardMeter meter)
     {
-        var reads = new LeasedReads(loops, meter, clock);
+        var reads = new LeasedReads(loops, meter, clock, Holds);
         lock (_opening)
         {
             var shards = _shards;

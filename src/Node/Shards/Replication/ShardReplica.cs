@@ -14,6 +14,7 @@ public sealed class ShardReplica : IGroupMachine
     private const int MarkersMax = 16;
     private readonly SortedDictionary<ulong, ulong> _hashes = [];
     private readonly KeyEvents? _events;
+    private readonly IKeyHolds? _holds;
     private readonly bool _startsClosed;
 
     /// <param name="shardId">Its shard.</param>
@@ -21,9 +22,11 @@ public sealed class ShardReplica : IGroupMachine
     /// <param name="clockMs">Of the checkpoint the store was opened from; 0 for a new one.</param>
     /// <param name="events">Hears of what is done for this node; null: nobody does.</param>
     /// <param name="startsClosed">This is one of the first replicas of a shard that a split or merge created.</param>
-    public ShardReplica(int shardId, IKeyValueStore store, long clockMs, KeyEvents? events, bool startsClosed)
+    /// <param name="holds">Null unless clients can read the replica.</param>
+    public ShardReplica(
+        int shardId, IKeyValueStore store, long clockMs, KeyEvents? events, bool startsClosed, IKeyHolds? holds = null)
     {
-        _startsClosed = startsClosed;
+        (_startsClosed, _holds) = (startsClosed, holds);
         ShardId = shardId;
         _events = events;
         Meter = new ShardMeter(shardId);
@@ -104,7 +107,7 @@ public sealed class ShardReplica : IGroupMachine
     public bool TryGetHash(ulong index, out ulong hash) => _hashes.TryGetValue(index, out hash);
 
     private ShardStateMachine NewMachine(IKeyValueStore store, long clockMs) =>
-        new(store, clockMs, seed: Random.Shared.Next(), _startsClosed) { Events = _events };
+        new(store, clockMs, seed: Random.Shared.Next(), _startsClosed) { Events = _events, Holds = _holds };
 
     private void Remember(ulong index)
     {

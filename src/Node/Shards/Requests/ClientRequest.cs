@@ -83,13 +83,16 @@ public sealed class ClientRequest : Invocation
         Reply.Trim();
         Queued.Queue?.Remove(this);
         Source?.OnCompleted();
-        Source = null;
+        var tryDelay = Queued.TryDelay;
+        (Source, Queued.TryDelay) = (null, null);
         if (Forwarding.OnAttemptEnded is { } attemptEnded)
         {
             Forwarding.OnAttemptEnded = null;
             attemptEnded();
             return;
         }
+        if (tryDelay?.Invoke(this) == true)
+            return;
         var replyBytes = Reply.Length;
         Invariant.Check(Interlocked.Exchange(ref _state, Done) == Pending, "a request completes exactly once");
         _owner.OnCompleted(this, replyBytes);

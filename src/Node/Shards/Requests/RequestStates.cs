@@ -66,6 +66,9 @@ internal struct ForwardingState
     /// <summary>The request was served as a copy, which the serving node has counted in its key statistics.</summary>
     public bool WasForwarded;
 
+    /// <summary>Another node has sent the request, and delays its reply itself if a key is held.</summary>
+    public bool IsFromPeer;
+
     /// <summary>An earlier attempt of this forwarded write has an unknown outcome, so it must not be refused.</summary>
     public bool MayHaveRun;
 
@@ -87,6 +90,9 @@ internal struct QueueState
 
     /// <summary>The next request in its queue.</summary>
     public ClientRequest? Behind;
+
+    /// <summary>Returns true if it will complete the request again later. See <see cref="KeyHolds"/>.</summary>
+    public Func<ClientRequest, bool>? TryDelay;
 
     public ulong ArrivalTurn;
 

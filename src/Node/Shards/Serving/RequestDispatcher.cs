@@ -11,7 +11,7 @@ namespace ShardStore.Node.Shards.Serving;
 /// <summary>Puts each request that reaches a loop into its <see cref="ShardQueue"/>, and advances the queues. A request
 /// without a leader is held briefly, because stock clients throw on CLUSTERDOWN and TRYAGAIN. Owned by the loop.
 /// </summary>
-internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector) : IRequestServer
+internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector, KeyHolds holds) : IRequestServer
 {
     private const int RequestsPerTurnMax = 50_000;
 
@@ -29,6 +29,7 @@ internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector) 
     private readonly LinkedList<ShardQueue> _held = [];
     private readonly Stack<ShardQueue> _spareQueues = new();
     private readonly Stack<ClientBatch> _spareBatches = new();
+    private readonly Func<ClientRequest, bool> _tryDelay = holds.DelayerFor(loop.Post);
     private long _nextPollMicros;
     private long _lastUnorderedKey;
 
@@ -88,6 +89,7 @@ internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector) 
             bytes += request.PayloadBytes;
             if (request.SubmittedMicros == 0)
                 request.SubmittedMicros = now;
+            request.Queued.TryDelay = request.Forwarding.IsFromPeer ? null : _tryDelay;
             Accept(request);
         }
         var count = _active.Count;

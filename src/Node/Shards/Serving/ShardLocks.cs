@@ -131,8 +131,9 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
             return true;
         foreach (var reservation in _reservations)
         {
-            if (((request.IsWrite && reservation.BlocksWrites) || reservation.IsPrepared)
-                && reservation.Keys.Overlaps(request))
+            // The transaction may be waiting for a key that the write's group holds in another shard.
+            var yields = request.IsWrite && (request.Ticket.Group == 0 || reservation.Keys.HasAll);
+            if (((yields && reservation.BlocksWrites) || reservation.IsPrepared) && reservation.Keys.Overlaps(request))
                 return true;
         }
         return Intents.Blocks(request);

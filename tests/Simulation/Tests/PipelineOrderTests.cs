@@ -1,0 +1,176 @@
+using ShardStore.Node.Coordination.Forwarding;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Simulation.Clients;
+using ShardStore.Simulation.Nodes;
+using Xunit;
+
+namespace ShardStore.Simulation.Tests;
+
+/// <summary>A pipeline writes a result in one shard, and then signals that in another.</summary>
+public sealed class PipelineOrderTests
+{
+    private const string Result = "a";
+    private const string Signal = "b";
+    private const long StallMicros = 100_000;
+
+    private readonly CalmCluster _calm = new();
+    private readonly ReplicaGroup _results;
+
+    public PipelineOrderTests()
+    {
+        Assert.Equal("OK", Call(Connect(1), $"MSET {Result} old {Signal} busy"));
+        _calm.Run(StallMicros);
+        _results = Cluster.Nodes.Select(node => node.GroupOf(Result)).First(group => group?.IsReadyLeader == true)!;
+        Assert.NotEqual(_calm.Leader!.Id, _results.Id);
+    }
+
+    private SimulatedCluster Cluster => _calm.Cluster;
+
+    private long TimedOutCount => Cluster.Alive.Sum(node => node.Core!.Gateway.Holds.TimedOutCount);
+
+    [Theory]
+    [InlineData("SET b ready", "GET b", "ready")]
+    [InlineData("DEL b", "SET b mine NX", "OK")]
+    [InlineData("SET b ready", "EVAL return(redis.call('get',KEYS[1])) 1 b", "ready")]
+    [InlineData("EVAL redis.call('set','b','ready') 1 {b}other", "GET b", "ready")]
+    [InlineData("SET b ready", "MGET b {a}missing", "ready")]
+    public void No_client_sees_the_signal_before_the_result(string signal, string poll, string expected)
+    {
+        foreach (var (writer, reader) in Cluster.Nodes.SelectMany(one => Cluster.Nodes.Select(other => (one, other))))
+        {
+            Assert.Equal("OK", Call(Connect(1), $"MSET {Result} old {Signal} busy"));
+            Publish(writer.Number, signal);
+            var seen = Send(Connect(reader.Number), poll);
+            _calm.Run(StallMicros / 2);
+            Assert.Empty(seen);
+            Cluster.Network.Deaf.Clear();
+            _calm.WaitUntil(() => seen.Count > 0);
+            Assert.Equal(expected, seen[0]);
+            Assert.Equal("new", Call(Connect(reader.Number), $"GET {Result}"));
+        }
+        Assert.Equal(0, TimedOutCount);
+    }
+
+    [Fact]
+    public void The_cluster_port_of_each_replica_waits_too_and_other_keys_do_not()
+    {
+        Publish(writer: 4, "SET b ready");
+        var seen = Enumerable.Range(1, 3).Select(node =>
+        {
+            var connection = new ClientConnection(Cluster.Node(node), isStandalone: false);
+            connection.Configure("READONLY");
+            return Send(connection, "GET b");
+        }).ToArray();
+        Assert.Equal("1", Call(Connect(1), "INCR {b}other"));
+        _calm.Run(StallMicros / 2);
+        Assert.All(seen, Assert.Empty);
+        Cluster.Network.Deaf.Clear();
+        _calm.WaitUntil(() => seen.All(replies => replies is ["ready"]));
+        Assert.Equal(0, TimedOutCount);
+    }
+
+    [Fact]
+    public void A_new_leader_of_the_signal_waits_too()
+    {
+        Publish(writer: 4, "SET b ready");
+        var (old, next) = (_calm.Leader!, Cluster.Node((_calm.NodeOf(_calm.Leader!).Number % 3) + 1));
+        _calm.NodeOf(old).OnLoopOf(old.Id, host =>
+        {
+            old.Raft.TransferLeadership(next.Group(old.Id)!.Raft.Self, host.NowMicros);
+            host.MarkDirty(old);
+        });
+        _calm.WaitUntil(() => next.Group(old.Id)!.IsReadyLeader);
+        var seen = Send(new ClientConnection(next, isStandalone: false), "GET b");
+        _calm.Run(StallMicros / 4);
+        Assert.Empty(seen);
+        Cluster.Network.Deaf.Clear();
+        _calm.WaitUntil(() => seen is ["ready"]);
+    }
+
+    [Fact]
+    public void The_keys_are_released_after_the_node_of_the_pipeline_has_failed()
+    {
+        Publish(writer: 4, "SET b ready");
+        Cluster.Node(4).Crash(losesPower: false, "the node of the pipeline fails");
+        Cluster.Network.Deaf.Clear();
+        Assert.Equal("ready", Call(Connect(1), "GET b"));
+        Assert.NotEqual(0, TimedOutCount);
+    }
+
+    [Fact]
+    public void With_the_order_queues_the_signal_does_not_wait()
+    {
+        Cluster.Node(4).Server!.Live.PipelineOrder = PipelineOrder.Queues;
+        Publish(writer: 4, "SET b ready");
+        Assert.Equal("ready", Call(Connect(1), "GET b"));
+    }
+
+    [Fact]
+    public void Pipelines_and_transactions_that_use_the_same_keys_in_any_order_never_wait_for_a_timeout()
+    {
+        const int Rounds = 30;
+        string[][] pipelines =
+        [
+            ["INCR a", "INCR b"], ["INCR b", "GET b", "INCR a", "GET b"], ["MULTI", "INCR a", "INCR b", "EXEC"],
+            ["INCR b", "INCR a", "MGET a b"], ["INCR b", "EVAL redis.call('get','b')redis.call('incr','a') 1 a"],
+        ];
+        Assert.Equal("2", Call(Connect(1), "DEL a b"));
+        var left = 0;
+        foreach (var (node, lines) in Cluster.Nodes.SelectMany(node => pipelines.Select(lines => (node, lines))))
+        {
+            left++;
+            Repeat(Connect(node.Number), lines, Rounds);
+        }
+        var expected = $"{left * Rounds}";
+        _calm.WaitUntil(() => left == 0);
+        Assert.Equal((expected, expected), (Call(Connect(1), "GET a"), Call(Connect(1), "GET b")));
+        Assert.Equal(0, TimedOutCount);
+
+        void Repeat(ClientConnection connection, string[] lines, int rounds)
+        {
+            foreach (var line in lines[..^1])
+                connection.Send(line.Split(' '), reply => Assert.False(reply!.Value.IsError));
+            connection.Send(lines[^1].Split(' '), _ =>
+            {
+                if (rounds > 1)
+                    Repeat(connection, lines, rounds - 1);
+                left -= rounds > 1 ? 0 : 1;
+            });
+        }
+    }
+
+    /// <summary>Returns when the signal is applied. The result is not committed until its followers hear again.
+    /// </summary>
+    private void Publish(int writer, string signal)
+    {
+        // The last steps of an earlier MSET are entries too.
+        _calm.Run(StallMicros);
+        foreach (var node in Cluster.Nodes.Where(node => node != _calm.NodeOf(_results)))
+            Cluster.Network.Deaf.Add((node.Number, _results.Id));
+        var applied = _calm.Leader!.Raft.AppliedIndex;
+        Send(Connect(writer), $"SET {Result} new", signal);
+        _calm.WaitUntil(() => _calm.Leader!.Raft.AppliedIndex > applied);
+    }
+
+    private ClientConnection Connect(int node) => new(Cluster.Node(node), isStandalone: true);
+
+    private static List<string?> Send(ClientConnection connection, params string[] lines)
+    {
+        var replies = new List<string?>();
+        foreach (var line in lines)
+        {
+            connection.Send(line.Split(' '), reply =>
+                replies.Add(reply is { Items.IsEmpty: false } array ? array.Items.Span[0].Text : $"{reply}"));
+        }
+        connection.Flush();
+        return replies;
+    }
+
+    private string? Call(ClientConnection connection, string line)
+    {
+        var replies = Send(connection, line);
+        _calm.WaitUntil(() => replies.Count > 0);
+        _calm.Run(StallMicros / 10);
+        return replies[0];
+    }
+}
