@@ -32,6 +32,8 @@ internal sealed class ShareTrial(AdminApi api, TextWriter output)
                 + Invariant($"{cost.Cores:F2} of {node.CapacityCores:F2} cores used"));
         }
         var moves = (await api.MigrationsAsync()).Where(move => move.PolicyVersion is not null).ToArray();
+        foreach (var move in moves)
+            output.WriteLine($"shard {move.Shard} from {move.From} to {move.To}: {move.Reason}");
         var reversed = moves.Count(move => moves.Any(earlier => earlier.Id < move.Id
             && (earlier.Shard, earlier.From, earlier.To) == (move.Shard, move.To, move.From)));
         output.WriteLine($"{moves.Length} moves, {reversed} reversed, {_errors} errors");

@@ -56,11 +56,12 @@ internal sealed class ConnectionAdmission(RespConnection connection, LoopAdmissi
     /// <summary>Dispatches a request that has been admitted.</summary>
     public void Start(ClientRequest request, CommandSpec? command, long nowMicros)
     {
-        var units = RequestUnits.Of(command, request.Arguments);
-        var refusal = Grant.IsExcess || _isFree ? Waive(command, ref units) : null;
+        var called = command is { Subcommands: [] } ? command : AllCommands.Table.Resolve(request.Arguments.List);
+        var units = RequestUnits.Of(called, request.Arguments);
+        var refusal = Grant.IsExcess || _isFree ? Waive(called, ref units) : null;
         CommandDispatcher.Dispatch(_session, request, command, refusal);
         _usedUnits += units;
-        _hasUsedKeys |= command is not ServerCommand;
+        _hasUsedKeys |= called is { RunsOnShard: true };
         Grant.Units = nowMicros > _grantEndMicros ? 0 : Grant.Units - Math.Max(1, units);
         if (_session.Transaction.IsOpen)
             (_queuedUnits, units) = ((int)Math.Min((long)_queuedUnits + units, int.MaxValue / 2), 0);
@@ -106,7 +107,7 @@ internal sealed class ConnectionAdmission(RespConnection connection, LoopAdmissi
     public void EndVisit()
     {
         Settle();
-        if (_hasUsedKeys && _scheduler.NowMicros >= _bulkUntilMicros)
+        if (_hasUsedKeys && !IsWaiting && _scheduler.NowMicros >= _bulkUntilMicros)
             loop.Watch.OnLightClient(_scheduler.NowMicros);
         (Grant.Units, _hasUsedKeys) = (0, false);
         loop.Schedule();
@@ -122,7 +123,7 @@ internal sealed class ConnectionAdmission(RespConnection connection, LoopAdmissi
 
     /// <summary>These neither read nor change data, and clients need them to connect and to check the node.</summary>
     private static bool IsControl(CommandSpec? command) =>
-        command is ServerCommand { Group: "connection" or "server" or "cluster" };
+        command is (ServerCommand or { Subcommands: [_, ..] }) and { Group: "connection" or "server" or "cluster" };
 
     private bool Ask(CommandSpec? command)
     {
@@ -164,8 +165,8 @@ internal sealed class ConnectionAdmission(RespConnection connection, LoopAdmissi
     {
         if (!_isFree && _session.Transaction.Queue.Count > 0)
             return null;
-        var isRefused = command is not (null or ServerCommand)
-            || command is { Group: "generic" } or { Name: "publish" or "spublish" };
+        var isRefused = !_isFree && (command is not (null or ServerCommand)
+            || command is { Group: "generic" } or { Name: "publish" or "spublish" });
         if (isRefused)
             _meter?.AddRefused(units);
         units = 0;

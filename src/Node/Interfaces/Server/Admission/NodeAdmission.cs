@@ -35,6 +35,8 @@ internal sealed class NodeAdmission(RespServerOptions options, IClusterView clus
     {
         var (budget, rules) = (_budgets.GetOrCreateValue(tenant), tenant.Rules);
         budget.Set(rules, RateShare.Of(rules, tenant.Totals, cluster.Map.Nodes.Length));
+        if (!Tenants.HasTenants)
+            budget.RelativeWeight = 1;
         return budget;
     }
 
