@@ -108,7 +108,8 @@ public sealed class TenantRateTests
         Assert.Equal([Throttled, "OK", "OK", Throttled, Throttled], replies[..5].AsEnumerable());
         Assert.StartsWith("EXECABORT", replies[5], StringComparison.Ordinal);
         Assert.Equal("PONG", replies[6]);
-        Assert.Equal(["OK", "worker", Throttled], Call(client, "CLIENT SETNAME worker", "CLIENT GETNAME", "GET a"));
+        replies = Call(client, "CLIENT SETNAME worker", "CLIENT GETNAME", "GET a");
+        Assert.Equal(["OK", "worker", Throttled], replies.AsEnumerable());
 
         // Refused requests add no debt, so a client that keeps trying still gets its rate.
         var load = new Load(client, "GET a", depth: 8);
