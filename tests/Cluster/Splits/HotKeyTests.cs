@@ -44,7 +44,7 @@ public sealed class HotKeyTests(ITestOutputHelper output) : IDisposable
                 if (hot.Replicas.All(replica => replica.ReadWeight > 0))
                     return true;
                 if (hot.Leader is { } leader)
-                    await SaturateAsync(cluster, int.Parse(leader[1..], CultureInfo.InvariantCulture) - 1);
+                    await OverloadAsync(cluster, int.Parse(leader[1..], CultureInfo.InvariantCulture) - 1);
                 return false;
             },
             LiveCluster.ReadyTimeout, () => "the reads are not spread");
@@ -61,16 +61,19 @@ public sealed class HotKeyTests(ITestOutputHelper output) : IDisposable
             await CompareAsync(cluster, leaderOnly, spread);
     }
 
-    /// <summary>The SDK needs more CPU for a read than the node does, so it cannot overload one on a busy machine.
-    /// </summary>
-    private static async Task SaturateAsync(LiveCluster cluster, int node)
+    /// <summary>Keeps a node at a CPU share that three replicas can bear, whatever the speed of the machine. The SDK
+    /// needs more CPU for a read than the node does, so it cannot do that on a busy machine.</summary>
+    private static async Task OverloadAsync(LiveCluster cluster, int node)
     {
-        const int Depth = 2_000;
+        const int Depth = 200;
+        const double CpuShare = 1.6;
         byte[] pipeline = [.. Enumerable.Repeat($"GET {Key}", Depth).SelectMany(RespClient.Encode)];
         using var client = await cluster.ConnectAsync(node);
-        client.SendRaw(pipeline);
-        for (var clock = Stopwatch.StartNew(); clock.Elapsed < Period / 2;)
+        using var process = Process.GetProcessById(cluster.ProcessOf(node).Id);
+        var before = process.TotalProcessorTime;
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < Period / 2; process.Refresh())
         {
+            await Waiting.LastAsync(((process.TotalProcessorTime - before) / (CpuShare * Cores)) - clock.Elapsed);
             client.SendRaw(pipeline);
             for (var reply = 0; reply < Depth; reply++)
                 client.Read();
