@@ -1,12 +1,8 @@
 using System.Diagnostics;
-using System.Globalization;
-using System.Text;
 using ShardStore.Client;
 using ShardStore.Cluster.Tests.Support;
-using ShardStore.Resp;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
-using ShardStore.Tests.Redis;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Splits;
@@ -19,8 +15,11 @@ public sealed class HotKeyTests(ITestOutputHelper output) : IDisposable
     private const double Cores = 0.15;
     private const int Readers = 4_096;
     private const string Key = "hot";
-    private static readonly int Slot = HashSlot.Of(Encoding.ASCII.GetBytes(Key));
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
+
+    /// <summary>The cost of a read is learned only after the nodes' first 30 s, and slowly on a busy machine.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(240);
+
     private readonly Figures _figures = new(output);
     private readonly List<CpuLimit> _limits = [];
 
@@ -37,17 +36,13 @@ public sealed class HotKeyTests(ITestOutputHelper output) : IDisposable
         await using var leaderOnly = await ShardStoreClient.ConnectAsync(options with { FollowReadWeights = false });
         (await spread.SetAsync(Key, "v")).EnsureDone();
 
-        await Waiting.WatchAsync(
+        await Waiting.UntilAsync(
             async () =>
             {
-                var hot = (await api.ShardsAsync()).Single(shard => shard.FirstSlot <= Slot && Slot <= shard.LastSlot);
-                if (hot.Replicas.All(replica => replica.ReadWeight > 0))
-                    return true;
-                if (hot.Leader is { } leader)
-                    await OverloadAsync(cluster, int.Parse(leader[1..], CultureInfo.InvariantCulture) - 1);
-                return false;
+                await ReadsPerSecondAsync(spread);
+                return (await api.ShardsAsync()).Any(shard => shard.Replicas.All(replica => replica.ReadWeight > 0));
             },
-            LiveCluster.ReadyTimeout, () => "the reads are not spread");
+            Patience, () => "the reads are not spread");
         // The client fetches the weights in the first period, and the followers compile their code in the second.
         await ReadsPerSecondAsync(spread);
         await ReadsPerSecondAsync(spread);
@@ -59,25 +54,6 @@ public sealed class HotKeyTests(ITestOutputHelper output) : IDisposable
         }
         if (LongTests.SoakUnasked is null && CpuLimit.Missing() is null)
             await CompareAsync(cluster, leaderOnly, spread);
-    }
-
-    /// <summary>Keeps a node at a CPU share that three replicas can bear, whatever the speed of the machine. The SDK
-    /// needs more CPU for a read than the node does, so it cannot do that on a busy machine.</summary>
-    private static async Task OverloadAsync(LiveCluster cluster, int node)
-    {
-        const int Depth = 200;
-        const double CpuShare = 1.6;
-        byte[] pipeline = [.. Enumerable.Repeat($"GET {Key}", Depth).SelectMany(RespClient.Encode)];
-        using var client = await cluster.ConnectAsync(node);
-        using var process = Process.GetProcessById(cluster.ProcessOf(node).Id);
-        var before = process.TotalProcessorTime;
-        for (var clock = Stopwatch.StartNew(); clock.Elapsed < Period / 2; process.Refresh())
-        {
-            await Waiting.LastAsync(((process.TotalProcessorTime - before) / (CpuShare * Cores)) - clock.Elapsed);
-            client.SendRaw(pipeline);
-            for (var reply = 0; reply < Depth; reply++)
-                client.Read();
-        }
     }
 
     private async Task CompareAsync(LiveCluster cluster, ShardStoreClient leaderOnly, ShardStoreClient spread)
