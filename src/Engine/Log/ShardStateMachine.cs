@@ -63,7 +63,7 @@ public sealed class ShardStateMachine
     /// <summary>Receives the keyspace notifications of the entries that this replica proposed.</summary>
     public IKeyEvents? Events { get => _context.NodeEvents; set => _context.NodeEvents = value; }
 
-    public IKeyHolds? Holds { get; init; }
+    public IKeyHolds? Holds { get; set; }
 
     /// <summary>Highest leader time applied; part of every checkpoint. Unit: Unix milliseconds.</summary>
     public long ClockMs { get; private set; }

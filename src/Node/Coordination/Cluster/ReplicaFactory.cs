@@ -86,7 +86,7 @@ public sealed class ReplicaFactory(ReplicaHost host)
         && !CheckedConfiguration.Decode(identity.Directory, identity.FoundingConfiguration.Span).Voters.IsEmpty;
 
     private ShardReplica MachineOf(ReplicaIdentity identity, IKeyValueStore store, long clockMs) =>
-        new((int)identity.Group, store, clockMs, host.Events, StartsClosed(identity), host.Reads.Holds);
+        new((int)identity.Group, store, clockMs, host.Events, StartsClosed(identity)) { Holds = host.Reads.Holds };
 
     private ReplicaGroup Attach(
         ReplicaIdentity identity, IGroupMachine machine, RaftStart start, Term appliedTerm, bool isCopied = false)

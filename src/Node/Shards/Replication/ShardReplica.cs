@@ -14,7 +14,6 @@ public sealed class ShardReplica : IGroupMachine
     private const int MarkersMax = 16;
     private readonly SortedDictionary<ulong, ulong> _hashes = [];
     private readonly KeyEvents? _events;
-    private readonly IKeyHolds? _holds;
     private readonly bool _startsClosed;
 
     /// <param name="shardId">Its shard.</param>
@@ -22,11 +21,9 @@ public sealed class ShardReplica : IGroupMachine
     /// <param name="clockMs">Of the checkpoint the store was opened from; 0 for a new one.</param>
     /// <param name="events">Hears of what is done for this node; null: nobody does.</param>
     /// <param name="startsClosed">This is one of the first replicas of a shard that a split or merge created.</param>
-    /// <param name="holds">Null unless clients can read the replica.</param>
-    public ShardReplica(
-        int shardId, IKeyValueStore store, long clockMs, KeyEvents? events, bool startsClosed, IKeyHolds? holds = null)
+    public ShardReplica(int shardId, IKeyValueStore store, long clockMs, KeyEvents? events, bool startsClosed)
     {
-        (_startsClosed, _holds) = (startsClosed, holds);
+        _startsClosed = startsClosed;
         ShardId = shardId;
         _events = events;
         Meter = new ShardMeter(shardId);
@@ -38,6 +35,9 @@ public sealed class ShardReplica : IGroupMachine
     public IKeyValueStore Store { get; private set; }
 
     public ShardStateMachine Commands { get; private set; }
+
+    /// <summary>Null unless clients can read the replica.</summary>
+    public IKeyHolds? Holds { get; init => Commands.Holds = field = value; }
 
     public ShardMeter Meter { get; }
     public long ClockMs => Commands.ClockMs;
@@ -107,7 +107,7 @@ public sealed class ShardReplica : IGroupMachine
     public bool TryGetHash(ulong index, out ulong hash) => _hashes.TryGetValue(index, out hash);
 
     private ShardStateMachine NewMachine(IKeyValueStore store, long clockMs) =>
-        new(store, clockMs, seed: Random.Shared.Next(), _startsClosed) { Events = _events, Holds = _holds };
+        new(store, clockMs, seed: Random.Shared.Next(), _startsClosed) { Events = _events, Holds = Holds };
 
     private void Remember(ulong index)
     {
