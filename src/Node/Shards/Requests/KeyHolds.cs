@@ -12,7 +12,7 @@ public sealed class KeyHolds : IKeyHolds
     private const int BucketCount = 1 << 16;
     private const int SpareLinksMax = 1 << 16;
 
-    /// <summary>A follower that applies a write even later than this holds its key in vain, until it times out.
+    /// <summary>How long a release is remembered. A write that is applied later holds its key until the timeout.
     /// </summary>
     private const long LaneMicros = 60_000_000;
 
