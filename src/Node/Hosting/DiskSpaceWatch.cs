@@ -41,7 +41,7 @@ public sealed class DiskSpaceWatch : IDiskSpace, IDisposable
         _reserveBytes = reserveBytes;
         _logger = logger;
         Measure();
-        _timer = new Timer(_ => Look());
+        _timer = new Timer(_ => Refresh());
         _timer.Change(Period, Period);
     }
 
@@ -71,7 +71,7 @@ public sealed class DiskSpaceWatch : IDiskSpace, IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    private void Look()
+    public void Refresh()
     {
         // A file system that hangs holds this look up; the next ones must not pile up behind it.
         if (Interlocked.Exchange(ref _looking, 1) != 0)

@@ -106,5 +106,6 @@ public sealed class LogCommitterThreadTests : IDisposable
         public bool IsLow => false;
         public string Refusal => "full";
         public bool HasRoomFor(long bytes) => true;
+        public void Refresh() => throw new NotSupportedException();
     }
 }

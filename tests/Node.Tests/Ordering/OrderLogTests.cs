@@ -9,6 +9,7 @@ namespace ShardStore.Node.Tests.Ordering;
 public sealed class OrderLogTests : IAsyncLifetime, IOrderedState
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("shardstore-order-log-");
+    private readonly Disk _disk = new();
     private readonly OrderMembers _members;
     private readonly OrderMachine _machine;
     private readonly OrderLog _log;
@@ -18,7 +19,7 @@ public sealed class OrderLogTests : IAsyncLifetime, IOrderedState
         _members = new OrderMembers(Path.Combine(_folder.FullName, "members"));
         _machine = new OrderMachine(_folder.CreateSubdirectory("snapshots"), this, _members);
         var options = new WriteAheadLog.Options { Location = Path.Combine(_folder.FullName, "log") };
-        _log = new OrderLog(options, _machine, AmpleSpace.Instance);
+        _log = new OrderLog(options, _machine, _disk);
     }
 
     ulong IOrderedState.Position => 0;
@@ -33,6 +34,19 @@ public sealed class OrderLogTests : IAsyncLifetime, IOrderedState
         await _machine.DisposeAsync();
         _members.Dispose();
         _folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task An_entry_waits_for_a_disk_that_has_filled_since_it_was_measured()
+    {
+        _disk.FreeBytes = 0;
+        var receiving = ReceiveAsync(startIndex: 1, terms: [1]);
+        await Task.WhenAny(receiving, _disk.FoundFull.Task);
+        Assert.Equal(0, _log.LastEntryIndex);
+        _disk.FreeBytes = long.MaxValue;
+        _disk.Refresh();
+        await receiving;
+        Assert.Equal("1", await TermsAsync());
     }
 
     [Fact]
@@ -129,6 +143,24 @@ public sealed class OrderLogTests : IAsyncLifetime, IOrderedState
                 Term = term,
                 Value = new ReplicationStatus { Result = answer, LastIndex = 0 },
             });
+        }
+    }
+
+    private sealed class Disk : IDiskSpace
+    {
+        public TaskCompletionSource FoundFull { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public long FreeBytes { get; set; } = long.MaxValue;
+        public long EntryBytesMax { get; private set; } = long.MaxValue;
+        public bool IsLow => EntryBytesMax == 0;
+        public string Refusal => "full";
+
+        public bool HasRoomFor(long bytes) => bytes <= EntryBytesMax;
+
+        public void Refresh()
+        {
+            EntryBytesMax = FreeBytes;
+            if (IsLow)
+                FoundFull.TrySetResult();
         }
     }
 }

@@ -125,8 +125,11 @@ internal sealed class OrderLog(WriteAheadLog.Options options, OrderMachine machi
         return known + stored.Zip(entries[known..]).TakeWhile(pair => pair.First.Term == pair.Second.Term).Count();
     }
 
+    /// <summary>DotNext's files are sparse, and a failed write stops the node. Another program may have filled the disk
+    /// since it was last measured.</summary>
     private async ValueTask WaitForRoomAsync(long bytes, CancellationToken token)
     {
+        space.Refresh();
         while (space.EntryBytesMax < bytes)
             await Task.Delay(RoomPauseMs, token).ConfigureAwait(false);
     }

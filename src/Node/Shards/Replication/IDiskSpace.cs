@@ -12,6 +12,9 @@ public interface IDiskSpace
     /// small ones go on, deletes and a new leader's first among them; where nothing is, none. Unit: bytes.</summary>
     long EntryBytesMax { get; }
 
+    /// <summary>Measures the disk now, for a writer that cannot survive a failed write.</summary>
+    void Refresh();
+
     /// <summary>What a client is told whose write is refused.</summary>
     string Refusal { get; }
 
@@ -33,4 +36,8 @@ public sealed class AmpleSpace : IDiskSpace
     public string Refusal => "";
 
     public bool HasRoomFor(long bytes) => true;
+
+    public void Refresh()
+    {
+    }
 }
