@@ -10,6 +10,7 @@ internal sealed partial class ExitWatch(string command, Func<int?> exitCode, Fun
 {
     public const int Aborted = 128 + 6;
     private const int SegmentationFault = 128 + 11;
+    private const int LastLines = 4;
     private readonly bool _isNode = NodeCommand().IsMatch(command);
     private readonly Lock _lock = new();
     private bool _isExpected;
@@ -42,7 +43,7 @@ internal sealed partial class ExitWatch(string command, Func<int?> exitCode, Fun
         if (_isNode && exitCode() is { } code && (!_isExpected || code is Aborted or SegmentationFault))
         {
             Expect();
-            Safety.Fail($"a node exited unexpectedly with code {code}: {command}\n{output()}");
+            Safety.Fail($"a node exited unexpectedly with code {code}: {Story()}");
         }
     }
 
@@ -52,8 +53,16 @@ internal sealed partial class ExitWatch(string command, Func<int?> exitCode, Fun
         lock (_lock)
         {
             if (_isNode && !_isExpected)
-                _record = Safety.Record($"a node exited unexpectedly: {command}\n{output()}");
+                _record = Safety.Record($"a node exited unexpectedly: {Story()}");
         }
+    }
+
+    /// <summary>Summaries keep only the first lines, and the reason for an exit is in the node's last ones.</summary>
+    private string Story()
+    {
+        var lines = output().Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        return $"its last lines were\n{string.Join('\n', lines.TakeLast(LastLines))}\nThe command was {command}\n"
+            + string.Join('\n', lines.SkipLast(LastLines));
     }
 
     [GeneratedRegex(@"shardstore(\.dll)? (node|dev)\b")]
