@@ -70,6 +70,6 @@ public static class Planner
         var recommender = new Recommender(round);
         recommender.Plan();
         return (recommender.Ranked().Where(row => row.ExecuteAtMs <= nowMs),
-            ReshardPlan.Of(round, recommender).FirstOrDefault(proposal => proposal.StartMs <= nowMs));
+            ReshardPlan.Of(round, recommender).FirstOrDefault(each => each.StartMs <= nowMs && !each.NeedsApproval));
     }
 }

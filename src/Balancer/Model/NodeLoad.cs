@@ -42,6 +42,9 @@ public sealed record NodeLoad
     public required double CapacityCores { get; init; }
     public NodeState State { get; init; } = NodeState.Active;
 
+    /// <summary>Its event loops, or 0 if it has not reported them. A shard runs on one loop.</summary>
+    public int Loops { get; init; }
+
     /// <summary>An operator wants it empty, whether it is up or down.</summary>
     public bool IsLeaving { get; init; }
 

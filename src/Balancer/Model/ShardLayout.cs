@@ -20,6 +20,9 @@ public sealed record ShardLayout(int FirstSlot, int LastSlot)
     /// </summary>
     public double? AgeSeasons { get; init; }
 
+    /// <summary>The same age in seconds.</summary>
+    public double? AgeSeconds { get; init; }
+
     /// <summary>The highest step of the shard's whole history.</summary>
     public double PeakOpsPerSecond { get; init; }
 

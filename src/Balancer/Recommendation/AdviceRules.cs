@@ -49,6 +49,7 @@ internal static class AdviceRules
         Advice Of(AdviceKind what, ShardId? whose, double ops) => new(
             what, outlook.Node, whose, ops,
             (whose is null ? null : ReshardExplanations.ForHotSlot(state.Shards[shard], state.NameOf(node), ops))
+                ?? (whose is null ? null : ReshardExplanations.ForCrossedCuts(state.Shards[shard], state.NameOf(node)))
                 ?? Explanations.ForAdvice(what, state.NameOf(node), outlook.Resource, whose, ops));
     }
 }

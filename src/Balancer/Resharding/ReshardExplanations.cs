@@ -18,15 +18,50 @@ internal static class ReshardExplanations
             + $"lets the pieces move separately. The busiest gets {Percent(pieces.Shares.Max())} of its requests.";
     }
 
-    public static string ForSize(ShardLoad shard, double bytesMax, ShardPieces pieces) =>
-        $"Shard {shard.Id} holds {Bytes(shard.SizeBytes)}, and limits.shardBytesMax is {Bytes(bytesMax)}. Splitting it "
-        + $"into {pieces.Shares.Length} keeps moves and repairs short.";
+    public static string ForLoop(ShardLoad shard, double cores, ShardPieces pieces) =>
+        $"Shard {shard.Id} is expected to need {Cores(cores)}, but runs on a single event loop. Splitting it into "
+        + $"{pieces.Shares.Length} lets more loops serve it.";
+
+    public static string ForSize(ShardLoad shard, MoveLimits limits, ShardPieces pieces)
+    {
+        var reason = shard.SizeBytes > limits.ShardBytesMax
+            ? $"and limits.shardBytesMax is {Bytes(limits.ShardBytesMax)}"
+            : $"which takes {Explanations.Duration(shard.SizeBytes / limits.BytesPerSecondMax)} to copy";
+        return $"Shard {shard.Id} holds {Bytes(shard.SizeBytes)}, {reason}. Splitting it into {pieces.Shares.Length} "
+            + "keeps moves and repairs short.";
+    }
 
     public static string ForGrowth(
-        ShardId shard, bool isLoad, double share, (int Shards, int Nodes) cluster, ShardPieces pieces) =>
+        ShardId shard, string what, double share, (int Shards, int Nodes) cluster, ShardPieces pieces) =>
         $"The cluster has only {cluster.Shards} {(cluster.Shards == 1 ? "shard" : "shards")} for {cluster.Nodes} "
-        + $"nodes, and shard {shard} has {Percent(share)} of the {(isLoad ? "load" : "data")}. Splitting it into "
-        + $"{pieces.Shares.Length} lets the balancer spread it over more nodes.";
+        + $"nodes, and shard {shard} has {Percent(share)} of the {what}. Splitting it into {pieces.Shares.Length} lets "
+        + "the balancer spread it over more nodes.";
+
+    public static string ForFailure(ShardId shard, ShardPieces pieces) =>
+        $"If the leader of shard {shard} failed, the node that takes over could run out of CPU. Splitting the shard "
+        + $"into {pieces.Shares.Length} lets several nodes share that load.";
+
+    /// <param name="savedCores">What all merges down to the needed number of shards would save.</param>
+    /// <param name="jointCores">What the transactions that use both shards cost.</param>
+    public static string ForSurplus(
+        (ShardId First, ShardId Second) pair, (int Now, int Enough) shards, double savedCores, double jointCores) =>
+        $"The cluster has {shards.Now} shards, and {shards.Enough} would be enough. With that many, its writes would "
+        + $"need an estimated {Cores(savedCores)} less. Shards {pair.First} and {pair.Second} are adjacent and small "
+        + "enough to merge"
+        + (jointCores >= 0.01 ? $", which also saves up to {Cores(jointCores)} for transactions that use both." : ".");
+
+    /// <summary>Null unless commands with keys in several slots keep the shard from being divided.</summary>
+    public static string? ForCrossedCuts(ShardLoad shard, string node)
+    {
+        static bool Divides(ShardLayout layout) =>
+            ShardPieces.Of(layout, new SlotShares(layout), 2).Shares.Max() < ShardNeeds.UndividedShare;
+        return shard.Layout is { CrossedCuts.IsEmpty: false } crossed && !Divides(crossed)
+            && Divides(crossed with { CrossedCuts = [] })
+                ? $"Shard {shard.Id} overloads {node} and cannot be split, because commands on the cluster port use "
+                    + "keys in several of its slots. Give those keys a common hash tag or use the standalone port, and "
+                    + $"then run `ctl split {shard.Id} --force`."
+                : null;
+    }
 
     public static string ForMerge(ShardId first, ShardId second, double nodeShare, double bytes) =>
         $"Shards {first} and {second} are adjacent. Together they hold {Bytes(bytes)} and need {Percent(nodeShare)} of "
@@ -53,6 +88,8 @@ internal static class ReshardExplanations
         + $"shard {shard.Id}";
 
     private static string Percent(double fraction) => Explanations.Percent(fraction);
+
+    private static string Cores(double cores) => cores.ToString("0.00", CultureInfo.InvariantCulture) + " cores";
 
     private static string Bytes(double bytes) => bytes >= 1e9
         ? (bytes / 1e9).ToString("0.#", CultureInfo.InvariantCulture) + " GB"

@@ -16,12 +16,14 @@ internal static class ReshardPlan
         if (round.Policy.Splits is null or SplitMode.Off || !recommender.IsOn)
             return [];
         var rules = new ReshardRules(round);
-        var counts = new ShardCount(round, rules);
+        var needs = new ShardNeeds(round);
+        var (limits, merges) = (new LimitSplits(round, rules, needs), new ShardMerges(round, rules, needs));
         // The pieces of a split in progress may be all that an overloaded node needs.
         var overload = round.Snapshot.Resharding.IsEmpty ? new OverloadSplits(round, rules).Find(recommender) : null;
         var listed = new HashSet<ShardId>();
         var proposals = new List<ReshardProposal>();
-        var all = counts.SizeSplits().Concat(counts.GrowthSplits()).Concat(counts.Merges()).Prepend(overload);
+        var all = limits.ForLoops().Concat(limits.ForSize()).Concat(new GrowthSplits(round, rules, needs).Find())
+            .Concat(merges.OfCold()).Concat(merges.OfSurplus().OrderBy(merge => merge.NeedsApproval)).Prepend(overload);
         foreach (var proposal in all)
         {
             if (proposal is null || proposal.Shards.Any(listed.Contains))

@@ -18,6 +18,11 @@ internal sealed record ShardPieces(ImmutableArray<int> Cuts, double[] Shares)
     public static ShardPieces OfBytes(ShardLayout layout, int pieces) =>
         Of(layout, new SlotShares(layout with { SlotLoads = [] }), pieces);
 
+    /// <summary>The first of these pieces. The last one keeps the rest together, for a later split.</summary>
+    public ShardPieces AtMost(int count) => Shares.Length <= count
+        ? this
+        : new ShardPieces(Cuts[..(count - 1)], [.. Shares[..(count - 1)], Shares[(count - 1)..].Sum()]);
+
     public static QuantileForecast Scale(QuantileForecast forecast, double share) =>
         forecast with { Values = Array.ConvertAll(forecast.Values, value => share * value) };
 

@@ -48,6 +48,7 @@ internal sealed class SimulatedResharding(ClusterDesign design, SimulatedPlaceme
                 Layout = slots.Layout with
                 {
                     AgeSeasons = (nowMs - slots.BornMs) / DayMs,
+                    AgeSeconds = (nowMs - slots.BornMs) / 1000.0,
                     PeakOpsPerSecond = slots.Share * _peakOps[slots.Root],
                 },
             };

@@ -67,7 +67,10 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
         var readings = node.Environment.Shared?.AddNode(() => node.Loops.CpuMicros + node.Committer.CpuMicros)
             ?? new ProcessReadings();
         var capacity = NodeCapacity.OfThisProcess(node.Identity.Number, node.Options.CapacityCores);
-        var sampler = new NodeSampler(readings, node.Counters, capacity, (uint)(node.Clock.WallMs / 1000));
+        var sampler = new NodeSampler(readings, node.Counters, capacity, (uint)(node.Clock.WallMs / 1000))
+        {
+            Loops = node.Options.Loops,
+        };
         var parts = new ControllerParts(node.Core, node.Loops, node.Feed, node.Telemetry, node.Stalls.Watch)
         {
             Quota = new CpuQuotaWatch(capacity.Cores, static () => CgroupLimits.Read().CpuCores, SetCores, node.Logger),

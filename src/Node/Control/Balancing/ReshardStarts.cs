@@ -22,7 +22,7 @@ internal static class ReshardStarts
             && round.Snapshot.HasAllSizes;
         var starts = round.Decision.Reshards
             .Where(proposal => maySplit && proposal.StartMs <= round.AtMs && IsInformed(proposal))
-            .Where(proposal => !proposal.Shards.Any(IsCoolingDown)).Take(1)
+            .Where(proposal => !proposal.NeedsApproval && !proposal.Shards.Any(IsCoolingDown)).Take(1)
             .Select(proposal => new StartReshard(
                 proposal.Kind, [.. proposal.Shards.Select(id => (int)id.Value)], proposal.Cuts, proposal.Explanation)
             { IsPlanned = true });

@@ -73,6 +73,7 @@ public sealed class ShardLayouts(LoadKeeper loads)
         return layout with
         {
             AgeSeasons = (double)(unixMs - origin.CreatedMs) / loads.SeasonMs,
+            AgeSeconds = (unixMs - origin.CreatedMs) / 1000.0,
             PeakOpsPerSecond = history.Values.Where(float.IsFinite).DefaultIfEmpty().Max(),
             BytesShare = isCut ? origin.BytesShare : 0,
         };

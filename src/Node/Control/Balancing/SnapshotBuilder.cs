@@ -150,6 +150,7 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
             CapacityCores = node.CapacityCores,
             State = down ? NodeState.Down : node.Draining ? NodeState.Draining : NodeState.Active,
             IsLeaving = node.Draining,
+            Loops = used.Loops,
             IsStarting = used.IsStarting && !down,
             Entry = new EntryLoad(entry.Requests)
             {

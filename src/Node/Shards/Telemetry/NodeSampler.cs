@@ -43,6 +43,8 @@ public sealed class NodeSampler
         _errorsLast = counters.Errors();
     }
 
+    public int Loops { get; init; }
+
     /// <summary>The newest sample, or one with only zeros before the first. Any thread.</summary>
     public NodeSample Latest { get; private set; } = NodeSample.None;
 
@@ -127,6 +129,7 @@ public sealed class NodeSampler
             MemoryShare = Rate(now.MemoryBytes, _capacity.MemoryBytes),
             DiskShare = (float)diskShare,
             IsDiskLow = isDiskLow,
+            Loops = Loops,
             IsStarting = now.MonotonicMicros - _startedMicros < StartMicros,
             IsDamaged = _counters.Damaged() > 0,
             DiskReadBytesPerSecond = Rate(now.DiskReadBytes - _last.DiskReadBytes, seconds),

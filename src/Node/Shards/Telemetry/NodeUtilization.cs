@@ -48,6 +48,9 @@ public readonly record struct NodeUtilization(int Node, uint Sequence)
     /// <inheritdoc cref="Balancer.NodeLoad.IsStarting"/>
     public bool IsStarting { get; init; }
 
+    /// <inheritdoc cref="Balancer.NodeLoad.Loops"/>
+    public int Loops { get; init; }
+
     public StorageUse Storage { get; init; }
 
     public float OpsPerSecond => ReadsPerSecond + WritesPerSecond;

@@ -33,6 +33,9 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     private const byte StartingFlag = 0x01;
     private const byte EvictsFlag = 0x02;
 
+    /// <summary>The other six bits of that byte count the event loops.</summary>
+    private const int LoopsShift = 2;
+
     private const int NodeDetailBytes = 1 + (9 * sizeof(float));
     private const int DemandDetailBytes = 2 + (2 * sizeof(float));
 
@@ -169,7 +172,8 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     private static void EncodeDetails(ref FieldWriter writer, in NodeUtilization node)
     {
         var entry = node.Entry.GetValueOrDefault();
-        writer.Byte((byte)((node.IsStarting ? StartingFlag : 0) | (node.Storage.Evicts ? EvictsFlag : 0)));
+        var loops = Math.Min(node.Loops, byte.MaxValue >> LoopsShift) << LoopsShift;
+        writer.Byte((byte)(loops | (node.IsStarting ? StartingFlag : 0) | (node.Storage.Evicts ? EvictsFlag : 0)));
         writer.Single(entry.Requests);
         writer.Single(entry.Forwarded);
         writer.Single(entry.FollowerReads);
@@ -187,6 +191,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         return node with
         {
             IsStarting = (flags & StartingFlag) != 0,
+            Loops = flags >> LoopsShift,
             Entry = new EntryWork(reader.Single(), reader.Single(), reader.Single(), reader.Single()),
             Storage = new StorageUse(reader.Single(), (flags & EvictsFlag) != 0, reader.Single())
             {

@@ -1,0 +1,148 @@
+namespace ShardStore.Balancer;
+
+/// <summary>Finds the fewest splits with which whole shards can be spread evenly over the nodes, also after one node
+/// has failed. Every shard makes writes more expensive, so a cluster that is even stays as it is.</summary>
+internal sealed class GrowthSplits(Round round, ReshardRules rules, ShardNeeds needs)
+{
+    /// <summary>The distance from a node's fair share that counts as even, and what splits must gain otherwise.
+    /// </summary>
+    private const double Tolerance = 0.15;
+    private const double GainMin = 0.1;
+
+    /// <summary>Keys are hashed, so a shard's load that is this close to its share of the slots counts as that share.
+    /// Otherwise, the noise of a few seconds would decide the size of the pieces.</summary>
+    private const double NoiseShare = 0.3;
+
+    /// <summary>The most pieces that are planned for one shard, which may take several splits.</summary>
+    private const int PlannedPiecesMax = 16;
+
+    /// <summary>The load of a new piece is not measured before this age.</summary>
+    private const double SettledSeconds = 15;
+
+    private readonly ShardLoad[] _shards = needs.Shards;
+
+    /// <summary>Largest first.</summary>
+    public IEnumerable<ReshardProposal> Find()
+    {
+        if (needs.Nodes < 2 || _shards.Length >= needs.Enough
+            || Array.Exists(_shards, shard => shard.Layout?.AgeSeconds < SettledSeconds))
+        {
+            return [];
+        }
+        return ForLoad().Concat(ForData()).Concat(ForFailure());
+    }
+
+    private IEnumerable<ReshardProposal> ForLoad()
+    {
+        var loads = Loads(needs.SustainedCores);
+        return Splits(loads, EvenPiece(loads, copies: 1), isLoad: true, (shard, pieces) =>
+            ReshardExplanations.ForGrowth(_shards[shard].Id, "load", loads.ShareOf(shard), Size, pieces));
+    }
+
+    private IEnumerable<ReshardProposal> ForData()
+    {
+        var sizes = new ShardWeights(needs.All.Select(shard => (
+            (double)_shards[shard].SizeBytes,
+            _shards[shard].SizeBytes >= ShardNeeds.BytesMin && needs.HasDivisibleData(shard))));
+        return Splits(sizes, EvenPiece(sizes, Math.Min(Copies, needs.Nodes)), isLoad: false, (shard, pieces) =>
+            ReshardExplanations.ForGrowth(_shards[shard].Id, "data", sizes.ShareOf(shard), Size, pieces));
+    }
+
+    /// <summary>With one shard on each of three nodes, a failure doubles the load of one survivor.</summary>
+    private IEnumerable<ReshardProposal> ForFailure()
+    {
+        var (peaks, cpu) = (Loads(needs.ExpectedPeakCores), round.State.Cpu);
+        var used = Enumerable.Range(0, round.State.Nodes.Length).Where(round.State.Traits.IsUsable).Average(cpu.Peak);
+        var room = needs.NodeCores - Math.Max(0, (used * needs.NodeCores) - (peaks.Total / needs.Nodes));
+        bool Fits(ShardWeights weights) => weights.MostOnOneNode(needs.Nodes - 1, copies: 1) <= room;
+        if (Copies < 2 || Fits(peaks))
+            return [];
+        var piece = Plans(peaks).Where(plan => Fits(plan.Cut)).Select(plan => (double?)plan.Piece).FirstOrDefault();
+        return Splits(
+            peaks, piece, isLoad: true, (shard, pieces) => ReshardExplanations.ForFailure(_shards[shard].Id, pieces));
+    }
+
+    private int Copies => _shards.Max(shard => shard.VotingFollowers) + 1;
+
+    private (int Shards, int Nodes) Size => (_shards.Length, needs.Nodes);
+
+    private ShardWeights Loads(Func<int, double> coresOf)
+    {
+        double[] measured = [.. needs.All.Select(coresOf)];
+        var perSlot = measured.Sum() / Math.Max(1, _shards.Sum(shard => shard.Layout?.Slots ?? 0));
+        return new ShardWeights(
+            from shard in needs.All
+            let layout = _shards[shard].Layout
+            let even = perSlot * (layout?.Slots ?? 0)
+            let cores = Math.Abs(measured[shard] - even) <= NoiseShare * even ? even : measured[shard]
+            select (cores, cores >= ShardNeeds.BusyShare * needs.NodeCores && layout is not null
+                && new SlotShares(layout).HottestShare < ShardNeeds.UndividedShare));
+    }
+
+    /// <summary>The largest piece that makes the cluster even, or else the one that comes closest. It is null if the
+    /// shards should stay whole.</summary>
+    private double? EvenPiece(ShardWeights weights, int copies)
+    {
+        var now = weights.Unevenness(needs.Nodes, copies);
+        return now <= Tolerance ? null : (
+            from plan in Plans(weights)
+            let unevenness = plan.Cut.Unevenness(needs.Nodes, copies)
+            where unevenness <= now - GainMin
+            orderby Math.Max(unevenness, Tolerance)
+            select (double?)plan.Piece).FirstOrDefault();
+    }
+
+    /// <summary>Ways to cut the shards into pieces of about one size, from the fewest pieces on.</summary>
+    private IEnumerable<(double Piece, ShardWeights Cut)> Plans(ShardWeights weights) =>
+        Enumerable.Range(2, weights.LargestDivisible > 0 ? PlannedPiecesMax - 1 : 0)
+            .Select(count => weights.LargestDivisible / count).Select(piece => (piece, Cut: weights.CutTo(piece)))
+            .TakeWhile(plan => plan.Cut.Count <= needs.Enough);
+
+    private IEnumerable<ReshardProposal> Splits(
+        ShardWeights weights, double? piece, bool isLoad, Func<int, ShardPieces, string> explain) =>
+        from shard in needs.All
+        let count = piece is null ? 1 : weights.PiecesOf(shard, piece.Value)
+        where count > 1 && rules.MaySplit(shard)
+        orderby count descending
+        let layout = _shards[shard].Layout!
+        let all = isLoad ? ShardPieces.Of(layout, new SlotShares(layout), count) : ShardPieces.OfBytes(layout, count)
+        let pieces = all.AtMost(ReshardRules.PiecesMax)
+        where pieces.Shares.Max() < ShardNeeds.UndividedShare
+        select new ReshardProposal(
+            ReshardKind.Split, [_shards[shard].Id], pieces.Cuts, ReshardCause.Growth, explain(shard, pieces),
+            round.NowMs);
+}
+
+/// <summary>The load or the size of each shard. Placement evens out the number of shards, so one node may get the
+/// largest ones and another the smallest.</summary>
+internal sealed class ShardWeights(IEnumerable<(double Weight, bool IsDivisible)> shards)
+{
+    private readonly (double Weight, bool IsDivisible)[] _shards = [.. shards];
+
+    public int Count => _shards.Length;
+    public double Total => Weights.Sum();
+    public double LargestDivisible => _shards.Max(shard => shard.IsDivisible ? shard.Weight : 0);
+
+    private IEnumerable<double> Weights => _shards.Select(shard => shard.Weight);
+
+    public double ShareOf(int shard) => _shards[shard].Weight / Total;
+
+    public int PiecesOf(int shard, double piece) =>
+        _shards[shard].IsDivisible ? Math.Max(1, (int)Math.Round(_shards[shard].Weight / piece)) : 1;
+
+    public ShardWeights CutTo(double piece) => new(
+        from shard in Enumerable.Range(0, Count)
+        let pieces = PiecesOf(shard, piece)
+        from each in Enumerable.Repeat((_shards[shard].Weight / pieces, false), pieces)
+        select each);
+
+    public double MostOnOneNode(int nodes, int copies) =>
+        Weights.OrderDescending().Take(((Count * copies) + nodes - 1) / nodes).Sum();
+
+    /// <summary>How far a node can be from its fair share, as a part of that share.</summary>
+    public double Unevenness(int nodes, int copies)
+    {
+        var (fair, least) = (Total * copies / nodes, Weights.Order().Take(Count * copies / nodes).Sum());
+        return fair > 0 ? Math.Max(MostOnOneNode(nodes, copies) - fair, fair - least) / fair : 0;
+    }
+}

@@ -1,0 +1,63 @@
+namespace ShardStore.Balancer;
+
+/// <summary>What the rules for the number of shards know about the cluster and the load of its shards.</summary>
+internal sealed class ShardNeeds
+{
+    /// <summary>Below this part of a node's CPU and this size, spreading a shard gains nothing.</summary>
+    public const double BusyShare = 0.05;
+    public const double BytesMin = 256e6;
+
+    /// <summary>A cut that leaves this share of the load or data in one piece has not divided it.</summary>
+    public const double UndividedShare = 0.9;
+
+    /// <summary>With this many shards on each node, whole shards are fine enough to spread.</summary>
+    private const int ShardsPerNode = 4;
+
+    private readonly PlanState _state;
+
+    public ShardNeeds(Round round)
+    {
+        _state = round.State;
+        var usable = _state.Nodes.Where((_, node) => _state.Traits.IsUsable(node)).ToList();
+        (Nodes, NodeCores) = (usable.Count, usable.Select(node => node.CapacityCores).DefaultIfEmpty().Average());
+        Enough = Math.Max(Nodes > 1 ? ShardsPerNode * Nodes : 0, usable.Sum(node => node.Loops));
+    }
+
+    public ShardLoad[] Shards => _state.Shards;
+    public IEnumerable<int> All => Enumerable.Range(0, Shards.Length);
+
+    /// <summary>The nodes that may hold shards, and their mean capacity.</summary>
+    public int Nodes { get; }
+    public double NodeCores { get; }
+
+    /// <summary>More shards than this need a reason of their own: an overload or the size limit.</summary>
+    public int Enough { get; }
+
+    public bool HasDivisibleData(int shard) => Shards[shard].Layout is { BytesShare: < UndividedShare };
+
+    /// <summary>The lower of the present load and the forecast mean, so that a short burst splits nothing.</summary>
+    public double SustainedCores(int shard) => Math.Min(
+        _state.Cpu.Amount(shard, ReplicaRole.Leader, 0), Forecast(shard).Average());
+
+    public double ExpectedPeakCores(int shard) => Forecast(shard).Max();
+
+    /// <summary>The highest load in the shard's history or in the upper range of its forecast.</summary>
+    public double HighestCores(int shard)
+    {
+        var (grid, ops) = (_state.Grid, Shards[shard].Layout?.PeakOpsPerSecond ?? 0);
+        for (var span = 0; span < grid.Times.Count; span++)
+            ops = Math.Max(ops, grid.Median(shard)[span] + grid.Sigma(shard)[span]);
+        return ops * _state.Cpu.Costs.Of(shard, ReplicaRole.Leader);
+    }
+
+    /// <summary>The load that the shard's event loop can take. It is infinite if the leader has only one loop, because
+    /// the pieces of a split would share it.</summary>
+    public double LoopCores(int shard) =>
+        _state.Leader(shard) is not PlanState.NoNode and var node && _state.Nodes[node].Loops > 1
+            ? _state.Cpu.Limit * _state.Nodes[node].Speed
+            : double.PositiveInfinity;
+
+    private IEnumerable<double> Forecast(int shard) =>
+        Enumerable.Range(_state.Grid.Times.FirstStep, _state.Grid.Times.Count - _state.Grid.Times.FirstStep)
+            .Select(span => _state.Cpu.Amount(shard, ReplicaRole.Leader, span));
+}

@@ -1,0 +1,164 @@
+using Xunit;
+
+namespace ShardStore.Balancer.Tests;
+
+public class ShardCountTests
+{
+    private const int Slots = 16_384;
+
+    [Theory]
+    [InlineData(3, 3, 3)]
+    [InlineData(3, 4, 12)]
+    [InlineData(3, 5, 15)]
+    [InlineData(3, 6, 6)]
+    [InlineData(3, 9, 9)]
+    [InlineData(1, 3, 3)]
+    [InlineData(12, 6, 12)]
+    [InlineData(48, 24, 48)]
+    public void Shards_are_split_only_until_every_node_can_lead_an_even_share(int shards, int nodes, int expected)
+    {
+        var bounds = Settle(EvenBounds(shards), nodes, each => Cluster(each, nodes, cores: 0.15 * nodes));
+        Assert.Equal(expected, bounds.Count - 1);
+        var widths = bounds.Zip(bounds.Skip(1), (first, next) => next - first).ToList();
+        Assert.InRange(widths.Max() - widths.Min(), 0, 3);
+    }
+
+    [Fact]
+    public void Noise_in_the_measured_load_does_not_change_the_pieces()
+    {
+        var random = new Random(1);
+        var bounds = Settle(EvenBounds(3), 9, each => Enumerable.Range(1, each.Count - 1).Aggregate(
+            Cluster(each, nodes: 9, cores: 1.5),
+            (cluster, id) => cluster.ChangeShard(id, shard => shard with
+            {
+                AttributedCpuCores = TestCluster.Costs.LeaderCores(shard.Demand) * (0.9 + (0.2 * random.NextDouble())),
+            })));
+        Assert.Equal(9, bounds.Count - 1);
+    }
+
+    [Fact]
+    public void An_idle_cluster_is_not_split_for_new_nodes_unless_it_has_much_data()
+    {
+        Assert.Empty(Cluster(EvenBounds(3), nodes: 4, cores: 0.03).Decide().Reshards);
+        var bounds = Settle(EvenBounds(3), 4, each => Cluster(each, nodes: 4, cores: 0.03, bytes: 6e9));
+        Assert.Equal(4, bounds.Count - 1);
+    }
+
+    [Theory]
+    [InlineData(0.4, 3)]
+    [InlineData(0.6, 6)]
+    [InlineData(0.7, 3)]
+    public void Shards_are_halved_if_only_halves_fit_on_the_survivors_of_a_failure(double nodeLoad, int expected) =>
+        Assert.Equal(expected, Settle(EvenBounds(3), 3, each => Cluster(each, nodes: 3, 3 * nodeLoad)).Count - 1);
+
+    [Fact]
+    public void A_piece_is_measured_before_the_next_split()
+    {
+        var cluster = Cluster(EvenBounds(3), nodes: 9, cores: 1)
+            .ChangeShard(1, shard => shard with { Layout = shard.Layout! with { AgeSeconds = 2 } });
+        Assert.Empty(cluster.Decide().Reshards);
+    }
+
+    [Theory]
+    [InlineData(8, 1)]
+    [InlineData(1, 0)]
+    public void A_shard_is_split_before_it_outgrows_its_event_loop_if_the_node_has_others(int loops, int splits)
+    {
+        var cluster = Cluster(EvenBounds(24), nodes: 3, cores: 2.4)
+            .ChangeShard(5, shard => shard with { Forecast = TestCluster.Ramp(0.1, 1.5) });
+        for (var id = 1; id <= 3; id++)
+            cluster.ChangeNode(id, node => node with { CapacityCores = 8, Loops = loops });
+        Assert.Equal(
+            Enumerable.Repeat((ReshardCause.Overload, 5, 2), splits),
+            cluster.Decide().Reshards.Select(split => (split.Cause, split.Shards[0].Value, split.Cuts.Length)));
+    }
+
+    [Fact]
+    public void A_shard_that_is_slow_to_copy_is_split_while_the_cluster_has_few()
+    {
+        var splits = Cluster(EvenBounds(3), nodes: 3, cores: 0.03, bytes: 12e9).Decide().Reshards;
+        Assert.Equal([ReshardCause.Size, ReshardCause.Size, ReshardCause.Size], splits.Select(split => split.Cause));
+        Assert.Empty(Cluster(EvenBounds(12), nodes: 3, cores: 0.03, bytes: 48e9).Decide().Reshards);
+    }
+
+    [Fact]
+    public void A_cluster_with_many_shards_and_writes_is_advised_to_merge_them()
+    {
+        var merges = Cluster(EvenBounds(48), nodes: 3, cores: 0.6, isWritten: true).Decide().Reshards;
+        Assert.NotEmpty(merges);
+        Assert.All(merges, merge => Assert.Equal((ReshardCause.Surplus, true), (merge.Cause, merge.NeedsApproval)));
+        Assert.Equal(
+            "The cluster has 48 shards, and 12 would be enough. With that many, its writes would need an estimated "
+            + "0.16 cores less. Shards 1 and 2 are adjacent and small enough to merge.",
+            merges.Single(merge => merge.Shards[0].Value == 1).Explanation);
+        Assert.Empty(Cluster(EvenBounds(48), nodes: 3, cores: 0.6).Decide().Reshards);
+        Assert.Empty(Cluster(EvenBounds(48), nodes: 3, cores: 0.05, isWritten: true).Decide().Reshards);
+    }
+
+    [Fact]
+    public void Approved_merges_come_to_rest_without_a_split()
+    {
+        var bounds = Settle(EvenBounds(48), 3, each => Cluster(each, nodes: 3, cores: 0.6, isWritten: true));
+        Assert.InRange(bounds.Count - 1, 12, 24);
+    }
+
+    [Fact]
+    public void A_merge_that_needs_approval_does_not_start_by_itself()
+    {
+        var snapshot = Cluster(EvenBounds(48), nodes: 3, cores: 0.6, isWritten: true).Snapshot();
+        Assert.Null(Planner.DueWithReshard(snapshot, TestCluster.NowMs, 1, PredictiveParts.All).Reshard);
+    }
+
+    [Fact]
+    public void The_advice_names_the_commands_that_keep_an_overloaded_shard_whole()
+    {
+        var decision = Cluster(EvenBounds(1), nodes: 3, cores: 1.5).ChangeShard(1, shard => shard with
+        {
+            Layout = shard.Layout! with { CrossedCuts = [.. Enumerable.Range(0, Slots).Select(slot => slot > 9)] },
+        }).Decide();
+        Assert.Empty(decision.Reshards);
+        Assert.Contains(
+            decision.Advice, advice => advice.Text.EndsWith("`ctl split 1 --force`.", StringComparison.Ordinal));
+    }
+
+    private static List<int> EvenBounds(int shards) =>
+        [.. Enumerable.Range(0, shards + 1).Select(shard => shard * Slots / shards)];
+
+    /// <summary>Carries out the first proposal until there is none. All of them must be of one kind.</summary>
+    private static List<int> Settle(List<int> bounds, int nodes, Func<List<int>, TestCluster> clusterOf)
+    {
+        var kinds = new HashSet<ReshardKind>();
+        for (var step = 0; clusterOf(bounds).Decide().Reshards is [var first, ..]; step++)
+        {
+            Assert.InRange(step, 0, 16 * nodes);
+            kinds.Add(first.Kind);
+            bounds = first.Kind == ReshardKind.Split
+                ? [.. bounds.Concat(first.Cuts).Order()]
+                : [.. bounds.Where((_, index) => index != first.Shards[0].Value)];
+        }
+        Assert.InRange(kinds.Count, 0, 1);
+        return bounds;
+    }
+
+    /// <summary>Load and data are even over the slots, and leaders take turns.</summary>
+    private static TestCluster Cluster(
+        List<int> bounds, int nodes, double cores, double bytes = 1e7, bool isWritten = false)
+    {
+        var cluster = new TestCluster { Policy = new() { Splits = SplitMode.Automatic } }.AddNodes(nodes);
+        for (var i = 0; i < bounds.Count - 1; i++)
+        {
+            var layout = new ShardLayout(bounds[i], bounds[i + 1] - 1) { Root = i + 1 };
+            var share = (double)(bounds[i + 1] - bounds[i]) / Slots;
+            cluster.AddShard(
+                share * cores, [1 + (i % nodes), 1 + ((i + 1) % nodes), 1 + ((i + 2) % nodes)],
+                TestCluster.Flat(share * cores));
+            cluster.ChangeShard(i + 1, shard => shard with
+            {
+                Layout = layout,
+                SizeBytes = (long)(share * bytes),
+                Demand = isWritten ? new ShardDemand(0, shard.Demand.ReadsPerSecond, 0) : shard.Demand,
+            });
+        }
+        return cluster;
+    }
+}
