@@ -7,12 +7,15 @@ using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Load;
 
-/// <summary>`shardstore dev --processes`, its balancer off, so that only the load changes anything.</summary>
+/// <summary>`shardstore dev --processes`. The balancer is on, except where the benchmark places the leaders.</summary>
 internal sealed class ShardStoreProcesses : IStoreCluster
 {
     public const string Store = "shardstore";
 
-    /// <summary>The same cluster, loaded through its standalone ports.</summary>
+    /// <summary>A cluster with 48 shards, which is the default of releases up to 1.3.0, and even leaders.</summary>
+    public const string ManyShards = "48-shards";
+
+    /// <summary>The default cluster, loaded through its standalone ports.</summary>
     public const string Standalone = "standalone";
 
     /// <summary>The same cluster, loaded through the standalone port of one node.</summary>
@@ -54,13 +57,19 @@ internal sealed class ShardStoreProcesses : IStoreCluster
         _port = Child.FreePorts(nodes, AdminOffset, PeerOffset, StandaloneOffset);
         var share = Math.Max(0.05, (double)cores.Count / nodes).ToString("F2", CultureInfo.InvariantCulture);
         string[] standalone = IsStandalone ? ["--standalone-port", $"{_port + StandaloneOffset}"] : [];
+        string[] settings = name switch
+        {
+            ManyShards => ["--shards", "48", "--balancer", "off"],
+            Gathered => ["--balancer", "off"],
+            _ => [],
+        };
         _dev = new StoreProcess("taskset",
         [
             "--cpu-list", string.Join(',', cores),
             "dotnet", program ?? Path.Combine(AppContext.BaseDirectory, "shardstore.dll"),
-            "dev", "--processes", "--nodes", $"{nodes}", "--replicas", $"{nodes}", "--balancer", "off",
+            "dev", "--processes", "--nodes", $"{nodes}", "--replicas", $"{nodes}",
             "--port", $"{_port}", "--admin-port", $"{_port + AdminOffset}", "--capacity-cores", share,
-            "--memory-mb", $"{keys.MemoryMb}", .. standalone,
+            "--memory-mb", $"{keys.MemoryMb}", .. standalone, .. settings,
         ]);
     }
 

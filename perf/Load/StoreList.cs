@@ -9,6 +9,7 @@ internal static class StoreList
     private static readonly StoreKind[] All =
     [
         Variant(ShardStoreProcesses.Store) with { IsDefault = true },
+        Variant(ShardStoreProcesses.ManyShards) with { IsDefault = true },
         InMemory(RedisProcesses.Valkey),
         InMemory(RedisProcesses.Redis),
         new(GarnetProcess.Store, GarnetProcess.InstallAsync, keys => new GarnetProcess(keys)),

@@ -79,7 +79,7 @@ internal static class DevVerb
         var options = new DevOptions
         {
             Nodes = nodes,
-            Shards = values.Get(NodeSettings.Shards),
+            Shards = values.TryGet(NodeSettings.Shards, out var shards) ? shards : null,
             Replicas = values.TryGet(Replicas, out var replicas) ? replicas : Math.Min(ReplicasUsual, nodes),
             ControlPlane = values.Get(NodeSettings.ControlPlane),
             Dir = values.TryGet(Dir, out var dir) ? System.IO.Path.GetFullPath(dir) : null,

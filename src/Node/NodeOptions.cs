@@ -19,7 +19,7 @@ public sealed record NodeOptions
 {
     public const int LoopsMax = 64;
 
-    public const int DefaultShards = 48;
+    public const int ShardsMax = 4096;
 
     /// <summary>Unique and for ever the same; stored with the data, and a directory refuses another id.</summary>
     public required string Id { get; init; }
@@ -65,8 +65,8 @@ public sealed record NodeOptions
     /// <summary>Further names by which the admin API may be called.</summary>
     public IReadOnlyList<string> AdminNames { get; init; } = [];
 
-    /// <summary>Counts only when the cluster is founded; later the stored number rules.</summary>
-    public required int Shards { get; init; }
+    /// <summary>Counts only when the cluster is bootstrapped. Null gives one shard for each event loop.</summary>
+    public required int? Shards { get; init; }
 
     /// <summary>Copies of every shard; as <see cref="Shards"/>.</summary>
     public required int Replicas { get; init; }

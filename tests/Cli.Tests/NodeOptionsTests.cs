@@ -18,7 +18,7 @@ public sealed class NodeOptionsTests : IDisposable
         Assert.Equal(new IPEndPoint(IPAddress.Loopback, 7001), options.Listen);
         Assert.Equal(new HostPort("127.0.0.1", 7001), options.Announce);
         Assert.Equal(new HostPort("127.0.0.1", 7101), options.PeerAnnounce);
-        Assert.Equal((48, 3, 300), (options.Shards, options.Replicas, options.ForecastStepSeconds));
+        Assert.Equal((null, 3, 300), (options.Shards, options.Replicas, options.ForecastStepSeconds));
         Assert.Equal(288, options.ForecastSeasonSteps);
         Assert.Equal(BalancerMode.Predictive, options.Balancer);
         Assert.InRange(options.CapacityCores, 0.05, Environment.ProcessorCount);

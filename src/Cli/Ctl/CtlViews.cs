@@ -62,6 +62,8 @@ internal static class CtlViews
             + $"{(cluster.ReplicasPerShard == 1 ? "replica" : "replicas")} each; {cluster.ShardsWithoutLeader} "
             + "without a leader"
             + (cluster.ShardsUnderReplicated is > 0 and var lacking ? $", {lacking} with too few replicas" : "")));
+        if (cluster.ShardCountReason is { } countReason)
+            table.Row(Text("splits"), Text(countReason));
         if (cluster.LossTolerance is { } tolerance)
             table.Row(Text("failures"), Text(tolerance.Summary, tolerance.FatalLosses.Count > 0 ? "yellow" : ""));
         table.Row(Text("controller"), Text(cluster.MetaLeader));

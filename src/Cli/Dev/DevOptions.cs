@@ -12,7 +12,7 @@ public sealed record DevOptions
     public const int NodesMax = 32;
 
     public required int Nodes { get; init; }
-    public required int Shards { get; init; }
+    public required int? Shards { get; init; }
     public required int Replicas { get; init; }
 
     /// <summary>Null: a fresh temporary folder, deleted at the end.</summary>

@@ -64,7 +64,7 @@ internal sealed class DevProcesses(DevOptions options, string directory) : IAsyn
         "--peer-listen", node.PeerListen.ToString(), "--admin-listen", node.AdminListen.ToString(),
         node.Enter is null ? "--join" : "--join-existing", node.Enter?.ToString() ?? string.Join(',', node.Join),
         "--scaling-url", $"{node.Scaling.Url}", "--scaling-token-file", node.Scaling.TokenFile!,
-        .. Agreed(NodeSettings.Shards, node.Shards, node.Demands.Shards),
+        .. node.Shards is { } shards ? ["--shards", Text(shards)] : Array.Empty<string>(),
         .. Agreed(NodeSettings.Replicas, node.Replicas, node.Demands.Replicas),
         .. Agreed(NodeSettings.ElectionMs, node.ElectionMs, node.Demands.ElectionMs),
         .. node.Demands.ControlPlane is { } asked

@@ -55,7 +55,7 @@ public static class NodeOptionsReader
             Join = values.Get(NodeSettings.Join),
             FoundingNodes = Founders(values),
             Enter = Entered(values),
-            Shards = values.Get(NodeSettings.Shards),
+            Shards = Given(values, NodeSettings.Shards),
             Replicas = values.Get(NodeSettings.Replicas),
             ControlPlane = values.Get(NodeSettings.ControlPlane),
             Zone = Zone(values),

@@ -70,9 +70,11 @@ public static class NodeSettings
         with
     { DefaultWords = "none", Alias = "enter" });
 
-    // 48 divides evenly among 2, 3, 4, 6 and 8 nodes, and leaves each something to give away.
-    public static readonly Setting<int> Shards = Whole("shards", "shards", NodeOptions.DefaultShards, (1, 4096),
-        "Initial number of shards. If it is set, shards are split only after approval.");
+    // Every Raft group makes writes more expensive, and the balancer splits shards when they are needed.
+    public static readonly Setting<int> Shards = Whole("shards", "shards", 0, (1, NodeOptions.ShardsMax),
+        "Initial number of shards. If it is set, shards are split only after approval.")
+        with
+    { Default = null, DefaultWords = "one for each event loop of the initial nodes" };
 
     // Three survive the loss of one; seven is where every write waits for too many disks.
     public static readonly Setting<int> Replicas = Whole("replicas", "replicas", 3, (1, 7),

@@ -48,7 +48,7 @@ public sealed class NodeCore
         SlotHistory = new SlotHistory(founding.SeasonMs);
         _levels = new LevelKeeper(first, Meta, Questions, founding.Self, founding.Directory);
         Routing = new RoutingPublisher(Hosts, Meta, founding.Peers);
-        Router = new RequestRouter([.. Hosts.All.Select(host => host.Mailbox)], first.Reads);
+        Router = new RequestRouter([.. Hosts.All.Select(host => host.Mailbox)], Hosts.Spread, first.Reads);
         Messenger = new PeerMessenger(options.Node, first.Transport, first.Post);
         Eviction = new EvictionCoordinator(Hosts, Routing, Messenger);
         Gateway = new Gateway(Hosts.All, Routing, Messenger, Router, first.Reads) { Accesses = Eviction.Accesses };

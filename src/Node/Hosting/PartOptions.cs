@@ -60,7 +60,8 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
         get
         {
             var total = (long)options.MemoryMb << 20;
-            var ofOne = Math.Min(total, Math.Max(total, AllStoresCapacityBytes) / Math.Max(1, options.Shards));
+            var stores = Math.Max(1, options.Shards ?? options.Loops);
+            var ofOne = Math.Min(total, Math.Max(total, AllStoresCapacityBytes) / stores);
             return new StoreOptions
             {
                 TotalMemoryBytes = total,
@@ -74,6 +75,7 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
     public ReplicaHostOptions Host => new()
     {
         Node = identity.Number,
+        InitialNodes = identity.NodeCount,
         // The lanes of forwarded writes are derived from it, so it must never repeat.
         Seed = (ulong)Random.Shared.NextInt64(),
         RecoveryThreads = Environment.ProcessorCount,
@@ -96,7 +98,7 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
     {
         ClusterId = NewClusterId(),
         NodeCount = identity.NodeCount,
-        Shards = options.Shards,
+        Shards = options.Shards ?? Math.Clamp(identity.NodeCount * options.Loops, 1, NodeOptions.ShardsMax),
         Replicas = options.Replicas,
         SplitsByDefault = SplitsByDefault,
         SeasonMs = options.ForecastSeasonMs,
@@ -168,7 +170,7 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
         ? BootstrapLayout.HexIdOf(identity.ClusterId, options.Id)
         : BootstrapLayout.HexIdOf(identity.ClusterId, options.Id, identity.Number);
 
-    private bool SplitsByDefault => options.Demands.Shards is null && options.Shards == NodeOptions.DefaultShards;
+    private bool SplitsByDefault => options.Shards is null;
 
     /// <summary>Random, because the same addresses may have been another cluster before, whose backups are kept. By an
     /// id that comes from its random disk id, a restarted node recognizes a cluster that it has bootstrapped.</summary>

@@ -80,5 +80,5 @@ public sealed class PeerInbox(IReadOnlyList<Mailbox> mailboxes, ClusterTelemetry
             mailbox.Post(static () => { });
     }
 
-    private Mailbox MailboxOf(ulong group) => mailboxes[LoopSpread.LoopOf(group, mailboxes.Count)];
+    private Mailbox MailboxOf(ulong group) => mailboxes[_core!.Hosts.Spread.LoopOf(group)];
 }

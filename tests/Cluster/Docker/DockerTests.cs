@@ -65,7 +65,8 @@ public sealed class DockerTests
         using var api = new AdminApi([$"127.0.0.1:{cluster.AdminPort(1)}"]);
 
         cluster.Up("n4");
-        await WaitForShardsAsync(shards => shards.Count(voters => voters.Contains("n4")) >= 6, "n4 has its share");
+        await WaitForShardsAsync(
+            shards => 2 * shards.Count(voters => voters.Contains("n4")) >= shards.Count(), "n4 has its share");
         await JobQueue.AssertWorksAsync("-p", $"{cluster.StandalonePort(4)}");
         cluster.Remove(2);
         await WaitForShardsAsync(

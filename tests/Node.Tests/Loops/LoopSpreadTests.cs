@@ -5,8 +5,8 @@ namespace ShardStore.Node.Tests.Loops;
 
 public sealed class LoopSpreadTests
 {
-    private const int LedAboveEvenMax = 3;
-    private const int HeldAboveEvenMax = 5;
+    private const int LedAboveEvenMax = 0;
+    private const int HeldAboveEvenMax = 2;
 
     [Theory]
     [InlineData(12)]
@@ -23,24 +23,25 @@ public sealed class LoopSpreadTests
                 var held = founded.Where(shard => shard.Replicas.Any(replica => replica.Node == node));
                 for (var loops = 1; loops <= 16; loops++)
                 {
-                    Assert.InRange(AboveEven(led, loops), 0, LedAboveEvenMax);
-                    Assert.InRange(AboveEven(held, loops), 0, HeldAboveEvenMax);
+                    Assert.InRange(AboveEven(led, loops, nodes), 0, LedAboveEvenMax);
+                    Assert.InRange(AboveEven(held, loops, nodes), 0, HeldAboveEvenMax);
                 }
             }
         }
     }
 
-    [Theory]
-    [InlineData(1)]
-    [InlineData(3)]
-    [InlineData(4)]
-    public void In_a_cluster_of_default_size_no_loop_leads_more_than_another(int nodes)
+    [Fact]
+    public void In_a_cluster_of_default_size_each_loop_leads_one_shard()
     {
-        var founded = BootstrapLayout.Shards(new FoundCluster("loops", nodes, 48, 3));
-        foreach (var loops in new[] { 2, 4, 8 })
+        for (var nodes = 1; nodes <= 12; nodes++)
         {
-            Assert.All(
-                founded.GroupBy(shard => shard.Replicas[0].Node), led => Assert.Equal(0, AboveEven(led, loops)));
+            for (var loops = 1; loops <= NodeOptions.LoopsMax; loops++)
+            {
+                var spread = new LoopSpread(loops, nodes);
+                var places = BootstrapLayout.Shards(new FoundCluster("loops", nodes, nodes * loops, 3))
+                    .Select(shard => (shard.Replicas[0].Node, spread.LoopOf((ulong)shard.Id)));
+                Assert.Equal(nodes * loops, places.Distinct().Count());
+            }
         }
     }
 
@@ -49,17 +50,18 @@ public sealed class LoopSpreadTests
     {
         for (var loops = 1; loops <= NodeOptions.LoopsMax; loops++)
         {
-            Assert.Equal(0, LoopSpread.LoopOf(BootstrapLayout.MetaGroup, loops));
-            var used = Enumerable.Range(0, 4097).Select(id => LoopSpread.LoopOf((ulong)id, loops)).Distinct().Order();
+            var spread = new LoopSpread(loops, initialNodes: 0);
+            Assert.Equal(0, spread.LoopOf(BootstrapLayout.MetaGroup));
+            var used = Enumerable.Range(0, 4097).Select(id => spread.LoopOf((ulong)id)).Distinct().Order();
             Assert.Equal(Enumerable.Range(0, loops), used);
         }
     }
 
     /// <summary>How many shards the fullest loop has more than if all had as many.</summary>
-    private static int AboveEven(IEnumerable<ShardRecord> shards, int loops)
+    private static int AboveEven(IEnumerable<ShardRecord> shards, int loops, int nodes)
     {
-        var counts = shards.CountBy(shard => LoopSpread.LoopOf((ulong)shard.Id, loops)).Select(loop => loop.Value)
-            .ToArray();
+        var spread = new LoopSpread(loops, nodes);
+        var counts = shards.CountBy(shard => spread.LoopOf((ulong)shard.Id)).Select(loop => loop.Value).ToArray();
         return counts.Length == 0 ? 0 : counts.Max() - ((counts.Sum() + loops - 1) / loops);
     }
 }

@@ -195,8 +195,8 @@ public sealed class SeveralLoopsTests : IAsyncLifetime
                 .Split(' ')[1], CultureInfo.InvariantCulture))];
     }
 
-    private int LoopOf(string key) => LoopSpread.LoopOf(
-        (ulong)_node!.Core.Routing.Map.ShardOfSlot(HashSlot.Of(Encoding.ASCII.GetBytes(key)))!.Id, _node.Options.Loops);
+    private int LoopOf(string key) => _node!.Core.Hosts.Spread.LoopOf(
+        (ulong)_node.Core.Routing.Map.ShardOfSlot(HashSlot.Of(Encoding.ASCII.GetBytes(key)))!.Id);
 
     private static byte[] Batch(Func<int, string> command) =>
         [.. Enumerable.Range(0, Keys).SelectMany(key => RespClient.Encode(command(key)))];

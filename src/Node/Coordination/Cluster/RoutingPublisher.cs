@@ -25,7 +25,7 @@ public sealed class RoutingPublisher : IClusterView
         _left = new ShardsLeft(hosts);
         SelfNode = hosts.First.Options.Node;
         _published = new Published(
-            ShardMap.Empty, [], [.. hosts.All.Select(_ => new Dictionary<int, KnownLeader>())]);
+            ShardMap.Empty, [], [.. hosts.All.Select(_ => new Dictionary<int, KnownLeader>())], hosts.Spread);
         foreach (var host in hosts.All)
             host.LeadershipsChanged += () => Publish(host);
     }
@@ -58,7 +58,7 @@ public sealed class RoutingPublisher : IClusterView
         if (Volatile.Read(ref _published).Replicated == map)
             return;
         ImmutableInterlocked.Update(
-            ref _published, static (old, now) => new Published(now.Map, now.Nodes, old.Leaders),
+            ref _published, static (old, now) => new Published(now.Map, now.Nodes, old.Leaders, old.Spread),
             (Map: map, Nodes: WithTlsPorts(map.Nodes)));
     }
 
@@ -74,7 +74,7 @@ public sealed class RoutingPublisher : IClusterView
         ImmutableInterlocked.Update(
             ref _published,
             static (old, own) =>
-                new Published(old.Replicated, old.Map.Nodes, old.Leaders.SetItem(own.Loop, own.Leaders)),
+                new Published(old.Replicated, old.Map.Nodes, old.Leaders.SetItem(own.Loop, own.Leaders), old.Spread),
             (host.Options.Loop, Leaders: leaders));
     }
 
@@ -89,15 +89,15 @@ public sealed class RoutingPublisher : IClusterView
     {
         public Published(
             ShardMap replicated, ImmutableArray<NodeEntry> nodes,
-            ImmutableArray<Dictionary<int, KnownLeader>> leaders)
+            ImmutableArray<Dictionary<int, KnownLeader>> leaders, LoopSpread spread)
         {
-            (Replicated, Leaders) = (replicated, leaders);
+            (Replicated, Leaders, Spread) = (replicated, leaders, spread);
             var led = ImmutableArray.CreateBuilder<int>();
             var shards = replicated.Shards.ToBuilder();
             for (var i = 0; i < shards.Count; i++)
             {
                 var id = shards[i].Id;
-                if (!leaders[LoopSpread.LoopOf((ulong)id, leaders.Length)].TryGetValue(id, out var known))
+                if (!leaders[spread.LoopOf((ulong)id)].TryGetValue(id, out var known))
                     continue;
                 if (known.OwnRole == RaftRole.Leader)
                     led.Add(id);
@@ -122,6 +122,7 @@ public sealed class RoutingPublisher : IClusterView
 
         /// <summary>As the meta group has it.</summary>
         public ShardMap Replicated { get; }
+        public LoopSpread Spread { get; }
 
         /// <summary>Of each loop, by shard. Only read.</summary>
         public ImmutableArray<Dictionary<int, KnownLeader>> Leaders { get; }

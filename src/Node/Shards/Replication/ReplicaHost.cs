@@ -144,10 +144,12 @@ public sealed class ReplicaHost : IShardLoop
     public ReplicaGroup? Group(ulong id) => _groupsById.GetValueOrDefault(id);
 
     /// <summary>Whether a group belongs on this loop.</summary>
-    public bool IsFor(ulong group) => LoopSpread.LoopOf(group, Options.Loops) == Options.Loop;
+    public bool IsFor(ulong group) => Spread.LoopOf(group) == Options.Loop;
 
     /// <summary>The loop of this node that a shard belongs on.</summary>
-    public ReplicaHost HostOf(int shard) => Siblings[LoopSpread.LoopOf((ulong)shard, Siblings.Count)];
+    public ReplicaHost HostOf(int shard) => Siblings[Spread.LoopOf((ulong)shard)];
+
+    public required LoopSpread Spread { get; init; }
 
     /// <summary>All loops of the node, this one included.</summary>
     internal IReadOnlyList<ReplicaHost> Siblings { private get; set; } = [];

@@ -13,6 +13,9 @@ public sealed record ReplicaHostOptions
     public int Loop { get; init; }
     public int Loops { get; init; } = 1;
 
+    /// <summary>The nodes that bootstrapped the cluster, or 0 on a node that joined later.</summary>
+    public int InitialNodes { get; init; }
+
     public RaftOptions Raft { get; init; } = new();
 
     /// <summary>How many stores are opened at the same time when the node starts. Default 1.</summary>

@@ -14,14 +14,17 @@ public sealed class ReplicaHosts
         var checkpoints = new CheckpointSlots(options.CheckpointsMax);
         var replay = new ReplayBudget(options);
         var archive = new ArchiveHold(seams[0].Log, seams[0].Space, options);
+        Spread = new LoopSpread(seams.Count, options.InitialNodes);
         All = [.. seams.Select((own, loop) => new ReplicaHost(
             options with { Loop = loop, Loops = seams.Count, Seed = options.Seed + ((ulong)loop * SeedStride) },
-            own, checkpoints, replay) { Archive = archive, Tenants = Tenants })];
+            own, checkpoints, replay) { Archive = archive, Tenants = Tenants, Spread = Spread })];
         foreach (var host in All)
             host.Siblings = All;
     }
 
     public ImmutableArray<ReplicaHost> All { get; }
+
+    public LoopSpread Spread { get; }
 
     public TenantRegistry Tenants { get; } = new();
 
@@ -29,7 +32,7 @@ public sealed class ReplicaHosts
     public ReplicaHost First => All[0];
 
     /// <summary>The one that a group belongs to, whether this node has a replica of it or not.</summary>
-    public ReplicaHost Of(ulong group) => All[LoopSpread.LoopOf(group, All.Length)];
+    public ReplicaHost Of(ulong group) => All[Spread.LoopOf(group)];
 
     /// <summary>Reads something on each loop, and returns the results on the first, where it must be called.</summary>
     public void Collect<T>(Func<ReplicaHost, IEnumerable<T>> read, Action<T[]> done)
@@ -56,14 +59,18 @@ public sealed class ReplicaHosts
 }
 
 /// <summary>Which loop of a node serves a group, for as long as the node runs. Nothing on disk depends on it.</summary>
-public static class LoopSpread
+/// <remarks>In a new cluster of n nodes, a node leads every n-th shard. Shards take the loops in turns, and skip one
+/// whenever the two patterns would repeat, so each loop of each node leads as many as the others.</remarks>
+public sealed class LoopSpread(int loops, int initialNodes)
 {
-    // In a new cluster a node leads every n-th shard and follows the two before each. This number's multiples spread
-    // them evenly for up to twelve nodes: of 256 shards no loop gets more than three led ones, or five replicas, above
-    // an even share, and of 48 hardly ever one.
-    private const uint Stride = 1_523_016_643;
+    private readonly uint _loops = (uint)loops;
+    private readonly uint _period = (uint)Enumerable.Range(1, loops)
+        .Select(turns => turns * Math.Max(1, initialNodes)).First(shards => shards % loops == 0);
 
     /// <summary>From 0. The meta group, number 0, is on the first.</summary>
-    public static int LoopOf(ulong group, int loops) =>
-        (int)(((ulong)unchecked((uint)group * Stride) * (uint)loops) >> 32);
+    public int LoopOf(ulong group)
+    {
+        var before = unchecked((uint)group - 1);
+        return _loops == 1 || group == 0 ? 0 : (int)(unchecked(before + (before / _period)) % _loops);
+    }
 }

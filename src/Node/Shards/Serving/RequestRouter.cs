@@ -4,7 +4,7 @@ using ShardStore.Node.Shards.Requests;
 namespace ShardStore.Node.Shards.Serving;
 
 /// <summary>Posts each request to the loop of its shard. Thread-safe.</summary>
-internal sealed class RequestRouter(Mailbox[] mailboxes, ReadBoard reads) : IRequestRouter
+internal sealed class RequestRouter(Mailbox[] mailboxes, LoopSpread spread, ReadBoard reads) : IRequestRouter
 {
     public bool TryRead(int loop, ClientRequest request) => reads.TryAnswer(loop, request);
 
@@ -12,7 +12,7 @@ internal sealed class RequestRouter(Mailbox[] mailboxes, ReadBoard reads) : IReq
 
     public void Submit(ClientRequest request)
     {
-        if (!mailboxes[LoopSpread.LoopOf((ulong)request.ShardId, mailboxes.Length)].TryPost(request))
+        if (!mailboxes[spread.LoopOf((ulong)request.ShardId)].TryPost(request))
             request.Fail(RequestOutcome.Overloaded);
     }
 }

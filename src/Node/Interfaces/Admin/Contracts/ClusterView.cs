@@ -31,6 +31,10 @@ public sealed record ClusterView
     /// </summary>
     public int? InitialShardCount { get; init; }
 
+    /// <summary>Why the cluster has that many shards, and what changes their number. Releases before 1.4.0 do not
+    /// report it.</summary>
+    public string? ShardCountReason { get; init; }
+
     public required int ShardsWithoutLeader { get; init; }
 
     /// <summary>Shards with fewer live replicas than they should have. It is null while the initial nodes are starting,

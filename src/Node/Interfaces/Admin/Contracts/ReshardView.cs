@@ -51,7 +51,7 @@ public sealed record ReshardProposalView
     /// <summary>The first slots of the second and later children. Empty for a merge.</summary>
     public required IReadOnlyList<int> Cuts { get; init; }
 
-    /// <summary>overload, size, growth or cold.</summary>
+    /// <summary>overload, size, growth, cold or surplus.</summary>
     public required string Cause { get; init; }
 
     public required string Reason { get; init; }

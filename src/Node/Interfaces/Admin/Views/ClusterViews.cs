@@ -37,6 +37,7 @@ internal static class ClusterViews
             NodesUp = up.Length,
             ShardCount = map.Shards.Length,
             InitialShardCount = view.FoundingShards,
+            ShardCountReason = map.Shards.IsEmpty ? null : ReshardViews.CountReason(view, policy),
             ShardsWithoutLeader = isSuspended ? map.Shards.Length : unserved.Length,
             ShardsUnderReplicated = reading.Placement?.UnderReplicated.Length,
             LossTolerance = LossTolerance.Of(reading),

@@ -23,6 +23,18 @@ internal static class ReshardViews
         };
     }
 
+    public static string CountReason(MetaView view, BalancingPolicy policy)
+    {
+        var start = view.SplitsByDefault ? $"its default of {view.FoundingShards}" : $"{view.FoundingShards}";
+        var later = (PolicyInForce.Resolve(policy, view).Splits, policy.Mode, policy.Execution) switch
+        {
+            (SplitMode.Off, _, _) or (_, BalancerMode.Off, _) => "the balancer does not split or merge shards",
+            (SplitMode.Automatic, _, ExecutionMode.Automatic) => "the balancer splits shards as needed",
+            _ => "splits and merges need approval",
+        };
+        return $"The cluster started with {start} {(view.FoundingShards == 1 ? "shard" : "shards")}, and {later}.";
+    }
+
     public static ReshardView Of(ClusterReading reading, ReshardRecord record) => new()
     {
         Id = record.Id,
@@ -54,7 +66,7 @@ internal static class ReshardViews
             Cause = Words.Camel(proposal.Cause.ToString()),
             Reason = proposal.Explanation,
             StartUnixMs = proposal.StartMs,
-            NeedsApproval = needsApproval,
+            NeedsApproval = needsApproval || proposal.NeedsApproval,
             Command = proposal.Kind == ReshardKind.Split
                 ? $"ctl split {shards[0]} --at {string.Join(',', proposal.Cuts)}"
                 : $"ctl merge {string.Join(' ', shards)}",
