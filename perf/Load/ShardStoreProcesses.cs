@@ -7,7 +7,7 @@ using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Load;
 
-/// <summary>`shardstore dev --processes`. The balancer is on, except where the benchmark places the leaders.</summary>
+/// <summary>`shardstore dev --processes`. The balancer is on, except where it would undo the setup.</summary>
 internal sealed class ShardStoreProcesses : IStoreCluster
 {
     public const string Store = "shardstore";
@@ -18,7 +18,8 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     /// <summary>The default cluster, loaded through its standalone ports.</summary>
     public const string Standalone = "standalone";
 
-    /// <summary>The same cluster, loaded through the standalone port of one node.</summary>
+    /// <summary>The same cluster, loaded through the standalone port of one node. The balancer places its leaders.
+    /// </summary>
     public const string OnePort = "one-port";
 
     /// <summary>The same with all leaders on that node, where the balancer puts them while it has room.</summary>
@@ -150,7 +151,7 @@ internal sealed class ShardStoreProcesses : IStoreCluster
                 if (!answer.IsSuccessStatusCode)
                     return false;
             }
-            return await AreLeadersPlacedAsync();
+            return _variant == OnePort || await AreLeadersPlacedAsync();
         }
         catch (Exception refused) when (refused is HttpRequestException or TaskCanceledException)
         {
