@@ -85,7 +85,8 @@ public sealed class TransactionTracer(int shard)
                 : intent.Parts.IsComplete ? TraceStage.Prepared : TraceStage.Preparing;
             trace.Stage = stage > trace.Stage ? stage : trace.Stage;
         }
-        return _traces.Values.Where(trace => trace.LastMs >= sinceMs);
+        // A prepare step that is in the log but was not applied has no intent yet.
+        return _traces.Values.Where(trace => trace.LastMs >= sinceMs || trace.Stage == TraceStage.Prepared);
     }
 
     private static void Describe(TransactionTrace trace, Intent header)

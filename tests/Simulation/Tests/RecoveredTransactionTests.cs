@@ -62,6 +62,24 @@ public sealed class RecoveredTransactionTests
     }
 
     [Fact]
+    public void A_prepare_step_that_was_never_applied_is_reported_however_old_it_is()
+    {
+        Write();
+        var (traces, _) = Trace(shard: 2, steps: 1, beforeMs: LeaderOf(2).Machine.ClockMs + 1);
+        Assert.Equal("2:a", Describe([.. traces]));
+    }
+
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(1, true)]
+    public void The_log_of_a_shard_from_a_split_does_not_reach_back_to_its_parent(int bootstrapShards, bool isPartial)
+    {
+        Write();
+        var report = TraceSurvey.Read(_calm.NodeOf(LeaderOf(2)).Log!, [(2, [])], sinceMs: 1, bootstrapShards);
+        Assert.Equal(isPartial, report.IsPartial);
+    }
+
+    [Fact]
     public void An_intent_whose_home_the_metadata_has_lost_is_released_by_the_recovery()
     {
         const int unknown = 9;

@@ -34,7 +34,8 @@ public sealed class MajorityRecovery
     internal MajorityRecovery(ReplicaHosts hosts, MetadataAccess access, RecoverySeams seams)
     {
         (_access, _seams) = (access, seams);
-        Questions.Serve(s_traces, (query, done) => TraceSurvey.Report(hosts, query, done));
+        Questions.Serve(
+            s_traces, (query, done) => TraceSurvey.Report(hosts, query, access.Meta.State.FoundingShards, done));
         Questions.Serve(s_order, Accept);
         Questions.Serve(s_report, (_, done) =>
         {

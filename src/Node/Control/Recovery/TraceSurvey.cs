@@ -27,25 +27,31 @@ internal static class TraceSurvey
     private const int TraceBytes = 200;
     private const int KeyOverheadBytes = 4;
 
-    public static void Report(ReplicaHosts hosts, TraceQuery query, Action<Answer<TraceReport>> done)
+    public static void Report(
+        ReplicaHosts hosts, TraceQuery query, int bootstrapShards, Action<Answer<TraceReport>> done)
     {
         var wanted = query.Shards.ToHashSet();
         hosts.Collect(
             host => host.Groups.Where(group => group.Shard is { } shard && wanted.Contains(shard.ShardId))
                 .Select(group => ((int)group.Id, group.Shard!.Commands.Intents.All)),
             replicas => hosts.First.Background.Compute<Answer<TraceReport>>(
-                () => Read(hosts.First.Log, replicas, query.SinceMs), done,
+                () => Read(hosts.First.Log, replicas, query.SinceMs, bootstrapShards), done,
                 failure => done(new Refusal(failure.Message))));
     }
 
-    public static TraceReport Read(AppendLog log, IEnumerable<(int Shard, Intent[] Intents)> replicas, long sinceMs)
+    /// <param name="bootstrapShards">Shards with higher ids have inherited writes that were never in their logs.
+    /// </param>
+    public static TraceReport Read(
+        AppendLog log, IEnumerable<(int Shard, Intent[] Intents)> replicas, long sinceMs,
+        int bootstrapShards = int.MaxValue)
     {
         var (traces, isPartial, readBytes, reportBytes) = (new List<TransactionTrace>(), false, 0L, 0L);
         foreach (var (shard, intents) in replicas)
         {
             var tracer = new TransactionTracer(shard);
             var index = FindStart(log, (ulong)shard, sinceMs - PrepareLeadMs);
-            isPartial |= index > 0 && TimeAfter(log, (ulong)shard, index) > sinceMs;
+            var startMs = TimeAfter(log, (ulong)shard, index);
+            isPartial |= shard > bootstrapShards ? !(startMs <= sinceMs) : index > 0 && startMs > sinceMs;
             foreach (var payload in RaftLogAdapter.Payloads(log, (ulong)shard, index))
             {
                 if ((readBytes += payload.Length) > ReadBytesMax)
