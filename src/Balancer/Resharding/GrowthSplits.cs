@@ -24,7 +24,7 @@ internal sealed class GrowthSplits(Round round, ReshardRules rules, ShardNeeds n
     /// <summary>Largest first.</summary>
     public IEnumerable<ReshardProposal> Find()
     {
-        if (needs.Nodes < 2 || _shards.Length >= needs.Enough
+        if (needs.Nodes < 2 || _shards.Length == 0 || _shards.Length >= needs.Enough
             || Array.Exists(_shards, shard => shard.Layout?.AgeSeconds < SettledSeconds))
         {
             return [];

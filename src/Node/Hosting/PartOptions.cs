@@ -60,7 +60,9 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
         get
         {
             var total = (long)options.MemoryMb << 20;
-            var stores = Math.Max(1, options.Shards ?? options.Loops);
+            // The cluster's shard count is not known yet, and may be far above that of a new cluster.
+            var stored = Directory.Exists(StoresPath) ? Directory.EnumerateDirectories(StoresPath).Count() : 0;
+            var stores = Math.Max(1, options.Shards ?? Math.Max(options.Loops, stored));
             var ofOne = Math.Min(total, Math.Max(total, AllStoresCapacityBytes) / stores);
             return new StoreOptions
             {
@@ -133,7 +135,7 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
     public AppendLog OpenLog() =>
         AppendLog.Open(DiskFileSystem.Instance, Path.Combine(options.Dir, "log"), new AppendLogOptions());
 
-    public RootedStores OpenStores() => new(new FasterStoreEngine(Stores), Path.Combine(options.Dir, "shards"));
+    public RootedStores OpenStores() => new(new FasterStoreEngine(Stores), StoresPath);
 
     public ModelsInForce NewModels(ILogger logger)
     {
@@ -169,6 +171,8 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
     private string HexId => options.Enter is null
         ? BootstrapLayout.HexIdOf(identity.ClusterId, options.Id)
         : BootstrapLayout.HexIdOf(identity.ClusterId, options.Id, identity.Number);
+
+    private string StoresPath => Path.Combine(options.Dir, "shards");
 
     private bool SplitsByDefault => options.Shards is null;
 

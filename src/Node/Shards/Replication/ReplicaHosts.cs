@@ -64,6 +64,9 @@ public sealed class ReplicaHosts
 public sealed class LoopSpread(int loops, int initialNodes)
 {
     private readonly uint _loops = (uint)loops;
+
+    // With many loops and few shards, this leaves the first loop to the meta group.
+    private readonly uint _start = (uint)(loops - 1) / 2;
     private readonly uint _period = (uint)Enumerable.Range(1, loops)
         .Select(turns => turns * Math.Max(1, initialNodes)).First(shards => shards % loops == 0);
 
@@ -71,6 +74,6 @@ public sealed class LoopSpread(int loops, int initialNodes)
     public int LoopOf(ulong group)
     {
         var before = unchecked((uint)group - 1);
-        return _loops == 1 || group == 0 ? 0 : (int)(unchecked(before + (before / _period)) % _loops);
+        return _loops == 1 || group == 0 ? 0 : (int)(unchecked(_start + before + (before / _period)) % _loops);
     }
 }
