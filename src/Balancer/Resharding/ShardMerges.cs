@@ -11,8 +11,8 @@ internal sealed class ShardMerges(Round round, ReshardRules rules, ShardNeeds ne
     private const double ColdShare = 0.4 * OverloadSplits.LargeShare;
     private const double MergedFill = 0.25;
 
-    /// <summary>With half as many shards, each log entry holds more writes, which then need at least this much
-    /// less CPU. The comparison with 48 shards in perf/README.md shows 8 to 12%.</summary>
+    /// <summary>With half as many shards, each log entry holds more writes, which then need about this much
+    /// less CPU. It is an estimate from comparisons of 48 shards with three; see perf/README.md.</summary>
     private const double SavedByHalving = 0.07;
 
     /// <summary>Busy shards are merged only if that can save this part of the cluster's CPU, and only into shards of at
