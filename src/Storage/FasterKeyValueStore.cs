@@ -194,6 +194,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
 
     public void Tick(long nowMs)
     {
+        _log.Device.ThrowIfFailed();
         if (!_log.Memory.Tick(nowMs))
             return;
         long meanBytes = LiveBytes / Math.Max(1, _records.Counters.RecordCount);

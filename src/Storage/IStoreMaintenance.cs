@@ -16,6 +16,7 @@ public interface IStoreMaintenance
     /// <summary>Adjusts the store to its share of the node's memory. This is quick, and must be called with a monotonic
     /// time: several times per second while the store is used or <see cref="IsEvicting"/>, otherwise every few seconds.
     /// </summary>
+    /// <exception cref="IOException">A write in the background has failed, so the store cannot be used.</exception>
     void Tick(long nowMs);
 
     /// <summary>Whether <see cref="RunStep"/> has work to do. An idle store is compacted more thoroughly.</summary>

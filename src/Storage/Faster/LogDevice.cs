@@ -62,13 +62,16 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
 
     public void Fail(IOException failure) => Interlocked.CompareExchange(ref _failure, failure, null);
 
+    /// <summary>FASTER is always given a success. After a failed write it would never count later pages as flushed, and
+    /// its checkpoints and allocations would wait for that forever. It may then evict a page that is not in its file,
+    /// which is why a failed device reads nothing.</summary>
     public override void WriteAsync(nint sourceAddress, int segmentId, ulong destinationAddress,
         uint numBytesToWrite, DeviceIOCompletionCallback callback, object context)
     {
         _writes.Add(() =>
         {
-            uint error = TryWrite(sourceAddress, segmentId, (long)destinationAddress, (int)numBytesToWrite) ? 0u : 1u;
-            callback(error, numBytesToWrite, context);
+            Write(sourceAddress, segmentId, (long)destinationAddress, (int)numBytesToWrite);
+            callback(0, numBytesToWrite, context);
         });
     }
 
@@ -247,7 +250,7 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
         }
     }
 
-    private unsafe bool TryWrite(nint source, int segment, long offset, int length)
+    private unsafe void Write(nint source, int segment, long offset, int length)
     {
         try
         {
@@ -257,14 +260,12 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
             if ((Interlocked.Add(ref _unsyncedBytes, length) > UnsyncedBytesMax || _isWritingThrough)
                 && budget.FreeBytes > -ExcessBytesMax)
                 LibC.WriteBack(PathOf(directory, segment), offset, length);
-            return true;
         }
         catch (Exception failure)
             when (failure is IOException or UnauthorizedAccessException or ObjectDisposedException)
         {
             Fail(new IOException($"{PathOf(directory, segment)}: write of {length} bytes at {offset}: "
                 + failure.Message, failure));
-            return false;
         }
     }
 
@@ -317,6 +318,7 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
         int filled = 0;
         try
         {
+            ThrowIfFailed();
             SafeFileHandle file = Open((int)(address / SegmentSize), mode);
             while (filled < into.Length
                 && RandomAccess.Read(file, into[filled..], (address % SegmentSize) + filled) is var got and not 0)
