@@ -58,7 +58,7 @@ public sealed class ApplicationTests
         var script = Path.Combine(AppContext.BaseDirectory, "Standalone", "applications.py");
         var running = Array.ConvertAll(applications, name => cluster.Own(ToolProcess.Start(
             "/usr/bin/env", $"REDIS_URL=redis://127.0.0.1:{proxy.Port}/{(name == "django" ? 1 : 0)}",
-            $"RECEIVED_JOBS={Path.Combine(cluster.Folder, name)}", "/usr/bin/python3", script, name)));
+            "/usr/bin/python3", script, name)));
         await Task.WhenAll(running.Select(application => application.WaitForLineAsync("ready", s_patience)));
 
         await api.ReshardAsync(new("split", [shard.Id]));
@@ -67,7 +67,9 @@ public sealed class ApplicationTests
 
         foreach (var result in await Task.WhenAll(running.Select(application => application.WaitAsync(s_patience))))
         {
-            Safety.Check(!result.Errors.Contains("acknowledged but lost", StringComparison.Ordinal), result.Errors);
+            var loss = result.Errors.Split('\n')
+                .LastOrDefault(line => line.Contains("acknowledged but lost", StringComparison.Ordinal));
+            Safety.Check(loss is null, $"{loss}\n{result.Errors}");
             Assert.Contains("none lost", result.Checked());
         }
     }

@@ -4,18 +4,20 @@ It prints "ready" once the library works, and continues for a while after its in
 only because its own connection was lost.
 """
 import atexit
+import contextlib
 import importlib
 import os
 import re
 import select
+import socket
 import subprocess
 import sys
+import threading
 import time
-from pathlib import Path
 from typing import Any, Callable
+from urllib.parse import urlsplit
 
 URL = os.environ['REDIS_URL']
-RECEIVED_JOBS = Path(os.environ['RECEIVED_JOBS'])
 HERE = os.path.dirname(os.path.abspath(__file__))
 redis: Any = importlib.import_module('redis')
 client = redis.from_url(URL, retry=importlib.import_module('redis.retry').Retry(
@@ -32,14 +34,16 @@ class Worker:
 
     running: list['Worker'] = []
 
-    def __init__(self, *command: str) -> None:
+    def __init__(self, *command: str, url: str = URL) -> None:
         self.command = command
+        self.environment = {**os.environ, 'REDIS_URL': url}
         self.process = self.start()
         Worker.running.append(self)
         atexit.register(lambda: self.process.kill())
 
     def start(self) -> 'subprocess.Popen[bytes]':
-        return subprocess.Popen(self.command, cwd=HERE, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+        return subprocess.Popen(
+            self.command, cwd=HERE, env=self.environment, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
 
     @staticmethod
     def supervise() -> None:
@@ -48,18 +52,42 @@ class Worker:
                 worker.process = worker.start()
 
 
-def record_received_jobs() -> None:
-    """RQ and Celery drop the job that they have just popped if one of their connections fails, as they do with Redis.
-    The record tells such a job from one that the cluster never delivered."""
-    read_response = redis.Connection.read_response
+class Relay:
+    """Forwards a worker's connections, and records which jobs the cluster sends to it.
 
-    def read_and_record(*arguments: Any, **options: Any) -> Any:
-        reply = read_response(*arguments, **options)
-        if isinstance(reply, list) and len(reply) == 2 and reply[0] in (b'celery', b'rq:queue:default'):
-            with RECEIVED_JOBS.open('ab') as record:
-                record.write(b' '.join(re.findall(rb'job-(\d+)', reply[1])) + b'\n')
-        return reply
-    redis.Connection.read_response = read_and_record
+    If one of their connections fails, RQ and Celery drop the job that they have just popped, as they do with Redis.
+    Celery even abandons a waiting BRPOP and never reads its reply, so only the bytes on the connection distinguish
+    such a job from one that the cluster never delivered.
+    """
+
+    POPPED_JOB = re.compile(rb'\*2\r\n\$\d+\r\n(?:celery|rq:queue:default)\r\n\$\d+\r\n[^\r]*?job-(\d+)')
+    replies: list[bytearray] = []
+
+    def __init__(self) -> None:
+        self.listener = socket.create_server(('127.0.0.1', 0))
+        self.url = urlsplit(URL)._replace(netloc=f'127.0.0.1:{self.listener.getsockname()[1]}').geturl()
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def accept(self) -> None:
+        while True:
+            worker, _ = self.listener.accept()
+            cluster = socket.create_connection(('127.0.0.1', urlsplit(URL).port or 6379))
+            Relay.replies.append(bytearray())
+            threading.Thread(target=self.forward, args=(worker, cluster, bytearray()), daemon=True).start()
+            threading.Thread(target=self.forward, args=(cluster, worker, Relay.replies[-1]), daemon=True).start()
+
+    @staticmethod
+    def forward(source: socket.socket, target: socket.socket, record: bytearray) -> None:
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                record += data
+                target.sendall(data)
+        with contextlib.suppress(OSError):
+            target.shutdown(socket.SHUT_WR)
+
+    @staticmethod
+    def delivered_jobs() -> set[int]:
+        return {int(job) for record in Relay.replies for job in Relay.POPPED_JOB.findall(bytes(record))}
 
 
 def use_redis_cli() -> Write:
@@ -103,24 +131,22 @@ def celery_task() -> Any:
 
 
 def work_for_celery() -> None:
-    record_received_jobs()
     celery_task().app.worker_main(['worker', '-P', 'solo'])
 
 
 def work_for_rq() -> None:
-    record_received_jobs()
     importlib.import_module('rq.cli').main(['worker', '--quiet', '--url', URL, '--worker-class', 'rq.SimpleWorker'])
 
 
 def use_celery() -> Write:
-    Worker(sys.executable, '-c', 'import applications; applications.work_for_celery()')
+    Worker(sys.executable, '-c', 'import applications; applications.work_for_celery()', url=Relay().url)
     task = celery_task()
     task.delay('celery', -1).get(timeout=120)
     return lambda number: task.apply_async(('celery', number), ignore_result=True, task_id=f'job-{number}')
 
 
 def use_rq() -> Write:
-    Worker(sys.executable, '-c', 'import applications; applications.work_for_rq()')
+    Worker(sys.executable, '-c', 'import applications; applications.work_for_rq()', url=Relay().url)
     queue = importlib.import_module('rq').Queue(connection=redis.from_url(URL))
     return lambda number: queue.enqueue('applications.finish', 'rq', number, job_id=f'job-{number}')
 
@@ -143,10 +169,13 @@ def use_sidekiq() -> Write:
 def wait_for(name: str, numbers: list[int], dropped_max: int = 0) -> None:
     deadline = time.monotonic() + 120
     while numbers := [number for number in numbers if not client.exists(f'{name}:{number}')]:
-        received = RECEIVED_JOBS.read_text().split() if RECEIVED_JOBS.exists() else []
-        if len(numbers) <= dropped_max and all(str(number) in received for number in numbers):
+        undelivered = sorted(set(numbers) - Relay.delivered_jobs())
+        if len(numbers) <= dropped_max and not undelivered:
             return
-        assert time.monotonic() < deadline, f'{name}: {numbers} acknowledged but lost'
+        if time.monotonic() > deadline:
+            queued = client.llen('rq:queue:default' if name == 'rq' else name)
+            assert not undelivered, f'{name}: acknowledged but lost: {undelivered[:20]}, with {queued} still queued'
+            raise AssertionError(f'{name}: the worker received {numbers}, but did not run them')
         Worker.supervise()
         time.sleep(0.5)
 
