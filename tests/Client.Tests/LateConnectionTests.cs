@@ -37,6 +37,15 @@ public sealed class LateConnectionTests
     }
 
     [Fact]
+    public async Task Connecting_asks_again_if_the_slot_map_does_not_arrive_in_time()
+    {
+        await using var node = new FakeNode { DelaysFirstMap = true };
+        await using var client = await ShardStoreClient.ConnectAsync(
+            OptionsFor(node.Address) with { Deadline = TimeSpan.FromMinutes(1) });
+        Assert.True((await client.SetAsync("k", "v")).IsDone);
+    }
+
+    [Fact]
     public async Task A_scan_can_be_the_first_call()
     {
         await using var node = new FakeNode { Answer = (_, _) => "*2\r\n$1\r\n0\r\n*1\r\n$1\r\nk\r\n" };

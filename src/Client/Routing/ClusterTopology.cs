@@ -24,11 +24,17 @@ internal sealed class ClusterTopology(ClientOptions options, ConnectionPool pool
 
     internal SlotMap Map => Volatile.Read(ref _map);
 
-    /// <summary>Reads the map for the first time.</summary>
+    /// <summary>Reads the map for the first time. A timeout may only mean that a machine is busy, so the read is
+    /// repeated while another one fits into the deadline.</summary>
     /// <exception cref="ClientException">No endpoint answered.</exception>
     internal async Task StartAsync(CancellationToken cancellationToken)
     {
-        var failure = await TryReadAsync(cancellationToken).ConfigureAwait(false);
+        var lastStartMs = Environment.TickCount64 + (options.Deadline - options.ConnectTimeout).TotalMilliseconds;
+        Exception? failure;
+        do
+            failure = await TryReadAsync(cancellationToken).ConfigureAwait(false);
+        while (failure is OperationCanceledException or { InnerException: OperationCanceledException }
+            && Environment.TickCount64 <= lastStartMs);
         if (failure is not null)
             throw new ClientException(
                 ClientErrorKind.ConnectionFailed,

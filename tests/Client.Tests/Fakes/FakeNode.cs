@@ -16,6 +16,7 @@ internal sealed class FakeNode : IAsyncDisposable
     private readonly ConcurrentBag<FakeConnection> _connections = [];
     private readonly Task _accepting;
     private int _accepted;
+    private int _mapRequests;
 
     internal FakeNode()
     {
@@ -41,6 +42,9 @@ internal sealed class FakeNode : IAsyncDisposable
 
     /// <summary>The reply to CLUSTER SLOTS, in place of the one that is built from the rows.</summary>
     internal string? WholeMap { get; set; }
+
+    /// <summary>The first CLUSTER SLOTS is answered only together with the second.</summary>
+    internal bool DelaysFirstMap { get; init; }
 
     /// <summary>The answer to a command: RESP bytes as text, or null to write nothing (yet).</summary>
     internal Func<string[], FakeConnection, string?> Answer { get; set; } = (_, _) => "+OK\r\n";
@@ -97,6 +101,14 @@ internal sealed class FakeNode : IAsyncDisposable
             connection.WritePong();
             return;
         }
+        var mapRequest = DelaysFirstMap && command[0] == "CLUSTER" ? Interlocked.Increment(ref _mapRequests) : 0;
+        if (mapRequest == 1)
+        {
+            connection.HoldBack();
+            return;
+        }
+        if (mapRequest == 2)
+            connection.Write(Map());
         var reply = ConnectionTalk(command);
         if (reply is null)
         {
