@@ -127,18 +127,18 @@ public sealed class SeveralLoopsTests : IAsyncLifetime
     {
         await StartAsync(loops: 2);
         using var client = await ConnectAsync();
-        client.SendRaw(Batch(key => $"set key-{key} {key}"));
-        Assert.All(Enumerable.Range(0, Keys), _ => Assert.Equal("+OK", client.Read()));
+        // One entry for each write, so that this shard has counted far more than its split adds.
+        Assert.All(Enumerable.Range(0, Keys), key => Assert.Equal("+OK", client.Call($"set {{a}}{key} {key}")));
         await using var bench = AdminBench.Of(_node!.Admin!);
         string[] names = ["proposals_committed_total", "proposals_applied_total", "request_duration_seconds_count"];
         var before = await ValuesAsync(bench, names);
         Assert.All(before, value => Assert.NotEqual(0, value));
-        await _node.Loops.AskEachAsync(loop =>
-        {
-            foreach (var group in loop.Host.Groups.Where(group => group.Id != 0).ToArray())
-                loop.Host.Remove(group);
-            return true;
-        }, Deadline);
+        using var api = new AdminApi([_node.Admin!.EndPoint.Port]);
+        var parent = _node.Core.Routing.Map.ShardOfSlot(HashSlot.Of("a"u8))!.Id;
+        await api.ReshardAsync(new("split", [parent]));
+        var host = _node.Core.Hosts.Of((ulong)parent);
+        await Waiting.UntilAsync(
+            () => host.AskAsync(() => host.Group((ulong)parent) is null), Deadline, () => "the parent is still there");
         var after = await ValuesAsync(bench, names);
         Assert.All(names.Zip(before, after), row => Assert.True(row.Third >= row.Second, $"{row}"));
     }
