@@ -102,6 +102,8 @@ internal sealed class DecidedCommands
     {
         if (position < _keptFrom)
             return null;
+        if (position >= Position)
+            return [];
         var found = new List<Decided>();
         foreach (var decided in _kept)
         {

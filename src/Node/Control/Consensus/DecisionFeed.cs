@@ -33,9 +33,9 @@ internal sealed class DecisionFeed(
             var position = asked.Number;
             if (asked.Kind == DecisionKind.CopyOf)
                 await (await host.AskAsync(() => commands.WhenAt(position))).WaitAsync(token);
-            while (!await host.AskAsync(() => group.IsBroken))
+            while (await host.AskAsync(() => (group.IsBroken, commands.After(position, BatchBytes), commands.Next))
+                is (false, var news, var next))
             {
-                var (news, next) = await host.AskAsync(() => (commands.After(position, BatchBytes), commands.Next));
                 if (news is null || asked.Kind == DecisionKind.CopyOf)
                 {
                     await CopyAsync(output, token);
@@ -51,12 +51,10 @@ internal sealed class DecisionFeed(
                         .WriteAsync(output, token);
                     position = decided.Position;
                 }
-                var bytes = new byte[sizeof(int)];
-                BinaryPrimitives.WriteInt32LittleEndian(bytes, leader());
-                await new DecisionFrame(DecisionKind.Reached, position, bytes).WriteAsync(output, token);
+                await ReportAsync(output, position, token);
                 // Closing the stream discards what is in transit, so a node without a leader pauses after every batch.
                 if (news.Sum(decided => decided.Command.Length) <= BatchBytes || leader() == 0)
-                    await Task.WhenAny(next, Polling.NextAsync(s_pause, token));
+                    await ReportUntilAsync(next, output, position, token);
             }
         }
         catch (Exception ended) when (ended is IOException or OperationCanceledException or ConnectionAbortedException)
@@ -65,6 +63,22 @@ internal sealed class DecisionFeed(
             stream.Abort();
         }
         await stream.DisposeAsync();
+    }
+
+    /// <summary>Repeats that there is nothing new. Each node without a vote has such a stream, so this must not involve
+    /// the first loop.</summary>
+    private async Task ReportUntilAsync(Task next, Stream output, ulong position, CancellationToken token)
+    {
+        while (await Task.WhenAny(next, Polling.NextAsync(s_pause, token)) != next && leader() != 0 && !group.IsBroken)
+            await ReportAsync(output, position, token);
+    }
+
+    private Task ReportAsync(Stream output, ulong position, CancellationToken token)
+    {
+        token.ThrowIfCancellationRequested();
+        var bytes = new byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32LittleEndian(bytes, leader());
+        return new DecisionFrame(DecisionKind.Reached, position, bytes).WriteAsync(output, token);
     }
 
     /// <summary>A checkpoint from now on, so that the commands that follow it are still kept.</summary>
