@@ -10,8 +10,8 @@ public sealed class CollectionOrder : ITestCollectionOrderer
 {
     private static readonly string[] s_slow =
     [
-        "RollbackTests", "LostMajorityTests", "PointInTimeTests", "DockerTests", "SplitTests", "FirstClusterTests",
-        "PlannedStopTests", "HelmTests",
+        "LostMajorityTests", "PointInTimeTests", "DockerTests", "SplitTests", "FirstClusterTests", "PlannedStopTests",
+        "RollbackTests", "HelmTests",
     ];
 
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections)
