@@ -62,11 +62,14 @@ internal sealed class PlacementScene : IAsyncDisposable
         await Waiting.UntilAsync(
             async () =>
             {
+                // The counts of a node include the extra replica of a move, so no move may overlap their reading.
+                var before = await Api.MigrationsAsync();
                 var nodes = await Api.NodesAsync();
                 var moves = await Api.MigrationsAsync();
                 seen = $"{Describe(nodes)}; last moves: "
                     + string.Join(", ", moves.TakeLast(5).Select(move => $"{move.Kind} {move.Stage} {move.Problem}"));
-                return areRight(nodes) && moves.All(move => move.EndedUnixMs is not null);
+                return areRight(nodes) && before.All(move => move.EndedUnixMs is not null)
+                    && moves.Select(move => move.Id).SequenceEqual(before.Select(move => move.Id));
             },
             Patience, () => $"{seen}\n{Cluster.Errors()}");
         return waited.Elapsed;
