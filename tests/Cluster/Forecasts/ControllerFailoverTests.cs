@@ -33,7 +33,8 @@ public sealed class ControllerFailoverTests : IDisposable
             cluster.AdminPorts[1], "model", "load", await OtherModelAsync(), "--note", "other", "--by-hand");
         var loaded = await before.ModelAsync();
         Assert.Equal((0, "other", "candidate"), (loaded.Acting.Number, loaded.Beside?.Note, loaded.BesideIs));
-        await Ctl.RunAsync(cluster.AdminPorts[2], "model", "promote");
+        // Only the node that loaded the model is certain to have applied that change.
+        await Ctl.RunAsync(cluster.AdminPorts[1], "model", "promote");
 
         await Waiting.UntilAsync(
             async () => (await before.ModelAsync()).Acting.Note == "other" && await AreWarmAsync(before)
