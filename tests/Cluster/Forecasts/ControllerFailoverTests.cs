@@ -24,6 +24,8 @@ public sealed class ControllerFailoverTests : IDisposable
     [LongFact]
     public async Task The_next_controller_forecasts_the_same_with_the_same_model()
     {
+        // Nodes whose first rounds with the model fall into different steps have different records of past forecasts.
+        await Waiting.UntilAsync(IsFarFromStepEnd, Patience + StepEdge, () => "the clock stays near the end of a step");
         await using var cluster = await LiveCluster.StartAsync(Shape);
         using var before = new AdminApi(cluster.AdminPorts);
         var history = Path.Combine(_folder, "history.csv");
@@ -36,9 +38,10 @@ public sealed class ControllerFailoverTests : IDisposable
         // Only the node that loaded the model is certain to have applied that change.
         await Ctl.RunAsync(cluster.AdminPorts[1], "model", "promote");
 
+        // The view has a trial only once the controller has completed a round with the current models.
         await Waiting.UntilAsync(
-            async () => (await before.ModelAsync()).Acting.Note == "other" && await AreWarmAsync(before)
-                && IsFarFromStepEnd(), Patience + StepEdge,
+            async () => await before.ModelAsync() is { Acting.Note: "other", Trial: not null }
+                && await AreWarmAsync(before) && IsFarFromStepEnd(), Patience + StepEdge,
             () => "forecasts without the model");
         var told = await before.ForecastsAsync();
         var costs = await before.CostsAsync();
