@@ -22,7 +22,7 @@ public sealed class MemberTests(ITestOutputHelper output)
     {
         await using var cluster = await LiveCluster.StartAsync(Shape);
         await using var load = await CheckedLoad.StartAsync(cluster.Endpoints, LoadShape.Light(Shape.Shards));
-        using var api = new AdminApi(cluster.AdminPorts);
+        using var api = ApiOf(cluster);
         await using var added = new EnteredNode(cluster, "n4", cluster.AdminPorts[1]);
         added.Start();
         await WaitAsync(api, added, node => node is { State: "active", Number: 4 }, Patience);
@@ -79,7 +79,7 @@ public sealed class MemberTests(ITestOutputHelper output)
     public async Task A_node_that_lost_its_disk_is_not_let_in_under_its_old_name()
     {
         await using var cluster = await LiveCluster.StartAsync(Shape);
-        using var api = new AdminApi(cluster.AdminPorts);
+        using var api = ApiOf(cluster);
         await using var added = new EnteredNode(cluster, "n4", cluster.AdminPorts[0]);
         added.Start();
         await WaitAsync(api, added, node => node.State == "active", Patience);
@@ -146,6 +146,11 @@ public sealed class MemberTests(ITestOutputHelper output)
             },
             Patience, () => added.Process.Errors);
     }
+
+    /// <summary>Prefers the node that <see cref="CtlAsync"/> uses, because another may be ahead of it or behind it.
+    /// </summary>
+    private static AdminApi ApiOf(LiveCluster cluster) =>
+        new([cluster.AdminPorts[1], cluster.AdminPorts[0], cluster.AdminPorts[2]]);
 
     private static Task<ToolResult> CtlAsync(
         LiveCluster cluster, params string[] words) =>
