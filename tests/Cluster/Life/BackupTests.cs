@@ -46,8 +46,10 @@ public sealed class BackupTests(ITestOutputHelper output)
         var acknowledged = load.AcknowledgedNow();
         var before = load.Counts.Acknowledged;
         await using var counter = await ConnectAsync(cluster);
+        // Otherwise the backup could be taken before the ring has any key.
+        (await counter.SetAsync("ring:0", "0")).EnsureDone();
         var backup = DoneAsync(cluster, "backup", "--to", directory, "--json");
-        for (var count = 0; !backup.IsCompleted; count++)
+        for (var count = 1; !backup.IsCompleted; count++)
             (await counter.SetAsync($"ring:{count % RingKeys}", $"{count}")).EnsureDone();
         var report = await backup;
         Assert.True(report.GetProperty("isConsistent").GetBoolean());
