@@ -77,6 +77,7 @@ public sealed class SdkTests(ThreeNodes nodes, ITestOutputHelper output)
     [Fact]
     public async Task Batches_and_scans_cover_all_nodes()
     {
+        await nodes.GiveEveryNodeALeaderAsync();
         await using var client = await ConnectAsync();
         var keys = Numbered("sdk:batch", Keys).ToList();
         var pairs = keys.Select((key, i) => KeyValuePair.Create(key, (KvBytes)$"{i}")).ToList();

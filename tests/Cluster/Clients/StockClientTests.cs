@@ -48,8 +48,7 @@ public sealed class StockClientTests(ThreeNodes nodes, ITestOutputHelper output)
         string program, TimeSpan sleep, params string[] arguments)
     {
         // node-redis fails the calls in progress on a node that loses its last slot, so each keeps a shard that stays.
-        for (var node = 0; node < nodes.Cluster.Count; node++)
-            await nodes.GiveLeadersAsync(node, 10 + node);
+        await nodes.GiveEveryNodeALeaderAsync();
         var before = (Redirects: await nodes.RedirectsAsync(), Terms: await nodes.TermsAsync());
         await using var client = ToolProcess.Start(program, arguments);
         await client.WaitForLineAsync("basics ok", Deadline);

@@ -39,6 +39,14 @@ public sealed class ThreeNodes : IAsyncLifetime
         }
     }
 
+    /// <summary>Gives each node one of the last three shards. A node that was slow to start or has stalled may lead
+    /// none.</summary>
+    internal async Task GiveEveryNodeALeaderAsync()
+    {
+        for (var node = 0; node < Cluster.Count; node++)
+            await GiveLeadersAsync(node, 10 + node);
+    }
+
     /// <summary>Restarts a node as a process, which can be paused, and gives it its leaderships back.</summary>
     internal async Task RestartAsProcessAsync(int node)
     {
