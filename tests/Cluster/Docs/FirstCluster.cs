@@ -53,7 +53,8 @@ public sealed class FirstCluster : IAsyncLifetime
         await Waiting.UntilAsync(
             async () => _nodes.Any(node => node.HasExited)
                 ? throw new InvalidOperationException(Errors())
-                : (await RunAsync(Questions[0])).ExitCode == 0,
+                : await RunAsync(Questions[0]) is { ExitCode: 0 } status
+                    && status.Output.Contains($"{Nodes} of {Nodes} up", StringComparison.Ordinal),
             LiveCluster.ReadyTimeout, Errors);
     }
 
