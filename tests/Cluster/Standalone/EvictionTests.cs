@@ -41,12 +41,7 @@ public sealed class EvictionTests(StandaloneNodes nodes) : IAsyncLifetime
         }
 
         Expect(_client, $"exists {string.Join(' ', kept)} -> :100");
-        for (var node = 0; node < nodes.Cluster.Count; node++)
-        {
-            using var other = await nodes.Cluster.ConnectAsync(node);
-            await Waiting.UntilAsync(
-                () => Statistic(other, "used_memory") <= LimitBytes, Waiting.EndTimeout, () => other.Call("info"));
-        }
+        await UntilWithinLimitAsync();
         Assert.InRange(int.Parse(_client.Call("dbsize")[1..]), 700, 1600);
     }
 
@@ -68,12 +63,13 @@ public sealed class EvictionTests(StandaloneNodes nodes) : IAsyncLifetime
     }
 
     [Fact]
-    public void Keys_of_other_databases_make_room()
+    public async Task Keys_of_other_databases_make_room()
     {
         Expect(_client, $"config set maxmemory {LimitBytes} maxmemory-policy volatile-lru -> +OK\nselect 7 -> +OK");
         foreach (var batch in Enumerable.Range(0, 2500).Chunk(50))
             Assert.Equal(["+OK"], _client.Pipeline(batch.Select(i => $"set cold{i} {s_value} ex 1000")).Distinct());
 
+        await UntilWithinLimitAsync();
         Assert.InRange(int.Parse(_client.Call("dbsize")[1..]), 700, 1600);
     }
 
@@ -91,5 +87,16 @@ public sealed class EvictionTests(StandaloneNodes nodes) : IAsyncLifetime
             del k0 -> :1
             dbsize -> :99
             """);
+    }
+
+    /// <summary>Writes can exceed the limit until eviction has caught up.</summary>
+    private async Task UntilWithinLimitAsync()
+    {
+        for (var node = 0; node < nodes.Cluster.Count; node++)
+        {
+            using var other = await nodes.Cluster.ConnectAsync(node);
+            await Waiting.UntilAsync(
+                () => Statistic(other, "used_memory") <= LimitBytes, Waiting.EndTimeout, () => other.Call("info"));
+        }
     }
 }
