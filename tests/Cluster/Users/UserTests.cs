@@ -25,6 +25,8 @@ public sealed class UserTests
             Endpoints = cluster.Endpoints,
             User = "app",
             Password = "pw",
+            Deadline = LiveCluster.ReadyTimeout,
+            AttemptsMax = 100,
         });
         await WriteAsync(client, "before");
         await AssertRevocationIsImmediateAsync(cluster, admin);
