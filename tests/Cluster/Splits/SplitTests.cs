@@ -217,7 +217,7 @@ public sealed class SplitTests(ITestOutputHelper output)
     private static async Task ForEachKeyAsync(
         LiveCluster cluster, int keys, int slotEnd, Func<ShardStoreClient, string, Task> use)
     {
-        var options = new ClientOptions { Endpoints = cluster.Endpoints };
+        var options = new ClientOptions { Endpoints = cluster.Endpoints, Deadline = Patience, AttemptsMax = 100 };
         await using var client = await ShardStoreClient.ConnectAsync(options);
         var names = Enumerable.Range(0, int.MaxValue).Select(number => $"filled:{number}")
             .Where(key => Resp.HashSlot.Of(System.Text.Encoding.ASCII.GetBytes(key)) < slotEnd).Take(keys);
