@@ -39,9 +39,11 @@ public sealed class TcpPeerTransportTests(ITestOutputHelper output)
         await using var second = new TestPeer(2);
         first.Transport.SetPeers([first.Address, second.Address]);
         await second.Log.Until("Connected to n1 ");
-        second.Transport.SetPeers([first.Address with { Name = "" }, second.Address]);
+        // The line is logged before the connection counts, and until then the second peer would dial too.
         var deadline = TimeSpan.FromSeconds(20);
         Assert.True(SpinWait.SpinUntil(() => second.Transport.Link(1) is { Connected: true }, deadline), "connected");
+        second.Transport.SetPeers([first.Address with { Name = "" }, second.Address]);
+        Assert.True(second.Transport.Link(1) is { Connected: true }, "still connected");
         second.Sender.Send(1, 1, TestMessages.Heartbeat(1));
         second.Sender.Flush();
         await first.Receiver.Until(() => !first.Receiver.Messages.IsEmpty, "a message to the peer that dialled");

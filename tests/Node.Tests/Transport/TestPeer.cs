@@ -39,21 +39,15 @@ internal sealed class TestPeer : IAsyncDisposable
     public IPeerTransport Sender { get; }
     public PeerAddress Address { get; }
 
-    public static async Task Connect(params TestPeer[] peers)
+    /// <summary>Only the first peer dials. Otherwise, the second could replace the connection, and lose what was sent
+    /// on it, or connect again after the first has removed it.</summary>
+    public static Task Connect(TestPeer first, TestPeer second)
     {
-        // If both sides dialed, one connection would be closed with what was sent on it.
-        foreach (var peer in peers.OrderBy(each => each.Address.Node))
-        {
-            peer.Transport.SetPeers([.. peers.Select(other => other.Address)]);
-            foreach (var other in peers.Where(other => other != peer).Select(other => other.Address))
-            {
-                // The line is logged before the queue opens.
-                await peer.Log.Until($"Connected to {other.Name} ");
-                await Waiting.UntilAsync(
-                    () => peer.Transport.Link(other.Node) is { Connected: true }, Waiting.EndTimeout,
-                    () => $"{other.Name} is not connected");
-            }
-        }
+        first.Transport.SetPeers([first.Address, second.Address]);
+        return Waiting.UntilAsync(
+            () => first.Transport.Link(second.Address.Node) is { Connected: true }
+                && second.Transport.Link(first.Address.Node) is { Connected: true },
+            Waiting.EndTimeout, () => string.Join('\n', first.Log.Lines.Concat(second.Log.Lines)));
     }
 
     public ValueTask DisposeAsync() => Transport.DisposeAsync();
