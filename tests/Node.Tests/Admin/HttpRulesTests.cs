@@ -118,7 +118,9 @@ public sealed class HttpRulesTests : IAsyncLifetime
     [Fact]
     public async Task A_body_beyond_the_limit_is_refused()
     {
-        var problem = await _bench.RefusedAsync(HttpMethod.Put, "/api/v1/policy", new string(' ', 2 << 20));
+        // The server closes the connection after its answer, which would fail a client that is still sending.
+        var problem = await _bench.RefusedAsync(
+            HttpMethod.Put, "/api/v1/policy", new string(' ', 2 << 20), ("Expect", "100-continue"));
         Assert.Equal(413, problem.Status);
     }
 
