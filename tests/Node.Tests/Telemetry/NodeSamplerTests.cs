@@ -197,8 +197,9 @@ public class NodeSamplerTests
     {
         var readings = new ProcessReadings();
         var before = readings.Read();
-        var busyUntil = Stopwatch.GetTimestamp() + (Stopwatch.Frequency / 50);
-        while (Stopwatch.GetTimestamp() < busyUntil)
+        // The compiler's CPU time is subtracted in steps of 10 ms, so this thread must use much more than that.
+        var busyUntil = ThreadCpu.Micros() + 100_000;
+        while (ThreadCpu.Micros() < busyUntil)
             Thread.SpinWait(100);
         var after = readings.Read();
         Assert.True(after.CpuMicros > before.CpuMicros);
