@@ -64,7 +64,8 @@ public sealed class OrderGroupTests
     [Fact]
     public async Task A_voter_is_replaced_and_the_new_one_has_everything_also_what_crosses_from_file_to_file()
     {
-        await using var trial = new OrderTrial(founders: 3, others: 1);
+        // One node must remain the leader for most of the test.
+        await using var trial = new OrderTrial(founders: 3, others: 1, electionMs: 1_000);
         var leader = await trial.LeaderAsync();
         // One after the other they cross from file to file.
         foreach (var letter in "abcdefghijkl")
@@ -97,13 +98,13 @@ public sealed class OrderGroupTests
         await trial.AddVoterAsync(4);
         await trial.AddVoterAsync(5);
         var leader = await trial.LeaderAsync();
-        int[] followers = [.. trial.Nodes.Where(node => node != leader.Node)];
-        var behind = trial[followers[0]];
+        var behind = trial[trial.Nodes.First(node => node != leader.Node)];
         behind.CanFetch = false;
         trial.Cut(behind.Node, isCut: true);
-        await DecideUntilSnapshotAsync(leader);
+        await DecideUntilSnapshotAsync(trial);
 
-        trial.Silent = [followers[1], followers[2]];
+        leader = await trial.LeaderAsync(butNot: behind.Node);
+        trial.Silent = [.. trial.Nodes.Where(node => node != leader.Node && node != behind.Node).Take(2)];
         trial.Cut(behind.Node, isCut: false);
         var deciding = leader.DecideAsync("on two nodes");
         // The connections to the silent voters break now and then. Each replication round therefore ends after the
@@ -179,10 +180,10 @@ public sealed class OrderGroupTests
         Assert.Contains("DotNext.Net.Cluster, in which the integer field Version.electionTimeout", failure.Message);
     }
 
-    private static async Task DecideUntilSnapshotAsync(OrderTrial.Member leader)
+    private static async Task DecideUntilSnapshotAsync(OrderTrial trial)
     {
         for (var batch = 0; batch < 21; batch++)
-            await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => leader.DecideAsync("filler")));
+            await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => trial.DecideAsync("filler")));
     }
 
     private static async Task EqualAsync(OrderTrial trial, int commands)

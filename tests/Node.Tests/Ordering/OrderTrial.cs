@@ -13,17 +13,17 @@ namespace ShardStore.Node.Tests.Ordering;
 /// direction, which can be cut.</summary>
 internal sealed class OrderTrial : IAsyncDisposable
 {
-    private const int ElectionMs = 300;
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
     private readonly string _folder = LiveCluster.NewFolder(onDisk: false);
     private readonly ConcurrentDictionary<(int From, int To), Channel<byte[]>> _lines = new();
     private readonly ConcurrentDictionary<(int From, int To), bool> _cut = new();
     private readonly ConcurrentDictionary<int, Member> _members = new();
     private readonly int _founders;
+    private readonly int _electionMs;
 
-    public OrderTrial(int founders, int others = 0)
+    public OrderTrial(int founders, int others = 0, int electionMs = 300)
     {
-        _founders = founders;
+        (_founders, _electionMs) = (founders, electionMs);
         for (var node = 1; node <= founders + others; node++)
             Start(node);
     }
@@ -49,8 +49,8 @@ internal sealed class OrderTrial : IAsyncDisposable
             Directory = Path.Combine(_folder, $"{node}"),
             Streams = streams,
             FoundingNodes = node <= _founders ? _founders : 0,
-            ElectionMs = ElectionMs,
-            HeartbeatMs = ElectionMs / 10,
+            ElectionMs = _electionMs,
+            HeartbeatMs = _electionMs / 10,
         });
     }
 
