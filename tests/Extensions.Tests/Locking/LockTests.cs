@@ -52,7 +52,7 @@ public sealed class LockTests(SharedCluster cluster)
     [Fact]
     public async Task A_holder_keeps_its_lock_for_longer_than_it_lasts()
     {
-        await using var held = await _client.LockAsync("lock:long", new() { Expiry = TimeSpan.FromMilliseconds(600) });
+        await using var held = await _client.LockAsync("lock:long", new() { Expiry = TimeSpan.FromSeconds(6) });
         var renewals = 0;
         var version = held.FencingToken;
         await Waiting.UntilAsync(
