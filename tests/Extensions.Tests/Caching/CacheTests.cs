@@ -98,8 +98,7 @@ public sealed class CacheTests : IAsyncDisposable
     [Fact]
     public async Task An_entry_is_gone_at_its_absolute_end_even_when_its_key_is_still_there()
     {
-        await _cache.SetAsync(
-            "over", [1], new() { AbsoluteExpirationRelativeToNow = TimeSpan.FromMilliseconds(150) });
+        await _cache.SetAsync("over", [1], new() { AbsoluteExpirationRelativeToNow = TimeSpan.FromSeconds(5) });
         // As a use of a former entry may, when it overlaps with the new one.
         await _client.ExpireAsync("cache:over", Minute);
         await Waiting.UntilAsync(
