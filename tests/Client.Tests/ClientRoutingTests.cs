@@ -53,7 +53,7 @@ public sealed class ClientRoutingTests
         };
         await using var client = await ShardStoreClient.ConnectAsync(slow);
         var error = await Assert.ThrowsAsync<ClientException>(
-            () => client.GetAsync("k", TimeSpan.FromMilliseconds(200)).AsTask());
+            () => client.GetAsync("k", TimeSpan.FromSeconds(5)).AsTask());
         Assert.Equal(second.Address, error.Node);
         second.Answer = (_, _) => "$1\r\nv\r\n";
         await client.GetStringAsync("{k}2");

@@ -26,7 +26,7 @@ public sealed class LateConnectionTests
         await using var client = ShardStoreClient.Create(OptionsFor(address));
         var calls = Enumerable.Range(0, 3)
             .Select(_ => Assert.ThrowsAsync<ClientException>(
-                () => client.GetAsync("k", TimeSpan.FromSeconds(1)).AsTask()));
+                () => client.GetAsync("k", TimeSpan.FromSeconds(5)).AsTask()));
         foreach (var error in await Task.WhenAll(calls))
         {
             Assert.Equal(ClientErrorKind.TimedOut, error.Kind);

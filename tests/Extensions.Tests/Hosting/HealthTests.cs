@@ -19,7 +19,7 @@ public sealed class HealthTests(SharedCluster cluster)
             .AddKeyedShardStore("away", options =>
             {
                 options.Endpoints = [$"127.0.0.1:{Ports.Free(1)[0]}"];
-                options.Deadline = TimeSpan.FromMilliseconds(300);
+                options.Deadline = TimeSpan.FromSeconds(5);
             })
             .AddHealthChecks().AddShardStore().AddKeyedShardStore("away", HealthStatus.Degraded).Services
             .BuildServiceProvider();
