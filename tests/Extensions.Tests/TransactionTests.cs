@@ -11,7 +11,7 @@ public sealed class TransactionTests(SharedCluster cluster) : IDisposable
 
     // With two lanes, each transaction gets the connection that the previous one has used.
     private readonly ShardStoreClient _client = ShardStoreClient.Create(
-        new ClientOptions { Endpoints = cluster.Nodes.Endpoints, Deadline = s_long, LanesMax = 2 });
+        cluster.Options with { Deadline = s_long, LanesMax = 2 });
 
     public void Dispose() => _client.Dispose();
 

@@ -20,7 +20,7 @@ public sealed class CacheTests : IAsyncDisposable
     {
         _client = cluster.Client;
         _services = new ServiceCollection()
-            .AddShardStore(cluster.Endpoints)
+            .AddShardStore(cluster.Configure)
             .AddShardStoreCache(options => options.KeyPrefix = "cache:")
             .BuildServiceProvider();
         _cache = Assert.IsAssignableFrom<IBufferDistributedCache>(_services.GetRequiredService<IDistributedCache>());

@@ -15,7 +15,7 @@ public sealed class HealthTests(SharedCluster cluster)
         var logs = new CollectedLogs();
         await using var services = new ServiceCollection()
             .AddLogging(logging => logging.AddProvider(logs))
-            .AddShardStore(cluster.Endpoints)
+            .AddShardStore(cluster.Configure)
             .AddKeyedShardStore("away", options =>
             {
                 options.Endpoints = [$"127.0.0.1:{Ports.Free(1)[0]}"];

@@ -85,7 +85,7 @@ public sealed class LockTests(SharedCluster cluster)
     [Fact]
     public async Task A_holder_that_cannot_reach_the_cluster_knows_when_its_time_is_over()
     {
-        var client = ShardStoreClient.Create(new ClientOptions { Endpoints = cluster.Nodes.Endpoints });
+        var client = ShardStoreClient.Create(cluster.Options);
         await using var held = await client.LockAsync("lock:away", new() { Expiry = TimeSpan.FromMilliseconds(300) });
         await client.DisposeAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(
