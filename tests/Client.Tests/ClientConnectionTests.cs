@@ -12,6 +12,9 @@ public sealed class ClientConnectionTests
         {
             Endpoints = [node.Address.ToString()],
             BackoffMin = TimeSpan.FromMilliseconds(1),
+            Deadline = TimeSpan.FromMinutes(1),
+            // The kernel also drops a connection whose receiver leaves its buffer full for this long.
+            UnacknowledgedMax = TimeSpan.FromMinutes(1),
         };
         return ShardStoreClient.ConnectAsync(change is null ? options : change(options));
     }

@@ -11,6 +11,7 @@ public sealed class ClientRoutingTests
         {
             Endpoints = [.. nodes.Select(n => n.Address.ToString())],
             BackoffMin = TimeSpan.FromMilliseconds(1),
+            Deadline = TimeSpan.FromMinutes(1),
             MapRefreshMin = TimeSpan.FromMilliseconds(20),
         });
 

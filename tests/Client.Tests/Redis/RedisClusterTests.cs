@@ -7,8 +7,12 @@ namespace ShardStore.Client.Tests;
 /// in our own fakes.</summary>
 public sealed class RedisClusterTests(RedisCluster cluster) : IClassFixture<RedisCluster>
 {
-    private Task<ShardStoreClient> ConnectAsync() =>
-        ShardStoreClient.ConnectAsync(new ClientOptions { Endpoints = [cluster.Endpoints[0]] });
+    private Task<ShardStoreClient> ConnectAsync() => ShardStoreClient.ConnectAsync(new ClientOptions
+    {
+        Endpoints = [cluster.Endpoints[0]],
+        Deadline = TimeSpan.FromMinutes(1),
+        UnacknowledgedMax = TimeSpan.FromMinutes(1),
+    });
 
     [RedisFact]
     public async Task Every_command_does_what_it_says()
@@ -135,7 +139,9 @@ public sealed class RedisClusterTests(RedisCluster cluster) : IClassFixture<Redi
             await using var client = await ShardStoreClient.ConnectAsync(new ClientOptions
             {
                 Endpoints = doomed.Endpoints,
-                Deadline = TimeSpan.FromMilliseconds(700),
+                Deadline = TimeSpan.FromMinutes(1),
+                // This ends the writes to the dead node. A short deadline would also end slow writes to the others.
+                AttemptsMax = 4,
             });
             var pairs = Enumerable.Range(0, 300)
                 .Select(i => KeyValuePair.Create<KvBytes, KvBytes>($"k{i}", "v")).ToArray();
