@@ -40,8 +40,12 @@ public sealed class LateConnectionTests
     public async Task Connecting_asks_again_if_the_slot_map_does_not_arrive_in_time()
     {
         await using var node = new FakeNode { DelaysFirstMap = true };
-        await using var client = await ShardStoreClient.ConnectAsync(
-            OptionsFor(node.Address) with { Deadline = TimeSpan.FromMinutes(1) });
+        // The node expects the second request on the same connection, which the client closes after 2.5 s of silence.
+        await using var client = await ShardStoreClient.ConnectAsync(OptionsFor(node.Address) with
+        {
+            Deadline = TimeSpan.FromMinutes(1),
+            ConnectTimeout = TimeSpan.FromMilliseconds(300),
+        });
         Assert.True((await client.SetAsync("k", "v")).IsDone);
     }
 
