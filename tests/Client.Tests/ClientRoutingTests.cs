@@ -164,7 +164,13 @@ public sealed class ClientRoutingTests
         master.Answer = replica.Answer = (command, _) => command[0] == "GET" ? "$1\r\nv\r\n" : "+OK\r\n";
         master.ReplicaRows = $"*4\r\n$9\r\n127.0.0.1\r\n:{replica.Address.Port}\r\n+id\r\n"
             + "*2\r\n$22\r\nshardstore-read-weight\r\n$2\r\n25\r\n";
-        await using var client = await ConnectAsync(master);
+        // A slow dial refreshes the map, and a new map starts its rotation of the reads from the beginning.
+        await using var client = await ShardStoreClient.ConnectAsync(new ClientOptions
+        {
+            Endpoints = [master.Address.ToString()],
+            Deadline = TimeSpan.FromMinutes(1),
+            MapRefreshMin = TimeSpan.FromHours(1),
+        });
         for (var i = 0; i < 400; i++)
             await client.GetAsync("k");
         for (var i = 0; i < 20; i++)
