@@ -7,8 +7,8 @@ namespace ShardStore.Client.Tests;
 internal sealed class FakeConnection(Socket socket)
 {
     private readonly Lock _gate = new();
+    private readonly Queue<byte[]> _owed = new();
     private bool _heldBack;
-    private int _pongsOwed;
 
     /// <summary>An answer is owed until the next write: replies have the order of their commands.</summary>
     internal void HoldBack()
@@ -23,14 +23,16 @@ internal sealed class FakeConnection(Socket socket)
         OnWritten();
     }
 
-    internal void WritePong()
+    /// <summary>Writes a reply that must not overtake one that is held back.</summary>
+    internal void WriteInOrder(string resp)
     {
+        var bytes = Encoding.UTF8.GetBytes(resp);
         lock (_gate)
         {
             if (_heldBack)
-                _pongsOwed++;
+                _owed.Enqueue(bytes);
             else
-                Send("+PONG\r\n"u8);
+                Send(bytes);
         }
     }
 
@@ -76,8 +78,8 @@ internal sealed class FakeConnection(Socket socket)
         lock (_gate)
         {
             _heldBack = false;
-            for (; _pongsOwed > 0; _pongsOwed--)
-                Send("+PONG\r\n"u8);
+            while (_owed.TryDequeue(out var bytes))
+                Send(bytes);
         }
     }
 }

@@ -98,7 +98,7 @@ internal sealed class FakeNode : IAsyncDisposable
         // A client asks this when a busy machine lets it wait; it comes in a test at any time.
         if (command[0] == "PING")
         {
-            connection.WritePong();
+            connection.WriteInOrder("+PONG\r\n");
             return;
         }
         var mapRequest = DelaysFirstMap && command[0] == "CLUSTER" ? Interlocked.Increment(ref _mapRequests) : 0;
@@ -109,14 +109,14 @@ internal sealed class FakeNode : IAsyncDisposable
         }
         if (mapRequest == 2)
             connection.Write(Map());
-        var reply = ConnectionTalk(command);
-        if (reply is null)
+        if (ConnectionTalk(command) is { } talk)
         {
-            Received.Enqueue(string.Join(' ', command));
-            connection.HoldBack();
-            reply = Answer(command, connection);
+            connection.WriteInOrder(talk);
+            return;
         }
-        if (reply is not null)
+        Received.Enqueue(string.Join(' ', command));
+        connection.HoldBack();
+        if (Answer(command, connection) is { } reply)
             connection.Write(reply);
     }
 
