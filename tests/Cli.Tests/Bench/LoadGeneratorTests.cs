@@ -14,7 +14,7 @@ public sealed class LoadGeneratorTests(RedisCluster cluster) : IClassFixture<Red
     private BenchOptions Options => new()
     {
         Endpoints = [cluster.Endpoints[0]],
-        Seconds = 1,
+        Seconds = 3,
         Connections = 4,
         Pipeline = 8,
         Keys = 5000,
@@ -23,8 +23,12 @@ public sealed class LoadGeneratorTests(RedisCluster cluster) : IClassFixture<Red
     [RedisFact]
     public async Task A_verified_load_during_a_move_loses_nothing_and_follows_redirects()
     {
+        var running = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var load = LoadGenerator.RunAsync(
-            Options with { Seconds = 4, Verify = true, Reads = 0.3 }, null, CancellationToken.None);
+            Options with { Seconds = 6, Verify = true, Reads = 0.3 },
+            new ProgressCallback(_ => running.TrySetResult()), CancellationToken.None);
+        // A load that reads its map after the move sees no redirect.
+        await Task.WhenAny(running.Task, load);
         await cluster.MoveSlotsAsync(100, from: 0, to: 2);
         var report = await load;
         Assert.Equal(0, report.Errors);
@@ -43,7 +47,7 @@ public sealed class LoadGeneratorTests(RedisCluster cluster) : IClassFixture<Red
                 RedisCluster.RunAsync(["-p", port.ToString(), "FLUSHALL"]).Wait();
         });
         var report = await LoadGenerator.RunAsync(
-            Options with { Seconds = 2, Verify = true, Reads = 0, Keys = 1_000_000 }, flushed, early.Token);
+            Options with { Seconds = 4, Verify = true, Reads = 0, Keys = 1_000_000 }, flushed, early.Token);
         Assert.True(report.Verified!.Lost > 0, report.ToJson());
         Assert.Contains("found nothing", report.Verified.Examples[0], StringComparison.Ordinal);
     }
