@@ -12,6 +12,7 @@ public sealed class RunningNodeTests : IAsyncLifetime
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
     private readonly NodeFailures _failures = new();
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("shardstore-admin-");
+    private readonly DateTimeOffset _beforeStart = DateTimeOffset.UtcNow;
     private NodeRuntime _node = null!;
     private AdminBench _bench = null!;
 
@@ -54,7 +55,8 @@ public sealed class RunningNodeTests : IAsyncLifetime
     [Fact]
     public async Task An_imported_history_is_forecast_from_and_outlives_a_restart()
     {
-        var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds() / 60 * 60;
+        // An import skips a minute that the node has measured itself.
+        var now = _beforeStart.ToUnixTimeSeconds() / 60 * 60;
         var rows = Enumerable.Range(1, 200).Select(back => $"{now - (60 * back)},{back},2,3,{back % 7}").Reverse();
         var file = Path.Combine(_directory.FullName, "load.csv");
         await File.WriteAllTextAsync(file, "timestamp,s1,s2,s3,s4\n" + string.Join('\n', rows));
@@ -63,7 +65,6 @@ public sealed class RunningNodeTests : IAsyncLifetime
         Assert.StartsWith("imported 800 values; ", import.Output);
         await UntilAsync(async () => (await _bench.TextAsync("/api/v1/forecasts/1")).Status == 200);
         string[] before = [];
-        // The newest of them may be a minute that the node has not closed yet.
         await UntilAsync(async () => (before = Points(await SeriesAsync("export"))).Length == 200);
         await StopAsync();
         await StartAsync();
