@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Client.Tests;
@@ -20,9 +21,7 @@ public sealed class LateConnectionTests
     [Fact]
     public async Task A_first_call_waits_for_the_cluster_until_its_deadline_and_the_next_one_tries_anew()
     {
-        var reserved = new FakeNode();
-        var address = reserved.Address;
-        await reserved.DisposeAsync();
+        var address = new NodeAddress("127.0.0.1", Ports.Free(1)[0]);
         await using var client = ShardStoreClient.Create(OptionsFor(address));
         var calls = Enumerable.Range(0, 3)
             .Select(_ => Assert.ThrowsAsync<ClientException>(
