@@ -11,7 +11,7 @@ public sealed class LostNodeTests(SharedCluster cluster)
     public async Task An_application_keeps_its_sessions_and_its_cache_while_a_node_is_killed()
     {
         var logs = new CollectedLogs();
-        await using var shop = await WebShop.StartAsync(cluster.Configure, logs);
+        await using var shop = await WebShop.StartAsync(cluster.Endpoints, logs);
         var prices = new List<string>();
         for (var item = 0; item < Items; item++)
             prices.Add(await shop.GetAsync($"/price/{item}"));

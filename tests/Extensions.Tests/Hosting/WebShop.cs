@@ -17,12 +17,12 @@ internal sealed class WebShop : IAsyncDisposable
     private readonly HttpClient _visitor;
     private int _computed;
 
-    private WebShop(Action<ShardStoreOptions> configure, CollectedLogs logs)
+    private WebShop(string endpoints, CollectedLogs logs)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders().AddProvider(logs);
-        builder.Services.AddShardStore(configure);
+        builder.Services.AddShardStore(endpoints);
         builder.Services.AddShardStoreCache(options => options.KeyPrefix = "shop:");
         builder.Services.AddSession();
         builder.Services.AddHybridCache();
@@ -37,9 +37,9 @@ internal sealed class WebShop : IAsyncDisposable
     /// <summary>How often a price had to be computed because no cache had it.</summary>
     internal int Computed => Volatile.Read(ref _computed);
 
-    internal static async Task<WebShop> StartAsync(Action<ShardStoreOptions> configure, CollectedLogs logs)
+    internal static async Task<WebShop> StartAsync(string endpoints, CollectedLogs logs)
     {
-        var shop = new WebShop(configure, logs);
+        var shop = new WebShop(endpoints, logs);
         await shop._app.StartAsync();
         shop._visitor.BaseAddress = new Uri(shop._app.Urls.Single());
         return shop;
