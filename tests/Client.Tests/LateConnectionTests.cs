@@ -35,15 +35,17 @@ public sealed class LateConnectionTests
         Assert.Equal(KvOutcome.NotDone, written.Outcome);
     }
 
-    [Fact]
-    public async Task Connecting_asks_again_if_the_slot_map_does_not_arrive_in_time()
+    /// <summary>With the longer timeout, the client closes the silent connection first.</summary>
+    [Theory]
+    [InlineData(300)]
+    [InlineData(30_000)]
+    public async Task Connecting_asks_again_if_the_slot_map_does_not_arrive_in_time(int timeoutMs)
     {
         await using var node = new FakeNode { DelaysFirstMap = true };
-        // The node expects the second request on the same connection, which the client closes after 2.5 s of silence.
         await using var client = await ShardStoreClient.ConnectAsync(OptionsFor(node.Address) with
         {
             Deadline = TimeSpan.FromMinutes(1),
-            ConnectTimeout = TimeSpan.FromMilliseconds(300),
+            ConnectTimeout = TimeSpan.FromMilliseconds(timeoutMs),
         });
         Assert.True((await client.SetAsync("k", "v")).IsDone);
     }

@@ -188,20 +188,25 @@ internal sealed class CallRunner(
 
     private TimeSpan PauseBeforeRetry(Call call, in RespReply error)
     {
-        topology.RefreshAsync();
         call.LastProblem = error.Text;
-        if (!retries.MayTryAgain(call.Attempts) || (call.MayHaveRun && !call.IsRepeatable))
-            throw call.Failure(ClientErrorKind.Unavailable, error.Text);
-        ClientMetrics.OnRetry();
-        return retries.PauseBefore(call.Waits++);
+        return NextPause(call) ?? throw call.Failure(ClientErrorKind.Unavailable, error.Text);
     }
 
     private TimeSpan PauseAfterBreak(Call call, ConnectionBrokenException error)
     {
-        topology.RefreshAsync();
         call.LastProblem = error.Message;
+        return NextPause(call) ?? throw call.Failure(ClientErrorKind.ConnectionFailed, error.Message, error);
+    }
+
+    /// <summary>Returns null if the call must fail, and then refreshes the map for later calls. Otherwise the pause
+    /// refreshes it, after it has noted the owner that failed.</summary>
+    private TimeSpan? NextPause(Call call)
+    {
         if (!retries.MayTryAgain(call.Attempts) || (call.MayHaveRun && !call.IsRepeatable))
-            throw call.Failure(ClientErrorKind.ConnectionFailed, error.Message, error);
+        {
+            topology.RefreshAsync();
+            return null;
+        }
         ClientMetrics.OnRetry();
         return retries.PauseBefore(call.Waits++);
     }

@@ -33,7 +33,7 @@ internal sealed class ClusterTopology(ClientOptions options, ConnectionPool pool
         Exception? failure;
         do
             failure = await TryReadAsync(cancellationToken).ConfigureAwait(false);
-        while (failure is OperationCanceledException or { InnerException: OperationCanceledException }
+        while ((failure?.InnerException ?? failure) is OperationCanceledException or TimeoutException
             && Environment.TickCount64 <= lastStartMs);
         if (failure is not null)
             throw new ClientException(

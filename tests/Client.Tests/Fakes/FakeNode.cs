@@ -16,7 +16,7 @@ internal sealed class FakeNode : IAsyncDisposable
     private readonly ConcurrentBag<FakeConnection> _connections = [];
     private readonly Task _accepting;
     private int _accepted;
-    private int _mapRequests;
+    private FakeConnection? _delayed;
 
     internal FakeNode()
     {
@@ -44,7 +44,7 @@ internal sealed class FakeNode : IAsyncDisposable
     internal string? WholeMap { get; set; }
 
     /// <summary>The first CLUSTER SLOTS is answered only together with the second.</summary>
-    internal bool DelaysFirstMap { get; init; }
+    internal bool DelaysFirstMap { get; set; }
 
     /// <summary>The answer to a command: RESP bytes as text, or null to write nothing (yet).</summary>
     internal Func<string[], FakeConnection, string?> Answer { get; set; } = (_, _) => "+OK\r\n";
@@ -101,14 +101,17 @@ internal sealed class FakeNode : IAsyncDisposable
             connection.WriteInOrder("+PONG\r\n");
             return;
         }
-        var mapRequest = DelaysFirstMap && command[0] == "CLUSTER" ? Interlocked.Increment(ref _mapRequests) : 0;
-        if (mapRequest == 1)
+        if (DelaysFirstMap && command[0] == "CLUSTER")
         {
-            connection.HoldBack();
-            return;
+            var delayed = Interlocked.CompareExchange(ref _delayed, connection, null);
+            if (delayed is null)
+            {
+                connection.HoldBack();
+                return;
+            }
+            DelaysFirstMap = false;
+            delayed.Write(Map());
         }
-        if (mapRequest == 2)
-            connection.Write(Map());
         if (ConnectionTalk(command) is { } talk)
         {
             connection.WriteInOrder(talk);
