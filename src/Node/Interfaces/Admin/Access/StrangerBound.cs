@@ -20,6 +20,8 @@ internal sealed class StrangerBound(UserDirectory users)
         using var stranger = new Stranger(_strangers, address);
         if (users.Accounts.Open is null && _strangers.CountOf(address) > PerAddressMax)
         {
+            // The client may connect again as soon as it sees the reset.
+            stranger.Dispose();
             connection.Abort(new ConnectionAbortedException($"more than {PerAddressMax} connections without a login"));
             return;
         }
