@@ -22,7 +22,12 @@ public sealed class MissingKeyWatchTests
             [.. (await api.ShardsAsync()).Where(each => each.LastSlot <= shard.LastSlot)
                 .OrderBy(each => each.FirstSlot).Select(each => each.Id)])));
         await AssertExactAsync(cluster, home, async () =>
-            await api.MigrateAsync((await api.ShardOfAsync("{b}")).Id, $"n{home + 1}", $"n{2 - home}"));
+        {
+            var moved = await api.ShardOfAsync("{b}");
+            var move = new Move(api, await api.MigrateAsync(moved.Id, $"n{home + 1}", $"n{2 - home}"));
+            await move.WaitEndAsync();
+            Assert.Null(move.View.Problem);
+        });
         await AssertExactAsync(cluster, home, async () =>
         {
             await cluster.RestartAsync(1 - home);
