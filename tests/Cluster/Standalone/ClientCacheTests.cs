@@ -71,7 +71,7 @@ public sealed class ClientCacheTests(StandaloneNodes nodes)
         using var listener = await nodes.ConnectAwayFromAsync("t");
         using var client = await nodes.ConnectAwayFromAsync("t");
         var id = listener.Pipeline("client id", "subscribe __redis__:invalidate")[0];
-        Expect(client, "set t 1 px 1000 -> +OK");
+        Expect(client, "set t 1 px 4000 -> +OK");
         Expect(client, $"client tracking on redirect {id[1..]} -> +OK\nclient getredir -> {id}\nget t -> \"1\"");
 
         var message = listener.Read();

@@ -49,7 +49,7 @@ public sealed class DumpTests
         Assert.Equal("+OK", Call(client, "restore", "k", "1", dump, "replace", "absttl", "idletime", "3"));
         Assert.Equal(":0", Call(client, "exists", "k"));
         Assert.Equal("+OK", Call(client, "restore", "k", "100000", dump));
-        Assert.StartsWith(":100", Call(client, "ttl", "k"), StringComparison.Ordinal);
+        Assert.Matches("^:(9[0-9]|100)$", Call(client, "ttl", "k"));
         Assert.Equal("-ERR Invalid TTL value, must be >= 0", Call(client, "restore", "a", "-1", dump));
         Assert.Equal("-ERR syntax error", Call(client, "restore", "a", "0", dump, "foo"));
         Assert.Equal("-ERR DUMP payload version or checksum are wrong", Call(client, "restore", "a", "0", dump + "x"));

@@ -194,13 +194,17 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
         return JsonSerializer.Deserialize<T>(text, JsonSerializerOptions.Web)!;
     }
 
-    /// <summary>The timeout is short in order to skip a paused node. A busy machine can exceed it for all nodes.
-    /// </summary>
+    /// <summary>The timeout is short in order to skip a paused node. A busy machine can exceed it for all nodes, and
+    /// a node whose first loop stalls answers 503.</summary>
     private async Task<HttpResponseMessage> ReadAsync(string path, int retries = 3)
     {
         try
         {
-            return await FirstAsync(endpoint => _http.GetAsync(Url(endpoint, path)));
+            var answer = await FirstAsync(endpoint => _http.GetAsync(Url(endpoint, path)));
+            if (answer.StatusCode != System.Net.HttpStatusCode.ServiceUnavailable || retries == 0)
+                return answer;
+            answer.Dispose();
+            return await ReadAsync(path, retries - 1);
         }
         catch (IOException failure) when (failure.InnerException is TaskCanceledException && retries > 0)
         {
