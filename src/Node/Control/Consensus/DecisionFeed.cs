@@ -52,9 +52,11 @@ internal sealed class DecisionFeed(
                     position = decided.Position;
                 }
                 await ReportAsync(output, position, token);
-                // Closing the stream discards what is in transit, so a node without a leader pauses after every batch.
-                if (news.Sum(decided => decided.Command.Length) <= BatchBytes || leader() == 0)
+                if (news.Sum(decided => decided.Command.Length) <= BatchBytes)
                     await ReportUntilAsync(next, output, position, token);
+                // Closing the stream discards what is in transit, so a node without a leader pauses after every batch.
+                else if (leader() == 0)
+                    await Polling.NextAsync(s_pause, token);
             }
         }
         catch (Exception ended) when (ended is IOException or OperationCanceledException or ConnectionAbortedException)
@@ -66,7 +68,7 @@ internal sealed class DecisionFeed(
     }
 
     /// <summary>Repeats that there is nothing new. Each node without a vote has such a stream, so this must not involve
-    /// the first loop.</summary>
+    /// the first loop. A stale <see cref="ReplicaGroup.IsBroken"/> only delays the caller's own check.</summary>
     private async Task ReportUntilAsync(Task next, Stream output, ulong position, CancellationToken token)
     {
         while (await Task.WhenAny(next, Polling.NextAsync(s_pause, token)) != next && leader() != 0 && !group.IsBroken)
