@@ -18,6 +18,9 @@ public sealed class LevelKeeper(ReplicaHost host, MetaGroup meta, QuestionExchan
     private long _nextWriteMicros;
     private int _asked;
 
+    /// <summary>Clients and shards learn of a finalization at the tick after the metadata has applied it.</summary>
+    private int _effectiveLevel;
+
     public void Serve()
     {
         questions.Serve(NodeQuestions.Describe, _ => Describe());
@@ -32,6 +35,7 @@ public sealed class LevelKeeper(ReplicaHost host, MetaGroup meta, QuestionExchan
 
     public void Tick(long nowMicros)
     {
+        _effectiveLevel = meta.State.FinalizedLevel;
         // The nodes of a new cluster, and those that join later, have not taken part in a finalization.
         if (directory.Level < meta.State.FinalizedLevel && nowMicros >= _nextWriteMicros)
         {
@@ -46,9 +50,8 @@ public sealed class LevelKeeper(ReplicaHost host, MetaGroup meta, QuestionExchan
             AskNextNode();
     }
 
-    private NodeDescription Describe() => new(
-        NodeRelease.Own with { DirectoryLevel = directory.Level, FinalizedLevel = meta.State.FinalizedLevel },
-        self.Zone);
+    private NodeDescription Describe() =>
+        new(NodeRelease.Own with { DirectoryLevel = directory.Level, FinalizedLevel = _effectiveLevel }, self.Zone);
 
     private void AskNextNode()
     {

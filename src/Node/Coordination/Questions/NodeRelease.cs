@@ -16,6 +16,6 @@ public sealed record NodeRelease(string Version, int SupportedLevel)
     /// <summary>The finalized level that the node has recorded in its data directory.</summary>
     public int DirectoryLevel { get; init; }
 
-    /// <summary>The finalized level in the metadata that the node has applied.</summary>
+    /// <summary>The finalized level whose features the node's clients can use.</summary>
     public int FinalizedLevel { get; init; }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
@@ -12,8 +13,8 @@ namespace ShardStore.Node.Interfaces.Admin.Endpoints;
 /// metadata enables it, so no directory that an older release would open ever holds a newer format.</summary>
 internal sealed class UpgradeEndpoints(AdminContext context)
 {
-    private const int RolloutPollsMax = 100;
     private const int AsksMax = 25;
+    private static readonly TimeSpan s_rolloutMax = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan s_rolloutPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_reconnectPause = TimeSpan.FromMilliseconds(100);
 
@@ -47,10 +48,10 @@ internal sealed class UpgradeEndpoints(AdminContext context)
         if (!result.Ok)
             throw AdminProblem.Later($"The finalization was not confirmed: {result.Error}. {advice}");
         // A client that is started next may use a new feature through any node.
-        for (var poll = 0; poll < RolloutPollsMax; poll++)
+        for (var waited = Stopwatch.StartNew(); waited.Elapsed < s_rolloutMax;)
         {
             var releases = await ReleasesAsync(reading, cancellation);
-            if (releases.All(each => each.Release is not { FinalizedLevel: < CommandLevel.Current }))
+            if (releases.All(each => each.Release is { FinalizedLevel: >= CommandLevel.Current }))
                 return;
             await Task.Delay(s_rolloutPause, cancellation);
         }
