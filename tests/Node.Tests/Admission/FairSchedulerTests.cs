@@ -27,6 +27,15 @@ public sealed class FairSchedulerTests
     }
 
     [Fact]
+    public void A_tenant_that_uses_less_than_its_share_never_waits_for_the_pipelines_of_another()
+    {
+        _cluster.Add(30, 1000, s_other);
+        var calm = _cluster.Add(2, depth: 8, s_one);
+        Settle();
+        Assert.All(calm, client => Assert.Equal(0, client.Waits));
+    }
+
+    [Fact]
     public void Connections_get_equal_units_whatever_their_depth_and_the_size_of_their_commands()
     {
         ModelClient[] all = [.. _cluster.Add(4, 1000), .. _cluster.Add(4, 200), .. _cluster.Add(2, 1000, units: 400)];

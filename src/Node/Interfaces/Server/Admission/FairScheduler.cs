@@ -88,10 +88,14 @@ internal sealed class FairScheduler(AdmissionWindow window)
         var isSaturated = HasTenants && !window.IsBulkOnly
             ? window.Lateness > 1 || NowMicros < _busyUntilMicros
             : window.Lateness > LightLatenessMax;
-        // What a flow uses while there is enough for all is not held against it later.
+        // What a flow uses while there is enough for all, or for all of its tenant, is not held against it later.
         if (isUncontended && !isSaturated)
             CatchUp(flow, allowance);
-        else if (IsAhead(flow, allowance))
+        else if (IsAhead(lane, allowance))
+            return false;
+        else if (lane.Waiting.Count == 0 && !isUncontended)
+            lane.VirtualTime = Math.Max(lane.VirtualTime, flow.Tag);
+        else if (flow.Tag - lane.VirtualTime > LeadUnits)
             return false;
         var usesWindow = isUncontended && hasTime && HasRoom();
         if (!usesWindow && (flow.InFlight >= LightUnits || flow.GrantedRoundMicros == roundStartMicros))
@@ -194,9 +198,8 @@ internal sealed class FairScheduler(AdmissionWindow window)
     private bool IsStalled(Flow flow) =>
         flow.InFlight >= LeadUnits && IsShared && NowMicros - flow.ProgressMicros > window.OverdueMicros;
 
-    private bool IsAhead(Flow flow, Allowance allowance) => flow.Tag - flow.Lane.VirtualTime > LeadUnits
-        || (HasTenants && !allowance.IsReserved
-            && (flow.Lane.Tag - _virtualTime) * flow.Lane.Budget.Weight > 2 * TurnUnits);
+    private bool IsAhead(Lane lane, Allowance allowance) =>
+        HasTenants && !allowance.IsReserved && (lane.Tag - _virtualTime) * lane.Budget.Weight > 2 * TurnUnits;
 
     private void CatchUp(Flow flow, Allowance allowance)
     {
