@@ -136,6 +136,9 @@ internal sealed class TenantSession(IReadOnlyList<string> chosen, TextWriter out
         var alone = (await new PacedLoad(calm, rate, s_measured).RunAsync()).P99Ms;
         var (beside, bulkRate) = await BesideAsync(
             new BulkLoad(greedy, connections: 30, Depth, isWrite: true), new PacedLoad(calm, rate, s_measured * 1.5));
+        // A node that is still compiling, or that has a backlog, would make the baseline easy to meet.
+        await Waiting.LastAsync(s_settling);
+        alone = Math.Min(alone, (await new PacedLoad(calm, rate, s_measured).RunAsync()).P99Ms);
         var elections = await _cluster.TermsAsync() - terms;
         Report(
             beside.Throughput >= 0.99 && beside.P99Ms <= 3 * alone && elections == 0,
