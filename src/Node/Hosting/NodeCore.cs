@@ -81,7 +81,7 @@ public sealed class NodeCore
         if (founding.Controller is { } controller)
             (Balancing, Scaling) = controller.NewJobs(Metadata);
         Backup = new ContinuousBackup(Hosts, Metadata, founding.Backup, founding.Self.DiskId);
-        Recovery = new MajorityRecovery(Hosts, Metadata, founding.Recovery);
+        Recovery = new MajorityRecovery(Hosts, Metadata, founding.Recovery, Transactions.OpenCommits);
         // Ahead of what is on each loop, which acts on the record that is published here.
         first.Ticked += Tick;
         foreach (var loop in Loops)
@@ -138,7 +138,7 @@ public sealed class NodeCore
         var redirector = new Redirector(host, Routing, Router, moved.Forward);
         var requests = new RequestDispatcher(host, redirector, host.Reads.Holds);
         host.Requests = requests;
-        var recovery = new IntentRecovery(Gateway.ForwarderOf(host.Options.Loop));
+        var recovery = new IntentRecovery(Gateway.ForwarderOf(host.Options.Loop), Transactions.OpenCommits);
         host.Ticked += now => recovery.Tick(now, host.InspectedGroups);
         var log = host == Hosts.First ? new LogRepair(Hosts) : null;
         return new LoopCore(new MetaLink(host, _records, Questions), Routing, founding, tally, log)

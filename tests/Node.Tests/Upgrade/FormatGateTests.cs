@@ -84,6 +84,7 @@ public sealed class FormatGateTests
         ["tag ControlKind 28"] = Features.DisasterRecovery,
         ["tag ControlKind 29"] = Features.DisasterRecovery,
         ["tag ControlKind 31"] = Features.RecoveryAccounting,
+        ["tag ControlKind 32"] = Features.RecoveryAccounting,
         ["tag ControlKind 30"] = Features.LeadersNearClients,
         ["tag ControlKind 40"] = Features.GracefulRemoval,
         ["tag ControlKind 41"] = Features.Tenants,

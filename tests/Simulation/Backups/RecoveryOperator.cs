@@ -29,6 +29,8 @@ internal sealed class RecoveryOperator(SimulatedCluster cluster, SimulatedNode[]
 
     private delegate void Request<T>(MajorityRecovery recovery, Action<T> done, Action<Exception> failed);
 
+    public bool HasFailures { get; init; } = true;
+
     /// <summary>The order stays until a start has carried it out completely.</summary>
     public static void RestartWith(SimulatedNode node, RecoveryOrder order)
     {
@@ -103,7 +105,7 @@ internal sealed class RecoveryOperator(SimulatedCluster cluster, SimulatedNode[]
     {
         var (process, result, failure) = (node.Core, default(T), default(Exception));
         node.OnLoop(core => request(core.Recovery, value => result = value, thrown => failure = thrown));
-        if (_world.Chance(FailureChance) && !Await(_world.Between(100, 100_000)))
+        if (HasFailures && _world.Chance(FailureChance) && !Await(_world.Between(100, 100_000)))
         {
             _world.Counters.Count($"recovery: node failed in {stage}");
             node.Crash(_world.Chance(0.5), $"the recovery is in {stage}");

@@ -15,11 +15,14 @@ public sealed class CalmCluster
     private const long WaitMicrosMax = 20_000_000;
     private readonly Convergence _convergence;
 
-    public CalmCluster(int replicas = 3, int? loops = null, bool hasLeases = true, string? zones = null)
+    public CalmCluster(
+        int replicas = 3, int? loops = null, bool hasLeases = true, string? zones = null,
+        Action<SimulatedCluster>? equip = null)
     {
         var shape = ClusterShape.Draw(World.Random) with { Nodes = 4, Shards = 2, Replicas = replicas, Loops = loops };
         Cluster = new SimulatedCluster(World, shape with { HasLeases = hasLeases, Zones = zones });
         _convergence = new Convergence(Cluster);
+        equip?.Invoke(Cluster);
         foreach (var node in Cluster.Nodes)
             node.Start();
         WaitUntil(() => IsAtRest && Leader is not null && Cluster.Nodes.All(node => node.IsServing));
@@ -36,6 +39,21 @@ public sealed class CalmCluster
         .FirstOrDefault(group => group is { IsReadyLeader: true });
 
     public SimulatedNode NodeOf(ReplicaGroup group) => Cluster.Node(ReplicaHost.NodeOf(group.Raft.Self));
+
+    public void MoveLeader(ulong shard, SimulatedNode to) => WaitUntil(() =>
+    {
+        var leader = Cluster.Nodes.Select(node => node.Group(shard)).FirstOrDefault(
+            group => group is { IsReadyLeader: true, Raft.IsTransferring: false });
+        if (leader is not null && NodeOf(leader) != to)
+        {
+            NodeOf(leader).OnLoopOf(shard, host =>
+            {
+                leader.Raft.TransferLeadership(to.Group(shard)!.Raft.Self, host.NowMicros);
+                host.MarkDirty(leader);
+            });
+        }
+        return to.Group(shard)!.IsReadyLeader;
+    });
 
     public void Run(long micros) => World.Events.RunUntil(World.NowMicros + micros);
 

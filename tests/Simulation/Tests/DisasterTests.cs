@@ -1,5 +1,7 @@
+using ShardStore.Engine;
 using ShardStore.Simulation.Backups;
 using ShardStore.Simulation.Checks;
+using ShardStore.Simulation.Clients;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
 using ShardStore.Tests;
@@ -29,6 +31,34 @@ public sealed class DisasterTests
         var totals = new RunCounters();
         RunSeeds(10, totals, world => RunBackup(new(world, ClusterShape.Draw(world.Random)), withReshards: true));
         Assert.InRange(totals["continuous backup: shards rebuilt from their parents"], 1, long.MaxValue);
+    }
+
+    /// <summary>The key b is in shard 1 on nodes 1 to 3, which the larger value makes the home. The key a is in shard 2
+    /// on nodes 2 to 4. Only the lost nodes have the decision, but the coordinator has heard of it.</summary>
+    [Fact]
+    public void A_plan_names_a_transaction_whose_commit_is_still_on_its_way_to_a_shard()
+    {
+        var calm = new CalmCluster(equip: cluster => _ = new ArchivePlan(cluster));
+        var (cluster, deaf, leader) = (calm.Cluster, calm.Cluster.Network.Deaf, calm.Cluster.Node(2));
+        calm.WaitUntil(() => cluster.Nodes.All(node => node.Core!.Routing.Map.Level == CommandLevel.Current));
+        calm.MoveLeader(shard: 1, leader);
+        calm.MoveLeader(shard: 2, leader);
+        deaf.Add((3, 1));
+        new ClientConnection(cluster.Node(4), isStandalone: true).Send(["MSET", "a", "1", "b", "larger"], _ => { });
+        calm.World.Events.RunUntil(
+            calm.World.NowMicros + 1_000_000,
+            () => leader.Group(1)!.Shard!.Commands.Intents.All is [{ IsDecision: true }]);
+        deaf.UnionWith([(3, 2), (4, 2)]);
+        calm.Run(50_000);
+        SimulatedNode[] lost = [cluster.Node(1), leader];
+        Array.ForEach(lost, node => node.Retire("lost for good"));
+        calm.Run(1_000_000);
+        calm.World.Events.After(8_000_000, deaf.Clear);
+
+        var forecast = new RecoveryOperator(cluster, lost) { HasFailures = false }.Recover();
+
+        var found = Assert.Single(forecast.Incomplete);
+        Assert.Equal((2, 1), (Assert.Single(found.Applied).Shard, Assert.Single(found.Missing).Shard));
     }
 
     private static void RunSeeds(int seeds, RunCounters totals, Action<SimulatedWorld> scene)

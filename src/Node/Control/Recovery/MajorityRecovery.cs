@@ -2,6 +2,7 @@ using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Questions;
+using ShardStore.Node.Coordination.Transactions;
 using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Control.Recovery;
@@ -18,6 +19,9 @@ public sealed class MajorityRecovery
 {
     private const string Restarting = "the node is restarting to recover its replicas";
 
+    /// <summary>Longer than a step of a transaction waits for a shard without a leader.</summary>
+    private const int CommitWaitSeconds = 30;
+
     private static readonly Question<bool, SurvivorReport> s_report =
         Formats.Json<bool, SurvivorReport>(ControlKind.ReportSurvivor, () => RecoveryJson.Default, isLarge: true);
 
@@ -27,13 +31,18 @@ public sealed class MajorityRecovery
     private static readonly Question<TraceQuery, TraceReport> s_traces =
         Formats.Json<TraceQuery, TraceReport>(ControlKind.TraceTransactions, () => RecoveryJson.Default, isLarge: true);
 
+    /// <summary>Returns whether the node's <see cref="OpenCommits"/> have ended in time.</summary>
+    private static readonly Question<bool, bool> s_awaitCommits =
+        Formats.Json<bool, bool>(ControlKind.AwaitCommits, () => RecoveryJson.Default, isLarge: false);
+
     private readonly MetadataAccess _access;
     private readonly RecoverySeams _seams;
     private bool _isRestarting;
 
-    internal MajorityRecovery(ReplicaHosts hosts, MetadataAccess access, RecoverySeams seams)
+    internal MajorityRecovery(ReplicaHosts hosts, MetadataAccess access, RecoverySeams seams, OpenCommits commits)
     {
         (_access, _seams) = (access, seams);
+        Questions.Serve(s_awaitCommits, (_, done) => AwaitCommits(commits, haveEnded => done(haveEnded)));
         Questions.Serve(
             s_traces, (query, done) => TraceSurvey.Report(hosts, query, access.Meta.State.FoundingShards, done));
         Questions.Serve(s_order, Accept);
@@ -98,13 +107,19 @@ public sealed class MajorityRecovery
         // A split that the metadata has lost began after its last surviving change.
         var sinceMs = plan.Shards.Select(shard => shard.LastMs).Append(plan.Metadata?.LastMs ?? long.MaxValue).Min();
         var shards = plan.Continuing.ToLookup(replica => replica.State.Node, replica => replica.State.Shard);
-        Questions.GatherEach(
-            shards.Select(node => (node.Key, new TraceQuery([.. node], sinceMs))), s_traces,
-            answers => Background.Compute(() => Compare([.. answers.Select(each => each.Answer.Value)]), done, failed));
+        var survivors = plan.Layout.Nodes.Except(plan.Lost).Select(node => node.Number);
+        Questions.Gather(
+            survivors, s_awaitCommits, true, answers => Trace(answers.All(each => each.Answer.Value)),
+            CommitWaitSeconds + QuestionExchange.DefaultTimeoutSeconds);
 
-        (IncompleteTransaction[], bool) Compare(TraceReport?[] reports) => (
+        void Trace(bool haveEnded) => Questions.GatherEach(
+            shards.Select(node => (node.Key, new TraceQuery([.. node], sinceMs))), s_traces,
+            answers => Background.Compute(
+                () => Compare([.. answers.Select(each => each.Answer.Value)], haveEnded), done, failed));
+
+        (IncompleteTransaction[], bool) Compare(TraceReport?[] reports, bool haveEnded) => (
             IncompleteTransaction.Find(reports.SelectMany(report => report?.Traces ?? []), plan.LossAfterMs),
-            reports.Any(report => report is not { IsPartial: false }));
+            !haveEnded || reports.Any(report => report is not { IsPartial: false }));
     }
 
     /// <summary>Starts the next step of a plan. The caller then plans again, until no work remains.</summary>
@@ -149,6 +164,22 @@ public sealed class MajorityRecovery
         var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         _access.Host.Post(() => start(result.SetResult, result.SetException));
         return result.Task.WaitAsync(stop);
+    }
+
+    /// <summary>A step that is still being repeated would arrive after the recovery, and could then complete a
+    /// transaction in some of its shards only, although the logs show none of it as committed.</summary>
+    private void AwaitCommits(OpenCommits commits, Action<bool> done)
+    {
+        var (haveEnded, deadline) = (commits.Watch(), _access.Host.NowMicros + (CommitWaitSeconds * 1_000_000L));
+        _access.Host.Ticked += Poll;
+
+        void Poll(long nowMicros)
+        {
+            if (!haveEnded() && nowMicros < deadline)
+                return;
+            _access.Host.Ticked -= Poll;
+            done(haveEnded());
+        }
     }
 
     private void Accept(RecoveryOrder order, Action<Answer<bool>> done)

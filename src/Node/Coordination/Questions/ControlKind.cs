@@ -34,6 +34,7 @@ public enum ControlKind : byte
     ForceRecovery = 29,
     EntryRates = 30,
     TraceTransactions = 31,
+    AwaitCommits = 32,
     ReleaseClients = 40,
     ReportTenants = 41,
     HasLightClients = 45,

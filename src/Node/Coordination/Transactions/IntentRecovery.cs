@@ -7,7 +7,7 @@ namespace ShardStore.Node.Coordination.Transactions;
 /// <summary>Ends the transactions whose coordinator has failed. The leader of a shard with an old intent asks the home
 /// shard to abort it, and learns from the answer whether it was already committed. Doing so too early only makes the
 /// coordinator retry. Owned by a loop.</summary>
-internal sealed class IntentRecovery(Forwarder forwarder)
+internal sealed class IntentRecovery(Forwarder forwarder, OpenCommits openCommits)
 {
     private readonly Dictionary<(ReplicaGroup Group, long Id), Watch> _watches = [];
 
@@ -52,9 +52,17 @@ internal sealed class IntentRecovery(Forwarder forwarder)
             StepRound.Finish(forwarder, intent, timeMs, _ => End());
             return;
         }
-        StepRound.Send(forwarder, StepKind.Abort, (intent.Id, timeMs), [intent.Home], home => StepRound.Send(
-            forwarder, home.AreAllYes ? StepKind.Commit : StepKind.Abort, (intent.Id, home.TimeMs),
-            home.Failed is null && shard != intent.Home ? [shard] : [], _ => End()));
+        StepRound.Send(forwarder, StepKind.Abort, (intent.Id, timeMs), [intent.Home], home =>
+        {
+            var open = home.AreAllYes ? openCommits.Begin() : 0;
+            StepRound.Send(
+                forwarder, home.AreAllYes ? StepKind.Commit : StepKind.Abort, (intent.Id, home.TimeMs),
+                home.Failed is null && shard != intent.Home ? [shard] : [], _ =>
+                {
+                    openCommits.End(open);
+                    End();
+                });
+        });
 
         void End() => watch.TriedMicros = forwarder.Loop.NowMicros;
     }

@@ -54,6 +54,7 @@ internal sealed class TransactionBatch(
     private Participant? _lockHome;
     private Claim _claim;
     private long _id;
+    private long _openCommit;
     private long _chargedBytes;
     private long _fetchedBytes;
     private long _roundMicros;
@@ -247,6 +248,7 @@ internal sealed class TransactionBatch(
         _claim = _claim with { Owner = _owner, HoldMs = holdMs, MayGrow = run.MayGrow };
         var intent = new Intent(
             _id, home.ShardId, home.Epoch, [.. used.Where(each => each != home).Select(static each => each.ShardId)]);
+        _openCommit = coordinator.OpenCommits.Begin();
         PrepareParts(used, intent, partBytes);
     }
 
@@ -297,6 +299,7 @@ internal sealed class TransactionBatch(
 
     private void Abort()
     {
+        coordinator.OpenCommits.End(_openCommit);
         if (_prepared.Count > 0)
             StepRound.Send(coordinator.Forwarder, StepKind.Abort, (_id, _claim.TimeMs), [.. _prepared]);
         _prepared.Clear();

@@ -36,6 +36,8 @@ internal sealed class TransactionCoordinator
 
     public KeyEvents Events { get; }
 
+    public OpenCommits OpenCommits { get; } = new();
+
     public JointUseMeter JointUses { get; } = new();
 
     public long CompletedCount { get; set; }
