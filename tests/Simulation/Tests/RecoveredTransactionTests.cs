@@ -5,6 +5,7 @@ using ShardStore.Node.Control.Recovery;
 using ShardStore.Node.Coordination.Transactions;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Simulation.Clients;
+using ShardStore.Storage.Log;
 using Xunit;
 
 namespace ShardStore.Simulation.Tests;
@@ -53,8 +54,7 @@ public sealed class RecoveredTransactionTests
         var sinceMs = LeaderOf(1).Machine.ClockMs + 1;
         Write();
 
-        var reports = Enumerable.Range(1, 2)
-            .Select(shard => TraceSurvey.Read(_calm.NodeOf(LeaderOf(shard)).Log!, [(shard, [])], sinceMs)).ToArray();
+        TraceReport[] reports = [Survey(1, sinceMs), Survey(2, sinceMs)];
 
         Assert.Equal(["1:b", "2:a"], reports.Select(report => Describe(report.Traces)));
         Assert.DoesNotContain(reports, report => report.IsPartial);
@@ -75,8 +75,23 @@ public sealed class RecoveredTransactionTests
     public void The_log_of_a_shard_from_a_split_does_not_reach_back_to_its_parent(int bootstrapShards, bool isPartial)
     {
         Write();
-        var report = TraceSurvey.Read(_calm.NodeOf(LeaderOf(2)).Log!, [(2, [])], sinceMs: 1, bootstrapShards);
-        Assert.Equal(isPartial, report.IsPartial);
+        Assert.Equal(isPartial, Survey(2, sinceMs: 1, bootstrapShards).IsPartial);
+    }
+
+    [Theory]
+    [InlineData(-1, true)]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public void A_log_without_entries_is_complete_only_if_its_last_write_preceded_the_loss(int afterMs, bool isPartial)
+    {
+        Write();
+        var (leader, batch) = (LeaderOf(2), new LogBatch());
+        batch.SetBase(leader.Id, leader.Raft.LastIndex.Value, leader.Raft.Term.Value);
+        _calm.NodeOf(leader).Log!.Commit(batch);
+
+        var report = Survey(2, leader.Machine.ClockMs + afterMs);
+
+        Assert.Equal((0, isPartial), (report.Traces.Length, report.IsPartial));
     }
 
     [Fact]
@@ -105,6 +120,9 @@ public sealed class RecoveredTransactionTests
 
     private ReplicaGroup LeaderOf(int shard) =>
         _calm.Cluster.Nodes.Select(node => node.Group((ulong)shard)).First(group => group is not null)!;
+
+    private TraceReport Survey(int shard, long sinceMs, int bootstrapShards = int.MaxValue) => TraceSurvey.Read(
+        _calm.NodeOf(LeaderOf(shard)).Log!, [(shard, [], LeaderOf(shard).Machine.ClockMs)], sinceMs, bootstrapShards);
 
     /// <summary>Returns a time before the transaction.</summary>
     private long Write()

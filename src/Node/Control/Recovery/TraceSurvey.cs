@@ -33,25 +33,27 @@ internal static class TraceSurvey
         var wanted = query.Shards.ToHashSet();
         hosts.Collect(
             host => host.Groups.Where(group => group.Shard is { } shard && wanted.Contains(shard.ShardId))
-                .Select(group => ((int)group.Id, group.Shard!.Commands.Intents.All)),
+                .Select(group => ((int)group.Id, group.Shard!.Commands.Intents.All, group.Machine.ClockMs)),
             replicas => hosts.First.Background.Compute<Answer<TraceReport>>(
                 () => Read(hosts.First.Log, replicas, query.SinceMs, bootstrapShards), done,
                 failure => done(new Refusal(failure.Message))));
     }
 
+    /// <param name="replicas">Each with the time of the last entry that it has applied.</param>
     /// <param name="bootstrapShards">Shards with higher ids have inherited writes that were never in their logs.
     /// </param>
     public static TraceReport Read(
-        AppendLog log, IEnumerable<(int Shard, Intent[] Intents)> replicas, long sinceMs,
+        AppendLog log, IEnumerable<(int Shard, Intent[] Intents, long ClockMs)> replicas, long sinceMs,
         int bootstrapShards = int.MaxValue)
     {
         var (traces, isPartial, readBytes, reportBytes) = (new List<TransactionTrace>(), false, 0L, 0L);
-        foreach (var (shard, intents) in replicas)
+        foreach (var (shard, intents, clockMs) in replicas)
         {
             var tracer = new TransactionTracer(shard);
             var index = FindStart(log, (ulong)shard, sinceMs - PrepareLeadMs);
-            var startMs = TimeAfter(log, (ulong)shard, index);
-            isPartial |= shard > bootstrapShards ? !(startMs <= sinceMs) : index > 0 && startMs > sinceMs;
+            // The checkpoint of an idle shard may have replaced all its entries.
+            var startMs = TimeAfter(log, (ulong)shard, index) ?? clockMs;
+            isPartial |= (index > 0 || shard > bootstrapShards) && startMs >= sinceMs;
             foreach (var payload in RaftLogAdapter.Payloads(log, (ulong)shard, index))
             {
                 if ((readBytes += payload.Length) > ReadBytesMax)
