@@ -42,6 +42,10 @@ public sealed record ClusterDesign
     /// <summary>Nodes of each shard's replicas, the leader first.</summary>
     public required int[][] Placement { get; init; }
 
+    /// <summary>If it is not empty, the cluster starts with these shards instead, which divide the slots of
+    /// <see cref="Shards"/> evenly.</summary>
+    public int[][] InitialPlacement { get; init; } = [];
+
     /// <summary>The replicas that each shard should have; with 0, those that it has at first.</summary>
     public int ReplicaCount { get; init; }
 

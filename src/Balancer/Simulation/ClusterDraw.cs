@@ -86,6 +86,7 @@ public static class ClusterDraw
             Shards = shards,
             SlotsPerShard = Math.Max(1, Slots / shards.Length),
             Placement = Deal(demand.Shards, rules, seed),
+            InitialPlacement = Deal(rules.InitialShards, rules, seed),
         };
     }
 

@@ -20,6 +20,9 @@ public sealed record ClusterRules
     /// could help, and every strategy would be over it at all nodes at once.</summary>
     public double PeakLoad { get; init; } = 0.72;
 
+    /// <summary>The shards that the cluster starts with. With 0, it has one for each series of the demand.</summary>
+    public int InitialShards { get; init; }
+
     /// <summary>Median size of a shard. Unit: bytes.</summary>
     public double ShardBytes { get; init; } = 2e9;
 

@@ -135,14 +135,14 @@ internal sealed class SimulatedPlacement
         return true;
     }
 
-    /// <summary>Adds a shard with the next index, on the same nodes as another and with the same leader.</summary>
-    public void AddLike(int shard, ShardTraits traits)
+    /// <summary>Adds a shard with the next index.</summary>
+    public void Add(ShardTraits traits, IEnumerable<int> nodes, int leader)
     {
         _traits.Add(traits);
-        _replicas.Add(_replicas[shard]);
-        _leader.Add(_leader[shard]);
+        _replicas.Add([.. nodes.Select(Replica)]);
+        _leader.Add(leader);
         _deliberate.Add([]);
-        CountHeld(shard, 1);
+        CountHeld(Shards - 1, 1);
     }
 
     public void Retire(int shard)

@@ -2,54 +2,82 @@ using System.Collections.Immutable;
 
 namespace ShardStore.Balancer.Simulation;
 
-/// <summary>Carries out the splits and merges of one lane, one at a time, and divides the demand of the original shards
-/// among their pieces. New shards get the next ids, and retired shards keep their index without any load.</summary>
-internal sealed class SimulatedResharding(ClusterDesign design, SimulatedPlacement placement, BalancingPolicy policy)
+/// <summary>Carries out the splits and merges of one lane, one at a time, and divides the series of the demand among
+/// the shards. New shards get the next ids, and retired shards keep their index without any load.</summary>
+internal sealed class SimulatedResharding
 {
     private const double DayMs = 86_400_000;
 
-    private readonly List<SimulatedSlots> _slots =
-        [.. Enumerable.Range(0, design.Shards.Length).Select(root => SimulatedSlots.Draw(design, root))];
+    /// <summary>The loads of slots that the planner knows are a mean over about this time.</summary>
+    private const double SlotMemorySeconds = 6 * 3600;
 
-    private readonly double[] _peakOps = new double[design.Shards.Length];
+    private readonly ClusterDesign _design;
+    private readonly SimulatedPlacement _placement;
+    private readonly BalancingPolicy _policy;
+    private readonly SimulatedSlots[] _series;
+    private readonly List<SimulatedShard> _shards;
+    private readonly double[] _peakOps;
+    private readonly double[] _recentOps;
+    private double[] _ops;
     private Running? _running;
     private (int Splits, int Merges, int ShardsAdded, double BytesCopied) _done;
+
+    public SimulatedResharding(ClusterDesign design, SimulatedPlacement placement, BalancingPolicy policy)
+    {
+        (_design, _placement, _policy) = (design, placement, policy);
+        _series = [.. design.Shards.Select((_, series) => SimulatedSlots.Draw(design, series))];
+        (_peakOps, _recentOps, _ops) = (new double[_series.Length], new double[_series.Length], []);
+        _shards = [.. _series.Select((_, series) => Bootstrap(series, _series.Length))];
+        if (design.InitialPlacement.Length > 0)
+            StartWith(design.InitialPlacement);
+    }
 
     /// <summary>The tick with the demand of every shard that the lane has had.</summary>
     public TickDemand Divide(TickDemand demand)
     {
-        for (var root = 0; root < _peakOps.Length; root++)
-            _peakOps[root] = Math.Max(_peakOps[root], demand.OpsBefore[root]);
+        var fade = Math.Exp(-demand.Seconds / SlotMemorySeconds);
+        for (var series = 0; series < _series.Length; series++)
+        {
+            _peakOps[series] = Math.Max(_peakOps[series], demand.OpsBefore[series]);
+            _recentOps[series] = (fade * _recentOps[series]) + demand.OpsBefore[series];
+        }
+        _ops = demand.Ops;
         return demand with
         {
-            Ops = Divide(demand.Ops),
-            OpsBefore = Divide(demand.OpsBefore),
+            Ops = [.. _shards.Select(shard => shard.Sum(demand.Ops))],
+            OpsBefore = [.. _shards.Select(shard => shard.Sum(demand.OpsBefore))],
         };
     }
 
-    /// <summary>A piece inherits the forecast of its root by its share.</summary>
     public ImmutableArray<QuantileForecast>? Divide(ImmutableArray<QuantileForecast>? forecasts) =>
-        forecasts is not { } roots ? null : roots.AddRange(_slots.Skip(roots.Length)
-            .Select(slots => ShardPieces.Scale(roots[slots.Root], slots.Share)));
+        forecasts?.AddRange(_shards.Skip(_series.Length).Select(shard => shard.Forecast(forecasts.Value)));
 
-    /// <summary>The original shard that a shard is a piece of, and its share of that shard's data.</summary>
+    /// <summary>Gives each shard with several series the costs of their mix in the last divided tick.</summary>
+    public void MixCosts()
+    {
+        foreach (var (index, shard) in _shards.Index().Where(each => each.Item.Parts.Length > 1))
+            _placement.Change(index, shard.Traits(_design, _ops));
+    }
+
+    /// <summary>The series of a shard that has only one, and the shard's share of that series' data.</summary>
     public (int Root, double BytesShare) OriginOf(int shard) =>
-        (_slots[shard].Root, (double)_slots[shard].Layout.Slots / design.SlotsPerShard);
+        (_shards[shard].Parts.Single().Series, (double)_shards[shard].Layout.Slots / _design.SlotsPerShard);
 
     /// <summary>Adds what the planner needs to know about slots.</summary>
     public ClusterSnapshot Describe(ClusterSnapshot snapshot, long nowMs) => snapshot with
     {
         Resharding = _running?.Proposal.Shards ?? [],
-        Shards = ImmutableArray.CreateRange(snapshot.Shards, shard =>
+        Shards = ImmutableArray.CreateRange(snapshot.Shards, load =>
         {
-            var slots = _slots[shard.Id.Value - 1];
-            return shard with
+            var shard = _shards[load.Id.Value - 1];
+            return load with
             {
-                Layout = slots.Layout with
+                Layout = shard.Layout with
                 {
-                    AgeSeasons = (nowMs - slots.BornMs) / DayMs,
-                    AgeSeconds = (nowMs - slots.BornMs) / 1000.0,
-                    PeakOpsPerSecond = slots.Share * _peakOps[slots.Root],
+                    SlotLoads = shard.SlotLoads(_recentOps),
+                    AgeSeasons = (nowMs - shard.BornMs) / DayMs,
+                    AgeSeconds = (nowMs - shard.BornMs) / 1000.0,
+                    PeakOpsPerSecond = shard.Sum(_peakOps),
                 },
             };
         }),
@@ -58,11 +86,11 @@ internal sealed class SimulatedResharding(ClusterDesign design, SimulatedPlaceme
     public void Start(ReshardProposal proposal, long nowMs)
     {
         var (first, last) = (proposal.Shards[0].Value - 1, proposal.Shards[^1].Value - 1);
-        var replicas = placement.Replicas(first);
-        double bytes = proposal.Shards.Sum(id => placement.Traits(id.Value - 1).SizeBytes);
+        var replicas = _placement.Replicas(first);
+        double bytes = proposal.Shards.Sum(id => _placement.Traits(id.Value - 1).SizeBytes);
         // A merge first moves the second shard to the first one's nodes.
-        double moved = placement.Traits(last).SizeBytes * replicas.Except(placement.Replicas(last)).Count();
-        var copyMs = nowMs + (1000 * moved / Math.Min(policy.Limits.BytesPerSecondMax, design.LinkBytesPerSecond));
+        double moved = _placement.Traits(last).SizeBytes * replicas.Except(_placement.Replicas(last)).Count();
+        var copyMs = nowMs + (1000 * moved / Math.Min(_policy.Limits.BytesPerSecondMax, _design.LinkBytesPerSecond));
         _running = new Running(proposal, copyMs, copyMs + (1000 * ReshardCosts.CopySeconds(bytes)));
         _done.BytesCopied += moved + (bytes * replicas.Length);
     }
@@ -74,7 +102,7 @@ internal sealed class SimulatedResharding(ClusterDesign design, SimulatedPlaceme
             return;
         var busyMs = Math.Min(running.CopiedMs, fromMs + (1000 * seconds)) - Math.Max(running.CopyMs, fromMs);
         var busy = Math.Max(0, busyMs) / (1000 * seconds);
-        foreach (var replica in placement.Replicas(running.Proposal.Shards[0].Value - 1))
+        foreach (var replica in _placement.Replicas(running.Proposal.Shards[0].Value - 1))
             cores[replica.Node.Value - 1] += busy * ReshardCosts.BytesPerSecond * ReshardCosts.CpuSecondsPerByte;
     }
 
@@ -85,25 +113,24 @@ internal sealed class SimulatedResharding(ClusterDesign design, SimulatedPlaceme
         if (_running is not { } running)
             return;
         int[] old = [.. running.Proposal.Shards.Select(id => id.Value - 1)];
-        if (old.Any(shard => placement.Replicas(shard).Any(replica => !placement.IsUp(replica.Node.Value - 1))))
+        if (old.Any(shard => _placement.Replicas(shard).Any(replica => !_placement.IsUp(replica.Node.Value - 1))))
             _running = null;
         if (_running is null || nowMs < running.CopiedMs + (1000 * ReshardCosts.StagesSeconds))
             return;
         var isSplit = running.Proposal.Kind == ReshardKind.Split;
-        List<SimulatedSlots> born = isSplit
-            ? [.. _slots[old[0]].Cut(running.Proposal.Cuts, nowMs)]
-            : [_slots[old[0]].Join(_slots[old[1]], nowMs)];
-        foreach (var slots in born)
+        var (parent, last) = (_shards[old[0]].Layout, _shards[old[^1]].Layout.LastSlot);
+        int[] bounds = [parent.FirstSlot, .. running.Proposal.Cuts, last + 1];
+        int[] nodes = [.. _placement.Replicas(old[0]).Select(replica => replica.Node.Value - 1)];
+        foreach (var (first, end) in bounds.Zip(bounds.Skip(1)))
         {
-            var root = design.Shards[slots.Root];
-            _slots.Add(slots);
-            placement.AddLike(
-                old[0], root with { SizeBytes = root.SizeBytes * slots.Layout.Slots / design.SlotsPerShard });
+            var share = isSplit ? (double)(end - first) / parent.Slots : 0;
+            var layout = parent with { FirstSlot = first, LastSlot = end - 1, BytesShare = share };
+            Add(ShardOf(layout, nowMs), nodes, _placement.Leader(old[0]));
         }
-        Array.ForEach(old, placement.Retire);
+        Array.ForEach(old, _placement.Retire);
         _done.Splits += isSplit ? 1 : 0;
         _done.Merges += isSplit ? 0 : 1;
-        _done.ShardsAdded += born.Count - 1;
+        _done.ShardsAdded += running.Proposal.Cuts.Length;
         _running = null;
     }
 
@@ -115,7 +142,32 @@ internal sealed class SimulatedResharding(ClusterDesign design, SimulatedPlaceme
         BytesResharded = _done.BytesCopied,
     };
 
-    private double[] Divide(double[] ops) => [.. _slots.Select(slots => slots.Share * ops[slots.Root])];
+    private void StartWith(int[][] nodesByShard)
+    {
+        for (var series = 0; series < _series.Length; series++)
+            _placement.Retire(series);
+        foreach (var (index, nodes) in nodesByShard.Index())
+            Add(Bootstrap(index, nodesByShard.Length), nodes, nodes[0]);
+    }
+
+    private SimulatedShard Bootstrap(int index, int count)
+    {
+        var slots = (long)_series.Length * _design.SlotsPerShard;
+        var (first, end) = ((int)(index * slots / count), (int)((index + 1) * slots / count));
+        return ShardOf(new ShardLayout(first, end - 1) { Root = index + 1 }, bornMs: null);
+    }
+
+    private SimulatedShard ShardOf(ShardLayout layout, long? bornMs)
+    {
+        var used = _series[(layout.FirstSlot / _design.SlotsPerShard)..((layout.LastSlot / _design.SlotsPerShard) + 1)];
+        return new(layout, Array.ConvertAll(used, all => all.Within(layout.FirstSlot, layout.LastSlot + 1)), bornMs);
+    }
+
+    private void Add(SimulatedShard shard, int[] nodes, int leader)
+    {
+        _shards.Add(shard);
+        _placement.Add(shard.Traits(_design, _recentOps), nodes, leader);
+    }
 
     /// <param name="Proposal">What is being done.</param>
     /// <param name="CopyMs">When the replicas begin to copy their data.</param>

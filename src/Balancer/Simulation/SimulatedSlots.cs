@@ -1,12 +1,14 @@
 using System.Collections.Immutable;
+using System.Numerics.Tensors;
 
 namespace ShardStore.Balancer.Simulation;
 
-/// <summary>A range of slots within one of the shards that the cluster started with.</summary>
-/// <param name="Root">The index of that shard.</param>
-/// <param name="Layout">The range and the load of each slot, as a share of the root's load.</param>
-/// <param name="BornMs">When a split or merge created it. Null for the root itself.</param>
-internal sealed record SimulatedSlots(int Root, ShardLayout Layout, long? BornMs)
+/// <summary>A range of the slots that one series of the demand uses.</summary>
+/// <param name="Series">Its index, which is also that of its shard in the design.</param>
+/// <param name="FirstSlot">Where the range begins.</param>
+/// <param name="Loads">The load of each slot, as a share of the series.</param>
+/// <param name="Share">The sum of those.</param>
+internal sealed record SimulatedSlots(int Series, int FirstSlot, ImmutableArray<float> Loads, double Share)
 {
     /// <summary>The deviation of the logarithm of a slot's load.</summary>
     private const double SlotSpread = 1;
@@ -20,12 +22,9 @@ internal sealed record SimulatedSlots(int Root, ShardLayout Layout, long? BornMs
     /// <summary>Keeps these draws apart from the others that are made from the cluster's seed.</summary>
     private const ulong Salt = 0x510775;
 
-    /// <summary>Its share of the root's load.</summary>
-    public double Share { get; } = BornMs is null ? 1 : Layout.SlotLoads.Sum(load => (double)load);
-
-    public static SimulatedSlots Draw(ClusterDesign design, int root)
+    public static SimulatedSlots Draw(ClusterDesign design, int series)
     {
-        var (seed, count) = (SeededDraw.Mix(design.Seed ^ Salt, root), design.SlotsPerShard);
+        var (seed, count) = (SeededDraw.Mix(design.Seed ^ Salt, series), design.SlotsPerShard);
         var loads = new double[count];
         for (var slot = 0; slot < count; slot++)
             loads[slot] = Math.Exp(SlotSpread * SeededDraw.Normal(SeededDraw.Mix(seed, slot)));
@@ -35,32 +34,54 @@ internal sealed record SimulatedSlots(int Root, ShardLayout Layout, long? BornMs
             loads[(int)(Uniform(3) * count)] = loads.Sum() * share / (1 - share);
         }
         var sum = loads.Sum();
-        var layout = new ShardLayout(root * count, ((root + 1) * count) - 1)
-        {
-            Root = root + 1,
-            SlotLoads = [.. loads.Select(load => (float)(load / sum))],
-        };
-        return new SimulatedSlots(root, layout, BornMs: null);
+        return new SimulatedSlots(series, series * count, [.. loads.Select(load => (float)(load / sum))], Share: 1);
 
         double Uniform(int which) => SeededDraw.Uniform(SeededDraw.Mix(seed, -which));
     }
 
-    public IEnumerable<SimulatedSlots> Cut(ImmutableArray<int> cuts, long nowMs)
+    /// <summary>The part from one slot up to, but not including, another.</summary>
+    public SimulatedSlots Within(int first, int end)
     {
-        int[] bounds = [Layout.FirstSlot, .. cuts, Layout.LastSlot + 1];
-        return bounds.Zip(bounds.Skip(1), (first, end) => new SimulatedSlots(Root, Layout with
-        {
-            FirstSlot = first,
-            LastSlot = end - 1,
-            SlotLoads = Layout.SlotLoads.Slice(first - Layout.FirstSlot, end - first),
-            BytesShare = (double)(end - first) / Layout.Slots,
-        }, nowMs));
+        (first, end) = (Math.Max(first, FirstSlot), Math.Min(end, FirstSlot + Loads.Length));
+        var loads = Loads.Slice(first - FirstSlot, end - first);
+        return loads.Length == Loads.Length ? this : new(Series, first, loads, loads.Sum(load => (double)load));
+    }
+}
+
+/// <summary>A shard as the slots of one or more series.</summary>
+/// <param name="Layout">Without the loads of its slots, which change if it has several series.</param>
+/// <param name="Parts">In the order of their slots.</param>
+/// <param name="BornMs">When a split or merge created it. Null for a bootstrap shard.</param>
+internal sealed record SimulatedShard(ShardLayout Layout, SimulatedSlots[] Parts, long? BornMs)
+{
+    public double Sum(double[] bySeries) => Parts.Sum(part => part.Share * bySeries[part.Series]);
+
+    public ImmutableArray<float> SlotLoads(double[] bySeries) => Parts is [var only]
+        ? only.Loads
+        : [.. Parts.SelectMany(part => part.Loads, (part, load) => (float)(load * bySeries[part.Series]))];
+
+    /// <summary>The quantiles are added, as if the errors of all series went in the same direction.</summary>
+    public QuantileForecast Forecast(ImmutableArray<QuantileForecast> bySeries)
+    {
+        var sum = ShardPieces.Scale(bySeries[Parts[0].Series], Parts[0].Share);
+        foreach (var part in Parts.Skip(1))
+            TensorPrimitives.MultiplyAdd(bySeries[part.Series].Values, part.Share, sum.Values, sum.Values);
+        return sum;
     }
 
-    public SimulatedSlots Join(SimulatedSlots next, long nowMs) => new(Root, Layout with
+    /// <summary>Its size, and the mean of its series' costs under a demand.</summary>
+    public ShardTraits Traits(ClusterDesign design, double[] ops)
     {
-        LastSlot = next.Layout.LastSlot,
-        SlotLoads = Layout.SlotLoads.AddRange(next.Layout.SlotLoads),
-        BytesShare = 0,
-    }, nowMs);
+        var bytes = Parts.Sum(part => design.Shards[part.Series].SizeBytes * part.Loads.Length / design.SlotsPerShard);
+        var (first, all) = (design.Shards[Parts[0].Series] with { SizeBytes = bytes }, Sum(ops));
+        return Parts.Length == 1 || all <= 0 ? first : first with
+        {
+            ReadShare = Mean(traits => traits.ReadShare),
+            LeaderCoresPerOp = Mean(traits => traits.LeaderCoresPerOp),
+            FollowerCoresPerOp = Mean(traits => traits.FollowerCoresPerOp),
+        };
+
+        double Mean(Func<ShardTraits, double> of) =>
+            Parts.Sum(part => part.Share * ops[part.Series] * of(design.Shards[part.Series])) / all;
+    }
 }

@@ -57,6 +57,13 @@ internal static class SimulateVerb
     internal static readonly Setting<int> Shards = Whole("shards", "shards", 64, (1, 1_000_000),
         "Number of shards in a scenario. A trace has one shard per column.");
 
+    private static readonly Setting<int> InitialShards = Whole("initial-shards", "shards", 1, (1, 1024),
+        "Number of shards that the cluster starts with. The columns of a trace then use equal ranges of slots.") with
+    {
+        Default = null,
+        DefaultWords = "one per column",
+    };
+
     internal static readonly Setting<double> Load = Number("load", "share", (0.05, 0.95),
         "Mean utilization of the cluster over the scored period. It is lowered if needed to satisfy --peak-load.") with
     { DefaultWords = "0.65" };
@@ -129,8 +136,8 @@ internal static class SimulateVerb
             "Simulate a cluster under real or generated loads, and compare balancers.");
         var options = new SettingOptions(verb,
         [
-            Trace, Scenarios, Only, Balancer, Without, Nodes, Replicas, Zones, Shards, Load, PeakLoad, ShardMb, Days,
-            Step, Tick, Seed, Seeds, Policy, Forecasters, Model, Agent, Threads, Json, Html,
+            Trace, Scenarios, Only, Balancer, Without, Nodes, Replicas, Zones, Shards, InitialShards, Load, PeakLoad,
+            ShardMb, Days, Step, Tick, Seed, Seeds, Policy, Forecasters, Model, Agent, Threads, Json, Html,
         ]);
         verb.Add(TrainCommand.Build(environment));
         verb.Add(ScalingCommand.Build(environment));
@@ -147,9 +154,12 @@ internal static class SimulateVerb
         var hasScenario = values.TryGet(Scenarios, out _);
         if (hasScenario && values.TryGet(Trace, out _))
             throw new UsageException(values.Refusal(Trace, "cannot be combined with --scenario"));
-        var strategies = values.Get(Balancer);
-        var options = ReadLoads(values) with
+        if (values.TryGet(InitialShards, out var initialShards) && hasScenario)
+            throw new UsageException(values.Refusal(InitialShards, "applies only to --trace; use --shards"));
+        var (strategies, loads) = (values.Get(Balancer), ReadLoads(values));
+        var options = loads with
         {
+            Rules = loads.Rules with { InitialShards = initialShards },
             Strategies = strategies,
             Parts = PartsOf(values),
             Policy = PolicyOf(values),
