@@ -91,6 +91,11 @@ internal sealed class ResourceCurves(
         return Enumerable.Range(0, capacities.Length).Sum(node => EntryAmount(node, 0)) / Math.Max(1, ops);
     }
 
+    /// <summary>What an op of a shard costs a node more if it leads than if it follows and forwards.</summary>
+    public double AddedByLeading(int node, int shard) =>
+        Cost(shard, ReplicaRole.Leader, 0) - Cost(shard, ReplicaRole.Follower, 0)
+        - (_entry?.SavedByLeading(node, shard) ?? 0);
+
     /// <summary>Must be called after the present placement is counted. From then on, the price of a leadership includes
     /// the forwarding that it saves.</summary>
     public void AddEntry(EntryCosts entry)

@@ -62,9 +62,13 @@ internal sealed class AffinitySearch(Round round)
         where node != PlanState.NoNode
         let load = _state.Shards[shard]
         orderby load.Entry.PerSecond descending
-        where AddedCores(shard) <= RoomOf(node, EntryFillMax) && !round.History.IsCoolingDown(shard)
-            && !round.History.WouldReverse(shard, load.Leader, load.Entry.Node)
+        where (AddedCores(shard) <= RoomOf(node, EntryFillMax) || IsFreeToLead(node, shard))
+            && !round.History.IsCoolingDown(shard) && !round.History.WouldReverse(shard, load.Leader, load.Entry.Node)
         select Transfer(shard, node) with { Cause = MoveCause.NearClients };
+
+    /// <summary>If forwarding costs the node as much as leading would, even a saturated node loses nothing, and the
+    /// present leader saves all its work.</summary>
+    private bool IsFreeToLead(int node, int shard) => _state.Cpu.AddedByLeading(node, shard) <= 0;
 
     /// <summary>The cores that are left at the node's forecast peak, up to a part of its threshold.</summary>
     private double RoomOf(int node, double fill) =>

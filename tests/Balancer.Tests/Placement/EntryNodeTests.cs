@@ -77,6 +77,28 @@ public class EntryNodeTests
     }
 
     [Theory]
+    [InlineData(1.2, 2)]
+    [InlineData(0.8, 0)]
+    public void Leaders_gather_on_a_saturated_node_if_forwarding_costs_it_more_than_leading(double price, int moves)
+    {
+        var cluster = new TestCluster().AddNodes(3).ChangeNode(1, node => node with
+        {
+            Entry = new EntryLoad(9000) { FollowerReadsPerSecond = 6000 },
+            Used = node.Used with { CpuCores = 0.3 + (0.6 * price) },
+            Utilization = node.Utilization with { Cpu = 0.3 + (0.6 * price) },
+        });
+        for (var shard = 0; shard < 3; shard++)
+        {
+            cluster.AddShard(0.3, InTurns(3)(shard), TestCluster.Flat(0.3))
+                .ChangeShard(shard + 1, load => load with { Entry = new(new(1), 3000, 3000) });
+        }
+        var costs = TestCluster.Costs with { FollowerReadCpuSeconds = price * TestCluster.CoresPerOp };
+        _cluster.Snapshot = cluster.Snapshot() with { MaintainsPlacement = true, ReplicaCount = 3, Costs = costs };
+
+        Assert.Equal(moves, _cluster.Decide().Recommendations.Count(row => row.Cause == MoveCause.NearClients));
+    }
+
+    [Theory]
     [InlineData(4)]
     [InlineData(6)]
     public void New_nodes_get_their_replicas_and_the_entry_node_leads_those_that_it_keeps(int nodes)
