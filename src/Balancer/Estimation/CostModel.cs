@@ -21,6 +21,13 @@ public sealed record CostModel
     /// <summary>The coordination of a request across shards, without the forwarding of its steps.</summary>
     public double TransactionCpuSeconds { get; init; } = 50e-6;
 
+    /// <summary>What each replica pays for a Raft entry, however many writes it holds. The prices of writes already
+    /// include their share of it; see <see cref="WriteBatching"/>.</summary>
+    public double LogEntryCpuSeconds { get; init; } = 10e-6;
+
+    /// <summary>Null until nodes have reported entries with writes.</summary>
+    public double? WritesPerLogEntry { get; init; }
+
     /// <summary>Cores that a node uses with no demand at all.</summary>
     public double IdleCores { get; init; }
 

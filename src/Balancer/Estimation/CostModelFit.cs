@@ -9,8 +9,8 @@ namespace ShardStore.Balancer;
 /// nodes stand still for hours, and leaderships went to full nodes.
 /// Old samples fade, so a new build or machine is learnt; those of the first minutes fade soonest, since a
 /// process that starts compiles, which no demand explains. For the same reason a node that serves next to nothing has
-/// little say: where all others are asked for the same, it alone would tell idle work from the price of an op. Holds a
-/// 7×7 matrix, whatever the number of samples.
+/// little say: where all others are asked for the same, it alone would tell idle work from the price of an op. Holds an
+/// 8×8 matrix, whatever the number of samples.
 /// Solved by coordinate descent, which keeps coefficients from going negative. Errors are those of ridge regression
 /// with the residual's variance (Hoerl and Kennard 1970, sec. 4).</summary>
 /// <param name="halfLifeSamples">Samples after which one counts half. While there were fewer than four times as many it
@@ -18,6 +18,12 @@ namespace ShardStore.Balancer;
 public sealed class CostModelFit(double halfLifeSamples = 2000)
 {
     private const int Terms = 7;
+
+    /// <summary>The rate of log entries follows that of the writes closely, and would make their prices uncertain. It
+    /// is therefore part only of a second solution, from which only its own price is taken.</summary>
+    private const int LogEntryTerm = Terms;
+    private const int AllTerms = Terms + 1;
+
     private const int SweepsMax = 1000;
 
     private const double HalfLifeParts = 4;
@@ -41,8 +47,9 @@ public sealed class CostModelFit(double halfLifeSamples = 2000)
     /// </summary>
     private const double OpsScale = 10_000;
 
-    private readonly double[,] _products = new double[Terms, Terms];
-    private readonly double[] _targets = new double[Terms];
+    private readonly double[,] _products = new double[AllTerms, AllTerms];
+    private readonly double[] _targets = new double[AllTerms];
+    private FadingSum _writesPerLogEntry;
     private double _targetSquares;
     private (double Load, double Samples) _served;
     private double _weight;
@@ -58,7 +65,7 @@ public sealed class CostModelFit(double halfLifeSamples = 2000)
             sample.ReadsPerSecond / OpsScale, sample.LeaderWritesPerSecond / OpsScale,
             (sample.LeaderWritesPerSecond + sample.FollowerWritesPerSecond) / OpsScale, 1,
             sample.Entry.ForwardedPerSecond / OpsScale, sample.Entry.FollowerReadsPerSecond / OpsScale,
-            sample.Entry.TransactionsPerSecond / OpsScale,
+            sample.Entry.TransactionsPerSecond / OpsScale, sample.LogEntriesPerSecond / OpsScale,
         ];
         if (!double.IsFinite(sample.CpuCores) || sample.CpuCores < 0 || sample.FollowerWritesPerSecond < 0
             || Array.Exists(features, value => !double.IsFinite(value) || value < 0))
@@ -73,10 +80,12 @@ public sealed class CostModelFit(double halfLifeSamples = 2000)
         _weight = (_weight * fade) + say;
         _squaredWeights = (_squaredWeights * fade * fade) + (say * say);
         _targetSquares = (_targetSquares * fade) + (say * sample.CpuCores * sample.CpuCores);
-        for (var row = 0; row < Terms; row++)
+        if (features[2] > 0 && features[LogEntryTerm] > 0)
+            _writesPerLogEntry.Add(features[2], features[LogEntryTerm]);
+        for (var row = 0; row < AllTerms; row++)
         {
             _targets[row] = (_targets[row] * fade) + (say * features[row] * sample.CpuCores);
-            for (var column = 0; column < Terms; column++)
+            for (var column = 0; column < AllTerms; column++)
                 _products[row, column] = (_products[row, column] * fade) + (say * features[row] * features[column]);
         }
     }
@@ -90,7 +99,8 @@ public sealed class CostModelFit(double halfLifeSamples = 2000)
             prior.FollowerWriteCpuSeconds * OpsScale, prior.IdleCores, prior.ForwardCpuSeconds * OpsScale,
             prior.FollowerReadCpuSeconds * OpsScale, prior.TransactionCpuSeconds * OpsScale,
         ];
-        var solved = Descend(start);
+        var solved = Descend(start, s_priorPull);
+        var errors = ErrorsOf(solved);
         return new CostModel
         {
             ReadCpuSeconds = solved[0] / OpsScale,
@@ -100,9 +110,21 @@ public sealed class CostModelFit(double halfLifeSamples = 2000)
             ForwardCpuSeconds = solved[4] / OpsScale,
             FollowerReadCpuSeconds = solved[5] / OpsScale,
             TransactionCpuSeconds = solved[6] / OpsScale,
+            LogEntryCpuSeconds = LogEntryPrice(start, errors),
+            WritesPerLogEntry = _writesPerLogEntry.Ratio,
             SampleWeight = _weight,
-            Errors = ErrorsOf(solved),
+            Errors = errors,
         };
+    }
+
+    /// <summary>The prior counts as a measurement whose standard error is its own value.</summary>
+    private double LogEntryPrice(double[] start, CostErrors? errors)
+    {
+        var prior = CostModel.Prior.LogEntryCpuSeconds;
+        if (errors is null || _writesPerLogEntry.Ratio is null)
+            return prior;
+        var pull = Math.Max(s_priorPull[0], Math.Pow(errors.Residual / (prior * OpsScale), 2));
+        return Descend([.. start, prior * OpsScale], [.. s_priorPull, pull])[LogEntryTerm] / OpsScale;
     }
 
     private double SayOf(double load)
@@ -162,18 +184,18 @@ public sealed class CostModelFit(double halfLifeSamples = 2000)
         return Math.Max(0, left);
     }
 
-    private double[] Descend(double[] prior)
+    private double[] Descend(double[] prior, double[] pull)
     {
         var x = (double[])prior.Clone();
         for (var sweep = 0; sweep < SweepsMax; sweep++)
         {
             var moved = 0.0;
-            for (var i = 0; i < Terms; i++)
+            for (var i = 0; i < x.Length; i++)
             {
-                var rest = _targets[i] + (s_priorPull[i] * prior[i]);
-                for (var j = 0; j < Terms; j++)
+                var rest = _targets[i] + (pull[i] * prior[i]);
+                for (var j = 0; j < x.Length; j++)
                     rest -= j == i ? 0 : _products[i, j] * x[j];
-                var next = Math.Max(0, rest / (_products[i, i] + s_priorPull[i]));
+                var next = Math.Max(0, rest / (_products[i, i] + pull[i]));
                 moved = Math.Max(moved, Math.Abs(next - x[i]));
                 x[i] = next;
             }

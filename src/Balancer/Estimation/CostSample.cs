@@ -7,6 +7,9 @@ public readonly record struct CostSample(
 {
     public EntryLoad Entry { get; init; }
 
+    /// <inheritdoc cref="NodeLoad.LogEntriesPerSecond"/>
+    public double LogEntriesPerSecond { get; init; }
+
     /// <summary>Leaves out the nodes that are starting or copying a shard. No request explains their CPU, so they would
     /// make an idle node look expensive and a request look free.</summary>
     public static IEnumerable<CostSample> Of(ClusterSnapshot second)
@@ -32,6 +35,7 @@ public readonly record struct CostSample(
             select new CostSample(each.ops.Reads, each.ops.Led, each.ops.Followed, each.load.Used.CpuCores)
             {
                 Entry = each.load.Entry,
+                LogEntriesPerSecond = each.load.LogEntriesPerSecond,
             };
     }
 }

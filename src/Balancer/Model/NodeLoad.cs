@@ -45,6 +45,9 @@ public sealed record NodeLoad
     /// <summary>Its event loops, or 0 if it has not reported them. A shard runs on one loop.</summary>
     public int Loops { get; init; }
 
+    /// <summary>The Raft entries that its replicas apply, or 0 if it does not report them.</summary>
+    public double LogEntriesPerSecond { get; init; }
+
     /// <summary>An operator wants it empty, whether it is up or down.</summary>
     public bool IsLeaving { get; init; }
 

@@ -109,7 +109,9 @@ internal sealed class OverloadSplits(Round round, ReshardRules rules)
         var before = whole.PointsOf(node, seconds);
         if (before <= cost)
             return default;
-        var children = pieces.Children(parent, firstId: shards[^1].Id.Value + 1);
+        var batching = new WriteBatching(shards, round.Snapshot.Costs);
+        var children = pieces.Children(parent, firstId: shards[^1].Id.Value + 1)
+            .Select(child => batching.Charge(child, parent));
         var split = new PlanTrial(round, shards.Where(other => other.Id != parent.Id).Concat(children));
         var saved = whole.Points(seconds) - split.Points(seconds);
         if (saved < GainShareMin * before)

@@ -11,10 +11,6 @@ internal sealed class ShardMerges(Round round, ReshardRules rules, ShardNeeds ne
     private const double ColdShare = 0.4 * OverloadSplits.LargeShare;
     private const double MergedFill = 0.25;
 
-    /// <summary>With half as many shards, each log entry holds more writes, which then need about this much
-    /// less CPU. It is an estimate from comparisons of 48 shards with three; see perf/README.md.</summary>
-    private const double SavedByHalving = 0.07;
-
     /// <summary>Busy shards are merged only if that can save this part of the cluster's CPU, and only into shards of at
     /// most this many times an even piece.</summary>
     private const double SavedShareMin = 0.02;
@@ -44,8 +40,7 @@ internal sealed class ShardMerges(Round round, ReshardRules rules, ShardNeeds ne
         var enough = Math.Max(1, needs.Enough);
         if (_shards.Length <= enough)
             return [];
-        var halvings = Math.Log2((double)_shards.Length / enough);
-        var saved = needs.All.Sum(WriteCores) * (1 - Math.Pow(1 - SavedByHalving, halvings));
+        var saved = SavedCores(enough);
         if (saved < SavedShareMin * needs.Nodes * needs.NodeCores)
             return [];
         var coresMax = Math.Min(
@@ -82,13 +77,13 @@ internal sealed class ShardMerges(Round round, ReshardRules rules, ShardNeeds ne
 
     private double EvenPiece(Func<int, double> amountOf) => needs.All.Sum(amountOf) / Math.Max(1, needs.Enough);
 
-    /// <summary>What the shard's writes cost on all its replicas.</summary>
-    private double WriteCores(int shard)
+    /// <summary>What all replicas would save if the writes were spread evenly over that many shards.</summary>
+    private double SavedCores(int shards)
     {
-        var (costs, load) = (round.Snapshot.Costs, _shards[shard]);
-        var writes = (load.Demand.WritesPerSecond * costs.WriteCpuSeconds)
-            + (load.VotingFollowers * costs.FollowerCores(load.Demand));
-        return costs.LeaderCores(load.Demand) is > 0 and var led ? needs.SustainedCores(shard) * writes / led : 0;
+        var batching = new WriteBatching(_shards, round.Snapshot.Costs);
+        var now = needs.All.Sum(shard => batching.Cores(needs.SustainedWrites(shard)));
+        var merged = shards * batching.Cores(needs.All.Sum(needs.SustainedWrites) / shards);
+        return (now - merged) * _shards.Average(shard => shard.Replicas.Length);
     }
 
     /// <summary>A merge brings the second shard to the first one's nodes, which must not be overloaded by it.</summary>

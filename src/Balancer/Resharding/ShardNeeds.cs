@@ -39,6 +39,11 @@ internal sealed class ShardNeeds
     public double SustainedCores(int shard) => Math.Min(
         _state.Cpu.Amount(shard, ReplicaRole.Leader, 0), Forecast(shard).Average());
 
+    /// <summary>The writes per second within that load.</summary>
+    public double SustainedWrites(int shard) => _state.Cpu.Amount(shard, ReplicaRole.Leader, 0) is > 0 and var now
+        ? Shards[shard].Demand.WritesPerSecond * SustainedCores(shard) / now
+        : 0;
+
     public double ExpectedPeakCores(int shard) => Forecast(shard).Max();
 
     /// <summary>The highest load in the shard's history or in the upper range of its forecast.</summary>

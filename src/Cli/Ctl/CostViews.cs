@@ -27,6 +27,11 @@ internal static class CostViews
         }
         table.Row(CostRow("an idle node", costs.IdleCores, "cores"));
         screen.Write(table);
+        if (costs is { LogEntryMicros: { } entry, WritesPerLogEntry: { } writes })
+        {
+            screen.Say($"The costs of writes include {Quantity.Number(entry)} µs for each Raft entry, which holds "
+                + $"{Quantity.Number(writes)} writes on average.");
+        }
         var nodes = Table("node", "cores>", "overhead>", "for clients>", "speed>");
         foreach (var node in costs.Nodes)
         {

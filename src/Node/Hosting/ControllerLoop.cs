@@ -106,7 +106,9 @@ internal sealed class ControllerLoop(
         // An older node cannot read a sample with an error rate, and would consider this node down.
         var own = level >= CommandLevel.Release12 ? sample.Node : sample.Node with { ErrorsPerSecond = null };
         var entry = sampler.Entry.Sample(sample, led);
-        own = Features.LoadDetails.IsEnabledAt(level) ? own with { Entry = entry } : own with { Storage = default };
+        own = Features.LoadDetails.IsEnabledAt(level)
+            ? own with { Entry = entry }
+            : own with { Storage = default, LogEntriesPerSecond = 0 };
         parts.Telemetry.AcceptOwn(own, demands, nowMs);
         parts.Feed.Publish(new UtilizationBlock(own, 0, _deltas.Choose(demands, nowMs)), nowMs);
     }

@@ -245,6 +245,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         {
             CountedBytes = Core.Hosts.First.Memory.StoredBytes,
         },
+        LogEntries = () => Core.Hosts.All.Sum(host => host.EntriesApplied),
         SyncingSince = () => Committer.CommittingSinceMicros,
         Disk = () => (Space.UsedShare, Space.IsLow),
         Damaged = () => Core.Hosts.All.Sum(host => host.Damage.StoresNow) + Log.Damage.Count,

@@ -31,6 +31,41 @@ public class CostModelTests
         Assert.InRange(model.IdleCores, 0.04, 0.06);
     }
 
+    [Theory]
+    [InlineData(3e-6)]
+    [InlineData(25e-6)]
+    public void The_cost_of_a_log_entry_is_learned_without_changing_the_prices_of_requests(double entrySeconds)
+    {
+        var (random, fit, withoutEntries) = (new Random(11), new CostModelFit(), new CostModelFit());
+        for (var i = 0; i < 2000; i++)
+        {
+            var (writes, followed) = (random.Next(10_000), random.Next(20_000));
+            var entries = (writes + followed) / (1 + (3 * random.NextDouble()));
+            var cores = (writes * 30e-6) + (followed * 12e-6) + (entries * entrySeconds) + (0.02 * random.NextDouble());
+            withoutEntries.Add(new CostSample(0, writes, followed, cores));
+            fit.Add(new CostSample(0, writes, followed, cores) { LogEntriesPerSecond = entries });
+        }
+        var (model, plain) = (fit.Solve(), withoutEntries.Solve());
+        Assert.Equal(1, model.LogEntryCpuSeconds / entrySeconds, 0.05);
+        Assert.InRange(model.WritesPerLogEntry!.Value, 1.9, 2.5);
+        Assert.Equal(plain, model with { LogEntryCpuSeconds = plain.LogEntryCpuSeconds, WritesPerLogEntry = null });
+    }
+
+    [Fact]
+    public void Entries_that_always_hold_equally_many_writes_keep_the_assumed_cost()
+    {
+        var (random, fit) = (new Random(11), new CostModelFit());
+        for (var i = 0; i < 500; i++)
+        {
+            var writes = random.Next(10_000);
+            fit.Add(new CostSample(0, 0, writes, (writes * 40e-6) + (0.05 * random.NextDouble()))
+            {
+                LogEntriesPerSecond = writes / 2.0,
+            });
+        }
+        Assert.Equal(CostModel.Prior.LogEntryCpuSeconds, fit.Solve().LogEntryCpuSeconds, 2e-6);
+    }
+
     /// <summary>Over many machines whose true prices are known: the errors are neither too small nor far too large.
     /// </summary>
     [Fact]

@@ -19,6 +19,7 @@ internal sealed class TestCluster
     private readonly List<ShardLoad> _shards = [];
 
     public BalancingPolicy Policy { get; set; } = BalancingPolicy.Default;
+    public double? WritesPerLogEntry { get; set; }
     public List<MoveInFlight> InFlight { get; } = [];
     public List<FinishedMove> Recent { get; } = [];
     public List<ZoneLink> Links { get; } = [];
@@ -28,6 +29,7 @@ internal sealed class TestCluster
         ReadCpuSeconds = CoresPerOp,
         WriteCpuSeconds = CoresPerOp,
         FollowerWriteCpuSeconds = CoresPerOp / 2,
+        LogEntryCpuSeconds = 0.3 * CoresPerOp,
     };
 
     public TestCluster AddNodes(int count, double cores = 1, string zonePrefix = "")
@@ -95,7 +97,7 @@ internal sealed class TestCluster
         RecentMoves = [.. Recent],
         Links = [.. Links],
         Policy = Policy,
-        Costs = Costs,
+        Costs = Costs with { WritesPerLogEntry = WritesPerLogEntry },
     };
 
     public Decision Decide(ulong seed = 1) => Planner.Decide(Snapshot(), NowMs, seed);

@@ -89,10 +89,55 @@ public class ShardCountTests
         Assert.All(merges, merge => Assert.Equal((ReshardCause.Surplus, true), (merge.Cause, merge.NeedsApproval)));
         Assert.Equal(
             "The cluster has 48 shards, and 12 would be enough. With that many, its writes would need an estimated "
-            + "0.16 cores less. Shards 1 and 2 are adjacent and small enough to merge.",
+            + "0.19 cores less. Shards 1 and 2 are adjacent and small enough to merge.",
             merges.Single(merge => merge.Shards[0].Value == 1).Explanation);
         Assert.Empty(Cluster(EvenBounds(48), nodes: 3, cores: 0.6).Decide().Reshards);
         Assert.Empty(Cluster(EvenBounds(48), nodes: 3, cores: 0.05, isWritten: true).Decide().Reshards);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(1.0)]
+    [InlineData(1.01)]
+    public void Merges_save_nothing_if_writes_are_too_far_apart_to_share_an_entry(double? writesPerLogEntry)
+    {
+        var cluster = Cluster(EvenBounds(48), nodes: 3, cores: 0.6, isWritten: true);
+        cluster.WritesPerLogEntry = writesPerLogEntry;
+        Assert.Empty(cluster.Decide().Reshards);
+    }
+
+    [Fact]
+    public void The_entries_of_a_few_shards_are_predicted_from_those_of_many()
+    {
+        var (many, few) = (Entries(shards: 48), Entries(shards: 3));
+        var snapshot = Cluster(EvenBounds(48), nodes: 3, cores: 0.6, isWritten: true).Snapshot();
+
+        var batching = new WriteBatching(
+            snapshot.Shards, new CostModel { LogEntryCpuSeconds = 1, WritesPerLogEntry = 6000 / many });
+
+        Assert.Equal(1, 48 * batching.Cores(6000 / 48.0) / many, 0.001);
+        Assert.Equal(1, 3 * batching.Cores(6000 / 3.0) / few, 0.05);
+
+        // 6,000 writes per second for ten seconds, on a loop that makes 250 iterations per second.
+        static double Entries(int shards)
+        {
+            var random = new Random(1);
+            return Enumerable.Range(0, 60_000).Select(_ => (random.Next(shards), random.Next(2500))).Distinct().Count()
+                / 10.0;
+        }
+    }
+
+    [Fact]
+    public void The_pieces_of_a_shard_with_large_entries_cost_more_than_the_whole()
+    {
+        var parent = Cluster(EvenBounds(1), nodes: 3, cores: 0.6, isWritten: true).Snapshot().Shards[0]
+            with { AttributedCpuCores = 0.6 };
+        var batching = new WriteBatching([parent], TestCluster.Costs with { WritesPerLogEntry = 20 });
+
+        var pieces = ShardPieces.OfBytes(parent.Layout!, 2).Children(parent, firstId: 2);
+
+        // Each half still has an entry in each of the 300 iterations per second.
+        Assert.Equal(0.609, pieces.Sum(piece => batching.Charge(piece, parent).AttributedCpuCores!.Value), 3);
     }
 
     [Fact]
@@ -145,6 +190,7 @@ public class ShardCountTests
         List<int> bounds, int nodes, double cores, double bytes = 1e7, bool isWritten = false)
     {
         var cluster = new TestCluster { Policy = new() { Splits = SplitMode.Automatic } }.AddNodes(nodes);
+        cluster.WritesPerLogEntry = 1.25;
         for (var i = 0; i < bounds.Count - 1; i++)
         {
             var layout = new ShardLayout(bounds[i], bounds[i + 1] - 1) { Root = i + 1 };

@@ -47,7 +47,7 @@ public class UtilizationBlockTests
 
         var storage = new StorageUse(1e9f, true, 3) { CountedBytes = 7, DiskReadsPerSecond = 2, SyncMicrosMean = 900 };
         block = new UtilizationBlock(
-            node with { Entry = new EntryWork(4, 3, 2, 1), Storage = storage }, 0,
+            node with { Entry = new EntryWork(4, 3, 2, 1), Storage = storage, Loops = 8, LogEntriesPerSecond = 9 }, 0,
             [block.Demands[0] with { DiskReadsPerSecond = 5, EvictedBytesPerSecond = 6 }]);
         var bytes = Encode(block);
 

@@ -151,6 +151,7 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
             State = down ? NodeState.Down : node.Draining ? NodeState.Draining : NodeState.Active,
             IsLeaving = node.Draining,
             Loops = used.Loops,
+            LogEntriesPerSecond = used.LogEntriesPerSecond,
             IsStarting = used.IsStarting && !down,
             Entry = new EntryLoad(entry.Requests)
             {

@@ -25,6 +25,9 @@ public sealed class NodeCounters
     /// <summary>Error replies to clients so far, without redirects. CONFIG RESETSTAT sets the count back.</summary>
     public Func<long> Errors { get; init; } = () => 0;
 
+    /// <summary>The Raft entries that the node's replicas have applied so far.</summary>
+    public Func<long> LogEntries { get; init; } = () => 0;
+
     public Func<EntryCounts> Entry { get; init; } = () => default;
 
     /// <summary>Stores and log segments that are damaged and not repaired yet.</summary>

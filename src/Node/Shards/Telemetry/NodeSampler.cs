@@ -25,6 +25,7 @@ public sealed class NodeSampler
     private long _networkInLast;
     private long _networkOutLast;
     private long _errorsLast;
+    private long _logEntriesLast;
 
     /// <param name="capacity">What the shares are shares of.</param>
     /// <param name="firstSequence">Must be higher after a restart than before it, so that blocks from before are
@@ -40,7 +41,7 @@ public sealed class NodeSampler
         Entry = new EntrySampler(counters.Entry);
         _servingLast = counters.ServingThreads();
         (_networkInLast, _networkOutLast) = counters.Network();
-        _errorsLast = counters.Errors();
+        (_errorsLast, _logEntriesLast) = (counters.Errors(), counters.LogEntries());
     }
 
     public int Loops { get; init; }
@@ -119,7 +120,7 @@ public sealed class NodeSampler
         }
         var (networkIn, networkOut) = _counters.Network();
         var (diskShare, isDiskLow) = _counters.Disk();
-        var errors = _counters.Errors();
+        var (errors, logEntries) = (_counters.Errors(), _counters.LogEntries());
         var (syncMean, syncP99) = Syncs(now.MonotonicMicros);
         var utilization = new NodeUtilization(_capacity.Node, _sequence++)
         {
@@ -142,13 +143,14 @@ public sealed class NodeSampler
             WritesPerSecond = (float)writes,
             StoredBytes = (float)storedBytes,
             ErrorsPerSecond = Rate(errors - _errorsLast, seconds),
+            LogEntriesPerSecond = Rate(logEntries - _logEntriesLast, seconds),
             Storage = _counters.Storage() with
             {
                 DiskReadsPerSecond = demands.Sum(demand => demand.DiskReadsPerSecond),
                 SyncMicrosMean = syncMean,
             },
         };
-        _errorsLast = errors;
+        (_errorsLast, _logEntriesLast) = (errors, logEntries);
         _networkInLast = networkIn;
         _networkOutLast = networkOut;
         return utilization;

@@ -51,6 +51,9 @@ public readonly record struct NodeUtilization(int Node, uint Sequence)
     /// <inheritdoc cref="Balancer.NodeLoad.Loops"/>
     public int Loops { get; init; }
 
+    /// <inheritdoc cref="Balancer.NodeLoad.LogEntriesPerSecond"/>
+    public float LogEntriesPerSecond { get; init; }
+
     public StorageUse Storage { get; init; }
 
     public float OpsPerSecond => ReadsPerSecond + WritesPerSecond;

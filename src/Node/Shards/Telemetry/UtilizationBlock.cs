@@ -36,7 +36,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     /// <summary>The other six bits of that byte count the event loops.</summary>
     private const int LoopsShift = 2;
 
-    private const int NodeDetailBytes = 1 + (9 * sizeof(float));
+    private const int NodeDetailBytes = 1 + (10 * sizeof(float));
     private const int DemandDetailBytes = 2 + (2 * sizeof(float));
 
     public const int NodePartBytes = 64;
@@ -178,6 +178,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         writer.Single(entry.Forwarded);
         writer.Single(entry.FollowerReads);
         writer.Single(entry.Transactions);
+        writer.Single(node.LogEntriesPerSecond);
         writer.Single(node.Storage.MaxMemoryBytes);
         writer.Single(node.Storage.DiskReadsMax);
         writer.Single(node.Storage.CountedBytes);
@@ -193,6 +194,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
             IsStarting = (flags & StartingFlag) != 0,
             Loops = flags >> LoopsShift,
             Entry = new EntryWork(reader.Single(), reader.Single(), reader.Single(), reader.Single()),
+            LogEntriesPerSecond = reader.Single(),
             Storage = new StorageUse(reader.Single(), (flags & EvictsFlag) != 0, reader.Single())
             {
                 CountedBytes = reader.Single(),

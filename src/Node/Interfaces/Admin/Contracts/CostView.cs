@@ -19,6 +19,12 @@ public sealed record CostView
     /// <summary>Of a request across shards, on the node that coordinates it.</summary>
     public CostFigureView? TransactionMicros { get; init; }
 
+    /// <summary>Of a Raft entry, on each replica. The costs of writes include it. Null before 1.4.0.</summary>
+    public double? LogEntryMicros { get; init; }
+
+    /// <summary>Null until writes have been measured.</summary>
+    public double? WritesPerLogEntry { get; init; }
+
     /// <summary>Cores of a node without any demand.</summary>
     public required CostFigureView IdleCores { get; init; }
 

@@ -21,6 +21,8 @@ internal static class CostViews
             ForwardMicros = new(costs.ForwardCpuSeconds * Micros, errors?.Forward * Micros),
             FollowerReadMicros = new(costs.FollowerReadCpuSeconds * Micros, errors?.FollowerRead * Micros),
             TransactionMicros = new(costs.TransactionCpuSeconds * Micros, errors?.Transaction * Micros),
+            LogEntryMicros = costs.LogEntryCpuSeconds * Micros,
+            WritesPerLogEntry = costs.WritesPerLogEntry,
             IdleCores = new(costs.IdleCores, errors?.Idle),
             Samples = costs.SampleWeight,
             ResidualCores = errors?.Residual,
