@@ -1,4 +1,6 @@
 using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Recovery;
 using ShardStore.Simulation.Backups;
 using ShardStore.Simulation.Checks;
 using ShardStore.Simulation.Clients;
@@ -59,6 +61,20 @@ public sealed class DisasterTests
 
         var found = Assert.Single(forecast.Incomplete);
         Assert.Equal((2, 1), (Assert.Single(found.Applied).Shard, Assert.Single(found.Missing).Shard));
+    }
+
+    [Fact]
+    public void A_node_recovers_a_shard_whose_parent_was_deleted_after_the_plan_was_made()
+    {
+        var calm = new CalmCluster(replicas: 1);
+        var (node, shard) = (calm.NodeOf(calm.Leader!), calm.Leader!);
+        var range = node.Core!.Meta.State.Shards[(int)shard.Id].Range();
+        var child = new ShardRecovery(range, new(range.Id, shard.Identity.Replica.Value, node.Number), LastMs: 1);
+        var parent = child with { Range = range with { Id = 99 }, IsParent = true };
+
+        RecoveryOperator.RestartWith(node, new RecoveryOrder(Metadata: null, [parent, child], new(0, 0)));
+
+        calm.WaitUntil(() => node.IsAlive && node.Group(shard.Id) is { IsReadyLeader: true, Raft.Term.Value: > 1000 });
     }
 
     private static void RunSeeds(int seeds, RunCounters totals, Action<SimulatedWorld> scene)

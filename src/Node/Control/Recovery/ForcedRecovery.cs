@@ -24,7 +24,9 @@ internal sealed class ForcedRecovery(AppendLog log, IStoreEngine stores, long no
         var parents = new List<ShardStateMachine>();
         try
         {
-            foreach (var shard in order.Shards)
+            // A split or merge may have finished since the plan was made. Its children then have checkpoints.
+            var hasParents = order.Shards.All(shard => !shard.IsParent || IdentityOf((ulong)shard.Range.Id) != null);
+            foreach (var shard in order.Shards.Where(shard => hasParents || !shard.IsParent))
             {
                 var machine = Recover(shard, parents, order.Versions);
                 if (shard.IsParent)
@@ -70,6 +72,8 @@ internal sealed class ForcedRecovery(AppendLog log, IStoreEngine stores, long no
         var machine = new ShardStateMachine(
             store, checkpoint?.ClockMs ?? 0, startsClosed: ReplicaFactory.StartsClosed(identity));
         var replay = new LogReplay(machine, checkpoint?.AppliedIndex ?? 0);
+        if (machine.Lifecycle.IsClosed && parents.Count == 0)
+            throw new IOException($"the recovery needs the parents of shard {shard.Range.Id}, which this node lacks");
         var opening = machine.Lifecycle.IsClosed ? replay.Inherit(shard.Range, parents) : default;
         foreach (var payload in RaftLogAdapter.Payloads(log, identity.Group, replay.Index))
             replay.TryApply(payload);
