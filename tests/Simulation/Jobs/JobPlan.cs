@@ -221,11 +221,13 @@ internal sealed class JobPlan
         }
     }
 
-    /// <summary>A node that leaves keeps its vote for a moment, and the metadata may not survive losing both.</summary>
+    /// <summary>A node that leaves keeps its vote for a moment, and the metadata may not survive losing both. The
+    /// bootstrap cannot be completed without all initial nodes.</summary>
     private void LoseNode()
     {
         if (_isSteady || !_cluster.Present.All(node => node.Core?.Meta.State is
             { FinalizedLevel: CommandLevel.Current, Removed.IsEmpty: true } state
+            && state.Shards.Values.All(shard => shard.Replicas.All(replica => state.Nodes.ContainsKey(replica.Node)))
             && !state.Nodes.Values.Any(member => member.Draining)))
             return;
         _cluster.Node(_world.Random.Next(1, 4)).Retire("lost for good");
