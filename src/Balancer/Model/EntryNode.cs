@@ -19,7 +19,7 @@ public readonly record struct EntryNode(NodeId Node, double PerSecond, double To
     internal const double PerSecondMin = 10;
 
     // The gap between these keeps a leadership from moving back and forth.
-    private const double AttractingShare = 0.75;
+    internal const double AttractingShare = 0.75;
     private const double HoldingShare = 0.6;
 
     /// <summary>The rest of the total comes from clients whose zone is unknown.</summary>

@@ -29,7 +29,7 @@ internal sealed class GrowthSplits(Round round, ReshardRules rules, ShardNeeds n
         {
             return [];
         }
-        return ForLoad().Concat(ForData()).Concat(ForFailure());
+        return needs.HasOneEntryNode ? ForData() : ForLoad().Concat(ForData()).Concat(ForFailure());
     }
 
     private IEnumerable<ReshardProposal> ForLoad()
@@ -51,7 +51,7 @@ internal sealed class GrowthSplits(Round round, ReshardRules rules, ShardNeeds n
     /// <summary>With one shard on each of three nodes, a failure doubles the load of one survivor.</summary>
     private IEnumerable<ReshardProposal> ForFailure()
     {
-        var (peaks, cpu) = (Loads(needs.ExpectedPeakCores), round.State.Cpu);
+        var (peaks, cpu) = (Loads(needs.TakeoverCores), round.State.Cpu);
         var used = Enumerable.Range(0, round.State.Nodes.Length).Where(round.State.Traits.IsUsable).Average(cpu.Peak);
         var room = needs.NodeCores - Math.Max(0, (used * needs.NodeCores) - (peaks.Total / needs.Nodes));
         bool Fits(ShardWeights weights) => weights.MostOnOneNode(needs.Nodes - 1, copies: 1) <= room;

@@ -33,6 +33,10 @@ internal sealed class ShardNeeds
     /// <summary>More shards than this need a reason of their own: an overload or the size limit.</summary>
     public int Enough { get; }
 
+    /// <summary>Whether most requests enter at one node. The leaders of all pieces would then gather there.</summary>
+    public bool HasOneEntryNode => _state.Nodes.Max(node => node.Entry.RequestsPerSecond)
+        > EntryNode.AttractingShare * Shards.Sum(shard => shard.Demand.OpsPerSecond);
+
     public bool HasDivisibleData(int shard) => Shards[shard].Layout is { BytesShare: < UndividedShare };
 
     /// <summary>The lower of the present load and the forecast mean, so that a short burst splits nothing.</summary>
@@ -45,6 +49,11 @@ internal sealed class ShardNeeds
         : 0;
 
     public double ExpectedPeakCores(int shard) => Forecast(shard).Max();
+
+    /// <summary>What the shard adds at that peak to a follower that becomes its leader.</summary>
+    public double TakeoverCores(int shard) => _state.Cpu.Costs.Of(shard, ReplicaRole.Leader) is > 0 and var leading
+        ? ExpectedPeakCores(shard) * Math.Max(0, 1 - (_state.Cpu.Costs.Of(shard, ReplicaRole.Follower) / leading))
+        : 0;
 
     /// <summary>The highest load in the shard's history or in the upper range of its forecast.</summary>
     public double HighestCores(int shard)

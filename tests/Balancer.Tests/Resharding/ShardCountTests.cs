@@ -51,6 +51,21 @@ public class ShardCountTests
     public void Shards_are_halved_if_only_halves_fit_on_the_survivors_of_a_failure(double nodeLoad, int expected) =>
         Assert.Equal(expected, Settle(EvenBounds(3), 3, each => Cluster(each, nodes: 3, 3 * nodeLoad)).Count - 1);
 
+    /// <summary>Each node uses 70% of its CPU, and half of that as a follower. A survivor then needs 88%.</summary>
+    [Fact]
+    public void A_survivor_does_not_pay_again_for_the_writes_that_it_has_followed() =>
+        Assert.Empty(Cluster(EvenBounds(3), nodes: 3, cores: 1.05, isWritten: true).Decide().Reshards);
+
+    [Theory]
+    [InlineData(4500, 0)]
+    [InlineData(3000, 3)]
+    public void Shards_are_not_split_for_their_load_if_their_leaders_gather_on_one_node(double entryRate, int splits)
+    {
+        var cluster = Cluster(EvenBounds(3), nodes: 9, cores: 0.5)
+            .ChangeNode(1, node => node with { Entry = new EntryLoad(entryRate) });
+        Assert.Equal(splits, cluster.Decide().Reshards.Length);
+    }
+
     [Fact]
     public void A_piece_is_measured_before_the_next_split()
     {
