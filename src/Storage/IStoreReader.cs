@@ -39,4 +39,13 @@ public interface IStoreReader : IDisposable
     /// <summary>Waits for the disk to bring the key's record into the read cache, where it stays for a while. Errors
     /// are left to whoever reads the key next.</summary>
     void Prefetch(KeySpace space, ReadOnlySpan<byte> key);
+
+    /// <inheritdoc cref="IKeyValueStore.PrefetchIndex"/>
+    long PrefetchIndex(KeySpace space, ReadOnlySpan<byte> key) => 0;
+
+    /// <summary>Starts to load a record into the processor's cache, given the result of <see cref="PrefetchIndex"/>.
+    /// </summary>
+    void PrefetchRecord(long key)
+    {
+    }
 }

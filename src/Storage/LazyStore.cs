@@ -132,6 +132,10 @@ internal sealed class LazyStore(Func<FasterKeyValueStore> open, DeletionHistory 
 
         public void Prefetch(KeySpace space, ReadOnlySpan<byte> key) => _reader?.Prefetch(space, key);
 
+        public long PrefetchIndex(KeySpace space, ReadOnlySpan<byte> key) => _reader?.PrefetchIndex(space, key) ?? 0;
+
+        public void PrefetchRecord(long key) => _reader?.PrefetchRecord(key);
+
         public void Dispose()
         {
             _isDisposed = true;

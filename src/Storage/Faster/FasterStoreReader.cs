@@ -1,3 +1,6 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+
 namespace ShardStore.Storage.Faster;
 
 /// <summary>Records of clients for another thread than the store's: what <see cref="ShardRecords"/> reads, with every
@@ -42,6 +45,18 @@ internal sealed class FasterStoreReader(ShardLog log, FasterKeyValueStore store)
     public bool IsOnDisk(KeySpace space, ReadOnlySpan<byte> key) => Touch(space, key, mayWait: false) == StoreRead.Slow;
 
     public void Prefetch(KeySpace space, ReadOnlySpan<byte> key) => Touch(space, key, mayWait: true);
+
+    public long PrefetchIndex(KeySpace space, ReadOnlySpan<byte> key) =>
+        key.Length > ShardRecords.PrefetchedKeyBytesMax ? 0 : log.Index.Prefetch(_key.Of(store.Stored(space), key));
+
+    public unsafe void PrefetchRecord(long key)
+    {
+        long address = log.Index.PeekHeadOf(key);
+        if (address < log.HeadAddress)
+            return;
+        ref byte record = ref MemoryMarshal.GetReference(log.Pages.PeekFrom(address));
+        CpuCache.Prefetch(Unsafe.AsPointer(ref record), LogMemory.PrefetchedLines);
+    }
 
     public void Dispose() => _reader.Dispose();
 

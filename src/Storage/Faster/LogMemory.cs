@@ -9,7 +9,7 @@ internal sealed class LogMemory : IDisposable
 {
     /// <summary>Freeing a page takes some tens of microseconds, and the log's thread may be an event loop.</summary>
     private const int EvictedPagesMax = 16;
-    private const int PrefetchedLines = 4;
+    public const int PrefetchedLines = 4;
     private const long AgingMs = 1000;
 
     /// <summary>The weight loses 1/32 per second, which is a half-life of 22 s.</summary>

@@ -5,7 +5,7 @@ namespace ShardStore.Storage.Faster;
 internal sealed class ShardRecords(ShardLog log, in StoreCounters counters, long[]? databaseBytes)
 {
     /// <summary>Hashing a longer key twice would cost more than the cache misses.</summary>
-    private const int PrefetchedKeyBytesMax = 128;
+    public const int PrefetchedKeyBytesMax = 128;
 
     private readonly ReadSink _sink = new();
     private StoreCounters _counters = counters.Snapshot();

@@ -1,5 +1,8 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using ShardStore.Node.Shards.Requests;
+using ShardStore.Storage;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Node.Coordination.Eviction;
@@ -15,7 +18,7 @@ public sealed class AccessTable(MemoryLimit limit)
     /// <summary>64 MiB.</summary>
     private const int EntriesMax = 1 << 23;
 
-    /// <summary>512 KiB, which stays in the processor's cache.</summary>
+    /// <summary>512 KiB.</summary>
     private const int RecentEntries = 1 << 16;
 
     private const int InitialCounter = 5;
@@ -67,6 +70,10 @@ public sealed class AccessTable(MemoryLimit limit)
     }
 
     public static uint ChecksumOf(ReadOnlySpan<byte> key) => Crc32C.Compute(key);
+
+    /// <summary>Starts to load a key's bucket, which may span two cache lines.</summary>
+    public unsafe void Prefetch(ReadOnlySpan<byte> key) =>
+        CpuCache.Prefetch(Unsafe.AsPointer(ref MemoryMarshal.GetReference(BucketOf(key, out _))), lines: 2);
 
     public void Touch(ReadOnlySpan<byte> key)
     {

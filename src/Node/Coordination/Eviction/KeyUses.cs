@@ -39,6 +39,13 @@ public sealed class KeyUses : IKeyUsage
 
     public long? FrequencyOf(ReadOnlySpan<byte> key) => _table.IsByFrequency ? _table.Find(key)?.Counter ?? 0 : null;
 
+    /// <summary>Lets the cache miss of <see cref="OnServed"/> overlap with the lookup of a read's key.</summary>
+    public void Prefetch(ClientRequest request)
+    {
+        if (request is { IsWrite: false, Spec.HasSingleKey: true, Arguments.Count: > 1 })
+            _table.Prefetch(request.Arguments[1]);
+    }
+
     /// <summary>Records a request that this node has executed.</summary>
     public void OnServed(ClientRequest request)
     {

@@ -246,6 +246,7 @@ public sealed class ConnectionSession
         if (!request.IsWrite && Server.Live.Events.Wants(KeyEventKinds.Missed))
             request.MissedKeys = [];
         Server.KeyTraffic.Prefetch(request.Slot);
+        Server.Options.KeyUses?.Prefetch(request);
         Submitter.Submit(request);
     }
 

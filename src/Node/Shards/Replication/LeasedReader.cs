@@ -58,6 +58,11 @@ internal sealed class LeasedReader : IRecordReader
 
     public bool HoldsSlow(int database, ReadOnlySpan<byte> key) => _store.IsSlow(Databases.KeysOf(database), key);
 
+    public long PrefetchIndex(ClientRequest read) =>
+        read.Arguments.Count > 1 ? _store.PrefetchIndex(Databases.KeysOf(read.Database), read.Arguments[1]) : 0;
+
+    public void PrefetchRecord(long key) => _store.PrefetchRecord(key);
+
     public WriteSize SizeOf(ClientRequest write)
     {
         (_mayWait, _last) = (false, StoreRead.Missing);

@@ -126,6 +126,9 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock, KeyHo
 
     internal LeasedReader ReaderOf(int loop) => _readers[loop]!;
 
+    /// <summary>Null until the replica may first be read.</summary>
+    internal LeasedReader? FindReader(int loop) => Volatile.Read(ref _readers[loop]);
+
     /// <summary>
     /// The reply counts only if a later reading of the clock is before <paramref name="untilMicros"/>.
     /// </summary>

@@ -46,6 +46,8 @@ public sealed class ReadBoard(int loops, IClock clock)
     {
         var readers = default(RunReaders);
         var (count, startMicros, untilMicros) = (0, clock.MonotonicMicros, long.MaxValue);
+        if (run.Length > 1)
+            Prefetch(loop, run);
         foreach (var read in run)
         {
             if (Find(read.ShardId) is not { } shard
@@ -64,6 +66,23 @@ public sealed class ReadBoard(int loops, IClock clock)
                 LeasedReads.Discard(run[i]);
         }
         return isLeased ? count : 0;
+    }
+
+    /// <summary>A lookup waits for memory twice, for its bucket and for its record. The waits of a run overlap.
+    /// </summary>
+    private void Prefetch(int loop, ReadOnlySpan<ClientRequest> run)
+    {
+        var (readers, count) = (default(RunReaders), 0);
+        Span<long> keys = stackalloc long[IRequestRouter.RunReadsMax];
+        foreach (var read in run)
+        {
+            if (Find(read.ShardId)?.FindReader(loop) is not { } reader)
+                break;
+            (readers[count], keys[count]) = (reader, reader.PrefetchIndex(read));
+            count++;
+        }
+        for (var i = 0; i < count; i++)
+            readers[i].PrefetchRecord(keys[i]);
     }
 
     [InlineArray(IRequestRouter.RunReadsMax)]
