@@ -9,8 +9,7 @@ internal sealed record CompareOptions
           ./perf/compare [options]
 
           --stores A,B     of shardstore, 48-shards, valkey, redis, garnet, etcd (all that are installed), standalone,
-                           backup, one-port (one standalone port), gathered (the same with all leaders on its node) and
-                           valkey-single (one primary)
+                           backup, one-port (one standalone port) and valkey-single (one primary)
           --against COMMIT compare with the build of a commit, or with the path of a shardstore.dll
           --data A,B       data sets, of small, 1m, 10m, 4k, zipf, disk (small); each store is started once for each
           --only A,B       loads, of get-p1, set-p1, get-p16, set-p16, one (these five), and of hset, hget, lpush,

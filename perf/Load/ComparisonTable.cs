@@ -79,7 +79,7 @@ internal static class ComparisonTable
     {
         var counterpart = store.Name switch
         {
-            ShardStoreProcesses.OnePort or ShardStoreProcesses.Gathered => RedisProcesses.SingleValkey,
+            ShardStoreProcesses.OnePort => RedisProcesses.SingleValkey,
             ShardStoreProcesses.Standalone or ShardStoreProcesses.WithBackup => ShardStoreProcesses.Store,
             _ => null,
         };

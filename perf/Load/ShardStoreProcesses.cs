@@ -18,18 +18,18 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     /// <summary>The default cluster, loaded through its standalone ports.</summary>
     public const string Standalone = "standalone";
 
-    /// <summary>The same cluster, loaded through the standalone port of one node. The balancer places its leaders.
-    /// </summary>
+    /// <summary>The same cluster, loaded through the standalone port of one node. It is measured after the balancer
+    /// has had time to gather the leaders there.</summary>
     public const string OnePort = "one-port";
-
-    /// <summary>The same with all leaders on that node, where the balancer puts them while it has room.</summary>
-    public const string Gathered = "gathered";
 
     /// <summary>Follows the name of a store that runs the build given by `--against`.</summary>
     public const string Earlier = "-old";
 
     /// <summary>The same cluster with a continuous backup to a local directory.</summary>
     public const string WithBackup = "backup";
+
+    private const int GatherSecondsMax = 120;
+    private const int GatherStepSeconds = 5;
 
     private const int AdminOffset = 50;
     private const int StandaloneOffset = 5;
@@ -46,6 +46,9 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     private readonly StoreProcess _dev;
     private DirectoryInfo? _repository;
 
+    /// <summary>By shard, where the balancer has put them. Each suspension may cause elections.</summary>
+    private Dictionary<int, string?> _leaders = [];
+
     /// <param name="name">As the results call it.</param>
     /// <param name="nodes">So many nodes share the cores, each its part.</param>
     /// <param name="cores">Numbers of the cores they run on.</param>
@@ -58,12 +61,7 @@ internal sealed class ShardStoreProcesses : IStoreCluster
         _port = Child.FreePorts(nodes, AdminOffset, PeerOffset, StandaloneOffset);
         var share = Math.Max(0.05, (double)cores.Count / nodes).ToString("F2", CultureInfo.InvariantCulture);
         string[] standalone = IsStandalone ? ["--standalone-port", $"{_port + StandaloneOffset}"] : [];
-        string[] settings = name switch
-        {
-            ManyShards => ["--shards", "48", "--balancer", "off"],
-            Gathered => ["--balancer", "off"],
-            _ => [],
-        };
+        string[] settings = name == ManyShards ? ["--shards", "48", "--balancer", "off"] : [];
         _dev = new StoreProcess("taskset",
         [
             "--cpu-list", string.Join(',', cores),
@@ -84,7 +82,7 @@ internal sealed class ShardStoreProcesses : IStoreCluster
 
     public IReadOnlyList<StoreProcess> Processes => [_dev];
 
-    private bool IsStandalone => _variant is Standalone or OnePort or Gathered;
+    private bool IsStandalone => _variant is Standalone or OnePort;
 
     private string[] Endpoints => EndpointsFrom(_port);
 
@@ -98,6 +96,8 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     public async Task FillAsync(CancellationToken stop)
     {
         await RespStore.FillAsync(Endpoints, KeySet, stop);
+        if (_variant == OnePort)
+            await AwaitBalancerAsync(stop);
         if (_variant != WithBackup)
             return;
         _repository = Directory.CreateTempSubdirectory("shardstore-backup-");
@@ -138,6 +138,20 @@ internal sealed class ShardStoreProcesses : IStoreCluster
 
     private Uri Admin(int node, string path) => new($"http://127.0.0.1:{_port + AdminOffset + node}/{path}");
 
+    private async Task<ShardView[]> ShardsAsync() =>
+        (await _http.GetFromJsonAsync<ShardView[]>(Admin(0, "api/v1/shards"), JsonSerializerOptions.Web))!;
+
+    private async Task AwaitBalancerAsync(CancellationToken stop)
+    {
+        for (var seconds = 0; seconds < GatherSecondsMax; seconds += GatherStepSeconds)
+        {
+            await LoadAsync(Workload.Mixed, GatherStepSeconds, stop);
+            _leaders = (await ShardsAsync()).ToDictionary(shard => shard.Id, shard => shard.Leader);
+            if (_leaders.Values.All(leader => leader == "n1"))
+                return;
+        }
+    }
+
     private async Task<bool> IsReadyAsync()
     {
         _dev.CheckRuns();
@@ -151,7 +165,7 @@ internal sealed class ShardStoreProcesses : IStoreCluster
                 if (!answer.IsSuccessStatusCode)
                     return false;
             }
-            return _variant == OnePort || await AreLeadersPlacedAsync();
+            return await AreLeadersPlacedAsync();
         }
         catch (Exception refused) when (refused is HttpRequestException or TaskCanceledException)
         {
@@ -164,10 +178,9 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     private async Task<bool> AreLeadersPlacedAsync()
     {
         var isPlaced = true;
-        var shards = await _http.GetFromJsonAsync<ShardView[]>(Admin(0, "api/v1/shards"), JsonSerializerOptions.Web);
-        foreach (var shard in shards!)
+        foreach (var shard in await ShardsAsync())
         {
-            var wanted = _variant == Gathered ? "n1" : $"n{((shard.Id - 1) % _nodes) + 1}";
+            var wanted = _leaders.GetValueOrDefault(shard.Id) ?? $"n{((shard.Id - 1) % _nodes) + 1}";
             if (shard.Leader == wanted)
                 continue;
             isPlaced = false;

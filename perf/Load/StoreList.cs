@@ -20,7 +20,6 @@ internal static class StoreList
         Variant(ShardStoreProcesses.Standalone),
         Variant(ShardStoreProcesses.WithBackup),
         Variant(ShardStoreProcesses.OnePort),
-        Variant(ShardStoreProcesses.Gathered),
         InMemory(RedisProcesses.SingleValkey) with { IsDefault = false },
     ];
 

@@ -46,7 +46,7 @@ public sealed class ComparisonTests
     [Theory]
     [InlineData(
         "--stores mongo", "--stores 'mongo': allowed are shardstore, 48-shards, valkey, redis, garnet, etcd, "
-        + "standalone, backup, one-port, gathered, valkey-single")]
+        + "standalone, backup, one-port, valkey-single")]
     [InlineData("--cores --against old.dll", "--against cannot be combined with --cores")]
     [InlineData("--data huge", "--data 'huge': allowed are small, 1m, 10m, 4k, zipf, disk")]
     [InlineData("--cores --data 1m,4k", "--cores measures one data set; give --data only one")]
