@@ -6,6 +6,7 @@ using ShardStore.Scenarios.LargeWrites;
 using ShardStore.Scenarios.MoveSpeed;
 using ShardStore.Scenarios.Ramp;
 using ShardStore.Scenarios.Scarcity;
+using ShardStore.Scenarios.ShardCount;
 using ShardStore.Scenarios.Soak;
 using ShardStore.Scenarios.Storage;
 using ShardStore.Scenarios.Tenants;
@@ -68,6 +69,11 @@ public static class Program
         {
             await using var unequal = new UnequalSession(trial, Console.Out);
             return await UntilEndAsync(unequal, unequal.RunAsync);
+        }
+        if (parsed.ShardCountTrial is not null)
+        {
+            await using var shards = new ShardCountSession(parsed.ShardCountTrial, Console.Out);
+            return await UntilEndAsync(shards, shards.RunAsync);
         }
         if (parsed.LargeWrites)
         {

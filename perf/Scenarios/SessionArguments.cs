@@ -3,6 +3,7 @@ using ShardStore.Scenarios.Compare;
 using ShardStore.Scenarios.FaultRuns;
 using ShardStore.Scenarios.Foresight;
 using ShardStore.Scenarios.Scarcity;
+using ShardStore.Scenarios.ShardCount;
 using ShardStore.Scenarios.Storage;
 using ShardStore.Scenarios.Tenants;
 using ShardStore.Scenarios.Unequal;
@@ -22,6 +23,7 @@ internal sealed record SessionArguments
     public IReadOnlyList<string> TenantTrials { get; init; } = [];
     public string? Unequal { get; init; }
     public string? StorageTrial { get; init; }
+    public string? ShardCountTrial { get; init; }
     public bool Foresight { get; init; }
     public bool Compare { get; init; }
     public bool LargeWrites { get; init; }
@@ -47,6 +49,7 @@ internal sealed record SessionArguments
         + $"--tenants all|{string.Join('|', TenantSession.Trials)}, "
         + $"--unequal {string.Join('|', UnequalSession.Trials)}, "
         + $"--storage {string.Join('|', StorageSession.Trials)}, "
+        + $"--shard-count {string.Join('|', ShardCountSession.Trials)}, "
         + "--large-writes, "
         + "--runs N, --rounds N, --trace FILE, --seconds N, --trials N, --seed S, --nodes 3..5, --shards 6..64, "
         + "--capacity-cores 0.1..4, "
@@ -73,10 +76,10 @@ internal sealed record SessionArguments
         if (problem.Length == 0 && parsed.Faults.Count == 0 && parsed.Failover is null && parsed.SoakMinutes == 0
             && parsed.MoveMegabytes == 0 && parsed.Ramps == 0 && parsed.Shortages.Count == 0
             && parsed.TenantTrials.Count == 0 && parsed.StorageTrial is null && parsed.Unequal is null
-            && !parsed.Foresight && !parsed.Compare && !parsed.LargeWrites)
+            && !parsed.Foresight && !parsed.Compare && !parsed.LargeWrites && parsed.ShardCountTrial is null)
         {
             problem = "none of --nemesis, --failover, --soak, --move-speed, --ramp, --scarce, --storage, --tenants, "
-                + $"--unequal, --large-writes, --foresight and --compare is given; {Usage}";
+                + $"--unequal, --shard-count, --large-writes, --foresight and --compare is given; {Usage}";
         }
         if (problem.Length == 0 && parsed.Record
             && (parsed.Ramps + parsed.Shortages.Count + parsed.TenantTrials.Count > 0 || parsed.StorageTrial != null))
@@ -116,6 +119,8 @@ internal sealed record SessionArguments
             return (so with { Unequal = text }, "");
         if (name == "--storage" && StorageSession.Trials.Contains(text))
             return (so with { StorageTrial = text }, "");
+        if (name == "--shard-count" && ShardCountSession.Trials.Contains(text))
+            return (so with { ShardCountTrial = text }, "");
         if (name == "--trace")
             return File.Exists(text) ? (so with { Trace = text }, "") : (so, $"{name} {text}: does not exist; {Usage}");
         if (name == "--failover")

@@ -4,7 +4,10 @@ namespace ShardStore.Tests.Nodes;
 internal sealed record ClusterShape
 {
     public int Nodes { get; init; } = 3;
+
+    /// <summary>0 leaves the number to the cluster.</summary>
     public int Shards { get; init; } = 12;
+
     public int Replicas { get; init; } = 3;
     public int MemoryMb { get; init; } = 256;
     public double CapacityCores { get; init; } = 1;
