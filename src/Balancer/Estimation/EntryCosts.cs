@@ -5,7 +5,11 @@ namespace ShardStore.Balancer;
 /// <summary>The CPU that nodes spend on their own clients; see <see cref="EntryLoad"/>. Units: CPU seconds.</summary>
 internal sealed class EntryCosts
 {
+    /// <summary>The entry rate and the demand are measured at different moments, so this share counts as all.</summary>
+    private const double AllShare = 0.9;
+
     private readonly NodeLoad[] _nodes;
+    private readonly ShardLoad[] _shards;
     private readonly EntryGrid _rates;
     private readonly double[] _perRequest;
     private readonly double[] _shares;
@@ -13,7 +17,7 @@ internal sealed class EntryCosts
 
     public EntryCosts(PlanState state, CostModel model)
     {
-        (_nodes, _rates) = (state.Nodes, state.Entries);
+        (_nodes, _shards, _rates) = (state.Nodes, state.Shards, state.Entries);
         var ops = Math.Max(1, state.Shards.Sum(shard => shard.Demand.OpsPerSecond));
         _shares = Array.ConvertAll(state.Nodes, node => Math.Min(1, node.Entry.RequestsPerSecond / ops));
         _perRequest = Array.ConvertAll(state.Nodes, node => node.Entry switch
@@ -37,7 +41,16 @@ internal sealed class EntryCosts
 
     /// <summary>What a node saves for each op of a shard by leading it, because it then forwards none of them. The
     /// clients of all nodes are assumed to use the shards in the same proportions.</summary>
-    public double SavedByLeading(int node, int shard) => _shares[node] * _perOp[shard];
+    /// <param name="added">What leading costs beyond following.</param>
+    public double SavedByLeading(int node, int shard, double added)
+    {
+        var (share, fitted) = (_shares[node], _perOp[shard]);
+        // Under a steady load, the fit cannot separate forwarding from leading. A request that is quick to execute
+        // costs mostly its connection, however, and a follower executes it too, so forwarding it is never cheaper.
+        return _shards[shard].ExecutionCpuSeconds <= CostModel.Prior.ForwardCpuSeconds
+            ? Math.Max(share * fitted, (share >= AllShare ? 1 : share) * added)
+            : share * fitted;
+    }
 
     public void Scale(double factor)
     {

@@ -92,9 +92,11 @@ internal sealed class ResourceCurves(
     }
 
     /// <summary>What an op of a shard costs a node more if it leads than if it follows and forwards.</summary>
-    public double AddedByLeading(int node, int shard) =>
-        Cost(shard, ReplicaRole.Leader, 0) - Cost(shard, ReplicaRole.Follower, 0)
-        - (_entry?.SavedByLeading(node, shard) ?? 0);
+    public double AddedByLeading(int node, int shard)
+    {
+        var added = Cost(shard, ReplicaRole.Leader, 0) - Cost(shard, ReplicaRole.Follower, 0);
+        return added - (_entry?.SavedByLeading(node, shard, added) ?? 0);
+    }
 
     /// <summary>Must be called after the present placement is counted. From then on, the price of a leadership includes
     /// the forwarding that it saves.</summary>
@@ -201,8 +203,10 @@ internal sealed class ResourceCurves(
     private double CostAt(int node, int shard, ReplicaRole role, int span = 0)
     {
         var cost = Cost(shard, role, span);
-        return role != ReplicaRole.Leader || _entry is null ? cost
-            : cost - Math.Min(_entry.SavedByLeading(node, shard), cost - Cost(shard, ReplicaRole.Follower, span));
+        if (role != ReplicaRole.Leader || _entry is null)
+            return cost;
+        var added = cost - Cost(shard, ReplicaRole.Follower, span);
+        return cost - Math.Min(_entry.SavedByLeading(node, shard, added), added);
     }
 
     private ReadOnlySpan<double> Demand(int shard) => shard < 0 || IsFilled ? _ones : grid.Median(shard);

@@ -38,6 +38,10 @@ public sealed record ShardLoad
     /// <summary>CPU seconds a second that the leader could attribute to this shard; null where it could not.</summary>
     public double? AttributedCpuCores { get; init; }
 
+    /// <summary>What the leader has measured for executing one request, without its connection, its parsing and its
+    /// reply. Null if that is not known.</summary>
+    public double? ExecutionCpuSeconds { get; init; }
+
     /// <summary>Demand to come, in ops/s (reads and writes together); null where no series exists yet.</summary>
     public QuantileForecast? Forecast { get; init; }
 

@@ -26,7 +26,7 @@ internal static class PlacementExplanations
                 $"A leader in {ZoneOf(state, move.To)} is nearer to the expected clients of shard {shard}, or to a "
                 + $"majority of its replicas, than one in {ZoneOf(state, move.From)}.",
             MoveCause.NearClients =>
-                $"Most requests for shard {shard} arrive at the standalone port of {to}, which has room to lead it.",
+                $"Most requests for shard {shard} arrive at the standalone port of {to}, which has to forward them.",
             MoveCause.UsedTogether =>
                 $"Transactions often use shard {shard} together with other shards, and {to} has room to lead them.",
             MoveCause.EvenLeaders => Uneven("Leaders", evenness!.Leaders, Count),

@@ -29,7 +29,9 @@ internal sealed class GrowthSplits(Round round, ReshardRules rules, ShardNeeds n
         {
             return [];
         }
-        return needs.HasOneEntryNode ? ForData() : ForLoad().Concat(ForData()).Concat(ForFailure());
+        // A node that is starting distorts the cost of its shards, and further nodes may be about to join.
+        var isLoadKnown = !Array.Exists(round.State.Nodes, node => node.IsStarting);
+        return needs.HasOneEntryNode || !isLoadKnown ? ForData() : ForLoad().Concat(ForData()).Concat(ForFailure());
     }
 
     private IEnumerable<ReshardProposal> ForLoad()

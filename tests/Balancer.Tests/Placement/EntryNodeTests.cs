@@ -77,9 +77,11 @@ public class EntryNodeTests
     }
 
     [Theory]
-    [InlineData(1.2, 2)]
-    [InlineData(0.8, 0)]
-    public void Leaders_gather_on_a_saturated_node_if_forwarding_costs_it_more_than_leading(double price, int moves)
+    [InlineData(1.2, 90e-6, 2)]
+    [InlineData(0.8, 90e-6, 0)]
+    [InlineData(0.8, 3e-6, 2)]
+    public void Leaders_gather_on_a_saturated_node_if_forwarding_costs_it_more_than_leading(
+        double price, double executionSeconds, int moves)
     {
         var cluster = new TestCluster().AddNodes(3).ChangeNode(1, node => node with
         {
@@ -90,12 +92,19 @@ public class EntryNodeTests
         for (var shard = 0; shard < 3; shard++)
         {
             cluster.AddShard(0.3, InTurns(3)(shard), TestCluster.Flat(0.3))
-                .ChangeShard(shard + 1, load => load with { Entry = new(new(1), 3000, 3000) });
+                .ChangeShard(shard + 1, load => load with
+                {
+                    Entry = new(new(1), 3000, 3000),
+                    ExecutionCpuSeconds = executionSeconds,
+                });
         }
         var costs = TestCluster.Costs with { FollowerReadCpuSeconds = price * TestCluster.CoresPerOp };
         _cluster.Snapshot = cluster.Snapshot() with { MaintainsPlacement = true, ReplicaCount = 3, Costs = costs };
 
-        Assert.Equal(moves, _cluster.Decide().Recommendations.Count(row => row.Cause == MoveCause.NearClients));
+        var rows = _cluster.Decide().Recommendations;
+
+        Assert.Equal(moves, rows.Count(row => row.Cause == MoveCause.NearClients));
+        Assert.Equal(moves == 0, rows.Any(row => row.From == new NodeId(1)));
     }
 
     [Theory]

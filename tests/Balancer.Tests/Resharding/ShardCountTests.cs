@@ -67,6 +67,11 @@ public class ShardCountTests
     }
 
     [Fact]
+    public void No_shard_is_split_for_its_load_while_a_node_is_starting() => Assert.Empty(
+        Cluster(EvenBounds(3), nodes: 9, cores: 1).ChangeNode(9, node => node with { IsStarting = true }).Decide()
+            .Reshards);
+
+    [Fact]
     public void A_piece_is_measured_before_the_next_split()
     {
         var cluster = Cluster(EvenBounds(3), nodes: 9, cores: 1)

@@ -225,6 +225,9 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
             {
                 FollowerReadShare = known.FollowerReadShare,
             },
+            ExecutionCpuSeconds = known.ReadsPerSecond + known.WritesPerSecond is >= 1 and var ops
+                ? known.CpuMicrosPerSecond / 1e6 / ops
+                : null,
             AttributedCpuCores = known.ShardId == 0 ? null : known.CpuMicrosPerSecond / 1e6,
         };
     }
