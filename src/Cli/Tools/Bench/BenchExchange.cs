@@ -31,8 +31,9 @@ internal sealed class BenchExchange(IBenchCommands commands, BenchTarget target,
     {
         _batch.Clear();
         var again = commands.Gather(_batch, now);
+        // A time that was rounded down to the present would make the loop ask again without reading the clock.
         if (_batch.Count == 0)
-            loop.WakeAt(this, again);
+            loop.WakeAt(this, Math.Max(again, now + 1));
         else
             Send(now);
     }
