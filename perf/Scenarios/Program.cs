@@ -85,6 +85,11 @@ public static class Program
             await using var rounds = new CompareSession(parsed.ToCompare(), parsed.Record, Console.Out);
             return await UntilEndAsync(rounds, rounds.RunAsync);
         }
+        return await RunFaultsAsync(parsed);
+    }
+
+    private static async Task<int> RunFaultsAsync(SessionArguments parsed)
+    {
         if (!OperatingSystem.IsLinux() || Environment.UserName != "root" || IndependentLoad.Missing is not null)
         {
             await Console.Error.WriteLineAsync(IndependentLoad.Missing ?? "network namespaces need Linux and root");

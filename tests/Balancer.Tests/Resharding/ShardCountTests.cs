@@ -150,8 +150,8 @@ public class ShardCountTests
     [Fact]
     public void The_pieces_of_a_shard_with_large_entries_cost_more_than_the_whole()
     {
-        var parent = Cluster(EvenBounds(1), nodes: 3, cores: 0.6, isWritten: true).Snapshot().Shards[0]
-            with { AttributedCpuCores = 0.6 };
+        var snapshot = Cluster(EvenBounds(1), nodes: 3, cores: 0.6, isWritten: true).Snapshot();
+        var parent = snapshot.Shards[0] with { AttributedCpuCores = 0.6 };
         var batching = new WriteBatching([parent], TestCluster.Costs with { WritesPerLogEntry = 20 });
 
         var pieces = ShardPieces.OfBytes(parent.Layout!, 2).Children(parent, firstId: 2);

@@ -44,6 +44,18 @@ public partial class SimulateTests
         Assert.Equal(5, root.GetProperty("totals").GetArrayLength());
     }
 
+    [Fact]
+    public async Task One_initial_shard_overloads_its_leader()
+    {
+        using var folder = new TraceFolder().WithDays("a.csv", 9);
+        var run = await Simulate(
+            "--trace", folder.Path, "--step", "300", "--nodes", "6", "--replicas", "1", "--balancer", "off",
+            "--initial-shards", "1", "--json");
+        using var document = JsonDocument.Parse(run.Output);
+        // The busiest step needs at least 65% of all six nodes.
+        Assert.InRange(Number(document.RootElement.GetProperty("results")[0], "max_utilization"), 3.5, 4.5);
+    }
+
     /// <summary>200 hours, of which 80 are scored, with an hour's points or as five minutes each.</summary>
     [Fact]
     public async Task An_hourly_trace_keeps_its_pace_unless_it_is_told_another()
@@ -214,6 +226,7 @@ public partial class SimulateTests
     [InlineData("--scenario all --load 2", "--load '2' (from the command line): must be a number from 0.05 to 0.95")]
     [InlineData("--scenario all --nodes 2", "--nodes '2' (from the command line): must be at least --replicas, 3")]
     [InlineData("--scenario all --nodes 8 --zones 9", "--zones '9' (from the command line): must be at most --nodes")]
+    [InlineData("--scenario all --initial-shards 3", "(from the command line): applies only to --trace")]
     [InlineData("--scenario all --without luck", "--without 'luck' (from the command line): must be all, or a")]
     [InlineData("--scenario all --without gates --balancer oracle", "applies only to the predictive balancer")]
     [InlineData("--scenario all --policy /no/such.json", "--policy '/no/such.json' (from the command line): ")]
