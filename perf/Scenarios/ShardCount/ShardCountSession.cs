@@ -61,7 +61,7 @@ internal sealed class ShardCountSession(string trial, TextWriter output) : IAsyn
     /// each node has used in that time.</summary>
     private async Task<(ShardView[] Shards, double[] Cores)> RestAsync(GrowingCluster cluster)
     {
-        var (layout, unchanged) = ("", Stopwatch.StartNew());
+        var (layout, unchanged, reported) = ("", Stopwatch.StartNew(), new HashSet<long>());
         (ShardView[] Shards, double[] CpuSeconds) seen = ([], []);
         for (var clock = Stopwatch.StartNew(); !IsAtRest(); await Waiting.LastAsync(TimeSpan.FromSeconds(1)))
         {
@@ -72,7 +72,8 @@ internal sealed class ShardCountSession(string trial, TextWriter output) : IAsyn
             if (now == layout)
                 continue;
             (layout, unchanged, seen.CpuSeconds) = (now, Stopwatch.StartNew(), CpuSeconds());
-            Say($"{clock.Elapsed.TotalSeconds,4:F0} s: {layout}");
+            foreach (var split in (await cluster.Api.ReshardsAsync()).Reshards.Where(each => reported.Add(each.Id)))
+                Say($"{clock.Elapsed.TotalSeconds,4:F0} s: {split.Reason}");
         }
         var seconds = unchanged.Elapsed.TotalSeconds;
         return (seen.Shards, [.. CpuSeconds().Zip(seen.CpuSeconds, (after, before) => (after - before) / seconds)]);

@@ -13,6 +13,10 @@ internal sealed class GrowthSplits(Round round, ReshardRules rules, ShardNeeds n
     /// Otherwise, the noise of a few seconds would decide the size of the pieces.</summary>
     private const double NoiseShare = 0.3;
 
+    /// <summary>The measured cost of the same request differs by up to this factor between nodes and with the size of
+    /// its batch. Within it, a shard counts by its requests.</summary>
+    private const double CostNoiseFactor = 2;
+
     /// <summary>The most pieces that are planned for one shard, which may take several splits.</summary>
     private const int PlannedPiecesMax = 16;
 
@@ -70,7 +74,7 @@ internal sealed class GrowthSplits(Round round, ReshardRules rules, ShardNeeds n
 
     private ShardWeights Loads(Func<int, double> coresOf)
     {
-        double[] measured = [.. needs.All.Select(coresOf)];
+        var measured = WithEvenCosts([.. needs.All.Select(coresOf)]);
         var perSlot = measured.Sum() / Math.Max(1, _shards.Sum(shard => shard.Layout?.Slots ?? 0));
         return new ShardWeights(
             from shard in needs.All
@@ -79,6 +83,14 @@ internal sealed class GrowthSplits(Round round, ReshardRules rules, ShardNeeds n
             let cores = Math.Abs(measured[shard] - even) <= NoiseShare * even ? even : measured[shard]
             select (cores, cores >= ShardNeeds.BusyShare * needs.NodeCores && layout is not null
                 && new SlotShares(layout).HottestShare < ShardNeeds.UndividedShare));
+    }
+
+    private double[] WithEvenCosts(double[] cores)
+    {
+        double[] costs = [.. needs.All.Select(shard => round.State.Cpu.Costs.Of(shard, ReplicaRole.Leader))];
+        var mean = cores.Sum() / needs.All.Sum(shard => costs[shard] > 0 ? cores[shard] / costs[shard] : 0);
+        return [.. cores.Zip(costs, (load, cost) =>
+            cost <= CostNoiseFactor * mean && mean <= CostNoiseFactor * cost ? load * mean / cost : load)];
     }
 
     /// <summary>The largest piece that makes the cluster even, or else the one that comes closest. It is null if the

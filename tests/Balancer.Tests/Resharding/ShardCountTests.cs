@@ -36,6 +36,21 @@ public class ShardCountTests
         Assert.Equal(9, bounds.Count - 1);
     }
 
+    [Theory]
+    [InlineData(1.7, false)]
+    [InlineData(4, true)]
+    public void A_shard_with_an_even_share_of_the_requests_is_split_if_they_cost_much_more(double cost, bool splits)
+    {
+        var cluster = Cluster(EvenBounds(9), nodes: 9, cores: 1)
+            .ChangeShard(4, shard => shard with { AttributedCpuCores = cost / 9 })
+            .ChangeNode(4, node => node with
+            {
+                Used = node.Used with { CpuCores = cost / 9 },
+                Utilization = node.Utilization with { Cpu = cost / 9 },
+            });
+        Assert.Equal(splits, cluster.Decide().Reshards.Length > 0);
+    }
+
     [Fact]
     public void An_idle_cluster_is_not_split_for_new_nodes_unless_it_has_much_data()
     {
