@@ -1,4 +1,4 @@
 using ShardStore.Cli;
 
-ThisProgram.TakeRoom(args);
+ThisProgram.ConfigureRuntime(args);
 return await CommandLine.RunAsync(args, new Hosts(), Environment.GetEnvironmentVariable);

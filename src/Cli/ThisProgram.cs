@@ -8,8 +8,11 @@ internal static partial class ThisProgram
     /// <summary>How much is allocated before new objects are collected, in hexadecimal bytes. Where the processor does
     /// not tell its caches, as on many virtual machines, .NET collects every 2 MB, for a sixth of the CPU of writes.
     /// Only the environment can say another size, and only before the runtime starts.</summary>
-    private const string YoungBytesVariable = "DOTNET_GCgen0size";
-    private const string YoungBytes = "0x4000000";
+    private const string YoungBytes = "DOTNET_GCgen0size=0x4000000";
+
+    /// <summary>The demo sizes its nodes by what the load costs in the first minute, so the code must not get faster
+    /// afterwards.</summary>
+    private const string NoTieredCompilation = "DOTNET_TieredCompilation=0";
 
     /// <summary>An installed tool has a program of its own; all others are started by .NET's.</summary>
     private static readonly bool s_byDotnet = Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet";
@@ -22,21 +25,27 @@ internal static partial class ThisProgram
     /// <summary>What people type to start it.</summary>
     public static string Name => s_byDotnet ? "./shardstore" : "shardstore";
 
-    /// <summary>Begins anew in the same process with room for new objects, unless somebody has said how much. `ctl` and
-    /// help are over too soon to gain by it.</summary>
-    public static void TakeRoom(string[] arguments)
+    /// <summary>Restarts the runtime in the same process with the command's settings, unless they are all set already.
+    /// `ctl` and help exit too soon to gain from them.</summary>
+    public static void ConfigureRuntime(string[] arguments)
     {
-        var isShort = arguments is [] or ["ctl" or ['-', ..], ..];
-        if (isShort || Environment.GetEnvironmentVariable(YoungBytesVariable) != null)
+        string[] settings = arguments switch
+        {
+            [] or ["ctl" or ['-', ..], ..] => [],
+            ["demo", ..] => [YoungBytes, NoTieredCompilation],
+            _ => [YoungBytes],
+        };
+        nint[] added = [.. settings.Where(setting => Environment.GetEnvironmentVariable(setting.Split('=')[0]) is null)
+            .Select(Marshal.StringToCoTaskMemUTF8)];
+        if (added.Length == 0)
             return;
         // As it was typed, with what .NET's own program was told, and null for the end.
         string?[] words = [.. File.ReadAllText("/proc/self/cmdline").Split('\0')[..^1], null];
-        // Not by setenv: that may free the list while another thread of the runtime reads it.
-        var room = Marshal.StringToCoTaskMemUTF8($"{YoungBytesVariable}={YoungBytes}");
         RemoveDiagnosticSocket();
-        // It returns only where that is forbidden: then the program goes on as it is.
-        _ = Execute(Environment.ProcessPath!, words, [.. Variables(), room, 0]);
-        Marshal.FreeCoTaskMem(room);
+        // setenv could free the list while another thread of the runtime reads it. If execve is forbidden, it returns,
+        // and the program continues with its present settings.
+        _ = Execute(Environment.ProcessPath!, words, [.. Variables(), .. added, 0]);
+        Array.ForEach(added, Marshal.FreeCoTaskMem);
     }
 
     /// <summary>The next runtime in this process uses the same name. If that is taken, it has no socket, and tools

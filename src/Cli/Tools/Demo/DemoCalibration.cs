@@ -68,7 +68,7 @@ internal static class DemoCalibration
             throw new IOException($"the demo's cluster did not start within {FormTimeout.TotalSeconds:0} s");
         }
         deadline.Reserve(trial);
-        var keys = new DemoKeys(script.Shards);
+        var keys = script.NewKeys();
         var last = await TryAsync(script, cluster, keys, isFirst: true, stop);
         trials.Add(last);
         var mean = last;

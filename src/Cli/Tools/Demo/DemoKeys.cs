@@ -14,7 +14,6 @@ internal sealed class DemoKeys
     /// <summary>Share of requests that write.</summary>
     public const float WriteShare = 0.05f;
 
-    private const int KeysAPage = 4000;
     private const int KeysAWrite = 10;
     private const int PagesAShard = 4;
     private const int ValueBytes = 16;
@@ -22,7 +21,7 @@ internal sealed class DemoKeys
     private readonly byte[] _value = Encoding.ASCII.GetBytes(new string('v', ValueBytes));
     private readonly Page[] _pages;
 
-    public DemoKeys(int shards)
+    public DemoKeys(int shards, int keysPerPage = 4000)
     {
         _pages = new Page[shards * PagesAShard];
         var missing = _pages.Length;
@@ -34,7 +33,7 @@ internal sealed class DemoKeys
             var place = Array.FindIndex(_pages, shard * PagesAShard, PagesAShard, page => page is null);
             if (place < 0)
                 continue;
-            _pages[place] = NewPage(tag, slot);
+            _pages[place] = NewPage(tag, slot, keysPerPage);
             missing--;
         }
     }
@@ -64,9 +63,9 @@ internal sealed class DemoKeys
         }
     }
 
-    private static Page NewPage(string tag, int slot)
+    private static Page NewPage(string tag, int slot, int count)
     {
-        var keys = Enumerable.Range(0, KeysAPage).Select(i => Encoding.ASCII.GetBytes($"{{{tag}}}{i}")).ToArray();
+        var keys = Enumerable.Range(0, count).Select(i => Encoding.ASCII.GetBytes($"{{{tag}}}{i}")).ToArray();
         var read = new RespWriter();
         read.WriteArrayHeader(1 + keys.Length);
         read.WriteBulk("EXISTS"u8);

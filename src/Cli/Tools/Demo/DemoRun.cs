@@ -40,7 +40,7 @@ internal sealed class DemoRun(
         if (!await cluster.IsFormedAsync(TimeSpan.FromMilliseconds(startMs - NowMs()), stop))
             return null;
         var plan = new DemoLoadPlan(script.Shards, script.WarmUpSeconds + script.ReplaySeconds, script.RateAt);
-        using var load = new DemoLoad(new DemoKeys(script.Shards), cluster.Endpoints, plan);
+        using var load = new DemoLoad(script.NewKeys(), cluster.Endpoints, plan);
         load.BeginIn(TimeSpan.FromMilliseconds(startMs - NowMs()));
         await load.SeedAsync(stop);
         if (load.ElapsedS > 0)

@@ -22,6 +22,10 @@ internal sealed record DemoScript
 
     private const int ShardsANode = 4;
 
+    /// <summary>All nodes and their forecasts share the machine. Larger requests can saturate two cores, and the cost
+    /// of a request then depends on what runs beside it.</summary>
+    private const int KeysPerPage = 2000;
+
     /// <summary>Of a single series: not the first node, which also leads the meta group.</summary>
     private const int HotShardOfOne = 3;
 
@@ -93,6 +97,8 @@ internal sealed record DemoScript
         var peak = Enumerable.Range(window.First, window.Steps).Max(point => script.TraceRate(script.HotNode, point));
         return script with { Scale = PeakRate / peak };
     }
+
+    public DemoKeys NewKeys() => new(Shards, KeysPerPage);
 
     public int LeaderOf(int shard) => ((shard - 1) % Nodes) + 1;
 
