@@ -35,7 +35,7 @@ public sealed class RuntimeSettingsTests
         await demo.KillAsync();
         folder.Delete(recursive: true);
         Assert.Contains("DOTNET_TieredCompilation=0", variables);
-        Assert.Equal([$"{Variable}=0x2000000"], variables.Where(variable => variable.StartsWith(Variable)));
+        Assert.Equal([$"{Variable}=0x2000000"], variables.Where(variable => variable.Contains(Variable)));
     }
 
     private static async Task<string[]> VariablesOfNodeAsync(LiveCluster cluster, string said)
