@@ -136,7 +136,9 @@ internal sealed class DisasterPlan(SimulatedCluster cluster, ArchivePlan archive
         }
         if (count == 0 || count == receipt.Keys.Length)
             return true;
-        var named = forecast.Incomplete.SelectMany(each => each.Applied).SelectMany(trace => trace.Keys);
+        // A checkpoint may have replaced the step that has the applied keys. The plan then names the missing ones.
+        var named = forecast.Incomplete.SelectMany(each => Array.Exists(each.Applied, trace => trace.Keys.Count > 0)
+            ? each.Applied : each.Missing).SelectMany(trace => trace.Keys);
         var isNamed = named.Any(key => receipt.Keys.Contains(Encoding.ASCII.GetString(key)));
         _world.Counters.Count("recovery: incomplete transactions named", isNamed ? 1 : 0);
         if (!isNamed && !forecast.IsPartial && archive.History.DoClocksAgree)

@@ -47,6 +47,17 @@ public sealed class RecoveredTransactionTests
     }
 
     [Fact]
+    public void A_transaction_is_listed_by_its_missing_keys_if_a_checkpoint_has_replaced_the_applied_ones()
+    {
+        var beforeMs = Write();
+        var (home, other) = (Trace(1, steps: 1, beforeMs), Trace(2, steps: 2, beforeMs, replacedSteps: 1));
+
+        var found = Assert.Single(IncompleteTransaction.Find([.. home.Traces, .. other.Traces], _ => home.LastMs));
+
+        Assert.Equal(("2:", "1:b"), (Describe(found.Applied), Describe(found.Missing)));
+    }
+
+    [Fact]
     public void The_survey_reports_only_recent_transactions_and_old_ones_are_not_taken_for_lost()
     {
         Write();
@@ -135,12 +146,13 @@ public sealed class RecoveredTransactionTests
         return beforeMs;
     }
 
-    private (IEnumerable<TransactionTrace> Traces, long LastMs) Trace(int shard, int steps, long beforeMs)
+    private (IEnumerable<TransactionTrace> Traces, long LastMs) Trace(
+        int shard, int steps, long beforeMs, int replacedSteps = 0)
     {
         var log = _calm.NodeOf(LeaderOf(shard)).Log!;
         var (tracer, lastMs) = (new TransactionTracer(shard), beforeMs);
         foreach (var payload in RaftLogAdapter.Payloads(log, (ulong)shard, log.Base((ulong)shard).Position)
-            .Where(payload => EntryCodec.KindOf(payload.Span) == ShardEntryKind.Commands).Take(steps))
+            .Where(payload => EntryCodec.KindOf(payload.Span) == ShardEntryKind.Commands).Take(replacedSteps..steps))
         {
             tracer.Read(index: 1, payload);
             lastMs = EntryCodec.TimeOf(payload.Span)!.Value;
