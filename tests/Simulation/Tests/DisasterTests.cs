@@ -64,6 +64,31 @@ public sealed class DisasterTests
     }
 
     [Fact]
+    public void A_plan_does_not_trust_the_time_of_an_entry_that_a_replaced_leader_may_have_written()
+    {
+        var calm = new CalmCluster(equip: cluster => _ = new ArchivePlan(cluster));
+        var (cluster, survivor) = (calm.Cluster, calm.Cluster.Node(1));
+        calm.WaitUntil(() => cluster.Nodes.All(node => node.Core!.Routing.Map.Level == CommandLevel.Current));
+        calm.MoveLeader(shard: 1, survivor);
+        var (client, shard) = (new ClientConnection(survivor, isStandalone: true), survivor.Group(1)!);
+        client.Send(["SET", "b", "committed"], _ => { });
+        calm.Run(100_000);
+        var committedMs = shard.Machine.ClockMs;
+        cluster.Network.Deaf.Add((1, 1));
+        client.Send(["SET", "b", "uncommitted"], _ => { });
+        calm.Run(50_000);
+        Assert.True(shard.Raft.LastIndex > shard.Raft.AppliedIndex);
+        SimulatedNode[] lost = [cluster.Node(2), cluster.Node(3)];
+        Array.ForEach(lost, node => node.Retire("lost for good"));
+        calm.Run(1_000_000);
+        cluster.Network.Deaf.Clear();
+
+        var plan = new RecoveryOperator(cluster, lost) { HasFailures = false }.Recover().Plan;
+
+        Assert.Equal(committedMs, plan.LossAfterMs(shard: 1));
+    }
+
+    [Fact]
     public void A_node_recovers_a_shard_whose_parent_was_deleted_after_the_plan_was_made()
     {
         var calm = new CalmCluster(replicas: 1);

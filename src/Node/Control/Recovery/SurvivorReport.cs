@@ -8,8 +8,8 @@ namespace ShardStore.Node.Control.Recovery;
 /// been acknowledged.</summary>
 internal sealed record SurvivorReport(int Node, ClusterLayout? Layout, SurvivingReplica[] Replicas);
 
-/// <summary>A replica of a shard or of the metadata. <paramref name="LastMs"/> is the time of its newest
-/// entry.</summary>
+/// <summary>A replica of a shard or of the metadata. It has every write that was acknowledged before
+/// <paramref name="LastMs"/>.</summary>
 internal sealed record SurvivingReplica(ReplicaReport State, ulong LastTerm, long LastMs)
 {
     public bool HasSeal { get; init; }

@@ -48,7 +48,7 @@ internal sealed class SurvivorSurvey(ReplicaHosts hosts, MetaGroup meta)
     private SurvivorReport Complete(
         SurvivingReplica[] shards, SurvivingReplica metadata, (ClusterLayout? Layout, long ClockMs)? preview)
     {
-        SurvivingReplica[] own = preview is var (_, clockMs) ? [metadata with { LastMs = clockMs }] : [];
+        SurvivingReplica[] own = preview is var (_, clockMs) ? [WithNewestEntry(metadata, clockMs)] : [];
         return new(hosts.First.Options.Node, preview?.Layout, [.. own, .. shards.Select(WithUnappliedEntries)]);
     }
 
@@ -60,8 +60,15 @@ internal sealed class SurvivorSurvey(ReplicaHosts hosts, MetaGroup meta)
             hasSeal |= EntryCodec.KindOf(payload.Span) == ShardEntryKind.Seal;
             lastMs = hasSeal ? lastMs : Math.Max(lastMs, EntryCodec.TimeOf(payload.Span) ?? 0);
         }
-        return replica with { LastMs = lastMs, HasSeal = hasSeal };
+        return WithNewestEntry(replica, lastMs) with { HasSeal = hasSeal };
     }
+
+    /// <summary>An entry that is not known to be committed may be from a leader whose successor was already
+    /// acknowledging writes. Such a leader steps down within two election timeouts.</summary>
+    private SurvivingReplica WithNewestEntry(SurvivingReplica applied, long entryMs) => applied with
+    {
+        LastMs = Math.Max(applied.LastMs, entryMs - (2L * hosts.First.Options.Raft.ElectionTimeoutMs)),
+    };
 
     /// <summary>Runs on the first loop. The function, which is null for corrupt metadata, does the rest
     /// elsewhere.</summary>
