@@ -54,6 +54,25 @@ public sealed class ScaleStepsTests
     }
 
     [Fact]
+    public void A_failure_is_no_longer_reported_when_an_empty_node_makes_another_attempt_pointless()
+    {
+        _world.Load = 5;
+        _world.Run(20);
+        _world.Load = 6;
+        for (var second = 0; second < 3; second++)
+            _world.Turn(hasEffect: false, "broken");
+        Assert.NotNull(_world.Record.Problem);
+        var shard = _world.Cluster.State.Shards[1];
+        _world.Cluster.Replace(shard with { Replicas = [.. shard.Replicas.Take(3)] });
+
+        for (var second = 0; second < 10; second++)
+            _world.Turn();
+
+        Assert.True(_world.Record is { Operation: null, Problem: null }, $"{_world.Record}");
+        Assert.Equal($"{_world.View.Nodes[^1].Name} has no shards yet", _world.Steps().Next().WaitsBecause);
+    }
+
+    [Fact]
     public void The_times_to_start_and_to_fill_a_node_are_measured()
     {
         _world.Load = 5;

@@ -57,6 +57,11 @@ internal sealed class ScaleSteps(
 
     private ScalingRecord Healthy => _record with { Problem = null, Failures = 0, RetryAtMs = 0 };
 
+    /// <summary>A further node would not relieve the load as long as the balancer has no use for this one.</summary>
+    private NodeRecord? Unused => plan is { Target.Load: > 0, Unusable: 0 }
+        ? view.Nodes.FirstOrDefault(node => !node.Draining && ReplicasOn(at => at == node.Number) == 0)
+        : null;
+
     public ScaleStep Next() => _record.Operation switch
     {
         not null when rules.Mode != ScalingMode.Automatic => Cancel(Healthy, "the mode is no longer automatic"),
@@ -83,18 +88,15 @@ internal sealed class ScaleSteps(
     private ScaleStep WhileIdle()
     {
         var isAutomatic = rules.Mode == ScalingMode.Automatic;
-        if (_record.Problem is not null && (!isAutomatic || (Allowed == Members && nowMs >= _record.RetryAtMs)))
+        var isSettled = Allowed == Members || (Allowed > Members && Unused is not null);
+        if (_record.Problem is not null && (!isAutomatic || (isSettled && nowMs >= _record.RetryAtMs)))
             return Set(Healthy);
         if (!isAutomatic)
             return s_nothing;
         if (Allowed > Members && nowMs >= _record.RetryAtMs)
         {
-            var empty = view.Nodes.FirstOrDefault(node => !node.Draining && ReplicasOn(at => at == node.Number) == 0);
-            // A further node would not relieve the load as long as the balancer has no use for the last one.
-            var isFutile = plan is { Target.Load: > 0, Unusable: 0 } && empty is not null;
-            return (conditions.AgainstGrowth ?? (isFutile ? $"{empty!.Name} has no shards yet" : null)) is { } obstacle
-                ? new ScaleStep(WaitsBecause: obstacle)
-                : Start(view.Nodes.Max(node => node.Number));
+            var obstacle = conditions.AgainstGrowth ?? (Unused is { } empty ? $"{empty.Name} has no shards yet" : null);
+            return obstacle is null ? Start(view.Nodes.Max(node => node.Number)) : new(WaitsBecause: obstacle);
         }
         return Wanted < Members ? Drain() : s_nothing;
     }
