@@ -50,6 +50,25 @@ public class DemoRunTests
     }
 
     [Fact]
+    public async Task Leaders_on_the_wrong_nodes_return_without_counting_as_moves()
+    {
+        var port = FreePorts();
+        var options = Options with { Port = port, AdminPort = port + 200 };
+        var script = DemoScript.Of(GeneratedTrace.Build(1), options);
+        await using var cluster = await DemoCluster.StartAsync(script, options, capacityCores: 1, history: null);
+
+        foreach (var leaderOf in new Func<int, int>[] { shard => script.LeaderOf(shard + 1), script.LeaderOf })
+        {
+            Assert.True(await cluster.TryFormAsync(leaderOf, TimeSpan.FromSeconds(60), default));
+            Assert.All(cluster.Nodes, node => Assert.Equal(
+                Enumerable.Range(1, script.Shards).Where(shard => leaderOf(shard) == node.Identity.Number),
+                node.Core.Routing.LedShards));
+        }
+
+        Assert.Empty((await cluster.ViewAsync(default)).Migrations);
+    }
+
+    [Fact]
     public async Task A_calibration_that_takes_too_long_stops_with_the_reason()
     {
         var port = FreePorts();

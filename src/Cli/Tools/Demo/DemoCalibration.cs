@@ -62,7 +62,7 @@ internal static class DemoCalibration
         var trial = TimeSpan.FromSeconds(2 * PartSeconds(script));
         deadline.Reserve(TimeSpan.FromSeconds(Seconds(script)));
         await using var cluster = await DemoCluster.StartAsync(script, options, CoresNominal, history: null);
-        if (!await cluster.IsFormedAsync(FormTimeout, stop))
+        if (!await cluster.TryFormAsync(script.LeaderOf, FormTimeout, stop))
         {
             stop.ThrowIfCancellationRequested();
             throw new IOException($"the demo's cluster did not start within {FormTimeout.TotalSeconds:0} s");

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
@@ -6,7 +7,9 @@ using ShardStore.Cli.Dev;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Hosting;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Telemetry;
+using ShardStore.Raft;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Cli.Tools.Demo;
@@ -71,7 +74,24 @@ internal sealed class DemoCluster : IAsyncDisposable
         }
     }
 
-    public Task<bool> IsFormedAsync(TimeSpan timeout, CancellationToken stop) => _cluster!.IsFormedAsync(timeout, stop);
+    /// <summary>Waits until the cluster serves, and gives each shard its leader. In a cluster that starts slowly,
+    /// other replicas win the first elections, and the same demand would then load the nodes differently.</summary>
+    /// <returns>False if it was stopped or the time was over.</returns>
+    public async Task<bool> TryFormAsync(Func<int, int> leaderOf, TimeSpan timeout, CancellationToken stop)
+    {
+        var waited = Stopwatch.StartNew();
+        if (!await _cluster!.IsFormedAsync(timeout, stop))
+            return false;
+        while (!Nodes.All(node => node.Core.Routing.Map.Shards.All(shard => shard.LeaderNode == leaderOf(shard.Id))))
+        {
+            if (stop.IsCancellationRequested || waited.Elapsed >= timeout)
+                return false;
+            foreach (var host in Nodes.SelectMany(node => node.Core.Hosts.All))
+                host.Post(() => TransferLeaders(host, leaderOf));
+            await Task.Delay(HeartbeatMs, CancellationToken.None);
+        }
+        return true;
+    }
 
     public Task<MetaView> ViewAsync(CancellationToken stop) => _sources[0].ViewAsync(stop);
 
@@ -89,6 +109,20 @@ internal sealed class DemoCluster : IAsyncDisposable
             await _cluster.DisposeAsync();
         _loggers.Dispose();
         DiskFileSystem.Instance.DeleteDirectory(_directory.FullName);
+    }
+
+    /// <summary>Bypasses the metadata, where the transfers would count as moves of the run.</summary>
+    private static void TransferLeaders(ReplicaHost host, Func<int, int> leaderOf)
+    {
+        foreach (var group in host.Groups.Where(group => group is { Shard: not null, Raft.Role: RaftRole.Leader }))
+        {
+            var leader = group.Raft.Configuration.Voters.FirstOrDefault(
+                voter => ReplicaHost.NodeOf(voter) == leaderOf(group.Shard!.ShardId));
+            if (leader.IsNone || leader == group.Raft.Self)
+                continue;
+            group.Raft.TransferLeadership(leader, host.NowMicros);
+            host.MarkDirty(group);
+        }
     }
 
     private static DevOptions DevOptionsOf(DemoScript script, DemoOptions options, double capacityCores) => new()

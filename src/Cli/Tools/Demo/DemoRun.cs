@@ -37,7 +37,7 @@ internal sealed class DemoRun(
         var startMs = ((NowMs() + (formSeconds * 1000L)) / stepMs * stepMs) + stepMs;
         await using var cluster = await DemoCluster.StartAsync(
             script, options, capacity.Cores, DemoHistory.Encode(script, startMs));
-        if (!await cluster.IsFormedAsync(TimeSpan.FromMilliseconds(startMs - NowMs()), stop))
+        if (!await cluster.TryFormAsync(script.LeaderOf, TimeSpan.FromMilliseconds(startMs - NowMs()), stop))
             return null;
         var plan = new DemoLoadPlan(script.Shards, script.WarmUpSeconds + script.ReplaySeconds, script.RateAt);
         using var load = new DemoLoad(script.NewKeys(), cluster.Endpoints, plan);

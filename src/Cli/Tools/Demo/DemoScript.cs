@@ -5,7 +5,7 @@ namespace ShardStore.Cli.Tools.Demo;
 /// <summary>
 /// What both runs replay: the trace's window, laid over the shards. A trace of one series is the demand on one hot
 /// shard, over an even background on all; a column of a wide one is the demand on one shard. Shard i is first led by
-/// node i, the nodes taking turns, which is how a fresh cluster is laid out.
+/// node i, the nodes taking turns.
 /// </summary>
 internal sealed record DemoScript
 {
