@@ -22,6 +22,9 @@ public static class Features
     public static Feature NewerReleaseCheck { get; } = new(
         CommandLevel.Release14, "Nodes of release 1.3.0 are rejected when they connect or open a data directory.");
 
+    public static Feature Release15Check { get; } = new(
+        CommandLevel.Release15, "Nodes of release 1.4.0 are rejected when they connect or open a data directory.");
+
     public static Feature MissingKeyWatches { get; } = new(
         CommandLevel.Release14, "EXEC fails if a watched key that was missing has been created and deleted again.");
 

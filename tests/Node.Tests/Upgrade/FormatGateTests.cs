@@ -122,6 +122,7 @@ public sealed class FormatGateTests
         ["version ObjectCodec 1"] = Features.DisasterRecovery,
         ["version PeerGreeting 3"] = Features.ReleaseCheck,
         ["version PeerGreeting 4"] = Features.NewerReleaseCheck,
+        ["version PeerGreeting 5"] = Features.Release15Check,
         ["version ShardIntents 1"] = Features.Transactions,
         ["version UtilizationBlock 5"] = Features.LoadDetails,
     };

@@ -15,7 +15,8 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
     /// releases which cannot read its formats refuse to talk to it.</summary>
     private const int OldestVersion = 2;
     private const int Release13Version = 3;
-    private const int NewestVersion = 4;
+    private const int Release14Version = 4;
+    private const int NewestVersion = 5;
 
     /// <summary>One member that says this is enough to stop a node, because the lost nodes may be a majority.</summary>
     public const string LostRefusal = "it was declared lost by ctl recover and removed from this cluster, so its data "
@@ -44,7 +45,8 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
             throw new ArgumentException($"cluster id and node name have {body} bytes; the limit is {BodyBytesMax}");
         var bytes = new byte[PrefixBytes + body + CrcBytes];
         Magic.CopyTo(bytes);
-        var version = Features.NewerReleaseCheck.IsEnabledAt(FinalizedLevel) ? NewestVersion
+        var version = Features.Release15Check.IsEnabledAt(FinalizedLevel) ? NewestVersion
+            : Features.NewerReleaseCheck.IsEnabledAt(FinalizedLevel) ? Release14Version
             : Features.ReleaseCheck.IsEnabledAt(FinalizedLevel) ? Release13Version : OldestVersion;
         BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(4), (ushort)version);
         BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(6), (ushort)body);
