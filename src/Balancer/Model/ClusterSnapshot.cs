@@ -49,6 +49,10 @@ public sealed record ClusterSnapshot
     /// <summary>Bytes on the wire for each byte of shard, after compression, as lately observed. 1 = no gain.</summary>
     public double WireRatio { get; init; } = 1.0;
 
+    /// <summary>The bytes of a shard and of its new writes that recent moves have copied per second. Null until a
+    /// large shard has moved.</summary>
+    public double? CopyBytesPerSecond { get; init; }
+
     /// <summary>Time until the next decision: what can wait for it does.</summary>
     public double DecisionSeconds { get; init; } = 10;
 

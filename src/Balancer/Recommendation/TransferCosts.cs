@@ -18,6 +18,9 @@ internal static class TransferCosts
     /// <summary>Round trips of a move's stages one after another, at most.</summary>
     private const double RoundTrips = 40;
 
+    /// <summary>The share of its rate that a repair must have left after the writes, or else it slows them.</summary>
+    private const double RepairGainMin = 0.2;
+
     public static TransferCost Of(Round round, MoveCandidate move)
     {
         var (zones, traits, hasTarget) = (round.State.Zones, round.State.Traits, move.To != PlanState.NoNode);
@@ -31,20 +34,29 @@ internal static class TransferCosts
             return new TransferCost(0, limit, LeaderTransferSeconds + (2 * latencySeconds), isLinked);
 
         var isMeasured = isLinked && zones.BytesPerSecond(from, to) > 0;
-        var rate = isMeasured ? Math.Min(limit, zones.BytesPerSecond(from, to)) : limit;
-        var shard = round.State.Shards[move.Shard];
+        var link = isMeasured ? Math.Min(limit, zones.BytesPerSecond(from, to)) : limit;
+        // Compression can take a copy beyond the policy's limit, but recent moves may have used a faster link.
+        var reached = round.Snapshot.CopyBytesPerSecond;
+        var rate = link < limit ? Math.Min(link, reached ?? link) : reached ?? link;
+        var writeRate = WriteRate(round.State.Shards[move.Shard]);
+        var isRepair = move.Kind == MoveKind.AddReplica || traits.State(move.From) == NodeState.Down;
+        // A copy that has yielded to clients speeds up for a busier shard, and a repair slows the writers down.
+        var gain = Math.Max(rate, Math.Min(link, 2 * writeRate)) - writeRate;
+        gain = isRepair && gain < RepairGainMin * rate ? rate / 2 : gain;
         var wireBytes = WireBytes(round, move);
-        var writeRate = shard.Demand.OpsPerSecond > 0
-            ? shard.Demand.BytesPerSecond * shard.Demand.WritesPerSecond / shard.Demand.OpsPerSecond
-            : 0;
-        var seconds = writeRate < rate ? wireBytes / (rate - writeRate) : double.PositiveInfinity;
-        return new TransferCost(wireBytes, rate, seconds + StagesSeconds + latencySeconds, isMeasured);
+        var seconds = gain > 0 ? wireBytes / gain : double.PositiveInfinity;
+        return new TransferCost(wireBytes, rate, seconds + StagesSeconds + latencySeconds, isMeasured || reached > 0);
     }
 
     /// <summary>The traffic charges for the move's copy, in the currency of the policy's prices.</summary>
     public static double PriceOf(Round round, MoveCandidate move) =>
         !move.Kind.CopiesData() || move.To == PlanState.NoNode ? 0 : WireBytes(round, move)
             * round.State.Zones.PricePerByte(SourceZone(round.State, move), round.State.Traits.Zone(move.To));
+
+    private static double WriteRate(ShardLoad shard) => shard.WrittenBytesPerSecond > 0 ? shard.WrittenBytesPerSecond
+        : shard.Demand is { OpsPerSecond: > 0 } demand
+            ? demand.BytesPerSecond * demand.WritesPerSecond / demand.OpsPerSecond
+            : 0;
 
     private static double WireBytes(Round round, MoveCandidate move) =>
         round.State.Shards[move.Shard].SizeBytes * Math.Clamp(round.Snapshot.WireRatio, 0.01, 2);

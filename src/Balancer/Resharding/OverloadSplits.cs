@@ -100,7 +100,8 @@ internal sealed class OverloadSplits(Round round, ReshardRules rules)
         var (shards, (shard, node, curves, _)) = (round.State.Shards, candidate);
         var parent = shards[shard];
         var lead = ReshardCosts.Seconds(parent.SizeBytes) + round.Snapshot.DecisionSeconds
-            + round.Snapshot.DelaySeconds + (parent.SizeBytes / round.Policy.Limits.BytesPerSecondMax);
+            + round.Snapshot.DelaySeconds
+            + (parent.SizeBytes / (round.Snapshot.CopyBytesPerSecond ?? round.Policy.Limits.BytesPerSecondMax));
         var over = Enumerable.Range(1, _times.Count - 1).First(span => curves.Median(node, span) > curves.Limit);
         var start = Math.Max(0, _times.End(over - 1) - (LeadFactor * lead) - (MarginShare * _horizon));
         var seconds = SecondsFrom(start + lead, Math.Max(TailShare * _horizon, TailLeads * lead));

@@ -70,7 +70,8 @@ internal static class RuleChecks
         var measured = snapshot.Links.Where(link => link.From == source && link.To == zone)
             .Select(link => link.BytesPerSecond).FirstOrDefault(rate => rate > 0, limit);
         var share = shard.Demand.OpsPerSecond > 0 ? shard.Demand.WritesPerSecond / shard.Demand.OpsPerSecond : 0;
-        if (share * shard.Demand.BytesPerSecond >= Math.Min(limit, measured))
+        var written = shard.WrittenBytesPerSecond is > 0 and var known ? known : share * shard.Demand.BytesPerSecond;
+        if (written >= Math.Min(limit, measured) && row.Kind != MoveKind.AddReplica && !lost.Contains(row.From))
             yield return RejectionReason.LinkTooSlow;
         if (IsQuietNeedlessly(snapshot.Policy, row))
             yield return RejectionReason.QuietHours;

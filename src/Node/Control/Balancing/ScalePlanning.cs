@@ -194,8 +194,8 @@ internal sealed class ScalePlanning(LoadKeeper loads)
     private static double FillSeconds(ClusterSnapshot snapshot)
     {
         var limits = snapshot.Policy.Limits;
-        var seconds = snapshot.Shards.Sum(
-            shard => shard.Replicas.Length * (MoveSeconds + (shard.SizeBytes / limits.BytesPerSecondMax)));
+        var rate = snapshot.CopyBytesPerSecond ?? limits.BytesPerSecondMax;
+        var seconds = snapshot.Shards.Sum(shard => shard.Replicas.Length * (MoveSeconds + (shard.SizeBytes / rate)));
         return seconds / (snapshot.Nodes.Length + 1) / Math.Min(limits.ReplicaMovesPerNodeMax, limits.ReplicaMovesMax);
     }
 

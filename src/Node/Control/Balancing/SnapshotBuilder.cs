@@ -30,6 +30,7 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
 
     private readonly ResourceWatch _resources = new(telemetry);
     private readonly StorageWatch _storage = new(telemetry);
+    private readonly CopySpeed _copies = new(shard => telemetry.Demand(shard)?.Demand);
     private Dictionary<int, long> _knownSinceMs = [];
     private long _leadingSinceMs;
     private long? _lastSecondMs;
@@ -82,6 +83,8 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
                 })],
             InFlight = MoveRecords.InFlight(view),
             RecentMoves = finished,
+            CopyBytesPerSecond =
+                _copies.Observe(view.Migrations, policy.Limits.BytesPerSecondMax, view.Policy?.SetMs ?? 0),
             ReplicaCount = view.ReplicaCount,
             MaintainsPlacement = view.Level >= CommandLevel.Release12,
             HasAllSizes = view.Map.Shards.All(shard => telemetry.Demand(shard.Id) is not null),
