@@ -18,6 +18,8 @@ public enum MessageType : byte
     ReadIndexReply = 11,
     /// <summary>A follower that was put to sleep asks its leader for a heartbeat.</summary>
     LeaderCheck = 12,
+    /// <summary>Exists only on the wire: the transport delivers it as an <see cref="Append"/>.</summary>
+    CompressedAppend = 13,
 }
 
 /// <summary>One message between two replicas of a group. Which fields a type uses:
@@ -26,7 +28,7 @@ public enum MessageType : byte
 /// AppendReply     Index = last matching index, or with Reject the refused Index and RejectHint,LogTerm; SentAt echoed
 /// Heartbeat       Commit (never beyond what the follower is known to hold); Context = read round; SentAt;
 ///                 Force = the group is asleep
-/// HeartbeatReply  Context, SentAt echoed
+/// HeartbeatReply  Context, SentAt echoed; Index = how many committed entries a learner has yet to apply
 /// PreVote, Vote   Index,LogTerm = the candidate's last entry; Force = campaign of a leadership transfer
 /// PreVoteReply    Reject; Commit,LogTerm = the sender's last committed entry, or 0
 /// VoteReply       Reject

@@ -11,6 +11,9 @@ public sealed class ContentCheck(IKeyValueStore store) : IRecordVisitor
     /// <summary>Of what has been read.</summary>
     public ulong Hash { get; private set; }
 
+    /// <summary>The size of the keys and values that have been read.</summary>
+    public long Bytes => _bytes;
+
     /// <summary>Reads about so many bytes on. True when all has been read.</summary>
     public bool Advance(long bytes)
     {

@@ -8,8 +8,8 @@ using ShardStore.Storage.Segments;
 namespace ShardStore.Storage;
 
 /// <summary>Writes a snapshot's chunks where a store will look for them: the manifest into the file "receiving", which
-/// also marks the directory as not whole, the log into its segments. How far it got is known from the lengths of the
-/// files alone. Bytes that a power cut took from a file of the right length are found by the page CRCs at the end.
+/// also marks the directory as not whole, the log into its segments. After a restart, it continues at the first page
+/// that is missing, or that a power failure has taken from the segments that were not yet synced.
 /// </summary>
 internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
 {
@@ -136,7 +136,24 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
         if (last < 0)
             return 0;
         long end = last * _manifest!.SegmentBytes + new FileInfo(LogDevice.PathOf(Generation, last)).Length;
-        return Math.Clamp(end - _manifest.FirstByte, 0, _manifest.LogBytes);
+        long unsynced = Math.Max(_manifest.FirstByte, (last - ArrivedSegments.UnsettledMax) * _manifest.SegmentBytes);
+        return Math.Clamp(EndOfIntactPages(unsynced, end) - _manifest.FirstByte, 0, _manifest.LogBytes);
+    }
+
+    private long EndOfIntactPages(long address, long end)
+    {
+        using SegmentFiles files = new(Generation, _manifest!.SegmentBytes);
+        byte[] page = new byte[_manifest.PageBytes];
+        try
+        {
+            for (; address < Math.Min(end, _manifest.TailAddress); address += page.Length)
+                PageChecks.Verify(files, _manifest, (int)((address / page.Length) - _manifest.FirstPage), page);
+            return end;
+        }
+        catch (StorageCorruptException)
+        {
+            return address;
+        }
     }
 
     private SafeFileHandle SegmentAt(long address)

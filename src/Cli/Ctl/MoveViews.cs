@@ -33,6 +33,12 @@ internal static class MoveViews
                 Text(Quantity.Time(move.StartedUnixMs)), Text(move.Problem ?? move.Reason));
         }
         screen.Write(table);
+        foreach (var move in migrations.Where(move => move.LimitedBy is not null))
+        {
+            screen.Say($"Move {move.Id} is limited by {move.LimitedBy}. Clients write "
+                + $"{Quantity.Bytes(move.WrittenBytesPerSecond ?? 0)}/s to the shard"
+                + (move.SlowsWriters == true ? ", and are slowed down until the copy has caught up." : "."));
+        }
     }
 
     public static void DrawRecommendations(AdminClient client, string json, IAnsiConsole screen)

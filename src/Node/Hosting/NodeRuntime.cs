@@ -85,7 +85,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         Balancer = NewBalancer();
         Core = new NodeCore(_parts.Host, [.. seams], Founding(streams));
         inbox.Attach(Core);
-        stores.DeleteAllBut(Core.Hosts.Groups.Select(group => group.Identity.Directory));
+        stores.DeleteAllBut(Core.Hosts.Groups.Select(group => group.Identity.Directory), Core.Hosts.TryKeep);
         Loops = new NodeLoops(Core, events);
         Stalls = new StallLookout(Core, Committer, options.Id, Logger);
         var clients = _parts.Clients with

@@ -18,16 +18,15 @@ public sealed class RootedStores(IStoreEngine engine, string root) : IStoreEngin
 
     public ISnapshotReceiver Receive(string directory) => engine.Receive(PathOf(directory));
 
-    /// <summary>At start: deletes what a crash left behind, replicas that were dropped and checkpoints half received.
-    /// </summary>
-    public void DeleteAllBut(IEnumerable<string> directories)
+    /// <summary>At start: deletes what a crash left behind, except for copies that may continue.</summary>
+    public void DeleteAllBut(IEnumerable<string> directories, Func<string, bool> tryKeep)
     {
         if (!Directory.Exists(root))
             return;
         var kept = directories.ToHashSet();
         foreach (var path in Directory.GetDirectories(root))
         {
-            if (!kept.Contains(Path.GetFileName(path)))
+            if (!kept.Contains(Path.GetFileName(path)) && !tryKeep(Path.GetFileName(path)))
                 engine.Delete(path);
         }
     }

@@ -31,6 +31,9 @@ internal sealed class FollowerProgress(ReplicaId peer, RaftOptions options)
     /// <summary>Newest read round that the peer has answered.</summary>
     public ulong ReadRound { get; private set; }
 
+    /// <inheritdoc cref="PeerProgress.Unapplied"/>
+    public ulong Unapplied { get; set; }
+
     /// <summary>A probe is out: wait for its answer or the next heartbeat's.</summary>
     public bool ProbeSent { get; set; }
 
@@ -46,7 +49,7 @@ internal sealed class FollowerProgress(ReplicaId peer, RaftOptions options)
 
     public bool IsWindowFull => State == ProgressState.Replicate && _inflight.IsFull;
 
-    public PeerProgress View => new(Peer, Match, Next, State, LastReplyMicros);
+    public PeerProgress View => new(Peer, Match, Next, State, LastReplyMicros) { Unapplied = Unapplied };
 
     public void Reset(LogIndex last, long nowMicros)
     {
@@ -58,6 +61,7 @@ internal sealed class FollowerProgress(ReplicaId peer, RaftOptions options)
         LastReplyMicros = nowMicros;
         EchoedSentAt = long.MinValue;
         ReadRound = 0;
+        Unapplied = 0;
     }
 
     public void BecomeProbe(LogIndex next)

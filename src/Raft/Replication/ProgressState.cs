@@ -13,4 +13,12 @@ public enum ProgressState : byte
 
 /// <summary>One peer as its leader sees it, for status pages and for who waits until a learner has caught up.</summary>
 public readonly record struct PeerProgress(
-    ReplicaId Peer, LogIndex Match, LogIndex Next, ProgressState State, long LastReplyMicros);
+    ReplicaId Peer, LogIndex Match, LogIndex Next, ProgressState State, long LastReplyMicros)
+{
+    /// <summary>Committed entries that a learner has stored but not applied. Releases before 1.5.0 report none.
+    /// </summary>
+    public ulong Unapplied { get; init; }
+
+    /// <summary>A learner can store entries faster than it applies them, and serves only what it has applied.</summary>
+    public LogIndex Reached => new(Match.Value - Math.Min(Match.Value, Unapplied));
+}

@@ -37,11 +37,14 @@ internal sealed class Follower(Replica replica, Candidate candidate)
         FollowLeaderOf(message);
         replica.HeardRound = Math.Max(replica.HeardRound, message.Context);
         replica.CampaignWhenApplied = false;
+        bool isVoter = replica.Configuration.Voters.Contains(replica.Self);
+        ulong unapplied = isVoter ? 0 : _log.Commit.Value - _log.Applied.Value;
         _log.TryCommitTo(message.Commit);
         replica.Send(new Message
         {
             Type = MessageType.HeartbeatReply,
             To = message.From,
+            Index = new LogIndex(unapplied),
             Context = message.Context,
             SentAt = message.SentAt,
         });

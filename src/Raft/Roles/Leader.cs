@@ -87,6 +87,7 @@ internal sealed class Leader(
         member.NudgeDue = member.State == ProgressState.Replicate && member.Match < _log.LastIndex;
         replica.Leading!.AppendsDue |= member.NudgeDue || member.State == ProgressState.Probe;
         reads.Confirm(replica.Leading!);
+        member.Unapplied = message.Index.Value;
     }
 
     /// <summary>From ourselves (no asker) or from a follower or learner.</summary>
@@ -231,7 +232,7 @@ internal sealed class Leader(
     {
         foreach (FollowerProgress member in leading.Members.Members)
         {
-            if (member.Match != _log.LastIndex
+            if (member.Match != _log.LastIndex || member.Unapplied > 0
                 || replica.Now - member.LastReplyMicros > replica.Options.ElectionTimeoutMicros)
             {
                 return false;

@@ -13,7 +13,7 @@ internal sealed class ArrivedSegments : IDisposable
 {
     /// <summary>Written and not yet synced at most. Beyond it the writer waits: the system's own limit would let
     /// everybody who writes to the disk wait.</summary>
-    private const int UnsettledMax = 4;
+    public const int UnsettledMax = 4;
 
     private readonly string _directory;
     private readonly CheckpointManifest _manifest;

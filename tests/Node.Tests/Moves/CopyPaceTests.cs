@@ -19,7 +19,7 @@ public sealed class CopyPaceTests
     [Fact]
     public void Only_a_copy_without_a_deadline_slows_down_for_clients()
     {
-        CopyForFiveSeconds(slowNode: 2);
+        CopyForSixSeconds(slowNode: 2);
         Assert.Equal(TransferPace.BytesPerSecondMin, _pace.BytesPerSecond(hasDeadline: false));
         Assert.Equal(CopyPace.BytesPerSecondMax, _pace.BytesPerSecond(hasDeadline: true));
     }
@@ -27,16 +27,16 @@ public sealed class CopyPaceTests
     [Fact]
     public void A_slow_node_without_a_replica_does_not_slow_the_copy()
     {
-        CopyForFiveSeconds(slowNode: 3);
+        CopyForSixSeconds(slowNode: 3);
         Assert.Equal(CopyPace.BytesPerSecondMax, _pace.BytesPerSecond(hasDeadline: false));
     }
 
-    private void CopyForFiveSeconds(int slowNode)
+    private void CopyForSixSeconds(int slowNode)
     {
-        for (var second = 0; second < 5; second++)
+        for (var second = 0; second < 6; second++)
         {
             _pace.Add((long)_pace.BytesPerSecond(hasDeadline: false), [1, 2]);
-            _pace.Observe([new(2, slowNode == 2 ? 5000 : 1000), new(3, slowNode == 3 ? 5000 : 1000)]);
+            _pace.Observe([new(2, slowNode == 2 ? 50_000 : 1000), new(3, slowNode == 3 ? 50_000 : 1000)]);
         }
     }
 }

@@ -2,42 +2,47 @@ using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Tests.Moves;
 
-/// <summary>How copies make room for clients.</summary>
 public sealed class TransferPaceTests
 {
-    private const double Fast = 100e6;
+    private const double Link = 100e6;
     private readonly TransferPace _pace = new();
 
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(1, 12)]
+    [InlineData(50, 70)]
+    public void A_copy_runs_at_full_speed_while_clients_notice_nothing(int normMs, int duringMs) =>
+        Assert.All(Run(normMs, (_, _) => duringMs), rate => Assert.Equal(Link, rate));
+
     [Fact]
-    public void Without_clients_nothing_is_held_back()
+    public void Single_slow_seconds_are_noise() =>
+        Assert.All(Run(normMs: 5, (second, _) => second % 2 == 0 ? 200 : 5), rate => Assert.Equal(Link, rate));
+
+    [Fact]
+    public void A_copy_that_harms_clients_stays_near_the_rate_that_they_tolerate()
     {
-        _pace.Learn([new NodeLatency(1, 0)]);
-        _pace.Adapt([new NodeLatency(1, 0), new NodeLatency(2, 0)], Fast);
-        Assert.Equal(double.PositiveInfinity, _pace.BytesPerSecond);
+        var rates = Run(normMs: 5, (_, rate) => rate > 30e6 ? 80 : 5)[10..];
+        Assert.InRange(rates.Average(), 20e6, 30e6);
+        Assert.InRange(rates.Max(), 30e6, 38e6);
     }
 
     [Fact]
-    public void With_clients_it_begins_slowly_and_doubles_until_they_suffer()
+    public void A_copy_speeds_up_again_if_slowing_down_did_not_help()
     {
-        _pace.Learn([new NodeLatency(1, 5_000)]);
-        Assert.Equal(TransferPace.BytesPerSecondFirst, _pace.BytesPerSecond);
-        _pace.Adapt([new NodeLatency(1, 5_900)], Fast);
-        _pace.Adapt([new NodeLatency(1, 5_900)], Fast);
-        Assert.Equal(4 * TransferPace.BytesPerSecondFirst, _pace.BytesPerSecond);
-        _pace.Adapt([new NodeLatency(1, 6_100)], Fast);
-        Assert.Equal(2 * TransferPace.BytesPerSecondFirst, _pace.BytesPerSecond);
-        _pace.Adapt([new NodeLatency(1, 5_000)], Fast);
-        Assert.Equal(2.5 * TransferPace.BytesPerSecondFirst, _pace.BytesPerSecond);
+        var rates = Run(normMs: 5, (_, _) => 80);
+        Assert.Equal(TransferPace.BytesPerSecondMin, rates.Min());
+        Assert.All(rates[10..], rate => Assert.Equal(Link, rate));
     }
 
-    [Fact]
-    public void The_receiver_s_clients_count_too_and_there_is_a_least_rate()
+    private double[] Run(int normMs, Func<int, double, int> latencyMs)
     {
-        _pace.Learn([new NodeLatency(1, 5_000), new NodeLatency(2, 50_000)]);
-        for (var second = 0; second < 10; second++)
-            _pace.Adapt([new NodeLatency(1, 5_000), new NodeLatency(2, 70_000)], Fast);
-        Assert.Equal(TransferPace.BytesPerSecondMin, _pace.BytesPerSecond);
-        _pace.Adapt([new NodeLatency(1, 5_000), new NodeLatency(2, 50_000)], Fast);
-        Assert.True(_pace.BytesPerSecond > TransferPace.BytesPerSecondMin);
+        _pace.Learn([new(1, 0), new(2, 1000 * normMs)]);
+        var rates = new double[60];
+        for (var second = 0; second < rates.Length; second++)
+        {
+            var rate = rates[second] = Math.Min(Link, _pace.BytesPerSecond);
+            _pace.Adapt([new(1, 0), new(2, 1000 * latencyMs(second, rate))], rate);
+        }
+        return rates;
     }
 }

@@ -106,6 +106,7 @@ public sealed class FormatGateTests
         ["tag MessageTopic 13"] = Features.ReplicaReads,
         ["tag MessageTopic 14"] = Features.OrderedWrites,
         ["tag MessageTopic 15"] = Features.OrderedWrites,
+        ["tag MessageType 13"] = Features.CompressedBacklog,
         ["tag Outcome 3"] = Features.OrderedWrites,
         ["tag PublishMarker 4"] = Features.LargeMessages,
         ["tag ScaleStage 1"] = Features.Autoscaling,
@@ -128,7 +129,8 @@ public sealed class FormatGateTests
     };
 
     /// <summary>Optional fields of messages, which are never stored and which release 1.2.0 ignores.</summary>
-    private static readonly string[] s_ignored = ["json ControlReply.Release", "json NodeRelease"];
+    private static readonly string[] s_ignored =
+        ["json CatchUpStatus", "json ControlReply.Release", "json NodeRelease", "json PeerStatus.CatchUp"];
 
     [Fact]
     public void Everything_that_release_1_2_does_not_know_waits_for_a_feature()

@@ -63,6 +63,7 @@ public sealed record ClusterShape(int Nodes, int Replicas, int Shards, AppendLog
         CheckpointEntries = 40,
         LogTailEntries = 12,
         LogTailBytes = 4 << 10,
+        LogHeldBytes = 64 << 10,
         IdleMs = 500,
         HoldMsMax = 1_000,
         ProposalMsMax = 3_000,

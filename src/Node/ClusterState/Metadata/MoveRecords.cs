@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardStore.Balancer;
 using ShardStore.Engine;
+using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.ClusterState.Metadata;
 
@@ -22,6 +23,15 @@ public static class MoveRecords
         var causes = Causes(view);
         return [.. view.Migrations.Where(move => move.IsOver).Select(move => Of(move, CauseOf(move, causes)))];
     }
+
+    /// <summary>By the id of the replica that is created.</summary>
+    public static ImmutableDictionary<ulong, CopyPurpose> Purposes(MetaState state) => state.ActiveMigrations
+        .Where(move => MigrationRules.CreatesReplica(move.Kind)).ToImmutableDictionary(move => move.ToReplica, move =>
+        {
+            var advice = RecommendationRules.Find(state, move.Recommendation ?? 0);
+            var isRepair = move.Kind == MoveKind.AddReplica || advice?.Cause == MoveCause.Repair;
+            return new CopyPurpose(new(move.FromReplica), isRepair, advice?.Expected?.BreachMs);
+        });
 
     public static bool IsForPlacement(MetaView view, MigrationRecord move) =>
         view.Recommendations.Any(record => record.Id == move.Recommendation && record.Cause.IsForPlacement());

@@ -13,10 +13,13 @@ namespace ShardStore.Node.Control.Migration;
 public sealed class MigrationDriver(
     ReplicaHost host, MetaGroup meta, QuestionExchange questions, MigrationTiming pace, long id)
 {
+    private readonly long _beganMicros = host.NowMicros;
     private bool _waiting;
     private long _nextLookMicros;
     private long _progressMicros = host.NowMicros;
-    private (MigrationStage Stage, ulong Match, long Bytes) _progress;
+    private readonly CopyProgress _copy = new();
+    private MigrationStage _stage;
+    private CatchUpStatus? _catchUp;
     private ContentHash? _marker;
     private long _markerMicros;
     private long _targetSeenMicros = host.NowMicros;
@@ -101,7 +104,7 @@ public sealed class MigrationDriver(
                 Ask(LeaderNode, ShardQuestions.ChangeMembers, new(Migration.Shard, AddLearner: to), _ => { });
                 break;
             case MigrationStage.CatchingUp:
-                if (peer is { Replicating: true } && peer.Match + pace.LagEntriesMax >= status.Last)
+                if (peer is { Replicating: true, CatchUp: null } && peer.Match + pace.LagEntriesMax >= status.Last)
                     Advance(isAddition ? MigrationStage.SwitchingOver : MigrationStage.ShiftingReads);
                 break;
             case MigrationStage.ShiftingReads:
@@ -306,11 +309,10 @@ public sealed class MigrationDriver(
         _wireBytes = Math.Max(_wireBytes, peer?.CopyWireBytes ?? 0);
         // Only a copy advances by entries. Elsewhere the writes of clients would hide that a step never succeeds.
         var isCopying = Migration.Stage is MigrationStage.Seeding or MigrationStage.CatchingUp;
-        var progress = isCopying ? (Migration.Stage, peer?.Match ?? 0, status.SnapshotBytes) : (Migration.Stage, 0, 0);
-        if (progress == _progress && Migration.Stage != MigrationStage.ShiftingReads)
-            return;
-        _progress = progress;
-        _progressMicros = host.NowMicros;
+        if ((isCopying && peer is not null && _copy.Advances(status, peer)) || Migration.Stage != _stage
+            || Migration.Stage == MigrationStage.ShiftingReads)
+            _progressMicros = host.NowMicros;
+        (_stage, _catchUp) = (Migration.Stage, peer?.CatchUp);
     }
 
     /// <summary>Why the move should end unfinished, or null. Never once the group has its new voters: from there the
@@ -319,10 +321,18 @@ public sealed class MigrationDriver(
     {
         if (Migration.Stage is MigrationStage.RollingBack or MigrationStage.Retiring || _hasNewVoters)
             return null;
+        if (_catchUp is { IsOutpaced: true } copy)
+        {
+            return $"the copy cannot catch up: {copy.DescribeRates()}, limited by {copy.DescribeLimit()}; "
+                + "remove that limit, split the shard, or move it when it is written less";
+        }
+        // A long copy is worth a longer wait, because it continues when the destination returns.
+        var investedSeconds = Math.Min(pace.StageSecondsMax, (_targetSeenMicros - _beganMicros) / 1_000_000);
+        var patienceSeconds = Math.Max(pace.TargetDownSecondsMax, investedSeconds);
         if (IsConnected(Migration.To))
             _targetSeenMicros = nowMicros;
-        else if (nowMicros - _targetSeenMicros > pace.TargetDownSecondsMax * 1_000_000L)
-            return $"{NameOf(Migration.To)} has been unreachable for {pace.TargetDownSecondsMax} s";
+        else if (nowMicros - _targetSeenMicros > patienceSeconds * 1_000_000)
+            return $"{NameOf(Migration.To)} has been unreachable for {patienceSeconds} s";
         return nowMicros - _progressMicros > pace.StageSecondsMax * 1_000_000L
             ? $"no progress in {Migration.Stage} for {pace.StageSecondsMax} s"
             : null;

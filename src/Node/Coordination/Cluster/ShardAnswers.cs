@@ -148,19 +148,20 @@ internal sealed class ShardAnswers(ReplicaHosts hosts, MetaGroup meta, QuestionE
         return new ShardStatus(
             raft.Self.Value, raft.Term.Value, raft.AppliedIndex.Value, raft.LastIndex.Value,
             Ids(configuration.Voters), Ids(configuration.VotersOutgoing), Ids(configuration.Learners),
-            [.. peers.Select(peer => StatusOf(host, peer, raft.IsAsleep))],
+            [.. peers.Select(peer => StatusOf(host, group, peer))],
             copy.AcknowledgedBytes, copy.TotalBytes,
             group.Machine.Store.LiveBytes, group.Machine.Store.KeyCount);
     }
 
-    private static PeerStatus StatusOf(ReplicaHost host, PeerProgress peer, bool isAsleep)
+    private static PeerStatus StatusOf(ReplicaHost host, ReplicaGroup group, PeerProgress peer)
     {
         var copy = host.Snapshots.CopyTo(peer.Peer);
         return new PeerStatus(peer.Peer.Value, peer.Match.Value, peer.State == ProgressState.Replicate)
         {
             CopyBytes = copy.Bytes,
             CopyWireBytes = copy.WireBytes,
-            IsSilent = !isAsleep && ReplicaHost.NodeOf(peer.Peer) != host.Options.Node
+            CatchUp = host.Lagging.Find(group, peer.Peer)?.Status,
+            IsSilent = !group.Raft.IsAsleep && ReplicaHost.NodeOf(peer.Peer) != host.Options.Node
                 && host.NowMicros - peer.LastReplyMicros > host.Options.Raft.ElectionTimeoutMs * 1000L,
         };
     }

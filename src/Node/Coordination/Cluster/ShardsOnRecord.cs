@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Coordination.Cluster;
 
@@ -28,6 +29,9 @@ public sealed record ShardsOnRecord(
     /// <summary>The <see cref="CommandLevel"/> that all members have reached.</summary>
     public int Level { get; init; }
 
+    /// <summary>Why each replica that a migration creates is needed.</summary>
+    public ImmutableDictionary<ulong, CopyPurpose> Copies { get; init; } = [];
+
     /// <summary>The split or merge in progress.</summary>
     public ReshardRecord? Reshard { get; init; }
 
@@ -44,6 +48,7 @@ public sealed record ShardsOnRecord(
             Nodes = state.Nodes.ToImmutableDictionary(),
             Places = new NodePlaces(state.Nodes.ToImmutableDictionary(), state.Policy),
             Level = state.Level,
+            Copies = MoveRecords.Purposes(state),
             Reshard = state.Reshards.Active,
             LastShard = state.LastShard,
         };

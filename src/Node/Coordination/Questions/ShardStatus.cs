@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Coordination.Questions;
 
@@ -11,6 +12,9 @@ public sealed record PeerStatus(ulong Replica, ulong Match, bool Replicating)
     /// <summary>The leader has had no answer from it for an election timeout. Releases before 1.2.0 never say so.
     /// </summary>
     public bool IsSilent { get; init; }
+
+    /// <summary>Null unless it is far behind. Releases before 1.5.0 never report it.</summary>
+    public CatchUpStatus? CatchUp { get; init; }
 }
 
 /// <summary>A group as its leader sees it.</summary>

@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using ShardStore.Raft;
+using ShardStore.Storage.Segments;
 
 namespace ShardStore.Node.Network.Transport;
 
@@ -19,6 +21,10 @@ internal static class RaftMessageCodec
     private const int ForceBit = 1 << 11;
     private const int EntriesBit = 1 << 12;
     private const int AllBits = (1 << 13) - 1;
+    private const int CompressibleBytesMax = 2 << 20;
+
+    [ThreadStatic]
+    private static FrameBuffer? t_uncompressed;
 
     /// <summary>Upper bound of a message's bytes; exact for its entries.</summary>
     public static long BytesMax(in Message message)
@@ -53,14 +59,15 @@ internal static class RaftMessageCodec
 
     /// <summary>Reads one message from the front of <paramref name="from"/> and moves it on. Throws
     /// <see cref="PeerProtocolException"/> for anything that <see cref="Write"/> cannot have made; allocates no more
-    /// than a small multiple of the bytes it is given. Where <paramref name="kept"/> is given, which ends as
+    /// than a small multiple of the bytes it is given, or 2 MiB for a compressed append.
+    /// Where <paramref name="kept"/> is given, which ends as
     /// <paramref name="from"/> does and never changes, entries point into it.</summary>
     public static GroupMessage Read(ref ReadOnlySpan<byte> from, ReadOnlyMemory<byte> kept = default)
     {
         var head = Take(ref from, HeadBytes);
         var type = (MessageType)head[0];
         int mask = BinaryPrimitives.ReadUInt16LittleEndian(head[1..]);
-        if (type is < MessageType.Append or > MessageType.LeaderCheck || (mask & ~AllBits) != 0)
+        if (type is < MessageType.Append or > MessageType.CompressedAppend || (mask & ~AllBits) != 0)
             throw new PeerProtocolException($"unknown message type {head[0]} with mask {mask:x}");
         Span<ulong> fields = stackalloc ulong[FieldCount];
         for (var field = 0; field < FieldCount; field++)
@@ -83,7 +90,38 @@ internal static class RaftMessageCodec
             Force = (mask & ForceBit) != 0,
             Entries = (mask & EntriesBit) != 0 ? ReadEntries(ref from, kept) : null,
         };
-        return new GroupMessage(fields[0], message);
+        return new GroupMessage(fields[0], type == MessageType.CompressedAppend ? Expand(message) : message);
+    }
+
+    /// <summary>Replaces the entries of an append by one that holds their bytes as an LZ4 block, with the original
+    /// length as the message's context. An append that would not shrink by a tenth is returned unchanged.</summary>
+    public static Message Compress(in Message append)
+    {
+        var raw = t_uncompressed ??= new FrameBuffer();
+        raw.Reset();
+        WriteEntries(raw, append.Entries!);
+        if (raw.TotalLength > Math.Min(raw.Length, CompressibleBytesMax))
+            return append;
+        using var block = MemoryPool<byte>.Shared.Rent(raw.Length);
+        var length = Lz4Block.Compress(raw.Written, block.Memory.Span[..(raw.Length * 9 / 10)]);
+        return length == 0 ? append : append with
+        {
+            Type = MessageType.CompressedAppend,
+            Context = (ulong)raw.Length,
+            Entries = [new LogEntry(default, default, EntryKind.Command, block.Memory[..length].ToArray())],
+        };
+    }
+
+    private static Message Expand(in Message compressed)
+    {
+        if (compressed is not { Entries: [var block], Context: > 0 and <= CompressibleBytesMax })
+            throw new PeerProtocolException($"a compressed append of {compressed.Context} bytes is malformed");
+        using var buffer = MemoryPool<byte>.Shared.Rent((int)compressed.Context);
+        var raw = buffer.Memory.Span[..(int)compressed.Context];
+        if (Lz4Block.Decompress(block.Payload.Span, raw) != raw.Length)
+            throw new PeerProtocolException($"a compressed append does not expand to {raw.Length} bytes");
+        ReadOnlySpan<byte> entries = raw;
+        return compressed with { Type = MessageType.Append, Context = 0, Entries = ReadEntries(ref entries, default) };
     }
 
     private static ulong Field(ulong group, in Message message, int field) => field switch

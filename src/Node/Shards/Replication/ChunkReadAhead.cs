@@ -6,7 +6,7 @@ namespace ShardStore.Node.Shards.Replication;
 /// <summary>Reads and compresses a checkpoint's chunks in the background, several at a time, and gives them out in
 /// order. Its buffers are used again and again: memory that is touched for the first time costs more than the reading.
 /// </summary>
-public sealed class ChunkReadAhead(IBackground background, SnapshotKey key, ISnapshotSource source)
+public sealed class ChunkReadAhead(BackgroundRunner run, SnapshotKey key, ISnapshotSource source)
 {
     /// <summary>Chunks that are being read, or wait to be sent.</summary>
     private const int ChunksMax = 12;
@@ -21,6 +21,9 @@ public sealed class ChunkReadAhead(IBackground background, SnapshotKey key, ISna
 
     /// <summary>Number of the chunk that is read next.</summary>
     public int Next { get; private set; }
+
+    /// <summary>The next message to send is still being read.</summary>
+    public bool IsReading => _ahead.TryPeek(out var first) && !first.IsRead;
 
     /// <summary>The next message to send, if it is there.</summary>
     public bool TryPeek(out ReadOnlyMemory<byte> message)
@@ -66,7 +69,7 @@ public sealed class ChunkReadAhead(IBackground background, SnapshotKey key, ISna
         SnapshotMessages.Chunk(slot.Message, key, number);
         _ahead.Enqueue(slot);
         _reading++;
-        background.RunAtLeisure(() => source.ReadChunk(number, slot.Message), failure => OnEnd(slot, failure));
+        run(() => source.ReadChunk(number, slot.Message), failure => OnEnd(slot, failure));
     }
 
     private void OnEnd(Slot slot, Exception? failure)

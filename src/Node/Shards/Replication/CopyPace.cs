@@ -6,8 +6,7 @@ public sealed class CopyPace
 {
     public const double BytesPerSecondMax = 50 << 20;
 
-    // All replicas copy at once, so a write cannot commit through the unaffected ones, as it can during a move.
-    private readonly TransferPace _adaptive = new() { SlowerMax = 1.05 };
+    private readonly TransferPace _adaptive = new();
     private readonly HashSet<int> _copyingNodes = [];
     private long _copiedBytes;
 

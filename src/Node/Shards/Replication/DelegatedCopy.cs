@@ -72,7 +72,11 @@ internal sealed class DelegatedCopy(ReplicaHost host, ReplicaGroup group, Snapsh
 
     public void OnReport(CopyReport report)
     {
-        _advancedMicros = report.AcknowledgedBytes > Latest.AcknowledgedBytes ? host.NowMicros : _advancedMicros;
+        // A copy from the leader would not reach a destination that is restarting either.
+        var isAway = group.Raft.TryGetProgress(key.To, out var peer)
+            && host.NowMicros - peer.LastReplyMicros > TimeoutMicros(host);
+        if (isAway || report.AcknowledgedBytes > Latest.AcknowledgedBytes)
+            _advancedMicros = host.NowMicros;
         (Latest, _heardMicros, Index) = (report, host.NowMicros, report.Index > Index ? report.Index : Index);
     }
 
@@ -88,4 +92,9 @@ public enum CopyState { Running = 0, Installed = 1, Failed = 2 }
 
 /// <summary>How far a follower has come with a <see cref="CopyOrder"/>.</summary>
 public readonly record struct CopyReport(
-    CopyState State, LogIndex Index, long AcknowledgedBytes, long TotalBytes, long WireBytes);
+    CopyState State, LogIndex Index, long AcknowledgedBytes, long TotalBytes, long WireBytes)
+{
+    public long VerifiedBytes { get; init; }
+
+    public CopyLimit Limit { get; init; }
+}

@@ -7,9 +7,6 @@ namespace ShardStore.Node.Shards.Replication;
 /// follower that was away for a moment needs no snapshot.</summary>
 public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIndex recovered, Term recoveredTerm)
 {
-    /// <summary>A follower that has not answered for that long does not hold the log back.</summary>
-    private const long SilenceMicrosMax = 10_000_000;
-
     /// <summary>On a nearly full disk a shard is checkpointed after so much already: that frees the log behind it.
     /// </summary>
     private const long LowSpaceBytes = 1L << 20;
@@ -28,10 +25,7 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
     private Term _appliedTerm = recoveredTerm;
     private long _bytesSince;
     private long _entriesSince;
-    private readonly Queue<(ulong Index, long Bytes)> _marks = new();
-    private readonly List<PeerProgress> _peers = [];
     private long _bytesTotal;
-    private ulong _heldFloor;
     private ulong _givenUp;
     private bool _running;
     private bool _wanted;
@@ -51,6 +45,11 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
     public LogIndex Applied { get; private set; } = recovered;
 
     public bool IsRunning => _running;
+
+    /// <summary>The size of all entries that were applied since the node started.</summary>
+    public long AppliedBytes => _bytesTotal;
+
+    internal LogGrowth Growth { get; } = new(host.Options.LagBytesMax / 4, recovered.Value, host.NowMicros);
 
     /// <summary>While this is positive, only <see cref="TryBeginNow"/> starts a checkpoint.</summary>
     public int Holds { get; set; }
@@ -222,7 +221,6 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
         // entry.
         if (IsIdle)
             group.RewriteState();
-        _marks.Enqueue((Applied.Value, _bytesTotal));
         _running = true;
         _wanted = false;
         _begunMicros = host.NowMicros;
@@ -281,24 +279,13 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
             return;
         host.Pump.Batch.SetBase(group.Id, position, tag);
         CutPosition = position;
+        Growth.ForgetThrough(position);
     }
 
-    /// <summary>Keeps what a follower that is alive still needs: else one that was sent a checkpoint, or is slow,
-    /// would find the log gone behind it and need the next checkpoint, for ever. Bounded by bytes: to within the
-    /// distance of two checkpoints.</summary>
+    /// <summary>Keeps what followers, the continuous backup and a repair of this replica still need.</summary>
     private ulong CutFor(ulong cut)
     {
-        while (_marks.TryPeek(out var mark) && mark.Bytes < _bytesTotal - host.Options.LogHeldBytesMax)
-            _heldFloor = _marks.Dequeue().Index;
-        _peers.Clear();
-        group.Raft.CopyProgress(_peers);
-        foreach (var peer in _peers)
-        {
-            if (peer.Peer == group.Raft.Self || host.NowMicros - peer.LastReplyMicros > SilenceMicrosMax)
-                continue;
-            var held = host.Snapshots.IndexSentTo(group, peer.Peer) ?? peer.Match;
-            cut = Math.Min(cut, Math.Max(held.Value, _heldFloor));
-        }
+        cut = Math.Min(cut, host.Lagging.CutLimit(group));
         if (group.Shard is { } shard)
             cut = Math.Min(cut, host.Archive.CutLimit(shard.ShardId));
         // A copy that is on its way to this replica is brought up to date from here on.

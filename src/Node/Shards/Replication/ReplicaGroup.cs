@@ -52,6 +52,9 @@ public sealed class ReplicaGroup
     /// <summary>Set while this replica is copied to its children.</summary>
     internal CopySource? CopyOut { get; set; }
 
+    /// <summary>Set while this leader slows its writers down for a copy.</summary>
+    internal WriteThrottle? Throttle { get; set; }
+
     public RaftNode Raft { get; }
 
     public GroupCheckpoints Checkpoints { get; }
@@ -224,7 +227,7 @@ public sealed class ReplicaGroup
     /// <summary>Discards the partial copy of a closed shard.</summary>
     internal void EmptyStore()
     {
-        var generation = _host.Snapshots.NextGeneration(this);
+        var generation = _host.Snapshots.Directories.NextGeneration(this);
         var directory = Identity.DirectoryOf(generation);
         _host.Stores.Delete(directory);
         SwapStore(_host.Stores.CreateLazily(directory), generation, clockMs: 0);

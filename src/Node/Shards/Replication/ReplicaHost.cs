@@ -72,6 +72,7 @@ public sealed class ReplicaHost : IShardLoop
         _seed = options.Seed;
         Pump = new LogPump(seams.Committer, seams.Mailbox.Post);
         Snapshots = new SnapshotTraffic(this);
+        Lagging = new LaggingFollowers(this);
         Admission = new WriteAdmission(seams.Space, seams.Memory, seams.Clock, options.Heap);
         Watch = new TurnWatch(seams.Clock);
         // Nobody is to read on: see ReplicaGroup.PublishLease.
@@ -82,6 +83,7 @@ public sealed class ReplicaHost : IShardLoop
     public Mailbox Mailbox => _seams.Mailbox;
     public LogPump Pump { get; }
     public SnapshotTraffic Snapshots { get; }
+    internal LaggingFollowers Lagging { get; }
 
     public CopyPace CopyPace { get; } = new();
     /// <summary>Must be set before the first shard is added.</summary>
@@ -249,8 +251,11 @@ public sealed class ReplicaHost : IShardLoop
         _ready = ready;
     }
 
-    public void Send(ReplicaGroup group, in Message message) =>
-        Transport.Send(NodeOf(message.To), group.Id, message);
+    public void Send(ReplicaGroup group, in Message message)
+    {
+        if (!Lagging.TryPace(group, message))
+            Transport.Send(NodeOf(message.To), group.Id, message);
+    }
 
     public static int NodeOf(ReplicaId replica) => (int)(replica.Value & 0xFFFF);
 
@@ -360,6 +365,7 @@ public sealed class ReplicaHost : IShardLoop
         _schedule.ChooseInspected(now);
         _maintenance.Count();
         _seams.Memory.Report(Options.Loop, _maintenance.LiveBytes);
+        Lagging.Tick(now);
         Snapshots.Tick(now);
         Requests.Tick(now, TickedGroups);
         Ticked?.Invoke(now);

@@ -55,9 +55,12 @@ public sealed record ReplicaHostOptions
     /// Unit: bytes. Default 32 MiB.</summary>
     public long LogTailBytes { get; init; } = 32L << 20;
 
-    /// <summary>Log a leader keeps beyond that for a follower that answers but is behind, as one that is just being
-    /// sent a checkpoint. Unit: bytes a group. Default 256 MiB, then the follower needs a checkpoint.</summary>
-    public long LogHeldBytesMax { get; } = 256L << 20;
+    /// <summary>The log that a leader keeps beyond that for a follower that answers but is behind. It keeps more while
+    /// the follower advances (<see cref="LaggingFollower"/>). Unit: bytes per group. Default 256 MiB.</summary>
+    public long LogHeldBytes { get; init; } = 256L << 20;
+
+    /// <summary>A follower that lacks more of the log has not caught up.</summary>
+    internal long LagBytesMax => LogHeldBytes / 64;
 
     /// <summary>How much the node's log may grow while a continuous backup is behind. Default 2 GiB.</summary>
     public long ArchiveBacklogBytes { get; init; } = 2L << 30;

@@ -56,6 +56,9 @@ public sealed class ReplicaHosts
 
     /// <summary>All groups of the node, for those who look while no loop turns.</summary>
     public IEnumerable<ReplicaGroup> Groups => All.SelectMany(host => host.Groups);
+
+    /// <inheritdoc cref="CopyDirectories.TryKeep"/>
+    public bool TryKeep(string directory) => All.Any(host => host.Snapshots.Directories.TryKeep(directory));
 }
 
 /// <summary>Which loop of a node serves a group, for as long as the node runs. Nothing on disk depends on it.</summary>

@@ -2,14 +2,20 @@ using ShardStore.Raft;
 
 namespace ShardStore.Node.Shards.Replication;
 
-/// <summary>Which replica of which group this is and where its data lies. A snapshot goes into the directory of the
-/// next generation, so that a crash in the middle leaves the old one whole.</summary>
+/// <summary>Which replica of which group this is and where its data lies. A snapshot goes into the directory of
+/// another generation, so that a crash in the middle leaves the old one whole.</summary>
 public sealed record ReplicaIdentity(
     ulong Group, ReplicaId Replica, uint Generation, ReadOnlyMemory<byte> FoundingConfiguration)
 {
     public string Directory => DirectoryOf(Generation);
 
-    public string DirectoryOf(uint generation) => $"g{Group:d5}-r{Replica.Value:x}-{generation}";
+    public string DirectoryOf(uint generation) => $"{DirectoryPrefix}{generation}";
+
+    /// <summary>Whether a directory is that of any generation of this replica.</summary>
+    public bool Owns(string directory) => directory.StartsWith(DirectoryPrefix, StringComparison.Ordinal)
+        && uint.TryParse(directory.AsSpan(DirectoryPrefix.Length), out _);
+
+    private string DirectoryPrefix => $"g{Group:d5}-r{Replica.Value:x}-";
 
     public ReplicaState ToState(HardState hardState) =>
         new(Replica, Generation, hardState, FoundingConfiguration);

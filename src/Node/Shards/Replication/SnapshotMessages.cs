@@ -47,8 +47,8 @@ public static class SnapshotMessages
     }
 
     /// <summary>"Everything before <paramref name="nextChunk"/> is safe here": acknowledgement and credit.</summary>
-    public static byte[] Progress(SnapshotKey key, int nextChunk) =>
-        Numbers(SnapshotMessageType.Progress, key, (ulong)nextChunk);
+    public static byte[] Progress(SnapshotKey key, int nextChunk, long verifiedBytes) =>
+        Numbers(SnapshotMessageType.Progress, key, (ulong)nextChunk, (ulong)verifiedBytes);
 
     public static byte[] Done(SnapshotKey key, bool installed) =>
         Numbers(SnapshotMessageType.Done, key, installed ? 1UL : 0UL);
@@ -58,7 +58,7 @@ public static class SnapshotMessages
 
     public static byte[] Report(SnapshotKey key, CopyReport report) => Numbers(
         SnapshotMessageType.Report, key, (ulong)report.State, report.Index.Value, (ulong)report.AcknowledgedBytes,
-        (ulong)report.TotalBytes, (ulong)report.WireBytes);
+        (ulong)report.TotalBytes, (ulong)report.WireBytes, (ulong)report.VerifiedBytes, (ulong)report.Limit);
 
     /// <summary>Null if the body is too short.</summary>
     public static CopyOrder? ReadOrder(ReadOnlyMemory<byte> body) => body.Length < 3 * 8 ? null : new CopyOrder(
@@ -67,7 +67,15 @@ public static class SnapshotMessages
     /// <inheritdoc cref="ReadOrder"/>
     public static CopyReport? ReadReport(ReadOnlyMemory<byte> body) => body.Length < 5 * 8 ? null : new CopyReport(
         (CopyState)ReadNumber(body), new LogIndex(ReadNumber(body[8..])), (long)ReadNumber(body[16..]),
-        (long)ReadNumber(body[24..]), (long)ReadNumber(body[32..]));
+        (long)ReadNumber(body[24..]), (long)ReadNumber(body[32..]))
+    {
+        VerifiedBytes = ReadOptional(body, field: 5),
+        Limit = (CopyLimit)ReadOptional(body, field: 6) is var limit && Enum.IsDefined(limit) ? limit : default,
+    };
+
+    /// <summary>A field that releases before 1.5.0 neither send nor read, or 0.</summary>
+    public static long ReadOptional(ReadOnlyMemory<byte> body, int field) =>
+        body.Length < (field + 1) * 8 ? 0 : (long)ReadNumber(body[(field * 8)..]);
 
     /// <summary>False for bytes that are no snapshot message of this version.</summary>
     public static bool TryReadHead(

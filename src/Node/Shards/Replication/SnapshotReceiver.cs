@@ -4,18 +4,17 @@ using ShardStore.Storage.Log;
 
 namespace ShardStore.Node.Shards.Replication;
 
-/// <summary>Takes one checkpoint into the next generation's directory, opens it, proves its content hash, and only
+/// <summary>Takes one checkpoint into another generation's directory, opens it, proves its content hash, and only
 /// then hands it to the group. Chunks are written in the background, all together that have come meanwhile.</summary>
 public sealed class SnapshotReceiver
 {
-    private const long SilenceMicrosMax = 60_000_000;
     private const int QueuedChunksMax = 64;
 
     /// <summary>Written before the sender hears of it: few, so that it never waits for a word.</summary>
     private const int ChunksAtOnceMax = 8;
 
-    /// <summary>Of the content that is checked in one go while there are clients: they would feel a core that is busy
-    /// for long. The next part waits for a tick.</summary>
+    /// <summary>The content that is checked in one step. While there are clients, the next step waits for a tick,
+    /// because they would notice a core that is busy for long.</summary>
     private const long CheckedBytesMax = 8 << 20;
 
     private readonly ReplicaHost _host;
@@ -26,7 +25,10 @@ public sealed class SnapshotReceiver
     private readonly string _directory;
     private readonly Queue<ArrivedChunk> _chunks = new();
     private readonly List<ArrivedChunk> _writing = [];
+    private readonly BackgroundRunner _runner;
     private ISnapshotReceiver? _files;
+    private int? _nextChunk;
+    private long _verifiedBytes;
     private IKeyValueStore? _opened;
     private ContentCheck? _check;
     private StoreCatchUp? _catchUp;
@@ -35,27 +37,17 @@ public sealed class SnapshotReceiver
     private bool _cleaned;
     private long _heardMicros;
 
-    /// <summary>Begins to receive into the directory of <paramref name="generation"/>, which no other transfer of
-    /// this process has used: an earlier one may still be writing into its own.</summary>
-    public SnapshotReceiver(
-        ReplicaHost host, ReplicaGroup group, int fromNode, SnapshotOffer offer, uint generation)
+    public SnapshotReceiver(ReplicaHost host, ReplicaGroup group, int fromNode, SnapshotOffer offer)
     {
         _host = host;
         _group = group;
         _fromNode = fromNode;
         _offer = offer;
-        _generation = generation;
-        _directory = group.Identity.DirectoryOf(generation);
+        (_generation, var mayResume) = host.Snapshots.Directories.For(group, offer);
+        _directory = group.Identity.DirectoryOf(_generation);
+        _runner = new CopyAllowance(host, group, offer.Key.To).RunInBackground;
         _heardMicros = host.NowMicros;
-        Run(
-            () =>
-            {
-                // Left-overs of an earlier process are of another checkpoint, and need not be whole: a store's chunks
-                // would be refused behind them.
-                host.Stores.Delete(_directory);
-                _files = host.Stores.Receive(_directory);
-            },
-            Acknowledge);
+        Run(() => OpenFiles(mayResume), OnWritten);
     }
 
     public SnapshotKey Key => _offer.Key;
@@ -68,7 +60,7 @@ public sealed class SnapshotReceiver
     /// <summary>When the sender last said anything.</summary>
     public long HeardMicros => _heardMicros;
 
-    public bool IsOver(long nowMicros) => _group.Stopped || nowMicros - _heardMicros > SilenceMicrosMax;
+    public bool IsOver(long nowMicros) => _group.Stopped || nowMicros - _heardMicros > SnapshotSender.SilenceMicrosMax;
 
     public void OnChunk(ArrivedChunk chunk)
     {
@@ -88,7 +80,7 @@ public sealed class SnapshotReceiver
     public void OnOfferedAgain()
     {
         _heardMicros = _host.NowMicros;
-        if (_files is not null)
+        if (_nextChunk is not null)
             Acknowledge();
     }
 
@@ -108,6 +100,15 @@ public sealed class SnapshotReceiver
         _closed = true;
         if (!_busy)
             Clean();
+    }
+
+    /// <summary>A restart during the verification leaves a complete store, for which nothing is received.</summary>
+    private void OpenFiles(bool mayResume)
+    {
+        if (!mayResume)
+            _host.Stores.Delete(_directory);
+        if (!_host.Stores.Exists(_directory))
+            _files = _host.Stores.Receive(_directory);
     }
 
     private void WriteNext()
@@ -139,8 +140,9 @@ public sealed class SnapshotReceiver
 
     private void OnWritten()
     {
+        _nextChunk = _files?.NextChunk ?? _offer.ChunkCount;
         Acknowledge();
-        if (_files!.NextChunk == _offer.ChunkCount)
+        if (_nextChunk == _offer.ChunkCount)
             Run(CompleteAndOpen, CheckPart);
         else
             WriteNext();
@@ -148,8 +150,8 @@ public sealed class SnapshotReceiver
 
     private void CompleteAndOpen()
     {
-        _files!.Complete();
-        _files.Dispose();
+        _files?.Complete();
+        _files?.Dispose();
         _opened = _host.Stores.Open(_directory, out var state);
         if (state?.AppliedIndex != _offer.State.AppliedIndex)
         {
@@ -159,15 +161,11 @@ public sealed class SnapshotReceiver
         _check = new ContentCheck(_opened);
     }
 
-    private void CheckPart()
-    {
-        var bytes = _host.Snapshots.HasClients ? CheckedBytesMax : long.MaxValue;
-        Run(() => Check(bytes), OnChecked);
-    }
+    private void CheckPart() => Run(Check, OnChecked);
 
-    private void Check(long bytes)
+    private void Check()
     {
-        if (!_check!.Advance(bytes))
+        if (!_check!.Advance(CheckedBytesMax))
             return;
         if (_check.Hash != _offer.ContentHash)
         {
@@ -179,6 +177,7 @@ public sealed class SnapshotReceiver
 
     private void OnChecked()
     {
+        _verifiedBytes = _check?.Bytes ?? _verifiedBytes;
         if (_check is null)
             Install();
         else if (!_host.Snapshots.HasClients)
@@ -240,7 +239,7 @@ public sealed class SnapshotReceiver
         _host.Snapshots.Forget(this);
     }
 
-    private void Acknowledge() => Reply(SnapshotMessages.Progress(Key, _files!.NextChunk));
+    private void Acknowledge() => Reply(SnapshotMessages.Progress(Key, _nextChunk!.Value, _verifiedBytes));
 
     private void Reply(byte[] bytes) => _host.Transport.SendBulk(_fromNode, SnapshotMessages.Channel, bytes);
 
@@ -254,7 +253,7 @@ public sealed class SnapshotReceiver
     private void Run(Action work, Action then)
     {
         _busy = true;
-        _host.Background.RunAtLeisure(work, failure => OnRun(failure, then));
+        _runner(work, failure => OnRun(failure, then));
     }
 
     private void OnRun(Exception? failure, Action then)

@@ -10,16 +10,20 @@ public sealed class SnapshotSender(ReplicaHost host, ReplicaGroup group, Snapsho
     /// <summary>What a receiver keeps in its queue.</summary>
     private const int WindowChunks = 64;
 
-    private const long SilenceMicrosMax = 60_000_000;
+    /// <summary>How long a copy survives without its destination, which may be restarting.</summary>
+    internal const long SilenceMicrosMax = 120_000_000;
+
     private const long ReofferMicros = 3_000_000;
 
     /// <summary>Longest wait for a newer checkpoint where an older one would do.</summary>
     private const long NewerMicrosMax = 2_000_000;
 
-    private readonly SendBudget _budget = new();
+    private readonly CopyAllowance _allowance = new(host, group, key.To);
     private ISnapshotSource? _source;
     private ChunkReadAhead? _chunks;
     private int _acknowledged;
+    private long _verifiedBytes;
+    private CopyLimit _limit = CopyLimit.Source;
     private bool _awaitingAnswer;
     private bool _offered;
     private long _offeredMicros;
@@ -59,38 +63,43 @@ public sealed class SnapshotSender(ReplicaHost host, ReplicaGroup group, Snapsho
     /// <summary>True when the transfer should end unfinished: silence, or its leader no longer wants it.</summary>
     public bool IsOver(long nowMicros) => group.Stopped || nowMicros - _heardMicros > SilenceMicrosMax
         || (OrderedBy is null
-            ? group.Raft.Role != RaftRole.Leader
+            ? !group.Raft.TryGetProgress(key.To, out _)
             : nowMicros - OrderedMicros > DelegatedCopy.OrderValidMicros(host) || !host.Damage.IsSound(group));
 
-    public CopyReport Report(CopyState state) => new(state, Index, AcknowledgedBytes, TotalBytes, WireBytes);
+    public CopyReport Report(CopyState state) =>
+        new(state, Index, AcknowledgedBytes, TotalBytes, WireBytes) { VerifiedBytes = _verifiedBytes, Limit = _limit };
+
+    public void Tick()
+    {
+        _allowance.Update(TotalBytes - AcknowledgedBytes + group.Checkpoints.Growth.BytesAfter(Index.Value));
+        Pump();
+    }
 
     /// <summary>Sends as much as window, budget and the connection allow.</summary>
-    public void Pump()
+    private void Pump()
     {
         if ((!_offered || host.NowMicros - Math.Max(_heardMicros, _offeredMicros) > ReofferMicros) && !TryOffer())
             return;
         if (_awaitingAnswer)
             return;
-        while (_chunks!.TryPeek(out var message) && MaySend
+        while (_chunks!.TryPeek(out var message) && _allowance.IsLeft
             && host.Transport.SendBulk(ReplicaHost.NodeOf(key.To), SnapshotMessages.Channel, message))
         {
-            _budget.Spend(message.Length);
+            _allowance.Spend(message.Length);
             WireBytes += message.Length;
-            host.Snapshots.Sent(this, message.Length);
             _chunks.Pop();
         }
         _chunks.ReadUpTo(Math.Min(ChunkCount, _acknowledged + WindowChunks));
+        _limit = !_allowance.IsLeft ? _allowance.Limit
+            : _chunks.IsReading ? CopyLimit.Source : CopyLimit.Destination;
     }
 
-    private bool MaySend =>
-        _budget.IsLeft(host.NowMicros, host.Snapshots.BytesPerSecond) && host.Snapshots.MaySend;
-
-    public void OnProgress(int nextChunk)
+    public void OnProgress(int nextChunk, long verifiedBytes)
     {
         _heardMicros = host.NowMicros;
         if (nextChunk < 0 || nextChunk > ChunkCount)
             return;
-        _acknowledged = nextChunk;
+        (_acknowledged, _verifiedBytes) = (nextChunk, verifiedBytes);
         if (_awaitingAnswer)
         {
             // The answer to an offer: whatever was on a broken connection is sent again from here.
@@ -133,7 +142,8 @@ public sealed class SnapshotSender(ReplicaHost host, ReplicaGroup group, Snapsho
             if (newest?.State.AppliedIndex >= least.Value)
             {
                 _source = newest;
-                _chunks = new ChunkReadAhead(host.Background, key, newest) { OnRead = OnRead };
+                _chunks = new ChunkReadAhead(_allowance.RunInBackground, key, newest) { OnRead = OnRead };
+                host.Snapshots.NoteCopy(key.To, newest.TotalBytes, addedWireBytes: 0);
                 return true;
             }
             newest?.Dispose();

@@ -11,9 +11,7 @@ public sealed class SnapshotTraffic(ReplicaHost host)
     private readonly Dictionary<SnapshotKey, SnapshotSender> _sending = [];
     private readonly Dictionary<SnapshotKey, DelegatedCopy> _delegated = [];
     private readonly Dictionary<ulong, SnapshotReceiver> _receiving = [];
-    private readonly Dictionary<ReplicaId, uint> _generations = [];
     private readonly SortedDictionary<ReplicaId, SentCopy> _copies = [];
-    private readonly TransferPace _pace = new();
     private readonly SendBudget _budget = new();
     private ulong _nextTransfer;
     private long _sentBefore;
@@ -35,18 +33,18 @@ public sealed class SnapshotTraffic(ReplicaHost host)
         _sending.Values.FirstOrDefault(sender => sender.Group == group)?.Report(CopyState.Running)
         ?? _delegated.Values.FirstOrDefault(copy => copy.Group == group)?.Latest ?? default;
 
-    /// <summary>Index of the checkpoint that is on its way to a follower, or null.</summary>
-    public LogIndex? IndexSentTo(ReplicaGroup group, ReplicaId follower)
+    /// <summary>The same for one follower, or null if no checkpoint is on its way to it.</summary>
+    public CopyReport? ProgressOf(ReplicaGroup group, ReplicaId follower)
     {
         foreach (var sender in _sending.Values)
         {
             if (sender.Group == group && sender.Key.To == follower)
-                return sender.Index;
+                return sender.Report(CopyState.Running);
         }
         foreach (var copy in _delegated.Values)
         {
             if (copy.Group == group && copy.Key.To == follower)
-                return copy.Index;
+                return copy.Latest with { Index = copy.Index };
         }
         return null;
     }
@@ -60,8 +58,11 @@ public sealed class SnapshotTraffic(ReplicaHost host)
     /// <summary>This loop's part of what the node may send: 0 to 1.</summary>
     public double Share { get; set; } = 1;
 
-    /// <summary>What one copy may send a second now. Unit: bytes.</summary>
-    public double BytesPerSecond => Math.Min(Limits.BytesPerSecondMax, _pace.BytesPerSecond);
+    public TransferPace Pace { get; } = new();
+
+    public Func<ReplicaId, CopyPurpose> PurposeOf { get; set; } = static _ => default;
+
+    internal CopyDirectories Directories { get; } = new(host);
 
     /// <summary>Whether anybody asked this node anything lately.</summary>
     public bool HasClients { get; private set; }
@@ -72,14 +73,17 @@ public sealed class SnapshotTraffic(ReplicaHost host)
         HasClients = nodes.Any(node => node.Node == host.Options.Node && node.MicrosP99 > 0);
         var sent = SentBytes - _sentBefore;
         _sentBefore = SentBytes;
-        if (_sending.Count == 0)
-            _pace.Learn(nodes);
+        if (!Destinations.Any())
+            Pace.Learn(nodes);
         else
-            _pace.Adapt([.. nodes.Where(node => TakesPart(node.Node))], sent);
+            Pace.Adapt([.. nodes.Where(node => TakesPart(node.Node))], sent);
     }
 
-    private bool TakesPart(int node) =>
-        node == host.Options.Node || _sending.Keys.Any(key => ReplicaHost.NodeOf(key.To) == node);
+    /// <summary>The nodes to which this loop sends a checkpoint or the log that follows one.</summary>
+    private IEnumerable<int> Destinations =>
+        _sending.Keys.Select(key => ReplicaHost.NodeOf(key.To)).Concat(host.Lagging.Destinations);
+
+    private bool TakesPart(int node) => node == host.Options.Node || Destinations.Contains(node);
 
     /// <summary>What a follower was sent by this node, or on its order, since it leads its group.</summary>
     public SentCopy CopyTo(ReplicaId follower) => _copies.GetValueOrDefault(follower);
@@ -168,7 +172,8 @@ public sealed class SnapshotTraffic(ReplicaHost host)
                 OnOffer(fromNode, key, body);
                 break;
             case SnapshotMessageType.Progress when _sending.TryGetValue(key, out var sender):
-                sender.OnProgress((int)SnapshotMessages.ReadNumber(body));
+                sender.OnProgress(
+                    (int)SnapshotMessages.ReadNumber(body), SnapshotMessages.ReadOptional(body, field: 1));
                 break;
             case SnapshotMessageType.Done when _sending.TryGetValue(key, out var sender):
                 Finish(sender, SnapshotMessages.ReadNumber(body) == 1);
@@ -218,6 +223,7 @@ public sealed class SnapshotTraffic(ReplicaHost host)
 
     public void Tick(long nowMicros)
     {
+        Directories.Tick();
         foreach (var copy in _delegated.Values.ToArray())
             Supervise(copy);
         foreach (var sender in _sending.Values.ToArray())
@@ -225,7 +231,7 @@ public sealed class SnapshotTraffic(ReplicaHost host)
             if (sender.IsOver(nowMicros))
                 Finish(sender, installed: false);
             else
-                sender.Pump();
+                sender.Tick();
         }
         foreach (var receiver in _receiving.Values.ToArray())
         {
@@ -237,13 +243,14 @@ public sealed class SnapshotTraffic(ReplicaHost host)
     }
 
     /// <summary>False while this loop has sent as much as it may.</summary>
-    public bool MaySend => _budget.IsLeft(host.NowMicros, Share * Limits.ReplicaMovesPerNodeMax * BytesPerSecond);
+    public bool MaySend(double bytesPerCopySecond) =>
+        _budget.IsLeft(host.NowMicros, Share * Limits.ReplicaMovesPerNodeMax * bytesPerCopySecond);
 
-    public void Sent(SnapshotSender sender, int bytes)
+    public void Sent(ReplicaId follower, int bytes)
     {
         _budget.Spend(bytes);
         SentBytes += bytes;
-        NoteCopy(sender.Key.To, sender.TotalBytes, bytes);
+        NoteCopy(follower, CopyTo(follower).Bytes, bytes);
     }
 
     public void Finish(SnapshotSender sender, bool installed)
@@ -262,7 +269,7 @@ public sealed class SnapshotTraffic(ReplicaHost host)
         host.MarkDirty(group);
     }
 
-    private void NoteCopy(ReplicaId follower, long bytes, long addedWireBytes)
+    internal void NoteCopy(ReplicaId follower, long bytes, long addedWireBytes)
     {
         _copies[follower] = new SentCopy(bytes, CopyTo(follower).WireBytes + addedWireBytes);
         if (_copies.Count > CopiesMax)
@@ -292,42 +299,17 @@ public sealed class SnapshotTraffic(ReplicaHost host)
             }
             Forget(running);
         }
-        _receiving[key.Group] = new SnapshotReceiver(host, group, fromNode, offer!, NextGeneration(group));
-    }
-
-    /// <summary>A transfer that was given up may still be writing in its directory: the next one takes another.
-    /// </summary>
-    internal uint NextGeneration(ReplicaGroup group)
-    {
-        var replica = group.Identity.Replica;
-        var generation = Math.Max(group.Identity.Generation, _generations.GetValueOrDefault(replica)) + 1;
-        return _generations[replica] = generation;
+        // The answer to a complete transfer may have been lost with its connection.
+        if (group.Raft.AppliedIndex.Value >= offer!.State.AppliedIndex && host.Damage.IsSound(group))
+            host.Transport.SendBulk(fromNode, SnapshotMessages.Channel, SnapshotMessages.Done(key, installed: true));
+        else
+            _receiving[key.Group] = new SnapshotReceiver(host, group, fromNode, offer);
     }
 }
 
 /// <summary>Size of a copy, and what went over the wire for it: less where it was compressed, more where it was sent
 /// again.</summary>
 public readonly record struct SentCopy(long Bytes, long WireBytes);
-
-/// <summary>So many bytes a second, a little of it saved up: what is sent goes out evenly, not in one burst a tick.
-/// </summary>
-internal sealed class SendBudget
-{
-    private const double SecondsSaved = 0.05;
-    private double _bytes;
-    private long _filledMicros;
-
-    /// <summary>Whether anything may be sent now. A message may overdraw it, the next one then waits.</summary>
-    public bool IsLeft(long nowMicros, double bytesPerSecond)
-    {
-        var seconds = Math.Max(0, nowMicros - _filledMicros) / 1e6;
-        _filledMicros = nowMicros;
-        _bytes = Math.Min(SecondsSaved * bytesPerSecond, _bytes + (seconds * bytesPerSecond));
-        return _bytes > 0;
-    }
-
-    public void Spend(int bytes) => _bytes -= bytes;
-}
 
 /// <summary>A copy of bytes in an array that is used again once it is disposed. One that is forgotten is collected as
 /// any other.</summary>

@@ -1,64 +1,63 @@
 namespace ShardStore.Node.Shards.Replication;
 
-/// <summary>How fast copies may leave a node while clients are served. Once a second it hears the request p99 of the
-/// nodes. What that is without a copy is each node's norm; while a node that sends or receives is slower than
-/// <see cref="SlowerMax"/> allows, the rate is halved, and otherwise it grows. Without clients, there is no limit.
+/// <summary>
+/// How fast copies may run without harming clients. Once per second it gets each node's p99 latency, and what that is
+/// without a copy is the node's norm. There is no limit until a node that takes part is noticeably slower than its norm
+/// in consecutive seconds. The rate is then halved until the latency recovers, and grows again afterward. If even the
+/// lowest rate does not help, the copy is not the cause, and the latency becomes the new norm.
 /// </summary>
 public sealed class TransferPace
 {
-    /// <summary>Below it a copy would outlast what it prevents. Unit: bytes per second.</summary>
     public const double BytesPerSecondMin = 8 << 20;
 
-    /// <summary>With clients about, a copy begins at that. Unit: bytes per second.</summary>
-    public const double BytesPerSecondFirst = 2 * BytesPerSecondMin;
+    /// <summary>A p99 below this is within what a single sync or garbage collection adds anyway.</summary>
+    private const double NoticeableMicros = 15_000;
+
+    private const double SlowerMax = 1.5;
+
+    /// <summary>One second can be noise, and a sample of another node is up to a second old.</summary>
+    private const int SlowSecondsMin = 2;
 
     private const double NormWeight = 0.2;
-
-    /// <summary>Doubled until clients suffer for the first time: by then the right rate is near.</summary>
-    private const double GrowthFirst = 2;
     private const double Growth = 1.25;
 
     private readonly Dictionary<int, double> _norms = [];
-    private bool _hasSuffered;
-
-    /// <summary>The multiple of its norm above which a node's latency halves the rate.</summary>
-    public double SlowerMax { get; init; } = 1.2;
+    private int _slowSeconds;
 
     /// <summary>For each copy.</summary>
     public double BytesPerSecond { get; private set; } = double.PositiveInfinity;
 
     /// <summary>A second has passed without a copy.</summary>
-    public void Learn(IReadOnlyCollection<NodeLatency> nodes)
-    {
-        foreach (var node in nodes.Where(node => node.MicrosP99 > 0))
-        {
-            var norm = _norms.GetValueOrDefault(node.Node, node.MicrosP99);
-            _norms[node.Node] = norm + (NormWeight * (node.MicrosP99 - norm));
-        }
-        _hasSuffered = false;
-        BytesPerSecond = nodes.Any(node => node.MicrosP99 > 0) ? BytesPerSecondFirst : double.PositiveInfinity;
-    }
+    public void Learn(IReadOnlyCollection<NodeLatency> nodes) => Restart(nodes, NormWeight);
 
     /// <summary>A second has passed in which copies went between these nodes.</summary>
     public void Adapt(IReadOnlyCollection<NodeLatency> nodes, double bytesSent)
     {
-        if (nodes.All(node => node.MicrosP99 == 0))
-        {
-            BytesPerSecond = double.PositiveInfinity;
-        }
-        else if (nodes.Any(Suffers))
-        {
-            _hasSuffered = true;
+        _slowSeconds = nodes.Any(Suffers) ? _slowSeconds + 1 : 0;
+        if (_slowSeconds == 0)
+            BytesPerSecond *= Growth;
+        if (_slowSeconds < SlowSecondsMin)
+            return;
+        _slowSeconds = 0;
+        if (BytesPerSecond > BytesPerSecondMin)
             BytesPerSecond = Math.Max(BytesPerSecondMin, Math.Min(BytesPerSecond, bytesSent) / 2);
-        }
-        else
+        // A copy that is urgent has not slowed down, and so proves nothing.
+        else if (bytesSent <= 4 * BytesPerSecondMin)
+            Restart(nodes, weight: 1);
+    }
+
+    private void Restart(IReadOnlyCollection<NodeLatency> nodes, double weight)
+    {
+        foreach (var node in nodes.Where(node => node.MicrosP99 > 0))
         {
-            BytesPerSecond *= _hasSuffered ? Growth : GrowthFirst;
+            var norm = _norms.GetValueOrDefault(node.Node, node.MicrosP99);
+            _norms[node.Node] = norm + (weight * (node.MicrosP99 - norm));
         }
+        (BytesPerSecond, _slowSeconds) = (double.PositiveInfinity, 0);
     }
 
     private bool Suffers(NodeLatency node) =>
-        _norms.TryGetValue(node.Node, out var norm) && node.MicrosP99 > SlowerMax * norm;
+        node.MicrosP99 > Math.Max(NoticeableMicros, SlowerMax * _norms.GetValueOrDefault(node.Node));
 }
 
 /// <summary>A node's request p99 of the last second; 0 = nobody asked anything.</summary>

@@ -38,6 +38,9 @@ internal enum WaitReason
     /// <summary>Another large value of the shard is being written.</summary>
     LargeWrite,
 
+    /// <summary>The shard's writers are slowed down, so that a replica can catch up.</summary>
+    Throttle,
+
     /// <summary>A script needs the whole log to be applied, so nothing may be added to it.</summary>
     Script,
 }

@@ -85,7 +85,7 @@ internal sealed class ShardRequests
         if (_loop.Admission.WaitsForEviction(request))
             return WaitReason.Eviction;
         if (_loop.Admission.RefusalOf(request, Group) is not { } refusal)
-            return _proposals.Start(queue, request);
+            return Group.Throttle is null ? _proposals.Start(queue, request) : StartThrottled(queue, request);
         if (queue.Started > 0)
             return WaitReason.Predecessors;
         request.Fail(refusal);
@@ -137,6 +137,20 @@ internal sealed class ShardRequests
         _expiry.Poll();
         Locks.Poll();
         OnProcessed();
+    }
+
+    /// <summary>Only new writes wait, because the later steps of a transaction release locks.</summary>
+    private WaitReason StartThrottled(ShardQueue queue, ClientRequest request)
+    {
+        if (!request.IsWrite || request.Spec is TransactionStep { Kind: not StepKind.Prepare })
+            return _proposals.Start(queue, request);
+        var (throttle, started, bytes) = (Group.Throttle!, queue.Started, request.PayloadBytes);
+        var isOverdue = _loop.NowMicros - request.SubmittedMicros > _loop.Options.ProposalMsMax * 500L;
+        if (!throttle.Admits(_loop.NowMicros) && !isOverdue)
+            return WaitReason.Throttle;
+        var reason = _proposals.Start(queue, request);
+        throttle.Charge(queue.Started > started ? bytes : 0);
+        return reason;
     }
 
     private WaitReason OnLocked(ShardQueue queue, ClientRequest request)

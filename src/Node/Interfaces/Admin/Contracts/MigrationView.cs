@@ -46,6 +46,14 @@ public sealed record MigrationView
     public string? ContentHash { get; init; }
 
     public double? SecondsLeft { get; init; }
+
+    /// <summary>What keeps the copy from being faster. This and the next two are null unless it is running.</summary>
+    public string? LimitedBy { get; init; }
+
+    /// <summary>The writes to the shard, which the copy has to catch up with.</summary>
+    public double? WrittenBytesPerSecond { get; init; }
+
+    public bool? SlowsWriters { get; init; }
 }
 
 /// <summary>POST /api/v1/migrations: move a shard from one node to another, by name. Answers a

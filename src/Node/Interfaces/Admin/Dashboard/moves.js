@@ -90,10 +90,13 @@ function whenOf(row, nowMs) {
 
 function stageOf(one) {
   const part = one.bytesTotal > 0 && one.stage === 'Seeding' ? ` ${percent(one.bytesMoved / one.bytesTotal)}` : '';
-  return `${words(one.stage)}${part}`;
+  const left = one.secondsLeft == null ? '' : `, ${span(1000 * one.secondsLeft)} left`;
+  return `${words(one.stage)}${part}${left}`;
 }
 
 function reasonOf(one, help) {
   const outcome = help ? ` Outcome: ${VERDICTS[help.verdict] ?? help.verdict}.` : '';
-  return `${one.problem ?? one.reason}${outcome}`;
+  const slowed = one.slowsWriters ? '; writers are slowed down' : '';
+  const limit = one.limitedBy ? ` (limited by ${one.limitedBy}${slowed})` : '';
+  return `${one.problem ?? one.reason}${limit}${outcome}`;
 }

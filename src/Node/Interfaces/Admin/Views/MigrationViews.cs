@@ -4,10 +4,13 @@ using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Node.Interfaces.Admin.Views;
 
-/// <summary>Moves, newest last. While a copy is being seeded its progress is asked of the shard's leader; it is not
+/// <summary>Moves, newest last. While a copy is running, its progress is asked of the shard's leader; it is not
 /// replicated, since it changes all the time.</summary>
 internal static class MigrationViews
 {
+    /// <summary>What the stages after the copy usually take.</summary>
+    private const double SwitchSeconds = 2;
+
     public static async Task<IReadOnlyList<MigrationView>> AllAsync(
         ClusterReading reading, IAdminSource source, CancellationToken cancellation)
     {
@@ -31,7 +34,7 @@ internal static class MigrationViews
     private static async Task<ShardStatus?> StatusAsync(
         ClusterReading reading, IAdminSource source, MigrationRecord migration, CancellationToken cancellation)
     {
-        if (migration.Stage != MigrationStage.Seeding)
+        if (migration.Stage is not (MigrationStage.Seeding or MigrationStage.CatchingUp))
             return null;
         var leader = reading.View.Map.Shard(migration.Shard)?.LeaderNode ?? 0;
         return leader == 0 ? null : await source.StatusAsync(migration.Shard, leader, cancellation);
@@ -42,7 +45,10 @@ internal static class MigrationViews
         var moved = Moved(migration, status);
         var total = Math.Max(migration.Bytes, Math.Max(moved, status?.SnapshotTotalBytes ?? 0));
         var seconds = Math.Max(1, reading.UnixMs - migration.StageSinceMs) / 1000.0;
-        var rate = status is null ? 0 : moved / seconds;
+        var peer = status?.Peers.FirstOrDefault(peer => peer.Replica == migration.ToReplica);
+        var copy = peer?.CatchUp;
+        // A leader of a release before 1.5.0 reports only how much of the checkpoint has arrived.
+        var rate = copy?.BytesPerSecond ?? (migration.Stage == MigrationStage.Seeding ? moved / seconds : 0);
         return new MigrationView
         {
             Id = migration.Id,
@@ -59,11 +65,14 @@ internal static class MigrationViews
             EndedUnixMs = migration.IsOver ? migration.EndedMs : null,
             BytesTotal = total,
             BytesMoved = moved,
-            BytesOnWire = Math.Max(migration.WireBytes, OnWire(migration, status)),
+            BytesOnWire = Math.Max(migration.WireBytes, peer?.CopyWireBytes ?? 0),
             BytesPerSecond = rate,
             ReadPercent = migration.ReadPercent,
             ContentHash = Proven(migration),
-            SecondsLeft = rate > 0 ? (total - moved) / rate : null,
+            SecondsLeft = copy is null && rate > 0 ? (total - moved) / rate : copy?.SecondsLeft + SwitchSeconds,
+            LimitedBy = copy?.DescribeLimit(),
+            WrittenBytesPerSecond = copy?.WrittenBytesPerSecond,
+            SlowsWriters = copy?.SlowsWriters,
         };
     }
 
@@ -71,9 +80,6 @@ internal static class MigrationViews
         migration.Stage is MigrationStage.Retiring or MigrationStage.Done && migration.ContentHash != 0
             ? migration.ContentHash.ToString("x16")
             : null;
-
-    private static long OnWire(MigrationRecord migration, ShardStatus? status) =>
-        status?.Peers.FirstOrDefault(peer => peer.Replica == migration.ToReplica)?.CopyWireBytes ?? 0;
 
     private static long Moved(MigrationRecord migration, ShardStatus? status) => migration.Stage switch
     {
