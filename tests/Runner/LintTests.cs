@@ -1,3 +1,5 @@
+using ShardStore.Tests;
+
 namespace ShardStore.Runner.Tests;
 
 public sealed class LintTests
@@ -22,12 +24,6 @@ public sealed class LintTests
 
     private sealed class LinterFactAttribute : FactAttribute
     {
-        public LinterFactAttribute()
-        {
-            var folders = Environment.GetEnvironmentVariable("PATH")!.Split(':');
-            var missing = "shellcheck flake8 mypy npm".Split(' ')
-                .Where(tool => !folders.Any(folder => File.Exists(Path.Combine(folder, tool)))).ToArray();
-            Skip = missing.Length == 0 ? null : $"not installed: {string.Join(", ", missing)}";
-        }
+        public LinterFactAttribute() => Skip = OutsidePrograms.Missing("shellcheck", "flake8", "mypy", "npm");
     }
 }

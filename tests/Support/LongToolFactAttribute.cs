@@ -4,5 +4,5 @@ namespace ShardStore.Tests;
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class LongToolFactAttribute : FactAttribute
 {
-    public LongToolFactAttribute(params string[] paths) => Skip = LongTests.Unasked ?? ToolFactAttribute.Missing(paths);
+    public LongToolFactAttribute(params string[] paths) => Skip = LongTests.Unasked ?? OutsidePrograms.Missing(paths);
 }

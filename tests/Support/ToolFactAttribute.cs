@@ -4,11 +4,5 @@ namespace ShardStore.Tests;
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class ToolFactAttribute : FactAttribute
 {
-    public ToolFactAttribute(params string[] paths) => Skip = Missing(paths);
-
-    internal static string? Missing(string[] paths)
-    {
-        var missing = paths.Where(path => !File.Exists(path)).ToArray();
-        return missing.Length == 0 ? null : $"{string.Join(", ", missing)} is not installed";
-    }
+    public ToolFactAttribute(params string[] paths) => Skip = OutsidePrograms.Missing(paths);
 }

@@ -4,5 +4,5 @@ namespace ShardStore.Tests;
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class ToolTheoryAttribute : TheoryAttribute
 {
-    public ToolTheoryAttribute(params string[] paths) => Skip = ToolFactAttribute.Missing(paths);
+    public ToolTheoryAttribute(params string[] paths) => Skip = OutsidePrograms.Missing(paths);
 }

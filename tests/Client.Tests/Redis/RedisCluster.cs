@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Client.Tests;
@@ -9,8 +10,8 @@ namespace ShardStore.Client.Tests;
 /// </summary>
 public sealed class RedisCluster : IAsyncLifetime
 {
-    internal const string ServerPath = "/usr/bin/redis-server";
-    internal const string CommandPath = "/usr/bin/redis-cli";
+    internal const string ServerPath = OutsidePrograms.RedisServer;
+    internal const string CommandPath = OutsidePrograms.RedisCli;
     private const int NodeCount = 3;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("redis-cluster-").FullName;

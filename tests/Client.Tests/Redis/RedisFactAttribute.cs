@@ -1,3 +1,4 @@
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Client.Tests;
@@ -6,9 +7,5 @@ namespace ShardStore.Client.Tests;
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class RedisFactAttribute : FactAttribute
 {
-    public RedisFactAttribute()
-    {
-        if (!File.Exists(RedisCluster.ServerPath) || !File.Exists(RedisCluster.CommandPath))
-            Skip = $"{RedisCluster.ServerPath} or {RedisCluster.CommandPath} is not installed";
-    }
+    public RedisFactAttribute() => Skip = OutsidePrograms.Missing(RedisCluster.ServerPath, RedisCluster.CommandPath);
 }

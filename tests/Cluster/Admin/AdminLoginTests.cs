@@ -11,7 +11,7 @@ namespace ShardStore.Cluster.Tests.Admin;
 [Trait("Category", Categories.Processes)]
 public sealed class AdminLoginTests : IDisposable
 {
-    private const string RedisCli = "/usr/bin/redis-cli";
+    private const string RedisCli = OutsidePrograms.RedisCli;
     private const string Password = "secret";
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private readonly string _passwordFile = Path.GetTempFileName();

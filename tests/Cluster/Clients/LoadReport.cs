@@ -43,7 +43,8 @@ internal sealed partial record LoadReport
         foreach (var (key, count) in Counters)
         {
             var read = await ToolProcess.RunAsync(
-                "redis-cli", "-c", "-p", cluster.Ports[0].ToString(CultureInfo.InvariantCulture), "get", key);
+                OutsidePrograms.RedisCli, "-c", "-p", cluster.Ports[0].ToString(CultureInfo.InvariantCulture),
+                "get", key);
             Safety.Equal($"{count}", read.Checked().Trim(), $"the counter {key}");
         }
     }

@@ -12,8 +12,8 @@ public sealed class ModuleClientTests(StandaloneNodes nodes)
 
     private string[] PortTexts => [$"{nodes.Cluster.Ports[0]}", $"{nodes.Cluster.StandalonePorts[0]}"];
 
-    [ToolFact("/usr/lib/python3/dist-packages/redis/cluster.py")]
-    public Task Redis_py() => RunAsync("/usr/bin/python3", "python_modules.py");
+    [ToolFact(OutsidePrograms.RedisPy)]
+    public Task Redis_py() => RunAsync(OutsidePrograms.Python, "python_modules.py");
 
     [ToolFact(NodePackages.Node, NodePackages.Npm)]
     public async Task Node_redis()

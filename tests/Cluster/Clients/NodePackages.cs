@@ -5,8 +5,8 @@ namespace ShardStore.Cluster.Tests.Clients;
 /// <summary>The pinned npm packages of the stock clients, beside the tests' program.</summary>
 internal static class NodePackages
 {
-    public const string Node = "/usr/bin/node";
-    public const string Npm = "/usr/bin/npm";
+    public const string Node = OutsidePrograms.Node;
+    public const string Npm = OutsidePrograms.Npm;
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Clients", "npm");
     private static readonly Lazy<Task> Installation = new(InstallOnceAsync);
 

@@ -6,7 +6,7 @@ namespace ShardStore.Cluster.Tests.Clients;
 /// <summary>redis-cli, started for each command as scripts do.</summary>
 internal sealed class RedisCliLoad : IClientLoad
 {
-    public const string Program = "/usr/bin/redis-cli";
+    public const string Program = OutsidePrograms.RedisCli;
     private const int Keys = 16;
 
     /// <summary>Limits the request rate, which leaves the processor to the nodes.</summary>

@@ -11,8 +11,8 @@ namespace ShardStore.Cluster.Tests.Clients;
 [Trait("Category", Categories.Slow)]
 public sealed class RedisToolsTests(ThreeNodes nodes, ITestOutputHelper output)
 {
-    private const string Cli = "/usr/bin/redis-cli";
-    private const string Benchmark = "/usr/bin/redis-benchmark";
+    private const string Cli = OutsidePrograms.RedisCli;
+    private const string Benchmark = OutsidePrograms.RedisBenchmark;
 
     private string Port => nodes.Cluster.Ports[0].ToString(CultureInfo.InvariantCulture);
 

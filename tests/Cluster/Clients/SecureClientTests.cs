@@ -9,8 +9,8 @@ namespace ShardStore.Cluster.Tests.Clients;
 [Trait("Category", Categories.Processes)]
 public sealed class SecureClientTests(ITestOutputHelper output)
 {
-    private const string Python = "/usr/bin/python3";
-    private const string RedisPy = "/usr/lib/python3/dist-packages/redis/cluster.py";
+    private const string Python = OutsidePrograms.Python;
+    private const string RedisPy = OutsidePrograms.RedisPy;
 
     /// <summary>redis-cli logs in anew for each.</summary>
     private const int OperationsMin = 10;

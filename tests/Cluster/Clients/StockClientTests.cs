@@ -9,8 +9,8 @@ namespace ShardStore.Cluster.Tests.Clients;
 [Trait("Category", Categories.Processes)]
 public sealed class StockClientTests(ThreeNodes nodes, ITestOutputHelper output)
 {
-    internal const string Python = "/usr/bin/python3";
-    internal const string RedisPy = "/usr/lib/python3/dist-packages/redis/cluster.py";
+    internal const string Python = OutsidePrograms.Python;
+    internal const string RedisPy = OutsidePrograms.RedisPy;
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
     /// <summary>Longer than a request is held, a silent connection is kept and a machine may be silent.</summary>

@@ -30,7 +30,8 @@ public sealed class NewerServerCommandTests(StandaloneNodes nodes)
             "xnack s g fail ids 1 1 force");
         var (folder, port) = (nodes.Cluster.Folder, $"{nodes.Cluster.StandalonePorts[0]}");
 
-        (await ToolProcess.RunAsync("redis-cli", "-p", port, "--rdb", Path.Combine(folder, "dump.rdb"))).Checked();
+        (await ToolProcess.RunAsync(OutsidePrograms.RedisCli, "-p", port, "--rdb", Path.Combine(folder, "dump.rdb")))
+            .Checked();
 
         using var redis = await RedisProcess.StartAsync("--dir", folder);
         using var loaded = await RespClient.ConnectAsync(redis.Port);

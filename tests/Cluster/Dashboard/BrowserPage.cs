@@ -10,7 +10,7 @@ namespace ShardStore.Cluster.Tests.Dashboard;
 /// by mouse and keyboard.</summary>
 internal sealed class BrowserPage : IAsyncDisposable
 {
-    public const string Browser = "/usr/bin/chromium";
+    public const string Browser = OutsidePrograms.Chromium;
 
     /// <summary>Returns the element's center, and discards the next click if it lands anywhere else.</summary>
     private const string PrepareClick = """

@@ -11,7 +11,7 @@ namespace ShardStore.Cluster.Tests.Deploy;
 [Trait("Category", Categories.Slow)]
 public sealed class KubernetesTests
 {
-    private const string Kubectl = "/usr/bin/kubectl";
+    private const string Kubectl = OutsidePrograms.Kubectl;
 
     [ToolFact(Kubectl)]
     public async Task The_manifests_hold_what_a_cluster_needs()

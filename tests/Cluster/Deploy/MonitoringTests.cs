@@ -9,7 +9,7 @@ namespace ShardStore.Cluster.Tests.Deploy;
 [Trait("Category", Categories.Slow)]
 public sealed partial class MonitoringTests
 {
-    private const string Promtool = "/usr/bin/promtool";
+    private const string Promtool = OutsidePrograms.Promtool;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]

@@ -10,7 +10,7 @@ namespace ShardStore.Cluster.Tests.Disks;
 [Trait("Category", Categories.Processes)]
 public sealed class FailedSyncTests(ITestOutputHelper output)
 {
-    private const string Strace = "/usr/bin/strace";
+    private const string Strace = OutsidePrograms.Strace;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
     private readonly Figures _figures = new(output);
 

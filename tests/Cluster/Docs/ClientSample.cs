@@ -18,7 +18,7 @@ internal static class ClientSample
         return await cluster.RunAsync(language switch
         {
             "sh" => $"bash -e {await WriteAsync(folder, "sample.sh", source)}",
-            "python" => $"/usr/bin/python3 {await WriteAsync(folder, "sample.py", source)}",
+            "python" => $"{OutsidePrograms.Python} {await WriteAsync(folder, "sample.py", source)}",
             "js" => $"{NodePackages.Node} {await WriteModuleAsync(folder, source)}",
             _ => $"dotnet {Compile(folder, source)}",
         });

@@ -16,7 +16,7 @@ public sealed class DevWelcomeTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [ToolTheory("/usr/bin/redis-cli")]
+    [ToolTheory(OutsidePrograms.RedisCli)]
     [InlineData]
     [LongRow("--tls", "--password-file", "password")]
     [LongRow("--tls", "--password-file", "password", "--processes")]

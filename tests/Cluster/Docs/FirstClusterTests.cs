@@ -14,7 +14,7 @@ public sealed class FirstClusterTests(FirstCluster cluster) : IClassFixture<Firs
         + "--seconds 3 --connections 8 --keys 500";
     private const string RedisCli =
         "REDISCLI_AUTH=$(cat certs/password) redis-cli -h 10.0.0.1 -p 7001 --tls --cacert certs/ca.crt";
-    private const string RedisPy = "/usr/lib/python3/dist-packages/redis/cluster.py";
+    private const string RedisPy = OutsidePrograms.RedisPy;
     private const string Login = "--user default --password-file certs/password";
 
     [Fact]
@@ -25,7 +25,7 @@ public sealed class FirstClusterTests(FirstCluster cluster) : IClassFixture<Firs
             Assert.Contains("3 of 3 up", (await cluster.RunAsync(line)).Checked());
     }
 
-    [ToolFact("/usr/bin/redis-cli")]
+    [ToolFact(OutsidePrograms.RedisCli)]
     public async Task A_job_queue_works_on_each_standalone_port_but_only_with_TLS_and_the_password()
     {
         var certs = Path.Combine(cluster.Folder, "certs");
@@ -56,7 +56,7 @@ public sealed class FirstClusterTests(FirstCluster cluster) : IClassFixture<Firs
         Assert.Equal("600", mode.Checked().Trim());
     }
 
-    [ToolFact("/usr/bin/redis-cli", RedisPy, NodePackages.Node, NodePackages.Npm)]
+    [ToolFact(OutsidePrograms.RedisCli, RedisPy, NodePackages.Node, NodePackages.Npm)]
     public async Task Each_client_sample_writes_and_reads_over_TLS()
     {
         var page = await File.ReadAllTextAsync(Path.Combine(DocPages.Root, "docs", "clients.md"));
@@ -91,7 +91,7 @@ public sealed class FirstClusterTests(FirstCluster cluster) : IClassFixture<Firs
         Assert.Equal(written, restored.GetProperty("keysReadBack").GetInt64());
     }
 
-    [ToolFact("/usr/bin/redis-cli")]
+    [ToolFact(OutsidePrograms.RedisCli)]
     public async Task A_user_does_what_its_roles_allow()
     {
         await AddUserAsync("ann", "+admin|view");

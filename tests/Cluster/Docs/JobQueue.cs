@@ -16,7 +16,7 @@ internal static class JobQueue
     /// <param name="access">The options with which redis-cli reaches a standalone port.</param>
     public static async Task AssertWorksAsync(params string[] access)
     {
-        await using var client = ToolProcess.Start("redis-cli", access);
+        await using var client = ToolProcess.Start(OutsidePrograms.RedisCli, access);
         client.WriteLine(string.Join('\n', Commands));
         client.CloseInput();
         var replies = (await client.WaitAsync(TimeSpan.FromMinutes(2))).Checked();
@@ -29,9 +29,9 @@ internal static class JobQueue
         Assert.Matches("^[A-Za-z0-9]+$", password);
         await AssertWorksAsync("-u", $"rediss://default:{password}@{host}:{port}", "--cacert", caFile);
         var anonymous = await ToolProcess.RunAsync(
-            "redis-cli", "-u", $"rediss://{host}:{port}", "--cacert", caFile, "PING");
+            OutsidePrograms.RedisCli, "-u", $"rediss://{host}:{port}", "--cacert", caFile, "PING");
         Assert.Contains("NOAUTH", anonymous.Output + anonymous.Errors);
-        var plaintext = await ToolProcess.RunAsync("redis-cli", "-u", $"redis://{host}:{port}", "PING");
+        var plaintext = await ToolProcess.RunAsync(OutsidePrograms.RedisCli, "-u", $"redis://{host}:{port}", "PING");
         Assert.Contains("DENIED", plaintext.Output + plaintext.Errors);
     }
 }

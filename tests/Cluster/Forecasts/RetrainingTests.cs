@@ -11,8 +11,8 @@ namespace ShardStore.Cluster.Tests.Forecasts;
 [Trait("Category", Categories.Processes)]
 public sealed class RetrainingTests : IDisposable
 {
-    private const string Torch = "/usr/lib/python3/dist-packages/torch/__init__.py";
-    private const string Onnx = "/usr/lib/python3/dist-packages/onnx/__init__.py";
+    private const string Torch = OutsidePrograms.PythonTorch;
+    private const string Onnx = OutsidePrograms.PythonOnnx;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("shardstore-retraining-").FullName;
 
@@ -50,6 +50,6 @@ public sealed class RetrainingTests : IDisposable
     private sealed class LongToolFactAttribute : FactAttribute
     {
         public LongToolFactAttribute(params string[] paths) =>
-            Skip = LongTests.Unasked ?? ToolFactAttribute.Missing(paths);
+            Skip = LongTests.Unasked ?? OutsidePrograms.Missing(paths);
     }
 }

@@ -12,7 +12,7 @@ namespace ShardStore.Cluster.Tests.Ordering;
 [Trait("Category", Categories.Slow)]
 public sealed class ControlPlaneTests(ITestOutputHelper output)
 {
-    private const string Strace = "/usr/bin/strace";
+    private const string Strace = OutsidePrograms.Strace;
     private const int DelayMs = 700;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly ClusterShape Shape = new() { Shards = 3, OnDisk = true };

@@ -8,14 +8,15 @@ namespace ShardStore.Cluster.Tests.Standalone;
 /// <summary>Unmodified libraries on 48 shards, while a shard is split and a node is killed.</summary>
 public sealed class ApplicationTests
 {
-    private const string Packages = "/usr/lib/python3/dist-packages/";
+    private const string Packages = OutsidePrograms.PythonPackages;
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(3);
 
-    [LongToolFact(HaproxyProcess.Program, Packages + "django_redis/cache.py", "/usr/bin/redis-cli")]
+    [LongToolFact(HaproxyProcess.Program, Packages + "django_redis/cache.py", OutsidePrograms.RedisCli)]
     [Trait("Category", Categories.Processes)]
     public Task Plain_clients_and_Django_use_many_shards() => RunAsync("redis-cli", "redis-py", "django");
 
-    [LongToolFact(HaproxyProcess.Program, Packages + "celery/app/base.py", Packages + "rq/job.py", "/usr/bin/sidekiq")]
+    [LongToolFact(
+        HaproxyProcess.Program, Packages + "celery/app/base.py", Packages + "rq/job.py", OutsidePrograms.Sidekiq)]
     [Trait("Category", Categories.Processes)]
     public Task Job_queues_lose_no_acknowledged_job() => RunAsync("celery", "rq", "sidekiq");
 
@@ -57,8 +58,8 @@ public sealed class ApplicationTests
         var killed = shard.Leader![1] - '1';
         var script = Path.Combine(AppContext.BaseDirectory, "Standalone", "applications.py");
         var running = Array.ConvertAll(applications, name => cluster.Own(ToolProcess.Start(
-            "/usr/bin/env", $"REDIS_URL=redis://127.0.0.1:{proxy.Port}/{(name == "django" ? 1 : 0)}",
-            "/usr/bin/python3", script, name)));
+            "env", $"REDIS_URL=redis://127.0.0.1:{proxy.Port}/{(name == "django" ? 1 : 0)}",
+            OutsidePrograms.Python, script, name)));
         await Task.WhenAll(running.Select(application => application.WaitForLineAsync("ready", s_patience)));
 
         await api.ReshardAsync(new("split", [shard.Id]));

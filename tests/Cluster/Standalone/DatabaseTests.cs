@@ -108,7 +108,7 @@ public sealed class DatabaseTests(StandaloneNodes nodes) : ImportTestBase(nodes)
         Assert.Equal(["[:9999999999]"], client.Pipeline(keys.Select(k => $"hexpiretime {k} fields 1 f")).Distinct());
     }
 
-    [ToolFact(RedisProcess.Path, "/usr/bin/redis-cli")]
+    [ToolFact(RedisProcess.Path, OutsidePrograms.RedisCli)]
     [Trait("Category", Categories.Processes)]
     public async Task All_databases_are_imported_followed_and_exported()
     {
@@ -130,7 +130,8 @@ public sealed class DatabaseTests(StandaloneNodes nodes) : ImportTestBase(nodes)
 
         await InProcessCommand.RunAsync("export", "--admin", Admin, "--to", Path.Combine(Folder, "export.rdb"));
         var port = $"{Nodes.Cluster.StandalonePorts[0]}";
-        (await ToolProcess.RunAsync("redis-cli", "-p", port, "--rdb", Path.Combine(Folder, "sync.rdb"))).Checked();
+        (await ToolProcess.RunAsync(OutsidePrograms.RedisCli, "-p", port, "--rdb", Path.Combine(Folder, "sync.rdb")))
+            .Checked();
         foreach (var file in (string[])["export.rdb", "sync.rdb"])
         {
             using var loaded = await StartRedisAsync("--dbfilename", file);

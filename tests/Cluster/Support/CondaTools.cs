@@ -1,5 +1,6 @@
 using ShardStore.Cluster.Tests.Docker;
 using ShardStore.Tests;
+using static ShardStore.Tests.OutsidePrograms;
 
 namespace ShardStore.Cluster.Tests.Support;
 
@@ -7,22 +8,19 @@ namespace ShardStore.Cluster.Tests.Support;
 internal static class CondaTools
 {
     public static string? Missing(string program) =>
-        (OnPath(program) ?? OnPath("micromamba")) is null ? $"neither {program} nor micromamba is on the PATH" : null;
+        (Find(program) ?? Find(Micromamba)) is null ? $"neither {program} nor micromamba is on the PATH" : null;
 
     /// <summary>Returns the path of the program. The other programs of the packages are in the same
     /// directory.</summary>
     public static async Task<string> InstallAsync(string program, params string[] packages)
     {
         var prefix = Path.Combine(ProgramRun.RepositoryRoot(), "artifacts", "tools", program);
-        var path = OnPath(program) ?? Path.Combine(prefix, "bin", program);
+        var path = Find(program) ?? Path.Combine(prefix, "bin", program);
         string[] create = ["create", "-y", "-q", "-p", prefix, "--override-channels", "-c", "conda-forge"];
         if (!File.Exists(path))
-            (await ToolProcess.RunAsync("micromamba", [.. create, .. packages])).Checked();
+            (await ToolProcess.RunAsync(Micromamba, [.. create, .. packages])).Checked();
         return path;
     }
-
-    private static string? OnPath(string program) => Environment.GetEnvironmentVariable("PATH")!.Split(':')
-        .Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
 }
 
 /// <summary>A long test that needs a program from conda-forge.</summary>

@@ -7,7 +7,7 @@ namespace ShardStore.Cluster.Tests.Surroundings;
 /// <summary>A real HAProxy before the nodes of a cluster, which asks their agents.</summary>
 internal sealed class HaproxyProcess : IAsyncDisposable
 {
-    public const string Program = "/usr/sbin/haproxy";
+    public const string Program = OutsidePrograms.Haproxy;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
     private readonly string _folder;
     private readonly ToolProcess _process;

@@ -10,7 +10,7 @@ namespace ShardStore.Cluster.Tests.Tls;
 [Trait("Category", Categories.Processes)]
 public sealed class TlsClusterTests
 {
-    private const string RedisCli = "/usr/bin/redis-cli";
+    private const string RedisCli = OutsidePrograms.RedisCli;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     /// <summary>Node by node, first to take both and then to take TLS only, while clients go on without it.</summary>

@@ -9,8 +9,8 @@ namespace ShardStore.Cluster.Tests.Users;
 [Trait("Category", Categories.Slow)]
 public sealed class UserTests
 {
-    private const string Python = "/usr/bin/python3";
-    private const string RedisPy = "/usr/lib/python3/dist-packages/redis/cluster.py";
+    private const string Python = OutsidePrograms.Python;
+    private const string RedisPy = OutsidePrograms.RedisPy;
     private const string Rules = "on >pw ~app:* &* +@read +@write +@connection +@transaction +cluster +command +info";
     private const string NoKey = "NOPERM this user has no permissions to access one of the keys used as arguments";
 
@@ -62,7 +62,8 @@ public sealed class UserTests
         var python = (await ToolProcess.RunAsync(Python, "-c", script)).Checked();
         Assert.Equal($"4950\n{NoKey["NOPERM ".Length..]}\n", python);
         var shell = await ToolProcess.RunAsync(
-            "redis-cli", "-c", "-p", $"{cluster.Ports[2]}", "--no-auth-warning", "--user", "app", "-a", "pw",
+            OutsidePrograms.RedisCli, "-c", "-p", $"{cluster.Ports[2]}", "--no-auth-warning",
+            "--user", "app", "-a", "pw",
             "get", "x");
         Assert.Contains(NoKey, shell.Output);
     }

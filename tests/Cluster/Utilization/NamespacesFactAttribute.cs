@@ -1,3 +1,5 @@
+using ShardStore.Tests;
+
 namespace ShardStore.Cluster.Tests.Utilization;
 
 /// <summary>A test that makes network namespaces with packet filters; says why it is skipped where that cannot be.
@@ -9,10 +11,7 @@ internal sealed class NamespacesFactAttribute : FactAttribute
     {
         if (!OperatingSystem.IsLinux() || Environment.UserName != "root")
             Skip = "network namespaces need Linux and root";
-        else if (!new[] { "ip", "nft" }.All(IsHere))
+        else if (OutsidePrograms.Missing(OutsidePrograms.Ip, OutsidePrograms.Nft) is not null)
             Skip = "network namespaces need the programs ip and nft (packages iproute2 and nftables)";
     }
-
-    private static bool IsHere(string program) =>
-        new[] { "/usr/sbin", "/sbin", "/usr/bin", "/bin" }.Any(folder => File.Exists(Path.Combine(folder, program)));
 }

@@ -1,13 +1,15 @@
 using System.Diagnostics;
 using System.Globalization;
 using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
 using Xunit.Abstractions;
+using static ShardStore.Tests.OutsidePrograms;
 
 namespace ShardStore.Node.Tests.Server;
 
 public sealed class RedisToolTests(ITestOutputHelper output)
 {
-    [Fact]
+    [ToolFact(RedisCli)]
     public async Task Redis_cli_talks_to_the_node()
     {
         await using var cluster = LocalCluster.Start(shardCount: 3);
@@ -16,13 +18,13 @@ public sealed class RedisToolTests(ITestOutputHelper output)
         await ExpectAsync(cluster, "OK\n", "-3", "mset", "{t}a", "1", "{t}b", "2");
         await ExpectAsync(cluster, "a\n{t}a\n{t}b\n", "--scan");
         await ExpectAsync(cluster, "a\n{t}a\n{t}b\n", "keys", "*");
-        Assert.Contains("redis_mode:cluster", await RunAsync("redis-cli", cluster, "info"), StringComparison.Ordinal);
+        Assert.Contains("redis_mode:cluster", await RunAsync(RedisCli, cluster, "info"), StringComparison.Ordinal);
         Assert.Contains("key [NX|XX] [GT|LT] [CH] [INCR] score member [score member ...]",
-            await RunAsync("redis-cli", cluster, "help", "zadd"), StringComparison.Ordinal);
-        Assert.Contains("Sampled 3 keys", await RunAsync("redis-cli", cluster, "--memkeys"), StringComparison.Ordinal);
+            await RunAsync(RedisCli, cluster, "help", "zadd"), StringComparison.Ordinal);
+        Assert.Contains("Sampled 3 keys", await RunAsync(RedisCli, cluster, "--memkeys"), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [ToolFact(RedisCli)]
     public async Task Redis_cli_finds_the_cluster_of_one_node_healthy()
     {
         await using var cluster = LocalCluster.Start(shardCount: 3);
@@ -30,17 +32,17 @@ public sealed class RedisToolTests(ITestOutputHelper output)
         cluster.Map = new Node.Shards.Routing.ShardMap(5, "test",
             [map.Nodes[0] with { Port = cluster.Port }],
             [.. map.Shards.Select(shard => shard with { Replicas = [shard.Replicas[0]] })]);
-        var text = await RunAsync("redis-cli", cluster, "--cluster", "check", $"127.0.0.1:{cluster.Port}");
+        var text = await RunAsync(RedisCli, cluster, "--cluster", "check", $"127.0.0.1:{cluster.Port}");
         output.WriteLine(text);
         Assert.True(text.Contains("[OK] All 16384 slots covered.", StringComparison.Ordinal), text);
     }
 
-    [Fact]
+    [ToolFact(RedisBenchmark)]
     public async Task Redis_benchmark_runs_without_errors()
     {
         await using var cluster = LocalCluster.Start();
         var text = await RunAsync(
-            "redis-benchmark", cluster, "-q", "-n", "20000", "-c", "10", "-P", "16", "-t", "ping,set,get,incr,mset");
+            RedisBenchmark, cluster, "-q", "-n", "20000", "-c", "10", "-P", "16", "-t", "ping,set,get,incr,mset");
         output.WriteLine(text.Replace('\r', '\n'));
         Assert.Contains("GET: ", text, StringComparison.Ordinal);
         Assert.DoesNotContain("rror", text, StringComparison.Ordinal);
@@ -48,14 +50,14 @@ public sealed class RedisToolTests(ITestOutputHelper output)
 
     private static async Task ExpectAsync(LocalCluster cluster, string expected, params string[] arguments)
     {
-        var text = await RunAsync("redis-cli", cluster, arguments);
+        var text = await RunAsync(RedisCli, cluster, arguments);
         var lines = text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Order(StringComparer.Ordinal);
         Assert.Equal(expected, string.Join('\n', lines) + "\n");
     }
 
     private static async Task<string> RunAsync(string tool, LocalCluster cluster, params string[] arguments)
     {
-        var start = new ProcessStartInfo("/usr/bin/" + tool)
+        var start = new ProcessStartInfo(tool)
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

@@ -19,7 +19,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
         new Figures(output).Write(printed.Trim().Split('\n')[^1]);
     }
 
-    [ToolFact("/usr/bin/git")]
+    [ToolFact(OutsidePrograms.Git)]
     public void Every_planted_bug_still_applies()
     {
         var touched = PlantedBug.All.SelectMany(bug => bug.Touched);

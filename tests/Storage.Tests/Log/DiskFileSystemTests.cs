@@ -10,7 +10,7 @@ namespace ShardStore.Storage.Tests.Log;
 /// <summary>The real disk, with real errors injected by the kernel's tracing interface.</summary>
 public sealed class DiskFileSystemTests : IDisposable
 {
-    private const string Strace = "/usr/bin/strace";
+    private const string Strace = OutsidePrograms.Strace;
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
     private readonly ITestOutputHelper _output;
@@ -193,6 +193,6 @@ public sealed class DiskFileSystemTests : IDisposable
     private sealed class TracingFactAttribute : FactAttribute
     {
         public TracingFactAttribute() => Skip = Environment.IsPrivilegedProcess
-            ? ToolFactAttribute.Missing([Strace]) : "attaching strace needs root";
+            ? OutsidePrograms.Missing([Strace]) : "attaching strace needs root";
     }
 }

@@ -12,12 +12,13 @@ internal sealed class IndependentLoad : IAsyncDisposable
 
     private IndependentLoad(ToolProcess program) => _program = program;
 
-    public static string? Missing => File.Exists("/usr/lib/python3/dist-packages/redis/cluster.py")
+    public static string? Missing => File.Exists(OutsidePrograms.RedisPy)
         ? null
         : "redis-py is not installed (package python3-redis)";
 
     public static IndependentLoad Start(NemesisCluster cluster, KeyPlan plan, int seed) => new(ToolProcess.Start(
-        "/usr/bin/python3", Path.Combine(AppContext.BaseDirectory, "Nemesis", "nemesis_load.py"), plan.Run, Text(seed),
+        OutsidePrograms.Python, Path.Combine(AppContext.BaseDirectory, "Nemesis", "nemesis_load.py"),
+        plan.Run, Text(seed),
         Text(KeyPlan.Registers), Text(KeyPlan.Counters), Text(KeyPlan.WindowNs), string.Join(',', cluster.Endpoints),
         string.Join(',', plan.Tags)));
 

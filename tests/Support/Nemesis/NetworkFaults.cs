@@ -79,7 +79,8 @@ internal static class NetworkFaults
     private static async Task DelayAsync(Scene scene)
     {
         scene.Targets = [scene.AnyHost()];
-        var cable = ToolProcess.Start("ip", "netns", "exec", scene.Cluster.Lan.SwitchNamespace, "/usr/bin/python3",
+        var cable = ToolProcess.Start(
+            OutsidePrograms.Ip, "netns", "exec", scene.Cluster.Lan.SwitchNamespace, OutsidePrograms.Python,
             Path.Combine(AppContext.BaseDirectory, "Nemesis", "slow_cable.py"), NodeLan.PortOf(scene.Target), DelayMs,
             JitterMs, scene.Random.Next().ToString(CultureInfo.InvariantCulture));
         scene.Helpers.Add(cable);

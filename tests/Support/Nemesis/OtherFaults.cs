@@ -5,7 +5,7 @@ namespace ShardStore.Tests.Nemesis;
 /// <summary>Clocks that jump, moves without a pause, and everything in turn.</summary>
 internal static class OtherFaults
 {
-    private const string FakeTime = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
+    private const string FakeTime = OutsidePrograms.FakeTime;
     private static readonly string[] Jumps = ["-1h", "+2h", "-40s", "+90s"];
 
     /// <summary>Null, or why the wall clocks of single processes cannot be moved here.</summary>

@@ -7,8 +7,8 @@ namespace ShardStore.Tests.Nodes;
 /// by strace.</summary>
 internal sealed class SilentForecast : IDisposable
 {
-    public const string Strace = "/usr/bin/strace";
-    public const string Unshare = "/usr/bin/unshare";
+    public const string Strace = OutsidePrograms.Strace;
+    public const string Unshare = OutsidePrograms.Unshare;
     private readonly string _home = Directory.CreateTempSubdirectory("shardstore-home-").FullName;
 
     /// <summary>For what the command needs.</summary>

@@ -101,7 +101,7 @@ internal sealed class ZonedCluster : IAsyncDisposable
         _lan.Open();
         var hosts = Hosts.Select(host => new[] { _lan.NamespaceOf(host), _lan.AddressOf(host), Zones[host] });
         _links = ToolProcess.Start(
-            "ip", "netns", "exec", _lan.SwitchNamespace, "/usr/bin/python3",
+            OutsidePrograms.Ip, "netns", "exec", _lan.SwitchNamespace, OutsidePrograms.Python,
             Path.Combine(AppContext.BaseDirectory, "Topology", "zone_links.py"), JsonSerializer.Serialize(hosts),
             JsonSerializer.Serialize(roundTrips.Select(pair => new object[] { pair.One, pair.Other, pair.Ms })));
         return _links.WaitForLineAsync("ready", s_readyTimeout);
