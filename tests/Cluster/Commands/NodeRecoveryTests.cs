@@ -76,7 +76,23 @@ public sealed class NodeRecoveryTests
         while (reply == "+PONG" && clients.Count < limit);
         Assert.Equal("-ERR max number of clients reached", reply);
         await AssertPeerPortAnswersAsync(RawConnection.To(cluster.PeerPorts[0]));
+        await AssertOtherPortsLeaveDescriptorsAsync(cluster, limit);
+        Assert.Equal("+OK", clients[0].Call("set k w"));
         clients.ForEach(client => client.Dispose());
+    }
+
+    private static async Task AssertOtherPortsLeaveDescriptorsAsync(LiveCluster cluster, int limit)
+    {
+        var (node, idle) = (cluster.ProcessOf(0), new List<RawConnection>());
+        foreach (var (kind, port) in new[] { ("Admin", cluster.AdminPorts[0]), ("Peer", cluster.PeerPorts[0]) })
+        {
+            idle.AddRange(Enumerable.Range(0, 100).Select(_ => RawConnection.To(port)));
+            await Waiting.UntilAsync(
+                () => node.Errors.Contains($"{kind} connections are rejected", StringComparison.Ordinal),
+                s_deadline, cluster.Errors);
+            Assert.InRange(Directory.GetFileSystemEntries($"/proc/{node.Id}/fd").Length, 0, limit - (limit / 32));
+        }
+        idle.ForEach(connection => connection.Dispose());
     }
 
     /// <summary>Only a connection that was accepted is closed for an invalid greeting.</summary>

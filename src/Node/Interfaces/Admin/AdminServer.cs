@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -47,7 +48,7 @@ public sealed class AdminServer : IAsyncDisposable
     public static async Task<AdminServer> StartAsync(
         IAdminSource source, ILogger logger, TlsStore? tls = null, CancellationToken cancellation = default)
     {
-        var app = Build(source, tls);
+        var app = Build(source, tls, logger);
         var context = new AdminContext(
             source, new AccessGate(source), new ControllerRelay(source.Options.Id), logger);
         try
@@ -85,12 +86,13 @@ public sealed class AdminServer : IAsyncDisposable
         Context.Dispose();
     }
 
-    private static WebApplication Build(IAdminSource source, TlsStore? tls)
+    private static WebApplication Build(IAdminSource source, TlsStore? tls, ILogger logger)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddRoutingCore();
         builder.Services.AddSingleton<IHostLifetime, NoSignals>();
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = StopTimeout);
+        builder.Services.AddSingleton<IConnectionListenerFactory>(new AdminTransport(logger));
         builder.WebHost.UseKestrelCore();
         var strangers = new StrangerBound(source.Users);
         builder.WebHost.ConfigureKestrel(kestrel =>

@@ -83,7 +83,8 @@ internal sealed class AgentListener : IAsyncDisposable
             try
             {
                 using var socket = await _socket.AcceptAsync(_stop.Token);
-                await AnswerAsync(socket);
+                if (DescriptorLimit.Admits(socket, ListenerKind.Admin, _logger))
+                    await AnswerAsync(socket);
             }
             catch (OperationCanceledException)
             {

@@ -12,13 +12,10 @@ internal sealed class RespListener(
     ServerState server, IPEndPoint listen, ClientHandshakes? tls, IReadOnlyList<EventLoop> loops, ILogger logger)
     : IDisposable
 {
-    private const long WarningPauseMs = 60_000;
-
     private readonly Socket _socket = DualStack.NewListener(listen);
     private readonly CancellationTokenSource _stop = new();
     private Task _accepting = Task.CompletedTask;
     private int _nextLoop;
-    private long _nextWarningMs;
 
     public IPEndPoint EndPoint => (IPEndPoint)_socket.LocalEndPoint!;
 
@@ -62,17 +59,8 @@ internal sealed class RespListener(
             socket.Dispose();
             return;
         }
-        if (DescriptorLimit.IsInReserve(socket))
-        {
-            if (Environment.TickCount64 >= _nextWarningMs)
-            {
-                _nextWarningMs = Environment.TickCount64 + WarningPauseMs;
-                ServerLog.DescriptorsLow(logger);
-            }
-            Refuse(socket);
-            return;
-        }
-        if (server.Connections.Count >= server.Options.Limits.ConnectionsMax || server.IsCrowdedBy(Remote(socket)))
+        if (!DescriptorLimit.Admits(socket, ListenerKind.Client, logger)
+            || server.Connections.Count >= server.Options.Limits.ConnectionsMax || server.IsCrowdedBy(Remote(socket)))
         {
             Refuse(socket);
             return;
@@ -126,8 +114,4 @@ internal static partial class ServerLog
 
     [LoggerMessage(2, LogLevel.Error, "Closed client connection {Id} after an internal error")]
     public static partial void ConnectionFailed(ILogger logger, long id, Exception error);
-
-    [LoggerMessage(4, LogLevel.Warning,
-        "Rejecting new clients because the process is close to its limit of open files; raise it with ulimit -n")]
-    public static partial void DescriptorsLow(ILogger logger);
 }

@@ -223,7 +223,8 @@ public sealed class TcpPeerTransport : IAsyncDisposable
 
     private void Accept(Socket accepted)
     {
-        if (_running.Count >= TransportLimits.ConnectionsMax)
+        if (_running.Count >= TransportLimits.ConnectionsMax
+            || !DescriptorLimit.Admits(accepted, ListenerKind.Peer, _log))
         {
             accepted.Dispose();
             return;
