@@ -37,7 +37,12 @@ internal static class MaintenanceCommand
             var changed = ends
                 ? await client.DeleteAsync(path, stop)
                 : await client.PostAsync(path, new(minutes), AdminJson.Default.MaintenanceRequest, stop);
-            var view = new CtlView("maintenance", "", $"nodes/{name}", Draw);
+            var view = new CtlView("maintenance", "", $"nodes/{name}", Draw)
+            {
+                // The maintenance can expire before the node has handed over its leaderships.
+                Judge = (_, json) => !ends && Parse(client, json).MaintenanceUntilUnixMs is null
+                    ? ExitCode.Failed : ExitCode.Done,
+            };
             return await session.ShowAsync(
                 view, ct => session.Watch ? client.GetAsync(view.Path, ct) : Task.FromResult(changed),
                 json => Parse(client, json) is { ShardsLed: 0 } or { MaintenanceUntilUnixMs: null }, stop);

@@ -92,7 +92,15 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
 
     public bool IsReachable(int other) => true;
 
-    public Task<MetaView> ViewAsync(CancellationToken cancellation) => AnswerAsync(cluster.ViewOf(node));
+    /// <summary>The node stays at this state, and a second passes whenever it is read.</summary>
+    public MetaView? StaleView { get; set; }
+
+    public Task<MetaView> ViewAsync(CancellationToken cancellation)
+    {
+        if (StaleView is not null)
+            cluster.MonotonicMicros += 1_000_000;
+        return AnswerAsync(StaleView ?? cluster.ViewOf(node));
+    }
 
     public Task<NodeFigures> FiguresAsync(CancellationToken cancellation) => AnswerAsync(Figures);
 

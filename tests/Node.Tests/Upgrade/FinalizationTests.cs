@@ -93,6 +93,20 @@ public sealed class FinalizationTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_finalization_fails_until_every_node_has_confirmed_it()
+    {
+        _exceptions[3] = _ =>
+        {
+            _cluster.Pass(1, heard: [1, 2, 3, 4]);
+            return new ControlReply { Id = 0, Ok = true, Release = NodeRelease.Own };
+        };
+        Assert.Contains("but n3 did not confirm", (await _bench.RefusedAsync(HttpMethod.Post, Finalize)).Detail);
+        Assert.Contains("but n3 did not confirm", (await _bench.RefusedAsync(HttpMethod.Post, Finalize)).Detail);
+        _exceptions.Clear();
+        (await _bench.SendAsync(HttpMethod.Post, Finalize)).EnsureSuccessStatusCode().Dispose();
+    }
+
+    [Fact]
     public void A_member_that_joined_after_the_check_prevents_the_finalization()
     {
         _cluster.Apply(new AdmitNode(_cluster.State.Nodes[1] with { Name = "n5", Level = 0 }, "nonce"));

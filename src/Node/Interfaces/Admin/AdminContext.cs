@@ -12,7 +12,7 @@ namespace ShardStore.Node.Interfaces.Admin;
 internal sealed class AdminContext(IAdminSource source, AccessGate gate, ControllerRelay relay, ILogger logger)
     : IDisposable
 {
-    private static readonly TimeSpan SeenTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SeenTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(10);
 
     public IAdminSource Source { get; } = source;
@@ -75,15 +75,23 @@ internal sealed class AdminContext(IAdminSource source, AccessGate gate, Control
             throw result.IsFinal ? AdminProblem.Refused(result.Error) : AdminProblem.Later(result.Error);
     }
 
-    /// <summary>The newest state; waits a moment for <paramref name="isSeen"/>.</summary>
-    public async Task<ClusterReading> SeenAsync(Func<MetaView, bool> isSeen, CancellationToken cancellation)
+    /// <summary>Returns the state once this node has applied a committed change.</summary>
+    /// <exception cref="AdminProblem">The node lags, so it could only show the state before the change.</exception>
+    public async Task<ClusterReading> SeenAsync(Func<MetaView, bool> isSeen, CancellationToken cancellation) =>
+        await TryAwaitAsync(isSeen, SeenTimeout, cancellation) ?? throw AdminProblem.NotApplied(Source.Options.Id);
+
+    /// <summary>Returns the first state that meets the condition, or null after the timeout.</summary>
+    public async Task<ClusterReading?> TryAwaitAsync(
+        Func<MetaView, bool> condition, TimeSpan timeout, CancellationToken cancellation)
     {
-        var deadlineMs = (Source.Clock.MonotonicMicros / 1000) + (long)SeenTimeout.TotalMilliseconds;
+        var deadlineMicros = Source.Clock.MonotonicMicros + (long)timeout.TotalMicroseconds;
         while (true)
         {
             var view = await Source.ViewAsync(cancellation);
-            if (isSeen(view) || Source.Clock.MonotonicMicros / 1000 >= deadlineMs)
+            if (condition(view))
                 return new ClusterReading(Source, view);
+            if (Source.Clock.MonotonicMicros >= deadlineMicros)
+                return null;
             await Task.Delay(LookAgain, cancellation);
         }
     }

@@ -119,6 +119,10 @@ internal sealed class AdminProblem(int status, string kind, string title, string
 
     public static AdminProblem Later(string detail) => new(503, "not-now", "Temporarily unavailable", detail);
 
+    public static AdminProblem NotApplied(string node) => new(503, "not-applied", "Committed but not yet applied",
+        $"the change was committed, but {node} lags behind and has not applied it yet; check the result through "
+        + "another node instead of repeating the change");
+
     private static string Listed(IEnumerable<string> names)
     {
         var all = string.Join(", ", names);

@@ -11,6 +11,8 @@ namespace ShardStore.Node.Interfaces.Server;
 /// survive restarts. They override the node options of the same names.</summary>
 public sealed class ClusterParameters(MetadataAccess access, ILogger log)
 {
+    private long _appliedVersion;
+
     /// <summary>A client of the standalone port may configure notifications on one node and subscribe on another.
     /// </summary>
     internal bool Covers(string name, bool isStandalone) =>
@@ -35,6 +37,7 @@ public sealed class ClusterParameters(MetadataAccess access, ILogger log)
                 command is null ? access.Meta.State.Cluster?.Parameters : (command as SetParameters)?.Values;
             foreach (var pair in changed ?? [])
                 config.Set([pair]);
+            Volatile.Write(ref _appliedVersion, access.Meta.State.Cluster?.ParametersVersion ?? 0);
         }
     }
 
@@ -44,7 +47,10 @@ public sealed class ClusterParameters(MetadataAccess access, ILogger log)
         var values = pairs.ToImmutableSortedDictionary(pair => pair.Key.ToLowerInvariant(), pair => pair.Value);
         var result = await new MetadataRollout(access, NodeQuestions.ParametersVersion, log)
             .CommitAsync(new SetParameters(values), isIdempotent: true).ConfigureAwait(false);
-        return result.Ok ? null : $"ERR failed to store the parameters in the cluster: {result.Error}";
+        if (!result.Ok)
+            return $"ERR failed to store the parameters in the cluster: {result.Error}";
+        return Volatile.Read(ref _appliedVersion) >= result.Id
+            ? null : "ERR the change was committed, but this node has not applied it yet";
     }
 
     /// <summary>Like <see cref="StoreAsync"/>, for values that have not been checked yet.</summary>

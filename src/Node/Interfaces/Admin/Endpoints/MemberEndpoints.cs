@@ -18,6 +18,7 @@ internal sealed class MemberEndpoints(AdminContext context)
     private static readonly TimeSpan s_releaseTimeout = TimeSpan.FromSeconds(4);
 
     private static readonly TimeSpan s_releasePause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_settleTimeout = TimeSpan.FromSeconds(2);
 
     public async Task EnterAsync(HttpContext http)
     {
@@ -34,9 +35,6 @@ internal sealed class MemberEndpoints(AdminContext context)
         var changed = await context.ChangeAsync(
             lost is null ? new AdmitNode(record, asked.Nonce) : new ReplaceNode(record, asked.Nonce, lost.Number),
             (result, view) => view.Nodes.Any(node => node.Number == (number = (int)result.Id)), http.RequestAborted);
-        if (changed.View.Nodes.All(node => node.Number != number))
-            throw AdminProblem.Later(
-                $"{asked.Name} was admitted, but this node has not seen the change yet; try again");
         var view = new EntryView
         {
             ClusterId = context.Source.PeerClusterId,
@@ -63,7 +61,10 @@ internal sealed class MemberEndpoints(AdminContext context)
         var result = await context.Source.ProposeAsync(new RemoveNode(node.Number), http.RequestAborted);
         if (result is { IsFinal: false, WasNotProposed: false })
             result = await context.Source.ProposeAsync(new RemoveNode(node.Number), http.RequestAborted);
-        if (!IsRemoved((await context.SeenAsync(IsRemoved, http.RequestAborted)).View))
+        // A node that has removed itself may be disconnected before it learns of that.
+        if (result.Ok && node.Number != reading.SelfNode)
+            await context.SeenAsync(IsRemoved, http.RequestAborted);
+        else if (await context.TryAwaitAsync(IsRemoved, s_settleTimeout, http.RequestAborted) is null)
             AdminContext.Check(result with { Error = reading.Names.In(result.Error) });
         http.Response.StatusCode = StatusCodes.Status204NoContent;
 
@@ -89,8 +90,7 @@ internal sealed class MemberEndpoints(AdminContext context)
         ClusterReading reading, NodeRecord node, CancellationToken cancellation)
     {
         // The controller takes the vote of a drained node away in a moment where that is necessary.
-        var view = (await context.SeenAsync(IsDispensable, cancellation)).View;
-        if (!IsDispensable(view))
+        if (await context.TryAwaitAsync(IsDispensable, s_settleTimeout, cancellation) is null)
         {
             throw AdminProblem.Refused($"The cluster metadata has no majority without the vote of {node.Name}. Start "
                 + $"the nodes that are down, and drain {node.Name} before you remove it.");

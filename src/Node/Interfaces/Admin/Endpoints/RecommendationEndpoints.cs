@@ -63,8 +63,7 @@ internal sealed class RecommendationEndpoints(AdminContext context)
             command,
             (_, view) => view.Recommendations.Any(record => record.Id == id && record.State >= becomes),
             http.RequestAborted);
-        var now = changed.View.Recommendations.FirstOrDefault(record => record.Id == id)
-            ?? throw AdminProblem.Later($"recommendation {id}: this node has not seen the change yet");
+        var now = changed.View.Recommendations.First(record => record.Id == id);
         await AdminContext.WriteAsync(
             http, RecommendationViews.Of(changed, now), AdminJson.Default.RecommendationView);
     }

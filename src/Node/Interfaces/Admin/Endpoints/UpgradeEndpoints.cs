@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
@@ -30,6 +29,7 @@ internal sealed class UpgradeEndpoints(AdminContext context)
         // From here on there is no way back, so a caller that disconnects must not leave the work half done.
         if (!view.IsFinalized)
             await FinalizeAsync(reading, CancellationToken.None);
+        await AwaitRolloutAsync(reading, view.IsFinalized, http.RequestAborted);
         await GetAsync(http);
     }
 
@@ -47,12 +47,29 @@ internal sealed class UpgradeEndpoints(AdminContext context)
         var result = await context.Source.ProposeAsync(command, cancellation);
         if (!result.Ok)
             throw AdminProblem.Later($"The finalization was not confirmed: {result.Error}. {advice}");
-        // A client that is started next may use a new feature through any node.
-        for (var waited = Stopwatch.StartNew(); waited.Elapsed < s_rolloutMax;)
+    }
+
+    /// <summary>A client that is started next may use a new feature through any node. A repeated finalization does not
+    /// wait for a node that has stopped since, because that node catches up before it serves again.</summary>
+    private async Task AwaitRolloutAsync(ClusterReading reading, bool isRepeated, CancellationToken cancellation)
+    {
+        var clock = context.Source.Clock;
+        var deadlineMicros = clock.MonotonicMicros + (long)s_rolloutMax.TotalMicroseconds;
+        while (true)
         {
-            var releases = await ReleasesAsync(reading, cancellation);
-            if (releases.All(each => each.Release is { FinalizedLevel: >= CommandLevel.Current }))
+            string[] lagging = [.. (await ReleasesAsync(reading, cancellation))
+                .Where(each => each.Release is { } release
+                    ? release.FinalizedLevel < CommandLevel.Current
+                    : !isRepeated || !reading.IsDown(each.Node.Number))
+                .Select(each => each.Node.Name)];
+            if (lagging.Length == 0)
                 return;
+            if (clock.MonotonicMicros >= deadlineMicros)
+            {
+                throw AdminProblem.Later($"The finalization was committed, but {string.Join(", ", lagging)} did not "
+                    + "confirm it and may still reject the new features. Check ctl status, and run ctl upgrade "
+                    + "finalize again.");
+            }
             await Task.Delay(s_rolloutPause, cancellation);
         }
     }
