@@ -54,7 +54,8 @@ internal sealed class Evenness
         var away = MovedAway(traits);
         Leaders = new ShareTally(_leaders, away.Leaders, FairShares.OfLeaders(leading, shares, layout), _ => 0);
         Replicas = new ShareTally(_replicas, away.Replicas, shares, _ => 0);
-        var bandMin = hasAllSizes ? Math.Max(_largestBytes, BytesBandMin) : double.PositiveInfinity;
+        var negligible = StorageNeeds.Negligible(BytesBandMin, nodes.Where((_, node) => traits.IsUsable(node)));
+        var bandMin = hasAllSizes ? Math.Max(_largestBytes, negligible) : double.PositiveInfinity;
         Bytes = new ShareTally(_bytes, away.Bytes, shares, share => Math.Max(BytesBand * share, bandMin));
     }
 

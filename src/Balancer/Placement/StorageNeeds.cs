@@ -11,6 +11,8 @@ internal static class StorageNeeds
     /// <summary>Evictions count fully if they replace all data within this time, and less if they are slower.</summary>
     private const double TurnoverSeconds = 6 * 3600;
 
+    private const double NegligibleShare = 0.05;
+
     /// <summary>The bytes by shard, which add up to the real total, and whether they follow mostly from evictions.
     /// </summary>
     public static (double[] Bytes, bool AreEvictions) Of(ShardLoad[] shards)
@@ -33,6 +35,11 @@ internal static class StorageNeeds
     /// <summary>The smaller of the node's disk and its maxmemory; infinite if neither is known.</summary>
     public static double RoomOf(NodeLoad node) => Math.Min(
         Known(node.Capacity.DiskBytes), Math.Min(Known(node.Capacity.MaxMemoryBytes), Known(node.CacheBytes)));
+
+    /// <summary>Lowers a size below which data is not worth spreading, if that size is much for one of the nodes.
+    /// </summary>
+    public static double Negligible(double bytes, IEnumerable<NodeLoad> nodes) =>
+        nodes.Select(node => NegligibleShare * RoomOf(node)).Append(bytes).Min();
 
     /// <summary>A shard on nodes that still have room grows instead of evicting.</summary>
     private static double Inflow(ShardLoad shard) =>

@@ -49,7 +49,7 @@ internal sealed class GrowthSplits(Round round, ReshardRules rules, ShardNeeds n
     {
         var sizes = new ShardWeights(needs.All.Select(shard => (
             (double)_shards[shard].SizeBytes,
-            _shards[shard].SizeBytes >= ShardNeeds.BytesMin && needs.HasDivisibleData(shard))));
+            _shards[shard].SizeBytes >= needs.BytesMin && needs.HasDivisibleData(shard))));
         return Splits(sizes, EvenPiece(sizes, Math.Min(Copies, needs.Nodes)), isLoad: false, (shard, pieces) =>
             ReshardExplanations.ForGrowth(_shards[shard].Id, "data", sizes.ShareOf(shard), Size, pieces));
     }

@@ -27,7 +27,7 @@ internal sealed class ShardMerges(Round round, ReshardRules rules, ShardNeeds ne
             from pair in Pairs(shard => _shards[shard].Layout is { Root: not 0, AgeSeasons: >= SeasonsMin })
             where !pair.JoinsBootstrapShards && pair.Cores <= ColdShare * _cpu.Limit * needs.NodeCores
             where _shards.Length > needs.Enough || (pair.Cores <= 0.5 * ShardNeeds.BusyShare * needs.NodeCores
-                && pair.Bytes <= Math.Max(0.5 * ShardNeeds.BytesMin, evenBytes))
+                && pair.Bytes <= Math.Max(0.5 * needs.BytesMin, evenBytes))
             orderby pair.Bytes, pair.Cores
             select Merge(pair, ReshardCause.Cold, ReshardExplanations.ForMerge(
                 pair.First.Id, pair.Second.Id, pair.Cores / needs.NodeCores, pair.Bytes));
@@ -45,7 +45,7 @@ internal sealed class ShardMerges(Round round, ReshardRules rules, ShardNeeds ne
             return [];
         var coresMax = Math.Min(
             AboveEvenMax * EvenPiece(needs.HighestCores), OverloadSplits.LargeShare * _cpu.Limit * needs.NodeCores);
-        var bytesMax = Math.Max(ShardNeeds.BytesMin, AboveEvenMax * EvenPiece(shard => _shards[shard].SizeBytes));
+        var bytesMax = Math.Max(needs.BytesMin, AboveEvenMax * EvenPiece(shard => _shards[shard].SizeBytes));
         var together = round.Snapshot.JointUses.ToLookup(use => (use.One, use.Other), use => use.PerSecond);
         // A shard that spans bootstrap shards was merged on purpose, and need not wait for the next merge.
         return

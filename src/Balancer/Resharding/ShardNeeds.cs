@@ -5,7 +5,7 @@ internal sealed class ShardNeeds
 {
     /// <summary>Below this part of a node's CPU and this size, spreading a shard gains nothing.</summary>
     public const double BusyShare = 0.05;
-    public const double BytesMin = 256e6;
+    private const double SmallBytes = 256e6;
 
     /// <summary>A cut that leaves this share of the load or data in one piece has not divided it.</summary>
     public const double UndividedShare = 0.9;
@@ -21,6 +21,7 @@ internal sealed class ShardNeeds
         var usable = _state.Nodes.Where((_, node) => _state.Traits.IsUsable(node)).ToList();
         (Nodes, NodeCores) = (usable.Count, usable.Select(node => node.CapacityCores).DefaultIfEmpty().Average());
         Enough = Math.Max(Nodes > 1 ? ShardsPerNode * Nodes : 0, usable.Sum(node => node.Loops));
+        BytesMin = StorageNeeds.Negligible(SmallBytes, usable);
     }
 
     public ShardLoad[] Shards => _state.Shards;
@@ -29,6 +30,9 @@ internal sealed class ShardNeeds
     /// <summary>The nodes that may hold shards, and their mean capacity.</summary>
     public int Nodes { get; }
     public double NodeCores { get; }
+
+    /// <summary>The size from which a shard is worth spreading over these nodes.</summary>
+    public double BytesMin { get; }
 
     /// <summary>More shards than this need a reason of their own: an overload or the size limit.</summary>
     public int Enough { get; }

@@ -51,6 +51,18 @@ public class ShardCountTests
         Assert.Equal(splits, cluster.Decide().Reshards.Length > 0);
     }
 
+    [Theory]
+    [InlineData(24e6, 4)]
+    [InlineData(24e9, 3)]
+    public void Little_data_is_split_for_a_new_node_if_the_nodes_are_small(double maxMemory, int shards)
+    {
+        var bounds = Settle(EvenBounds(3), 4, each => Enumerable.Range(1, 4).Aggregate(
+            Cluster(each, nodes: 4, cores: 0.03, bytes: 24e6),
+            (cluster, id) => cluster.ChangeNode(
+                id, node => node with { Capacity = node.Capacity with { MaxMemoryBytes = maxMemory } })));
+        Assert.Equal(shards, bounds.Count - 1);
+    }
+
     [Fact]
     public void An_idle_cluster_is_not_split_for_new_nodes_unless_it_has_much_data()
     {
