@@ -1,6 +1,7 @@
 image:
   # Build it with `docker build -t shardstore:dev .`, and push it to your registry.
   repository: shardstore
+  # Quote a tag that looks like a number, such as "1.10".
   tag: dev
   pullSecrets: []
 

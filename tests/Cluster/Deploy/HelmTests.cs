@@ -53,12 +53,15 @@ public sealed class HelmTests : IAsyncLifetime
         Assert.Equal("yes\n", await RedisAsync(3, "GET", "app:kept"));
         Assert.Contains("to rejoin", Kubelet.Logs());
         await CheckRightsAndVariantsAsync();
+        await CheckUnquotedNumbersAsync();
         await CheckScaleGuardAsync();
     }
 
     /// <summary>Like Argo CD, this renders the chart without access to the cluster, and so with three Pods.</summary>
     private async Task CheckScaleGuardAsync()
     {
+        Assert.DoesNotContain("kind: ValidatingAdmissionPolicy", await Server.RunAsync(
+            "helm", "install", "other", DeployFiles.Chart, "--dry-run=server", "-n=absent", "--create-namespace"));
         await Server.CreateAsync(await Server.RunAsync(
             "helm", "template", "shardstore", DeployFiles.Chart, "--show-only", "templates/scaleguard.yaml"));
         string[] sync = ["patch", "statefulset/shardstore", "--dry-run=server", "-p", """{"spec":{"replicas":3}}"""];
@@ -84,6 +87,21 @@ public sealed class HelmTests : IAsyncLifetime
         Assert.Contains("keySecrte", refused.Errors);
         await Server.RunAsync("helm", "template", DeployFiles.Chart, "--set", "global.any=1,image.tag=13");
         await Server.RunAsync("kubectl", "create", "-n=kube-public", "--dry-run=server", "-f", DeployFiles.Manifests);
+    }
+
+    private async Task CheckUnquotedNumbersAsync()
+    {
+        Assert.Contains("\"shardstore:20270103\"", (await RenderAsync("image: {tag: 20270103}")).Checked());
+        Assert.Contains("tag", (await RenderAsync("image: {tag: 1.10}")).Errors);
+        Assert.Contains("put it in quotes", (await RenderAsync("image: {tag: 2.0}")).Errors);
+        Assert.Contains("retention", (await RenderAsync("backup: {retention: 7}")).Errors);
+
+        async Task<ToolResult> RenderAsync(string values)
+        {
+            var file = $"{Server.Folder}/values.yaml";
+            await File.WriteAllTextAsync(file, values);
+            return await Server.TryRunAsync("helm", "template", DeployFiles.Chart, "-f", file);
+        }
     }
 
     private Task CreateSurroundingsAsync()

@@ -19,6 +19,14 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
 
+{{- /* Helm reads unquoted numbers as floats, and would print 20270103 as 2.0270103e+07 and 2.0 as 2. */}}
+{{- define "shardstore.tag" -}}
+{{- if not (kindIs "float64" .) }}{{ . }}
+{{- else if lt . 10.0 }}{{ fail (printf "image.tag could mean %v or %v.0; put it in quotes" . .) }}
+{{- else }}{{ int64 . }}
+{{- end }}
+{{- end }}
+
 {{- define "shardstore.authSecret" -}}
 {{ .Values.auth.existingSecret | default (printf "%s-auth" (include "shardstore.name" .)) }}
 {{- end -}}

@@ -1,9 +1,12 @@
 {{- /*
 Argo CD and `helm template` cannot look up the current number of Pods, so their StatefulSet may have fewer. They cannot
-find the namespace's default ServiceAccount either. An installation by Helm needs no rights beyond its namespace.
+find any ServiceAccount either. An installation by Helm needs no rights beyond its namespace. With --create-namespace,
+that namespace does not exist yet, but whoever may look into it then may look into every namespace.
 */}}
 {{- if and (.Values.scaleGuard).enabled (semverCompare ">=1.30-0" .Capabilities.KubeVersion.Version) }}
-{{- if not (lookup "v1" "ServiceAccount" .Release.Namespace "default") }}
+{{- $account := lookup "v1" "ServiceAccount" .Release.Namespace "default" }}
+{{- if not $account }}{{ $account = lookup "v1" "ServiceAccount" "default" "default" }}{{ end }}
+{{- if not $account }}
 {{- $name := include "shardstore.name" . }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

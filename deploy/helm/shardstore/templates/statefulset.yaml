@@ -55,7 +55,7 @@ spec:
         {{- end }}
       containers:
         - name: node
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
+          image: "{{ .Values.image.repository }}:{{ include "shardstore.tag" .Values.image.tag }}"
           command:
             - sh
             - -c
