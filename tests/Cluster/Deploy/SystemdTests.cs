@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.RegularExpressions;
 using ShardStore.Cli.Settings;
+using ShardStore.Cluster.Tests.Docker;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 
@@ -55,6 +56,15 @@ public sealed partial class SystemdTests
             new Dictionary<string, string>(), unit.GetValueOrDefault, DeployFiles.UnitConfig);
         Assert.Equal(("n1", "/var/lib/shardstore"), (options.Id, options.Dir));
         Assert.Equal("127.0.0.1:6379", options.StandaloneListen?.ToString());
+    }
+
+    [Fact]
+    public void The_unit_lets_a_node_write_the_documented_backup()
+    {
+        const string setting = "ReadWritePaths=-";
+        var line = File.ReadLines(DeployFiles.Unit).Single(line => line.StartsWith(setting, StringComparison.Ordinal));
+        var manual = File.ReadAllText(Path.Combine(ProgramRun.RepositoryRoot(), "docs", "backup.md"));
+        Assert.Contains($"ctl backup start --to {line[setting.Length..]}/", manual);
     }
 
     [Fact]
