@@ -8,6 +8,7 @@ internal sealed class ZoneTable
     private readonly int[] _regions;
     private readonly int[] _leaderRanks;
     private readonly bool[] _mayHoldReplicas;
+    private readonly bool[] _isDoubtful;
     private readonly TrafficPrices _prices;
 
     // Row after row. It is empty if nothing was measured.
@@ -26,6 +27,9 @@ internal sealed class ZoneTable
         var isRestricted = regions.Any(rules.ReplicaRegions.Contains);
         _mayHoldReplicas = Array.ConvertAll(
             firsts, node => !isRestricted || rules.ReplicaRegions.Contains(node.Region));
+        var doubts = Count < 2 ? null : ZoneNames.FindDoubtful(
+            [.. nodes.Where(node => node.State != NodeState.Down).Select(node => (node.Zone, node.Region))]);
+        _isDoubtful = Array.ConvertAll(firsts, node => doubts?.ContainsKey(node.Zone) == true);
         _links = new (double, double, bool)[snapshot.Links.IsEmpty ? 0 : Count * Count];
         foreach (var link in snapshot.Links)
             Add(link);
@@ -48,6 +52,10 @@ internal sealed class ZoneTable
     public int LeaderRank(int zone) => _leaderRanks[zone];
 
     public bool MayHoldReplicas(int zone) => _mayHoldReplicas[zone];
+
+    /// <summary>False if <see cref="ZoneNames"/> doubts one of the two. It is then unknown whether a move between them
+    /// would improve a shard's spread or harm it.</summary>
+    public bool AreComparable(int one, int other) => _isDoubtful[one] == _isDoubtful[other];
 
     /// <summary>0 within a zone, 1 within a region and 2 between regions.</summary>
     public int Separation(int one, int other) => one == other ? 0 : _regions[one] == _regions[other] ? 1 : 2;

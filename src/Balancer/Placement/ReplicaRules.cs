@@ -92,7 +92,8 @@ internal sealed class ReplicaRules
         var own = CrowdingOf(shard, _traits.Zone(node), node);
         for (var zone = 0; own != default && zone < _zones.Count; zone++)
         {
-            if (own.IsWorseThan(CrowdingOf(shard, zone, node)) && HasFreeNode(shard, zone))
+            if (own.IsWorseThan(CrowdingOf(shard, zone, node)) && HasFreeNode(shard, zone)
+                && _zones.AreComparable(_traits.Zone(node), zone))
                 return true;
         }
         return own.IsForbidden;

@@ -2,7 +2,7 @@ namespace ShardStore.Balancer;
 
 /// <summary>Which nodes have room for a shard's bytes, by what each reports of its disk, its memory and its
 /// maxmemory.</summary>
-internal sealed class DiskRoom
+public sealed class DiskRoom
 {
     private readonly double[] _used;
     private readonly double[] _max;

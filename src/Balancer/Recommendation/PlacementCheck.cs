@@ -58,6 +58,11 @@ internal readonly struct PlacementCheck
             return RejectionReason.TargetHoldsReplica;
         if (!_mayMove)
             return RejectionReason.QuorumAtRisk;
+        if (_cause is not null && !IsRequired
+            && !state.Zones.AreComparable(state.Traits.Zone(_move.From), state.Traits.Zone(target)))
+        {
+            return RejectionReason.ZoneSpreadLost;
+        }
         // Enough live replicas come before their zones.
         if (_cause is not (MoveCause.Repair or MoveCause.ReplicaCount)
             && !ZoneSpread.IsKept(state, _move with { To = target }, _cause == MoveCause.Drain))

@@ -123,5 +123,7 @@ internal static class PolicyCommand
         var policy = client.Parse(json, AdminJson.Default.PolicyView);
         screen.Say($"version {policy.Version}");
         screen.Profile.Out.Writer.WriteLine(JsonSerializer.Serialize(policy.Document, IndentedJson.Options));
+        foreach (var warning in policy.Warnings ?? [])
+            screen.Say($"warning: {warning}");
     }
 }

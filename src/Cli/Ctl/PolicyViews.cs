@@ -24,6 +24,8 @@ internal static class PolicyViews
         if (check.Changes.Count == 0)
             screen.Say($"nothing: it is identical to version {check.Version}");
         Changes(screen, check.Changes);
+        foreach (var warning in check.Warnings ?? [])
+            screen.Say($"warning: {warning}");
         foreach (var path in check.WithoutEffect ?? [])
             screen.Say($"{path} has no effect: moves are determined by the weights, the threshold and the limits");
         foreach (var row in check.Gone)

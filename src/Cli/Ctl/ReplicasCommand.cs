@@ -28,9 +28,13 @@ internal static class ReplicasCommand
             var client = session.Client;
             if (request is not null)
                 await client.PutAsync(View.Path, request, AdminJson.Default.ReplicaCountRequest, stop);
+            var view = !session.Watch ? View : View with
+            {
+                Judge = (_, json) => Parse(client, json).Problem is null ? ExitCode.Done : ExitCode.Failed,
+            };
             return await session.ShowAsync(
-                View, ct => client.GetAsync(View.Path, ct),
-                json => Parse(client, json) is { ShardsBelow: 0, ShardsAbove: 0 }, stop);
+                view, ct => client.GetAsync(View.Path, ct),
+                json => Parse(client, json) is { ShardsBelow: 0, ShardsAbove: 0 } or { Problem: not null }, stop);
         });
         return command;
     }
@@ -42,6 +46,8 @@ internal static class ReplicasCommand
         screen.Say($"The replica count is {now.Count}{limit}. " + (now is { ShardsBelow: 0, ShardsAbove: 0 }
             ? $"All {now.ShardCount} shards have that many."
             : $"Of {now.ShardCount} shards, {now.ShardsBelow} have fewer and {now.ShardsAbove} have more."));
+        if (now.Problem is { } problem)
+            screen.Say($"The missing replicas cannot be added: {problem}");
     }
 
     private static ReplicaCountView Parse(AdminClient client, string json) =>

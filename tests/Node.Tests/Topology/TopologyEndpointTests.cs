@@ -1,4 +1,6 @@
+using System.Net.Http.Json;
 using ShardStore.Balancer;
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Tests.Admin;
@@ -61,10 +63,45 @@ public sealed class TopologyEndpointTests : IAsyncLifetime
             await AlertAsync("electionTimeoutShort"));
     }
 
+    [Fact]
+    public async Task A_node_without_a_zone_is_reported()
+    {
+        Place(("a", "eu"), ("b", "eu"), ("c", "eu"), ("default", null));
+        Assert.StartsWith("Unlike other nodes, n4 has no zone or region.", await AlertAsync("zoneMismatch"));
+    }
+
+    [Theory]
+    [InlineData("""{"replicaRegions":["eu","US"]}""", "no node is in the region 'US'; did you mean 'us'?")]
+    [InlineData("""{"replicaRegions":["eu","usa"]}""", "did you mean 'us'? The region 'us' would lose all")]
+    [InlineData("""{"replicaRegions":["eu","america"]}""", "'america'. The region 'us' would lose all")]
+    [InlineData("""{"leaderZones":[["A"]]}""", "no node is in the zone 'A'; did you mean 'a'?")]
+    [InlineData("""{"clientSubnets":[{"subnet":"10.0.0.0/8","zone":"B"}]}""", "did you mean 'b'?")]
+    public async Task A_misspelled_name_in_the_policy_is_rejected(string topology, string reason)
+    {
+        Place(("a", "eu"), ("b", "eu"), ("c", "eu"), ("d", "us"));
+        Assert.Contains(reason, (await _bench.RefusedAsync(HttpMethod.Put, "/api/v1/policy", Policy(topology))).Detail);
+        Assert.Null(_cluster.State.Policy);
+    }
+
+    [Fact]
+    public async Task A_region_without_nodes_is_accepted_with_a_warning()
+    {
+        Place(("a", "eu"), ("b", "eu"), ("c", "eu"), ("d", "us"));
+        using var answer = await _bench.SendAsync(
+            HttpMethod.Put, "/api/v1/policy", Policy("""{"replicaRegions":["eu","us","asia"]}"""));
+        const string warning = "$.topology.replicaRegions: no node is in the region 'asia'.";
+        var stored = await answer.Content.ReadFromJsonAsync(AdminJson.Default.PolicyView);
+        Assert.Equal(warning, Assert.Single(stored!.Warnings!));
+        Assert.EndsWith(warning, await AlertAsync("unknownZone"));
+    }
+
+    private static string Policy(string topology) =>
+        $$"""{"version":0,"document":{"format":1,"topology":{{topology}} } }""";
+
     private void Place(params (string Zone, string? Region)[] places)
     {
         foreach (var (node, (zone, region)) in _cluster.State.Nodes.Values.ToArray().Zip(places))
-            _cluster.Apply(new ReportNode(node with { Zone = zone, Region = region }));
+            _cluster.Apply(new ReportNode(node with { Zone = zone, Region = region, Level = CommandLevel.Current }));
         _cluster.Pass(61, heard: [1, 2, 3, 4]);
     }
 

@@ -73,8 +73,7 @@ internal sealed class ClusterReading
         field ??= View.Policy is { } set ? PolicyDocument.Parse(set.Json) : _source.DefaultPolicy;
 
     /// <summary>How far the placement is from the desired one; null while the initial nodes are starting.</summary>
-    public PlacementHealth? Placement => field ??= PlacementAlerts.Measure(
-        this, shard => _source.Telemetry.Demand(shard)?.Demand.SizeBytes ?? 0, _source.LatestRound?.Snapshot);
+    public PlacementHealth? Placement => field ??= PlacementAlerts.Measure(this, BytesOf, _source.LatestRound?.Snapshot);
 
     /// <summary>The initial nodes that have been assigned replicas, but have never joined.</summary>
     public IReadOnlyList<int> Unregistered => field ??=
@@ -94,6 +93,8 @@ internal sealed class ClusterReading
     /// <summary>Adds the node's storage limits and the state of its disk, on which its fair share depends.</summary>
     public NodeLoad WithStorage(NodeLoad load) => new StorageWatch(_source.Telemetry).Complete(
         new ResourceWatch(_source.Telemetry).Complete(load, Find(load.Id.Value)?.Limits, Policy.Limits.TargetFillMax));
+
+    public long BytesOf(int shard) => _source.Telemetry.Demand(shard)?.Demand.SizeBytes ?? 0;
 
     public KnownNode? Known(int node) => _known.GetValueOrDefault(node);
 

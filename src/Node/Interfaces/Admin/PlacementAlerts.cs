@@ -36,6 +36,8 @@ internal static class PlacementAlerts
                 $"Too few live replicas of {shards}; shard {worst.Shard} has {worst.Live} of {worst.Wanted}. "
                     + RepairOutlook(reading, worst.Wanted));
         }
+        foreach (var alert in PlacementObstacles.Alerts(reading).Concat(TopologyNames.Alerts(reading)))
+            yield return alert;
         if (!health.ZoneViolations.IsEmpty)
         {
             yield return New(
@@ -132,6 +134,8 @@ internal static class PlacementAlerts
         var up = view.Nodes.Count(node => !node.Draining && !reading.IsDown(node.Number));
         if (reading.Unregistered.Count > 0)
             return "Nothing is repaired until all initial nodes have joined: start the missing ones.";
+        if (up >= wanted && new PlacementObstacles(reading).OfMissingReplicas() is { } obstacle)
+            return obstacle;
         if (down.Length == 0 && up >= wanted)
             return "Replicas are being added.";
         if (up < view.ReplicaCount)

@@ -3,7 +3,11 @@ using System.Text.Json;
 namespace ShardStore.Node.Interfaces.Admin.Contracts;
 
 /// <summary>GET and PUT /api/v1/policy. A PUT names the version it replaces; 409 when another came first.</summary>
-public sealed record PolicyView(long Version, JsonElement Document);
+public sealed record PolicyView(long Version, JsonElement Document)
+{
+    /// <summary>In the response to a PUT, the zones and regions that match no node.</summary>
+    public IReadOnlyList<string>? Warnings { get; init; }
+}
 
 /// <summary>POST /api/v1/policy/check: what a document would change if it were set now. Nothing is changed by
 /// asking.</summary>
@@ -23,6 +27,9 @@ public sealed record PolicyCheckView
 
     /// <summary>Paths of fields that it sets and that change nothing; null from a release that does not tell.</summary>
     public IReadOnlyList<string>? WithoutEffect { get; init; }
+
+    /// <summary>The zones and regions that match no node.</summary>
+    public IReadOnlyList<string>? Warnings { get; init; }
 }
 
 /// <summary>A field by its path and its values as JSON.</summary>

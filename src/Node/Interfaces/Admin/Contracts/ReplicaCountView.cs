@@ -16,6 +16,9 @@ public sealed record ReplicaCountView
     public required int ShardsBelow { get; init; }
 
     public required int ShardsAbove { get; init; }
+
+    /// <summary>Why the missing replicas cannot be added until an operator acts.</summary>
+    public string? Problem { get; init; }
 }
 
 /// <summary>PUT /api/v1/replicas.</summary>

@@ -23,7 +23,7 @@ internal sealed class PolicyEndpoints(AdminContext context)
     {
         var given = await GivenAsync(http);
         var reading = await context.ReadAsync(http.RequestAborted);
-        var json = Checked(given.Document.GetRawText(), reading.View);
+        var json = Checked(given.Document.GetRawText(), reading);
         var current = reading.View.Policy?.Version ?? 0;
         if (given.Version != current)
         {
@@ -33,7 +33,7 @@ internal sealed class PolicyEndpoints(AdminContext context)
         var changed = await context.ChangeAsync(
             new SetPolicy(json) { Replaces = current }, (_, view) => (view.Policy?.Version ?? 0) > current,
             http.RequestAborted);
-        await WriteAsync(http, changed.View.Policy);
+        await WriteAsync(http, changed.View.Policy, TopologyNames.Warnings(changed, changed.Policy.Topology));
     }
 
     /// <summary>What a document would change; it is refused for the same reasons as when it is set.</summary>
@@ -45,7 +45,7 @@ internal sealed class PolicyEndpoints(AdminContext context)
             http,
             (reading, round) =>
             {
-                var proposed = PolicyDocument.Parse(Checked(given.Document.GetRawText(), reading.View));
+                var proposed = PolicyDocument.Parse(Checked(given.Document.GetRawText(), reading));
                 var view = PolicyViews.Check(reading, round, proposed);
                 return AdminContext.WriteAsync(http, view, AdminJson.Default.PolicyCheckView);
             },
@@ -89,16 +89,18 @@ internal sealed class PolicyEndpoints(AdminContext context)
                 "document: is missing or not an object; GET /api/v1/policy shows the format");
     }
 
-    private string Checked(string json, MetaView view)
+    private string Checked(string json, ClusterReading reading)
     {
         try
         {
             json = PolicyTimes.Standardize(json);
             var policy = PolicyDocument.Parse(json);
-            ProfileShards.Check(policy.Profiles, view.Map);
+            ProfileShards.Check(policy.Profiles, reading.View.Map);
             if (policy.Scaling.Mode == ScalingMode.Automatic && context.Source.Options.Scaling.ProviderKind is null)
                 throw new PolicyException("$.scaling.mode", $"automatic needs a provider; {ScaleProviders.Advice}");
-            return PolicyCompatibility.For(view.Level, json);
+            json = PolicyCompatibility.For(reading.View.Level, json);
+            TopologyNames.Check(reading, policy.Topology);
+            return json;
         }
         catch (PolicyException problem)
         {
@@ -106,11 +108,11 @@ internal sealed class PolicyEndpoints(AdminContext context)
         }
     }
 
-    private async Task WriteAsync(HttpContext http, PolicyRecord? policy)
+    private async Task WriteAsync(HttpContext http, PolicyRecord? policy, string[]? warnings = null)
     {
         var json = policy?.Json ?? PolicyDocument.Write(context.Source.DefaultPolicy);
         using var document = JsonDocument.Parse(json);
-        var view = new PolicyView(policy?.Version ?? 0, document.RootElement);
+        var view = new PolicyView(policy?.Version ?? 0, document.RootElement) { Warnings = warnings };
         await AdminContext.WriteAsync(http, view, AdminJson.Default.PolicyView);
     }
 }

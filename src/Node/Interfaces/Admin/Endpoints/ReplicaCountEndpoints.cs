@@ -9,7 +9,7 @@ namespace ShardStore.Node.Interfaces.Admin.Endpoints;
 internal sealed class ReplicaCountEndpoints(AdminContext context)
 {
     public async Task GetAsync(HttpContext http) =>
-        await WriteAsync(http, (await context.ReadAsync(http.RequestAborted)).View);
+        await WriteAsync(http, await context.ReadAsync(http.RequestAborted));
 
     public async Task PutAsync(HttpContext http)
     {
@@ -19,11 +19,12 @@ internal sealed class ReplicaCountEndpoints(AdminContext context)
         (await context.ReadAsync(http.RequestAborted)).RequireLevel(CommandLevel.Release12, "Changing the count");
         var changed = await context.ChangeAsync(
             new SetReplicaCount(count), (_, view) => view.ReplicaCount == count, http.RequestAborted);
-        await WriteAsync(http, changed.View);
+        await WriteAsync(http, changed);
     }
 
-    private static Task WriteAsync(HttpContext http, MetaView view)
+    private static Task WriteAsync(HttpContext http, ClusterReading reading)
     {
+        var view = reading.View;
         var effective = Math.Min(view.ReplicaCount, view.Nodes.Length);
         var counts = view.Shards.Select(shard => shard.Replicas.Count(replica => replica.IsVoter)).ToArray();
         var document = new ReplicaCountView
@@ -33,6 +34,8 @@ internal sealed class ReplicaCountEndpoints(AdminContext context)
             ShardCount = counts.Length,
             ShardsBelow = counts.Count(count => count < effective),
             ShardsAbove = counts.Count(count => count > view.ReplicaCount),
+            Problem = counts.Any(count => count < effective)
+                ? new PlacementObstacles(reading).OfMissingReplicas(countsDownNodes: true) : null,
         };
         return AdminContext.WriteAsync(http, document, AdminJson.Default.ReplicaCountView);
     }

@@ -19,33 +19,6 @@ internal static class NodeViews
         All(reading).FirstOrDefault(node => node.Name == name)
             ?? throw AdminProblem.UnknownNode("node", name, reading.NodeNames);
 
-    /// <summary>The two reasons that last until an operator acts. `ctl why` knows those that pass.</summary>
-    private static string? DrainProblem(MetaView view, NodeRecord node)
-    {
-        var (withoutNode, withoutZone) = (0, 0);
-        foreach (var shard in view.Shards)
-        {
-            var holders = view.Nodes.Where(other => shard.Replicas.Any(r => r.Node == other.Number && r.IsVoter))
-                .ToList();
-            if (holders.Count > view.ReplicaCount || !holders.Remove(node))
-                continue;
-            var free = view.Nodes.Where(other => !other.Draining && !holders.Contains(other)).ToArray();
-            if (free.Length == 0)
-                withoutNode++;
-            else if (!HoldsIn(node.Zone) && free.All(other => HoldsIn(other.Zone)))
-                withoutZone++;
-
-            bool HoldsIn(string zone) => holders.Exists(holder => holder.Zone == zone);
-        }
-        return withoutNode > 0
-            ? $"{withoutNode} shards have a replica on every other node that is not being drained. The drain continues "
-                + "when you add a node or lower the replica count (ctl replicas)."
-            : withoutZone > 0
-            ? $"{withoutZone} shards would be spread over fewer zones. Add a node in the zone {node.Zone} or in a new "
-                + "one, or move these replicas with ctl migrate."
-            : null;
-    }
-
     private static NodeView Of(ClusterReading reading, NodeRecord node, int led, int held)
     {
         var known = reading.Known(node.Number);
@@ -64,7 +37,7 @@ internal static class NodeViews
             CapacityCores = node.CapacityCores,
             State = reading.IsDown(node.Number) ? "down" : node.Draining ? "draining" : "active",
             MaintenanceUntilUnixMs = node.IsInMaintenance(reading.UnixMs) ? node.MaintenanceUntilMs : null,
-            DrainProblem = node.Draining ? DrainProblem(reading.View, node) : null,
+            DrainProblem = node.Draining ? new PlacementObstacles(reading).OfDrain(node) : null,
             IsMetaLeader = node.Number == reading.View.LeaderNode,
             ShardsLed = led,
             ReplicasHeld = held,

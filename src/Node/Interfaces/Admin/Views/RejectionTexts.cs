@@ -13,7 +13,7 @@ internal static class RejectionTexts
         RejectionReason.TargetHoldsReplica => "the destination already has a replica",
         RejectionReason.TargetIsNoVoter => "the replica on the destination is not a voter",
         RejectionReason.QuorumAtRisk => "the shard could lose its quorum during the move",
-        RejectionReason.ZoneSpreadLost => "more replicas would share a zone or region, or leave the preferred zones",
+        RejectionReason.ZoneSpreadLost => "more replicas could share a zone or region, or leave the preferred zones",
         RejectionReason.TargetDiskFull => "the destination does not have enough disk space or memory",
         RejectionReason.TargetDiskSlow => "the destination has a slow disk",
         RejectionReason.OutsideLeaderZones => "the policy prefers the source's zone for leaders",

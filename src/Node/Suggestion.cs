@@ -1,6 +1,6 @@
-namespace ShardStore.Cli;
+namespace ShardStore.Node;
 
-/// <summary>Finds the command or option that a mistyped word was meant to be.</summary>
+/// <summary>Finds the name that a mistyped word was meant to be.</summary>
 internal static class Suggestion
 {
     private const int ShortWordLength = 4;
@@ -13,7 +13,8 @@ internal static class Suggestion
         var word = typed.TrimStart('-').ToLowerInvariant();
         var editsMax = word.Length <= ShortWordLength ? 1 : 2;
         var closest = names.Where(name => name != typed).Distinct()
-            .GroupBy(name => Cost(word, name.TrimStart('-'), editsMax)).MinBy(same => same.Key);
+            .GroupBy(name => Cost(word, name.TrimStart('-').ToLowerInvariant(), editsMax))
+            .MinBy(same => same.Key);
         return closest is not null && closest.Key <= editsMax ? [.. closest.Take(SuggestionsMax)] : [];
     }
 
