@@ -27,6 +27,9 @@ internal sealed record ClusterShape
     /// with a wrapper or another program are processes, and the rest run inside the test process.</summary>
     public bool UsesProcesses { get; init; }
 
+    /// <summary>Leaves the memory, the cores, the loops and the balancer to the node.</summary>
+    public bool HasDefaults { get; init; }
+
     public bool HasStandalonePorts { get; init; }
 
     /// <summary>More options of `node`.</summary>

@@ -109,9 +109,12 @@ internal sealed class LiveCluster : IAsyncDisposable
         "--join", string.Join(',', _peerPorts.Select(At)),
         .. _shape.Shards > 0 ? ["--shards", Text(_shape.Shards)] : Array.Empty<string>(),
         "--replicas", Text(_shape.Replicas),
-        "--memory-mb", Text(_shape.MemoryMb),
-        "--capacity-cores", Text((node == 0 ? _shape.CapacityCoresOfFirst : null) ?? _shape.CapacityCores),
-        "--loops", Text(_shape.Loops), "--balancer", _shape.Balancer,
+        .. _shape.HasDefaults ? Array.Empty<string>() :
+        [
+            "--memory-mb", Text(_shape.MemoryMb),
+            "--capacity-cores", Text((node == 0 ? _shape.CapacityCoresOfFirst : null) ?? _shape.CapacityCores),
+            "--loops", Text(_shape.Loops), "--balancer", _shape.Balancer,
+        ],
         "--checkpoint-mb", Text(_shape.CheckpointMb), .. _shape.More, .. _shape.MoreOf(node),
         .. _shape.HasStandalonePorts ? ["--standalone-listen", At(StandalonePorts[node])] : Array.Empty<string>(),
         .. node == 0 ? _shape.OfFirst.Behind : [],
