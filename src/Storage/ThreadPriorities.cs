@@ -20,6 +20,7 @@ public static partial class ThreadPriorities
         // Without it the thread competes as any other does.
         if (OperatingSystem.IsLinux())
             _ = SetPriority(ThisThread, ThisThread, Low);
+        MakePreemptible();
     }
 
     /// <summary>Lets threads that wake up interrupt the calling thread, without reducing its share of the processor.

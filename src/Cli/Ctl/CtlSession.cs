@@ -28,13 +28,15 @@ internal sealed class CtlSession(AdminClient client, bool asJson, bool watch, Te
     public async Task<int> ShowAsync(
         CtlView view, Func<CancellationToken, Task<string>> fetch, Func<string, bool>? ended, CancellationToken stop)
     {
-        while (true)
+        for (var poll = 0L; ; poll++)
         {
             var json = await fetch(stop);
-            Print(view, json);
-            if (!Watch || ended?.Invoke(json) == true)
+            var isOver = !Watch || ended?.Invoke(json) == true;
+            if (isOver || poll % view.PollsPerDraw == 0)
+                Print(view, json);
+            if (isOver)
                 return view.Judge?.Invoke(Client, json) ?? ExitCode.Done;
-            await Task.Delay(WatchInterval, stop);
+            await Task.Delay(WatchInterval / view.PollsPerDraw, stop);
         }
     }
 

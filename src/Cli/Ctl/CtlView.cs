@@ -8,4 +8,7 @@ internal sealed record CtlView(string Name, string Help, string Path, Action<Adm
 {
     /// <summary>Exit code from what was fetched; null: always 0.</summary>
     public Func<AdminClient, string, int>? Judge { get; init; }
+
+    /// <summary>More than one lets a script continue as soon as the watched operation has ended.</summary>
+    public int PollsPerDraw { get; init; } = 1;
 }

@@ -63,6 +63,7 @@ internal static class MigrateCommand
         var id = client.Parse(begun, AdminJson.Default.MigrationView).Id;
         var view = new CtlView("migrate", "", $"migrations/{id}", Draw)
         {
+            PollsPerDraw = 5,
             Judge = (_, json) => Parse(client, json).Stage == "Failed" ? ExitCode.Failed : ExitCode.Done,
         };
         if (!session.Watch)

@@ -121,6 +121,6 @@ internal sealed class ArrivedSegments : IDisposable
         PageChecks.Verify(_directory, _manifest, segment);
         string path = LogDevice.PathOf(_directory, segment);
         using SafeFileHandle file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-        LibC.SyncFile(file, path);
+        LibC.SyncFileInPieces(file, path);
     }
 }

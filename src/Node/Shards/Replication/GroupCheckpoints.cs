@@ -66,7 +66,8 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
 
     /// <summary>So much was applied since the newest checkpoint that who is sent a copy had better get a newer one:
     /// what follows a copy comes entry by entry, which takes many times as long.</summary>
-    public bool IsOutdated => _running || _bytesSince > host.Options.CheckpointBytes / 16;
+    public bool IsOutdated => _running
+        || _bytesSince > Math.Max(host.Options.CheckpointBytes, group.Machine.Store.LiveBytes) / 16;
 
     /// <summary>Entries up to here are cut from the log, or are about to be: a checkpoint that is older is of no use to
     /// this replica.</summary>

@@ -13,8 +13,7 @@ public sealed class SnapshotReceiver
     /// <summary>Written before the sender hears of it: few, so that it never waits for a word.</summary>
     private const int ChunksAtOnceMax = 8;
 
-    /// <summary>The content that is checked in one step. While there are clients, the next step waits for a tick,
-    /// because they would notice a core that is busy for long.</summary>
+    /// <summary>The content that is checked in one step, after which other background work gets its turn.</summary>
     private const long CheckedBytesMax = 8 << 20;
 
     private readonly ReplicaHost _host;
@@ -84,14 +83,10 @@ public sealed class SnapshotReceiver
             Acknowledge();
     }
 
-    /// <summary>Each tick: goes on with the check, or with a checkpoint that this replica has not got to yet.</summary>
+    /// <summary>Each tick: continues with a checkpoint that this replica had not reached yet.</summary>
     public void Tick()
     {
-        if (_busy)
-            return;
-        if (_check is not null)
-            CheckPart();
-        else if (_catchUp is not null)
+        if (!_busy && _catchUp is not null)
             CatchUp();
     }
 
@@ -180,7 +175,7 @@ public sealed class SnapshotReceiver
         _verifiedBytes = _check?.Bytes ?? _verifiedBytes;
         if (_check is null)
             Install();
-        else if (!_host.Snapshots.HasClients)
+        else
             CheckPart();
     }
 

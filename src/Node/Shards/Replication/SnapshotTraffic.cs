@@ -64,13 +64,9 @@ public sealed class SnapshotTraffic(ReplicaHost host)
 
     internal CopyDirectories Directories { get; } = new(host);
 
-    /// <summary>Whether anybody asked this node anything lately.</summary>
-    public bool HasClients { get; private set; }
-
     /// <summary>Each second: how clients are answered by the nodes of the cluster.</summary>
     public void Observe(IReadOnlyCollection<NodeLatency> nodes)
     {
-        HasClients = nodes.Any(node => node.Node == host.Options.Node && node.MicrosP99 > 0);
         var sent = SentBytes - _sentBefore;
         _sentBefore = SentBytes;
         if (!Destinations.Any())
