@@ -1,3 +1,5 @@
+using System.Buffers;
+
 namespace ShardStore.Storage;
 
 /// <summary>A record read from a store. Reused by its owner; holds the value until the next read into it.</summary>
@@ -5,13 +7,15 @@ public sealed class RecordBuffer
 {
     private const int BytesMin = 256;
 
-    // Larger ones are rented: a rare large value must not hold its memory for ever.
-    private const int OwnBytesMax = 1 << 20;
+    // Larger ones are rented, because a node has buffers for each shard and loop, of which few are in use at a time.
+    private const int OwnBytesMax = 4 << 10;
+    private const int PooledBytesMax = 1 << 20;
 
     // Weak, so that any full collection frees them. The shared ArrayPool would keep them for minutes.
     private static readonly WeakReference<byte[]?>[] s_spare = [new(null), new(null), new(null), new(null)];
 
-    private byte[] _bytes = new byte[BytesMin];
+    private byte[] _own = [];
+    private byte[] _bytes = [];
 
     public int Length { get; private set; }
 
@@ -26,7 +30,7 @@ public sealed class RecordBuffer
     /// <summary>For stores only: makes room and tells where to put the value.</summary>
     public Span<byte> Reset(int length, long expireAtMs, ulong sequence)
     {
-        if (_bytes.Length < length || (_bytes.Length > OwnBytesMax && length <= OwnBytesMax))
+        if (_bytes.Length < length || (_bytes.Length > PooledBytesMax && length <= PooledBytesMax))
             Resize(length);
         Length = length;
         ExpireAtMs = expireAtMs;
@@ -39,17 +43,24 @@ public sealed class RecordBuffer
     /// <summary>Forgets the value if it is a large one.</summary>
     public void Release()
     {
-        if (_bytes.Length > OwnBytesMax)
-            Reset(0, expireAtMs: 0, sequence: 0);
+        if (_bytes.Length <= OwnBytesMax)
+            return;
+        Resize(0);
+        Reset(0, expireAtMs: 0, sequence: 0);
     }
 
     private void Resize(int length)
     {
-        var isRented = _bytes.Length > OwnBytesMax;
-        var grown = isRented ? BytesMin : Math.Min(_bytes.Length * 2, OwnBytesMax);
-        if (isRented)
-            Return(_bytes);
-        _bytes = length > OwnBytesMax ? Rent(length) : new byte[Math.Max(length, grown)];
+        var old = _bytes;
+        if (length <= OwnBytesMax && length > _own.Length)
+            _own = new byte[Math.Clamp(_own.Length * 2, Math.Max(length, BytesMin), OwnBytesMax)];
+        _bytes = _own;
+        if (old.Length > PooledBytesMax)
+            Return(old);
+        else if (old.Length > OwnBytesMax)
+            ArrayPool<byte>.Shared.Return(old);
+        if (length > OwnBytesMax)
+            _bytes = length > PooledBytesMax ? Rent(length) : ArrayPool<byte>.Shared.Rent(length);
     }
 
     private static byte[] Rent(int length)
@@ -65,7 +76,7 @@ public sealed class RecordBuffer
             }
         }
         // The room to grow is not resident until it is used, but it counts against the limit of the heap.
-        return GC.AllocateUninitializedArray<byte>(length + Math.Min(length / 2, 4 * OwnBytesMax));
+        return GC.AllocateUninitializedArray<byte>(length + Math.Min(length / 2, 4 * PooledBytesMax));
     }
 
     private static void Return(byte[] bytes)

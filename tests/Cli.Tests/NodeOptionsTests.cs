@@ -51,12 +51,24 @@ public sealed class NodeOptionsTests : IDisposable
     }
 
     [Theory]
+    [InlineData(32, 64, 1, 3)]
+    [InlineData(1536, 384, 24, 72)]
+    [InlineData(65_536, 64, 64, 15)]
+    [InlineData(65_536, 16_384, 64, 192)]
+    public void The_memory_limits_the_default_loops_and_shards(long heapMb, int memoryMb, int loops, int shards)
+    {
+        Assert.Equal(loops, DefaultCounts.LoopsMax(heapMb << 20));
+        Assert.Equal(shards, DefaultCounts.Shards(nodes: 3, loops, replicas: 3, memoryMb));
+    }
+
+    [Theory]
     [InlineData("0.2", 1)]
     [InlineData("2", 2)]
     [InlineData("2.1", 3)]
     [InlineData("500", 64)]
     public async Task There_are_as_many_loops_as_the_node_may_use_cores_unless_they_are_given(string cores, int loops)
     {
+        loops = Math.Min(loops, DefaultCounts.LoopsMax(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes));
         Assert.Equal(loops, (await NodeAsync([], "--capacity-cores", cores)).Loops);
         Assert.Equal(5, (await NodeAsync([], "--capacity-cores", cores, "--loops", "5")).Loops);
         var dev = await CliRun.OfAsync("dev", "--capacity-cores", cores);

@@ -36,7 +36,7 @@ public static class NodeOptionsReader
             values, NodeSettings.AdminListen, isGuarded: tls.Admin && AccessSettings.IsClosed(values),
             ("TLS and a login", "set --tls-admin and --password-file"));
         CheckApart(values, listen, peerListen, adminListen);
-        var capacityCores = values.TryGet(NodeSettings.CapacityCores, out var cores) ? cores : DefaultCores();
+        var capacityCores = values.TryGet(NodeSettings.CapacityCores, out var cores) ? cores : DefaultCores(values);
         return new NodeOptions
         {
             Id = values.Get(NodeSettings.Id),
@@ -126,11 +126,15 @@ public static class NodeOptionsReader
         return member;
     }
 
-    /// <summary>As many as are given; else so many that they can use the node's cores.</summary>
+    /// <summary>As many as are given; else one for each core, if the memory suffices.</summary>
     internal static int Loops(SettingValues values, double capacityCores) =>
-        Given(values, NodeSettings.Loops) ?? (int)Math.Clamp(Math.Ceiling(capacityCores), 1, NodeOptions.LoopsMax);
+        Given(values, NodeSettings.Loops) ?? (int)Math.Clamp(Math.Ceiling(capacityCores), 1, DefaultLoopsMax());
 
-    public static double DefaultCores() => NodeCapacity.CoresOf(CgroupLimits.Read());
+    /// <summary>Cores that no loop can use would hide an overload from the balancer.</summary>
+    internal static double DefaultCores(SettingValues values) => Math.Min(
+        NodeCapacity.CoresOf(CgroupLimits.Read()), Math.Max(Given(values, NodeSettings.Loops) ?? 0, DefaultLoopsMax()));
+
+    private static int DefaultLoopsMax() => DefaultCounts.LoopsMax(NodeCapacity.OfThisProcess(0).MemoryBytes);
 
     /// <summary>A quarter leaves room for the log cache, the runtime and the page cache.</summary>
     public static int DefaultMemoryMb()

@@ -74,7 +74,7 @@ public static class NodeSettings
     public static readonly Setting<int> Shards = Whole("shards", "shards", 0, (1, NodeOptions.ShardsMax),
         "Initial number of shards. If it is set, shards are split only after approval.")
         with
-    { Default = null, DefaultWords = "one for each event loop of the initial nodes" };
+    { Default = null, DefaultWords = "one for each event loop of the initial nodes, if memory-mb suffices" };
 
     // Three survive the loss of one; seven is where every write waits for too many disks.
     public static readonly Setting<int> Replicas = Whole("replicas", "replicas", 3, (1, 7),
@@ -99,7 +99,7 @@ public static class NodeSettings
         "CPU capacity of this node. CPU utilization is reported as a fraction of it. A lower container quota replaces "
         + "it.")
         with
-    { DefaultWords = "all cores of the machine or container" };
+    { DefaultWords = "all cores of the machine or container that event loops can use" };
 
     public static readonly Setting<double> CapacityDiskMb = Number("capacity-disk-write-mb", "MiB/s", (0.1, 1_048_576),
         "Write throughput of this node's disk. The balancer keeps disk writes below the policy's threshold.")
@@ -121,7 +121,7 @@ public static class NodeSettings
     public static readonly Setting<int> Loops = Whole("event-loops", "threads", 0, (1, NodeOptions.LoopsMax),
         "Number of event loop threads. Each thread serves a subset of the node's shards.")
         with
-    { Default = null, DefaultWords = "capacity-cores, rounded up", Alias = "loops" };
+    { Default = null, DefaultWords = "capacity-cores, rounded up, with 64 MiB of heap for each", Alias = "loops" };
 
     public static readonly Setting<int> MemoryMb = Whole("memory-mb", "MiB", 0, (16, 1_048_576),
         "Memory for the shards of this node, shared among them by use. Data that does not fit is read from disk.")

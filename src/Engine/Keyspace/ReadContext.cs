@@ -66,6 +66,9 @@ public class ReadContext(KeyReader keys, int seed = 0)
 
     private CollectionPool Collections => _collections ??= new CollectionPool(Keys);
 
+    /// <summary>Lets go of the last read's reply, which would otherwise outlive its connection.</summary>
+    public void ForgetReply() => Reply = null!;
+
     /// <summary>Opens a key's collection until the command ends. A key that does not exist gives an empty one, and a
     /// key of another type than the given ones fails the command.</summary>
     internal Collection Open(ReadOnlySpan<byte> key, params ReadOnlySpan<KeyType> types)

@@ -29,6 +29,7 @@ public sealed class LoopCore
     {
         var host = Host = meta.Host;
         _routing = routing;
+        host.GroupRemoved += host.Reads.Close;
         var replicas = new ReplicaFactory(host);
         replicas.RecoverShards();
         Handover = new Handover(host, meta, tally);

@@ -100,7 +100,8 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
     {
         ClusterId = NewClusterId(),
         NodeCount = identity.NodeCount,
-        Shards = options.Shards ?? Math.Clamp(identity.NodeCount * options.Loops, 1, NodeOptions.ShardsMax),
+        Shards = options.Shards
+            ?? DefaultCounts.Shards(identity.NodeCount, options.Loops, options.Replicas, options.MemoryMb),
         Replicas = options.Replicas,
         SplitsByDefault = SplitsByDefault,
         SeasonMs = options.ForecastSeasonMs,

@@ -9,7 +9,7 @@ internal sealed class FasterStoreReader(ShardLog log, FasterKeyValueStore store)
 {
     private readonly LogReader _reader = log.Readers.Open();
     private readonly RecordCopy _copy = new();
-    private readonly KeyRoom _key = new();
+    private readonly KeyRoom _key = new(sharesLongKeys: true);
     private readonly RecordBuffer _seen = new();
 
     public bool IsClosed => _reader.IsClosed;
@@ -38,6 +38,7 @@ internal sealed class FasterStoreReader(ShardLog log, FasterKeyValueStore store)
         StoreLimits.Check(space, key.Length);
         _copy.Begin(_seen);
         StoreRead read = Find(_key.Of(store.Stored(space), key), mayWait: false, out RecordHeader header);
+        _seen.Release();
         return read == StoreRead.Slow || (read == StoreRead.Found && header.Format != RecordCodec.FormatWhole
             && header.ValueBytes > StoreLimits.QuickValueBytesMax);
     }

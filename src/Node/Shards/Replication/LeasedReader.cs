@@ -44,16 +44,19 @@ internal sealed class LeasedReader : IRecordReader
         _last = StoreRead.Missing;
         UsedPages = false;
         _context.Keys.Budget.Reset(isLimited: !mayWait);
+        var isValid = false;
         try
         {
-            return CommandExecutor.Read(request, _context, Math.Max(nowMs, clockMs), clockMs) && IsSure;
+            isValid = CommandExecutor.Read(request, _context, Math.Max(nowMs, clockMs), clockMs) && IsSure;
         }
         // A page that is missing or does not fit is probably being written. Only the store's own thread can tell.
         catch (Exception stopped) when (stopped is BudgetExceededException or StorageCorruptException)
         {
             _last = IsSlow || stopped is BudgetExceededException ? StoreRead.Slow : StoreRead.Unsure;
-            return false;
+            _context.Keys.Record.Release();
         }
+        _context.ForgetReply();
+        return isValid;
     }
 
     public bool HoldsSlow(int database, ReadOnlySpan<byte> key) => _store.IsSlow(Databases.KeysOf(database), key);

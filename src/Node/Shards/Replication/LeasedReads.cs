@@ -20,7 +20,7 @@ public enum LeasedRead
 /// own loop says until when, and takes it back before a message leaves that could end the lease or show more than the
 /// store has. A read counts only if lease and content were the same after it as before; else the shard's loop
 /// answers. A follower is read in the same way, with a read index from the leader in place of the lease.</summary>
-public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock, KeyHolds holds)
+public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock, KeyHolds holds, ReaderBudget budget)
 {
     // One for each loop, and the last for what is read beside them.
     private readonly LeasedReader?[] _readers = new LeasedReader?[loops + 1];
@@ -35,6 +35,9 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock, KeyHo
     private ulong _followerIndex;
     private volatile bool _isCaughtUp;
     private volatile bool _isFollowerWanted;
+    // Otherwise, only the shard's own loop has a reader, and answers for the others.
+    private volatile bool _isShared;
+    private bool _isClosed;
     private bool _isStale;
     private bool _wasRead;
 
@@ -50,7 +53,7 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock, KeyHo
         if (index != 0)
             OpenIfNew(machine.Store);
         Volatile.Write(ref _followerIndex, index);
-        _isCaughtUp = index != 0 && isCaughtUp;
+        _isCaughtUp = index != 0 && isCaughtUp && _isShared;
     }
 
     /// <summary>Whether this follower will probably have applied the leader's next read index. Any loop.</summary>
@@ -71,7 +74,7 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock, KeyHo
         var index = Volatile.Read(ref _commitIndex);
         Volatile.Read(ref _readers[loop])?.Meter.AddReadsElsewhere(readsServed);
         NoteRead();
-        return clock.MonotonicMicros < untilMicros ? index : 0;
+        return _isShared && clock.MonotonicMicros < untilMicros ? index : 0;
     }
 
     /// <summary>The lease as it stands; 0 = none. Shard's loop.</summary>
@@ -81,6 +84,14 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock, KeyHo
             OpenIfNew(machine.Store);
         (_clockMs, _aheadMs, _intents) = (machine.ClockMs, machine.AheadMs, machine.Commands.Intents);
         Volatile.Write(ref _untilMicros, untilMicros);
+    }
+
+    /// <summary>Returns the budget of a replica that has been removed. Shard's loop.</summary>
+    public void Close()
+    {
+        if (_isShared)
+            budget.Return(loops);
+        (_isShared, _isClosed) = (false, true);
     }
 
     /// <summary>Around everything that changes the store. Shard's loop.</summary>
@@ -178,8 +189,9 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock, KeyHo
     /// <summary>Whether reading would take long; nothing is served. On the shard's loop.</summary>
     public LeasedRead Probe(int loop, ClientRequest request)
     {
-        if (_readers[loop] is not { } reader)
+        if (_store is null)
             return LeasedRead.Refused;
+        var reader = OwnReader(loop);
         reader.TryRead(request, TimeAt(clock.MonotonicMicros), _clockMs);
         Discard(request);
         return reader.IsSlow ? LeasedRead.Slow : LeasedRead.Refused;
@@ -189,14 +201,14 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock, KeyHo
     public bool HoldsSlow(IKeyValueStore store, int loop, int database, ReadOnlySpan<byte> key)
     {
         OpenIfNew(store);
-        return _readers[loop]!.HoldsSlow(database, key);
+        return OwnReader(loop).HoldsSlow(database, key);
     }
 
     /// <summary>Estimates a write from the records in memory. On the shard's loop.</summary>
     public WriteSize SizeOf(IKeyValueStore store, int loop, ClientRequest write)
     {
         OpenIfNew(store);
-        return _readers[loop]!.SizeOf(write);
+        return OwnReader(loop).SizeOf(write);
     }
 
     private long TimeAt(long nowMicros) => clock.WallMsAt(nowMicros) + Volatile.Read(ref _aheadMs);
@@ -213,18 +225,29 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock, KeyHo
 
     private void OpenIfNew(IKeyValueStore store)
     {
-        if (_store != store || Volatile.Read(ref _isStale))
+        if (_store != store || Volatile.Read(ref _isStale) || (!_isShared && TryShare()))
             Open(store);
     }
 
+    private bool TryShare() => _isShared = _isShared || (!_isClosed && budget.TryTake(loops));
+
     private void Open(IKeyValueStore store)
     {
-        _store = store;
-        Volatile.Write(ref _isStale, false);
+        var isOutdated = Interlocked.Exchange(ref _isStale, false) || _store != store;
+        (_store, var isShared) = (store, TryShare());
         for (var loop = 0; loop < _readers.Length; loop++)
         {
-            var counted = _readers[loop]?.Meter ?? meter.NewPart();
-            Volatile.Write(ref _readers[loop], new LeasedReader(store.OpenReader(), store.Deletions, counted));
+            if (_readers[loop] is null ? isShared || loop == loops : isOutdated)
+                OpenReader(loop);
         }
+    }
+
+    private LeasedReader OwnReader(int loop) => _readers[loop] ?? OpenReader(loop);
+
+    private LeasedReader OpenReader(int loop)
+    {
+        var reader = new LeasedReader(_store!.OpenReader(), _store.Deletions, _readers[loop]?.Meter ?? meter.NewPart());
+        Volatile.Write(ref _readers[loop], reader);
+        return reader;
     }
 }

@@ -13,10 +13,12 @@ public sealed class ReadBoard(int loops, IClock clock)
 
     public KeyHolds Holds { get; } = new();
 
+    public ReaderBudget Budget { get; init; } = new(HeapLimits.OfThisProcess.HeapBytes);
+
     /// <summary>For a replica that begins; in the place of the one before.</summary>
     public LeasedReads Open(ShardMeter meter)
     {
-        var reads = new LeasedReads(loops, meter, clock, Holds);
+        var reads = new LeasedReads(loops, meter, clock, Holds, Budget);
         lock (_opening)
         {
             var shards = _shards;
@@ -26,6 +28,16 @@ public sealed class ReadBoard(int loops, IClock clock)
             _shards = shards;
         }
         return reads;
+    }
+
+    /// <summary>For a replica that has been removed. Shard's loop.</summary>
+    public void Close(ReplicaGroup group)
+    {
+        if (group.Leased is not { } reads)
+            return;
+        reads.Close();
+        lock (_opening)
+            Interlocked.CompareExchange(ref _shards[group.Id], null, reads);
     }
 
     public LeasedReads? Find(int shard) =>
