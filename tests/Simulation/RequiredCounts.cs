@@ -1,3 +1,5 @@
+using ShardStore.Simulation.Clients;
+
 namespace ShardStore.Simulation;
 
 /// <summary>What every long enough set of seeds must have seen: a path that was never taken proves nothing.</summary>
@@ -51,6 +53,7 @@ public static class RequiredCounts
         "transactions: locked before they ran", "transactions: expired leases checked",
         "transactions: watches that held", "transactions: watches that failed",
         "transactions: locked keys read after a decision", "backups: cuts checked", "backups: cuts that failed",
+        .. SignalKinds.Readers.Select(reader => $"pipeline order: checked for {reader.Name}"),
         .. OnBothPorts("GET", "MGET", "SET", "GETSET", "MSET", "PSETEX", "EXEC", "EVAL", "RPUSH", "BLPOP"),
     ];
 

@@ -38,6 +38,7 @@ public sealed class Simulator
     private readonly PlayBook _plays;
     private readonly CounterClient _counters;
     private readonly PipelinePlan _pipelines;
+    private readonly SignalPlan _signals;
     private readonly TransactionPlan _transactions;
     private readonly QueueClient _queue;
     private readonly List<SimulatedClient> _clients;
@@ -60,6 +61,7 @@ public sealed class Simulator
             new SimulatedClient(_cluster, _history, _draw, number) { UsesCollections = number <= CollectionClients })];
         _counters = new CounterClient(_cluster);
         _pipelines = new PipelinePlan(_cluster, plan);
+        _signals = new SignalPlan(_cluster);
         _transactions = new TransactionPlan(_cluster);
         _queue = new QueueClient(_cluster, $"jobs-{plan.Seed % 16}");
         _moves = new MovePlan(_cluster);
@@ -185,6 +187,7 @@ public sealed class Simulator
             client.Start();
         _counters.Start();
         _pipelines.Start();
+        _signals.Start();
         _transactions.Start();
         _queue.Start();
         _world.Events.RunUntil(_safetyMicros);
@@ -197,6 +200,7 @@ public sealed class Simulator
         _jobs?.Stop();
         _archive?.Heal();
         _probe.IsOver = _counters.Stopping = _pipelines.Stopping = _transactions.Stopping = _queue.Stopping = true;
+        _signals.Stopping = true;
         foreach (var client in _clients)
             client.Stopping = true;
         ComeToRest();
@@ -214,6 +218,7 @@ public sealed class Simulator
             ComeToRest();
         CheckHistory();
         _pipelines.Check();
+        _signals.Check();
         CountMoves();
         _reshards.Count();
         _archive?.Check(restMs);
@@ -229,7 +234,7 @@ public sealed class Simulator
         while (_world.NowMicros < deadline)
         {
             _world.Events.RunUntil(_world.NowMicros + LookMicros);
-            missing = _counters.IsIdle && _pipelines.IsIdle && _clients.All(client => client.IsIdle)
+            missing = _counters.IsIdle && _pipelines.IsIdle && _signals.IsIdle && _clients.All(client => client.IsIdle)
                 ? _membership?.Missing ?? _jobs?.Missing ?? _transactions.Missing ?? convergence.Missing()
                 : "clients wait for answers";
             if (missing is null)

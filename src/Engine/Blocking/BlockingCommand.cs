@@ -49,6 +49,10 @@ public interface IKeyWatcher
     /// <summary>Any key of a shard may have changed, because of a flush, a swap or a checkpoint.</summary>
     void OnCleared();
 
+    void OnSwapped(int one, int other)
+    {
+    }
+
     /// <summary>Returns the watcher for the changes of one <see cref="Invocation.Writer"/>.</summary>
     IKeyWatcher OnBehalfOf(long writer) => this;
 }

@@ -34,6 +34,7 @@ internal readonly record struct DatabaseChange(int Database, int Other)
         keys.Recorder?.BeforeEmptying(Database, keys.Version);
         keys.Recorder?.BeforeEmptying(Other, keys.Version);
         keys.Buffer.Swap(Database, Other, keys.Version);
+        keys.Buffer.Watcher?.OnSwapped(Database, Other);
         keys.PutSession(LastSwapKey, [], expireAtMs: 0);
     }
 

@@ -82,7 +82,7 @@ public static class ExecCommand
     }
 
     /// <summary>The watched keys, each followed by its <see cref="KeyVersion"/>.</summary>
-    internal static ArgumentList Watched(ArgumentList arguments) =>
+    public static ArgumentList Watched(ArgumentList arguments) =>
         arguments.Slice(2, 2 * (int)Token.Integer(arguments[1]));
 
     /// <summary>Whether any command of the transaction matches.</summary>

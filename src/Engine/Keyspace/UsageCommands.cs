@@ -8,14 +8,14 @@ internal static class UsageCommands
 {
     public static CommandSpec[] All =>
     [
-        Row("object|idletime", static (usage, key) => usage.IdleSecondsOf(key) ?? throw new CommandException(
+        Row("object|idletime", static (usage, db, key) => usage.IdleSecondsOf(db, key) ?? throw new CommandException(
             "ERR An LFU maxmemory policy is selected, idle time not tracked. Use OBJECT FREQ instead.")),
-        Row("object|freq", static (usage, key) => usage.FrequencyOf(key) ?? throw new CommandException(
+        Row("object|freq", static (usage, db, key) => usage.FrequencyOf(db, key) ?? throw new CommandException(
             "ERR An LFU maxmemory policy is not selected, access frequency not tracked. "
             + "Set maxmemory-policy to allkeys-lfu or volatile-lfu, or run 'shardstore ctl hotkeys'.")),
     ];
 
-    private static CommandSpec Row(string name, Func<IKeyUsage, ReadOnlySpan<byte>, long> measure)
+    private static CommandSpec Row(string name, Func<IKeyUsage, int, ReadOnlySpan<byte>, long> measure)
     {
         return new(name, 3, CommandFlags.ReadOnly | CommandFlags.ReportsUsage)
         {
@@ -36,7 +36,7 @@ internal static class UsageCommands
             var usage = context.NodeEvents?.Usage ?? throw new CommandException(
                 "ERR the access time and frequency of a key are not available across shards")
             { IsRestriction = true };
-            context.Reply.WriteInteger(measure(usage, arguments[2]));
+            context.Reply.WriteInteger(measure(usage, context.Keys.Database, arguments[2]));
         }
     }
 }
@@ -45,8 +45,8 @@ internal static class UsageCommands
 /// </summary>
 public interface IKeyUsage
 {
-    long? IdleSecondsOf(ReadOnlySpan<byte> key);
+    long? IdleSecondsOf(int database, ReadOnlySpan<byte> key);
 
     /// <summary>The logarithmic counter of Redis.</summary>
-    long? FrequencyOf(ReadOnlySpan<byte> key);
+    long? FrequencyOf(int database, ReadOnlySpan<byte> key);
 }

@@ -140,6 +140,13 @@ public static class Features
     public static Feature OrderedWrites { get; } = new(
         CommandLevel.Release14, "The writes of a pipeline become visible in order, also across shards.");
 
+    public static Feature OrderedReaders { get; } = new(
+        CommandLevel.Release15,
+        "Requests that lock their keys see pipelines in order, and pipelined scripts run in parallel.");
+
+    public static Feature UsageTransfers { get; } = new(
+        CommandLevel.Release15, "Eviction tells databases apart, and a new leader learns which keys are hot.");
+
     public static Feature KeyUsage { get; } = new(
         CommandLevel.Release14, "Scripts, and transactions that write, may use OBJECT FREQ and OBJECT IDLETIME.");
 

@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.Text;
 using ShardStore.Lua;
 
 namespace ShardStore.Engine;
@@ -39,19 +37,13 @@ public abstract class LuaProgram
     private static readonly string[] s_flagNames =
         ["no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"];
 
-    private static readonly SearchValues<string> s_handOvers = SearchValues.Create(
-        ["push", "linsert", "lmove", "xadd", "zadd", "publish"], StringComparison.OrdinalIgnoreCase);
-
-    private bool? _mayHandOver;
-
     /// <summary>The SHA-1 digest of a script, or the name of a function.</summary>
     public abstract string Name { get; }
 
     public ScriptReach Reach { get; set; } = ScriptReach.Unknown;
 
-    /// <summary>The source code mentions a command that may hand work to another client.</summary>
-    public bool MayHandOver => _mayHandOver ??= Encoding.Latin1
-        .GetString(Library?.Source ?? ((EvalScript)this).Source).AsSpan().ContainsAny(s_handOvers);
+    /// <summary>This node knows of a run that pushed an element or published a message.</summary>
+    public bool HasHandedOver { get; set; }
 
     /// <summary>Null for a script without a shebang line, which is checked only when it calls a command.</summary>
     internal abstract ScriptFlags? Flags { get; }

@@ -42,6 +42,9 @@ public abstract class ScriptCall
         }
     }
 
+    /// <inheritdoc cref="LuaProgram.HasHandedOver"/>
+    public bool HasHandedOver => Programs.Exists(static each => each.Program?.HasHandedOver == true);
+
     public bool HasWrites => !EffectsCommand.IsEmpty(Effects);
 
     /// <summary>The <see cref="EffectsCommand"/> that takes the request's place in the log.</summary>

@@ -29,6 +29,7 @@ internal sealed class ClientFront(NodeCore core, ILogger logger)
             KeyUses = core.Eviction.Uses,
         };
         var server = new ServerState(clients, core.Router, core.Routing);
+        clients.Live.Events.Gate = core.Gateway.HeldMessages;
         server.Questions.Connect(core.Metadata);
         server.Admission.Connect(core.Metadata);
         JointUseQuery.Serve(core.Questions, () => core.Transactions.JointUses.Read(core.Hosts.First.NowMicros));

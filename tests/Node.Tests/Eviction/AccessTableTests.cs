@@ -14,17 +14,17 @@ public sealed class AccessTableTests
         table.KeepRecentOnly();
         for (var i = 0; i < keyCount; i++, table.NowMs++)
         {
-            table.Touch(KeyOf(i));
+            table.Touch(0, KeyOf(i));
             if (i % 3 == 0)
-                table.Forget(KeyOf(i));
+                table.Forget(0, KeyOf(i));
         }
 
         // About eight of the deletions hit the entry of another key with the same hash.
-        var tooLong = Enumerable.Range(0, keyCount).Where(i => table.IdleMsAtLeast(KeyOf(i)) > keyCount - i);
+        var tooLong = Enumerable.Range(0, keyCount).Where(i => table.IdleMsAtLeast(0, KeyOf(i)) > keyCount - i);
         Assert.InRange(tooLong.Count(i => i % 3 != 0), 0, 10);
-        Assert.InRange(table.IdleMsAtLeast(KeyOf(1)), 10_000, keyCount);
+        Assert.InRange(table.IdleMsAtLeast(0, KeyOf(1)), 10_000, keyCount);
         table.NoteUnseenKeys();
-        Assert.Equal(0, table.IdleMsAtLeast(KeyOf(1)));
+        Assert.Equal(0, table.IdleMsAtLeast(0, KeyOf(1)));
 
         static byte[] KeyOf(int number) => Encoding.ASCII.GetBytes($"k{number}");
     }

@@ -52,7 +52,7 @@ internal sealed class CacheNodes : IAsyncDisposable
 
     /// <summary>The LFU counter that a node has for a key.</summary>
     public static int UsesOf(NodeRuntime node, string key) =>
-        node.Core.Eviction.Accesses.Find(Encoding.ASCII.GetBytes(key))?.Counter ?? 0;
+        node.Core.Eviction.Accesses.Find(0, Encoding.ASCII.GetBytes(key))?.Counter ?? 0;
 
     /// <summary>Makes each use of a key increment its counter.</summary>
     public async Task CountUsesAsync(RespClient client)

@@ -70,7 +70,7 @@ public sealed class KeyUsesTests
     }
 
     private static bool IsIdle(NodeRuntime node, string key) =>
-        node.Core.Eviction.Accesses.Find(Encoding.ASCII.GetBytes(key))?.IdleMs > 0;
+        node.Core.Eviction.Accesses.Find(0, Encoding.ASCII.GetBytes(key))?.IdleMs > 0;
 
     private static NodeRuntime LeaderOf(CacheNodes nodes, string key) => nodes.All.First(node =>
         node.Identity.Number == nodes.All[0].Core.Routing.Map

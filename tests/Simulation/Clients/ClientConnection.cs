@@ -28,6 +28,9 @@ internal sealed class ClientConnection
     public bool IsOpen { get; private set; } = true;
     public bool IsIdle => _waiting.Count == 0;
 
+    /// <summary>Receives the messages of a RESP3 subscriber, and the confirmations of its subscriptions.</summary>
+    public Action<RespReply>? OnPush { get; init; }
+
     /// <summary>Commands that are sent shortly after each other arrive together.</summary>
     public void Send(string[] words, Action<RespReply?> done)
     {
@@ -83,7 +86,9 @@ internal sealed class ClientConnection
         var input = new ReadOnlySequence<byte>(_unparsed.Length == 0 ? bytes : [.. _unparsed, .. bytes]);
         while (!input.IsEmpty && _reader.TryRead(ref input, out var reply))
         {
-            if (reply.Kind == RespReplyKind.Push)
+            if (reply.Kind == RespReplyKind.Push && OnPush is not null)
+                OnPush(reply);
+            else if (reply.Kind == RespReplyKind.Push)
                 Node.World.Counters.Count("move notifications");
             else if (_waiting.TryDequeue(out var done))
                 done(reply);

@@ -306,7 +306,9 @@ public sealed class SimulatedNode
             OnMaintained = () => _world.Counters.Count("stores compacted"),
         };
         var live = new LiveSettings(new KeyEvents(), new MemoryLimit());
-        var reads = new ReadBoard(loops, time);
+        // Some processes can afford only four readers.
+        var heapBytes = _world.Seed % 7 == 0 && Number % 2 == 0 ? 1 << 20 : 1 << 30;
+        var reads = new ReadBoard(loops, time) { Budget = new ReaderBudget(heapBytes) };
         var seams = _loops.Select(loop => new HostSeams(
             loop.Mailbox, time, transport, log, loop, Stores, new SimulatedBackground(_world, this, loop))
         {
@@ -322,6 +324,7 @@ public sealed class SimulatedNode
         foreach (var host in Core.Hosts.All)
             _loops[host.Options.Loop].Host = host;
         Server = new ClientFront(Core, NullLogger.Instance).Create(ServerOptions(live), new AccessOptions());
+        inbox.Relay = Server.Options.Relay;
         inbox.Attach(Core);
         Inbox = inbox;
     }

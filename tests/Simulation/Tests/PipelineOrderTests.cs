@@ -11,6 +11,7 @@ public sealed class PipelineOrderTests
 {
     private const string Result = "a";
     private const string Signal = "b";
+    private const string AnyCommand = "EVAL return(redis.call(unpack(ARGV))) 1 b";
     private const long StallMicros = 100_000;
 
     private readonly CalmCluster _calm = new();
@@ -23,6 +24,8 @@ public sealed class PipelineOrderTests
         _results = Cluster.Nodes.Select(node => node.GroupOf(Result)).First(group => group?.IsReadyLeader == true)!;
         Assert.NotEqual(_calm.Leader!.Id, _results.Id);
     }
+
+    public static TheoryData<string> Readers => [.. SignalKinds.Readers.Select(reader => reader.Name)];
 
     private SimulatedCluster Cluster => _calm.Cluster;
 
@@ -38,6 +41,8 @@ public sealed class PipelineOrderTests
     {
         foreach (var (writer, reader) in Cluster.Nodes.SelectMany(one => Cluster.Nodes.Select(other => (one, other))))
         {
+            // The first call of a script would not even be sent before the result is committed.
+            Call(Connect(writer.Number), signal);
             Assert.Equal("OK", Call(Connect(1), $"MSET {Result} old {Signal} busy"));
             Publish(writer.Number, signal);
             var seen = Send(Connect(reader.Number), poll);
@@ -49,6 +54,76 @@ public sealed class PipelineOrderTests
             Assert.Equal("new", Call(Connect(reader.Number), $"GET {Result}"));
         }
         Assert.Equal(0, TimedOutCount);
+    }
+
+    [Theory]
+    [MemberData(nameof(Readers))]
+    public void Every_kind_of_reader_sees_a_busy_pipeline_in_order(string reader)
+    {
+        var burst = new SignalBurst(Cluster, reader) { DataTag = "{a}", SignalTag = "{b}", RoundCount = 16 };
+        burst.Start(Cluster.Node(4), Cluster.Nodes.Take(3));
+        _calm.WaitUntil(() => burst.IsDone);
+        burst.Check();
+        Assert.InRange(burst.SeenCount, 1, int.MaxValue);
+        Assert.Equal(0, TimedOutCount);
+    }
+
+    [Theory]
+    [InlineData("MGET b a")]
+    [InlineData("EVAL redis.call('dbsize')return(redis.call('mget','b','a')) 0")]
+    public void A_read_across_shards_ends_and_keeps_the_order_although_its_keys_are_always_held(string read)
+    {
+        Assert.Equal("OK", Call(Connect(1), "MSET a 0 b 0"));
+        foreach (var node in Cluster.Nodes.Concat(Cluster.Nodes))
+            Write(Connect(node.Number));
+        var (reader, startMicros) = (Connect(3), _calm.World.NowMicros);
+        for (var i = 0; i < 5; i++)
+        {
+            int[]? seen = null;
+            reader.Send(read.Split(' '), reply =>
+                seen = [.. reply!.Value.Items.ToArray().Select(item => int.Parse(item.Text))]);
+            _calm.WaitUntil(() => seen is not null);
+            Assert.InRange(seen![0], 0, seen[1]);
+        }
+        Assert.InRange(_calm.World.NowMicros - startMicros, 0, 3_000_000);
+        Assert.NotEqual(0, Cluster.Node(3).Core!.Transactions.LockCount);
+        Assert.Equal(0, TimedOutCount);
+
+        static void Write(ClientConnection writer)
+        {
+            writer.Configure("INCR", Result);
+            writer.Send(["INCR", Signal], _ => Write(writer));
+        }
+    }
+
+    [Theory]
+    [InlineData(false, "PUBLISH done ready")]
+    [InlineData(false, "MULTI;PUBLISH done ready;EXEC")]
+    [InlineData(true, "MULTI;PUBLISH done ready;EXEC")]
+    [InlineData(true, AnyCommand + " PUBLISH done ready")]
+    public void A_message_follows_the_earlier_write(bool isStandalone, string signal)
+    {
+        var writer = new ClientConnection(isStandalone ? Cluster.Node(4) : _calm.NodeOf(_results), isStandalone);
+        Assert.Equal("busy", Call(Connect(writer.Node.Number), AnyCommand + " GET b"));
+        var pushes = 0;
+        Send(new(Cluster.Node(1), isStandalone: true) { OnPush = _ => pushes++ }, "HELLO 3", "SUBSCRIBE done");
+        StallResults();
+        Send(writer, [$"SET {Result} new", .. signal.Split(';')]);
+        _calm.Run(StallMicros);
+        Assert.Equal(1, pushes);
+        Cluster.Network.Deaf.Clear();
+        _calm.WaitUntil(() => pushes == 2);
+        Assert.Equal(0, TimedOutCount);
+    }
+
+    [Fact]
+    public void A_script_that_has_pushed_before_is_not_sent_until_the_earlier_writes_are_committed()
+    {
+        Assert.Equal("1", Call(Connect(4), AnyCommand + " RPUSH {b}jobs first"));
+        StallResults();
+        Send(Connect(4), $"SET {Result} new", AnyCommand + " RPUSH {b}jobs second");
+        _calm.Run(StallMicros);
+        Assert.Equal("1", Call(Connect(1), "LLEN {b}jobs"));
     }
 
     [Fact]
@@ -143,13 +218,18 @@ public sealed class PipelineOrderTests
     /// </summary>
     private void Publish(int writer, string signal)
     {
+        StallResults();
+        var applied = _calm.Leader!.Raft.AppliedIndex;
+        Send(Connect(writer), $"SET {Result} new", signal);
+        _calm.WaitUntil(() => _calm.Leader!.Raft.AppliedIndex > applied);
+    }
+
+    private void StallResults()
+    {
         // The last steps of an earlier MSET are entries too.
         _calm.Run(StallMicros);
         foreach (var node in Cluster.Nodes.Where(node => node != _calm.NodeOf(_results)))
             Cluster.Network.Deaf.Add((node.Number, _results.Id));
-        var applied = _calm.Leader!.Raft.AppliedIndex;
-        Send(Connect(writer), $"SET {Result} new", signal);
-        _calm.WaitUntil(() => _calm.Leader!.Raft.AppliedIndex > applied);
     }
 
     private ClientConnection Connect(int node) => new(Cluster.Node(node), isStandalone: true);

@@ -2,6 +2,7 @@ using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using ShardStore.Node.Shards.Requests;
+using ShardStore.Resp;
 using ShardStore.Storage;
 using ShardStore.Storage.Files;
 
@@ -15,7 +16,7 @@ public sealed class AccessTable(MemoryLimit limit)
     private const int Ways = 8;
     private const int EntriesMin = 1 << 14;
 
-    /// <summary>64 MiB.</summary>
+    /// <summary>96 MiB with the origins.</summary>
     private const int EntriesMax = 1 << 23;
 
     /// <summary>512 KiB.</summary>
@@ -24,9 +25,19 @@ public sealed class AccessTable(MemoryLimit limit)
     private const int InitialCounter = 5;
     private const int CounterShift = 40;
     private const int TagShift = 48;
-    private const ulong TimeMask = (1UL << CounterShift) - 1;
+    private const ulong HasOrigin = 1UL << (CounterShift - 1);
+    private const ulong TimeMask = HasOrigin - 1;
+    private const int SlotMask = HashSlot.Count - 1;
+    private const uint DatabaseSalt = 0x9E3779B1;
+
+    private readonly int[] _swappedWith = [.. Enumerable.Range(0, Databases.CountMax)];
 
     private volatile ulong[] _entries = [];
+
+    // What another node needs of each entry: the key's hash, with its slot in place of the lowest bits, which the
+    // position shows even in the smallest table. It is empty unless the policy uses the table.
+    private volatile uint[] _origins = [];
+    private uint _salt;
     private ulong _draws;
 
     /// <summary>A key that is not in the table may have been used elsewhere until this time.</summary>
@@ -44,11 +55,23 @@ public sealed class AccessTable(MemoryLimit limit)
     /// <summary>Monotonic, and updated at each tick.</summary>
     public long NowMs { get; set; }
 
+    /// <summary>The number of positions for <see cref="Export"/>.</summary>
+    internal int ExportableCount => _origins.Length;
+
+    /// <summary>Until then, keys of the same name share an entry, because nodes exchange their checksums.</summary>
+    public void SeparateDatabases() => _salt = DatabaseSalt;
+
+    /// <summary>A key keeps the entry that it had before the swap until it is used again.</summary>
+    public void NoteSwap(int one, int other) => (_swappedWith[one], _swappedWith[other]) = (other, one);
+
     /// <summary>For the policies that do not need the table. It then serves only OBJECT IDLETIME.</summary>
     public void KeepRecentOnly()
     {
         if (_entries.Length != RecentEntries)
             (_completeSinceMs, _entries) = (NowMs, new ulong[RecentEntries]);
+        else if (_origins.Length > 0)
+            _entries = Array.ConvertAll(_entries, static entry => entry & ~HasOrigin);
+        _origins = [];
     }
 
     /// <summary>Keys may have arrived without being written here, as they do in a checkpoint.</summary>
@@ -59,63 +82,98 @@ public sealed class AccessTable(MemoryLimit limit)
     {
         var old = _entries;
         var size = BitOperations.RoundUpToPowerOf2((uint)Math.Clamp(2 * keys, EntriesMin, EntriesMax));
-        if (size <= old.Length)
+        if (size <= _origins.Length)
             return;
         if (old.Length == 0)
             NoteUnseenKeys();
-        var grown = new ulong[size];
-        for (var at = 0; old.Length > 0 && at < size; at += old.Length)
-            old.CopyTo(grown, at);
-        _entries = grown;
+        var length = Math.Max((int)size, old.Length);
+        _origins = Repeated(_origins, length);
+        _entries = Repeated(old, length);
     }
 
-    public static uint ChecksumOf(ReadOnlySpan<byte> key) => Crc32C.Compute(key);
+    public uint ChecksumOf(int database, ReadOnlySpan<byte> key) => Crc32C.Compute(key) + ((uint)database * _salt);
 
     /// <summary>Starts to load a key's bucket, which may span two cache lines.</summary>
-    public unsafe void Prefetch(ReadOnlySpan<byte> key) =>
-        CpuCache.Prefetch(Unsafe.AsPointer(ref MemoryMarshal.GetReference(BucketOf(key, out _))), lines: 2);
+    public unsafe void Prefetch(int database, ReadOnlySpan<byte> key) =>
+        CpuCache.Prefetch(Unsafe.AsPointer(ref MemoryMarshal.GetReference(BucketOf(database, key, out _))), lines: 2);
 
-    public void Touch(ReadOnlySpan<byte> key)
-    {
-        if (IsOn)
-            Touch(ChecksumOf(key), oncePerTick: false);
-    }
+    public void Touch(int database, ReadOnlySpan<byte> key) =>
+        Touch(ChecksumOf(database, key), key, oncePerTick: false);
 
-    public void Touch(uint checksum, bool oncePerTick)
+    /// <summary>The key is empty if only its checksum is known.</summary>
+    public void Touch(uint checksum, ReadOnlySpan<byte> key, bool oncePerTick)
     {
-        if (BucketOf(checksum, out var tag) is not { IsEmpty: false } bucket)
+        var hash = Mix(checksum);
+        if (BucketOf(hash, out var tag) is not { IsEmpty: false } bucket)
             return;
         var place = PlaceOf(bucket, tag);
         if (oncePerTick && place >= 0 && IdleMsOf(bucket[place]) == 0)
             return;
         var counter = place < 0 ? InitialCounter : Incremented(CounterOf(bucket[place]), tag);
-        bucket[place < 0 ? OldestOf(bucket) : place] =
-            (tag << TagShift) | ((ulong)counter << CounterShift) | ((ulong)NowMs & TimeMask);
+        (var origin, place) = place < 0 ? (0, OldestOf(bucket)) : (bucket[place] & HasOrigin, place);
+        if (_origins.Length > 0 && origin == 0 && !key.IsEmpty)
+            origin = SetOrigin(hash, place, HashSlot.Of(key));
+        bucket[place] = EntryOf(tag, counter, NowMs) | origin;
     }
 
-    public void Forget(ReadOnlySpan<byte> key)
+    public void Forget(int database, ReadOnlySpan<byte> key)
     {
-        var bucket = BucketOf(key, out var tag);
+        var bucket = BucketOf(database, key, out var tag);
         if (PlaceOf(bucket, tag) is >= 0 and var place)
             bucket[place] &= TimeMask;
     }
 
-    public (long IdleMs, int Counter)? Find(ReadOnlySpan<byte> key)
-    {
-        var bucket = BucketOf(key, out var tag);
-        return PlaceOf(bucket, tag) is >= 0 and var place ? (IdleMsOf(bucket[place]), CounterOf(bucket[place])) : null;
-    }
+    public (long IdleMs, int Counter)? Find(int database, ReadOnlySpan<byte> key) =>
+        FindIn(database, key) ?? FindIn(_swappedWith[database], key);
 
     /// <summary>A key that the table has forgotten has been idle for longer than all others of its bucket.</summary>
-    public long IdleMsAtLeast(ReadOnlySpan<byte> key)
+    public long IdleMsAtLeast(int database, ReadOnlySpan<byte> key)
     {
-        var bucket = BucketOf(key, out var tag);
-        if (PlaceOf(bucket, tag) is >= 0 and var place)
-            return IdleMsOf(bucket[place]);
+        if (Find(database, key) is { } use)
+            return use.IdleMs;
         var idleMs = 0L;
-        foreach (var entry in bucket)
+        foreach (var entry in BucketOf(database, key, out _))
             idleMs = Math.Max(idleMs, IdleMsOf(entry));
         return Math.Min(idleMs, NowMs - _completeSinceMs);
+    }
+
+    /// <summary>Returns null for a free or misplaced entry. Only for the thread that sets the size.</summary>
+    internal KeyUse? Export(int position)
+    {
+        var (entry, origin) = (_entries[position], _origins[position]);
+        var hash = (entry >> TagShift << TagShift) | (origin & ~(uint)SlotMask) | (uint)(position & SlotMask);
+        return (entry & HasOrigin) == 0 || ((int)hash & (_entries.Length - 1)) != position ? null
+            : new KeyUse(hash, (int)origin & SlotMask, IdleMsOf(entry), CounterOf(entry));
+    }
+
+    /// <summary>Keeps the later time and the higher counter, so it does no harm to import an entry again.</summary>
+    internal void Import(KeyUse use)
+    {
+        if (BucketOf(use.Hash, out var tag) is not { IsEmpty: false } bucket)
+            return;
+        var (place, idleMs, counter) = (PlaceOf(bucket, tag), Math.Clamp(use.IdleMs, 0, NowMs), use.Counter);
+        if (place >= 0)
+        {
+            idleMs = Math.Min(idleMs, IdleMsOf(bucket[place]));
+            counter = Math.Max(counter, CounterOf(bucket[place]));
+        }
+        else if (bucket[place = OldestOf(bucket)] >> TagShift != 0 && IdleMsOf(bucket[place]) < idleMs)
+        {
+            return;
+        }
+        var undecayed = counter == 0 ? 0 : (int)Math.Min(byte.MaxValue, counter + DecayOf(idleMs));
+        bucket[place] = EntryOf(tag, undecayed, NowMs - idleMs) | SetOrigin(use.Hash, place, use.Slot);
+    }
+
+    private static ulong EntryOf(ulong tag, int counter, long timeMs) =>
+        (tag << TagShift) | ((ulong)counter << CounterShift) | ((ulong)timeMs & TimeMask);
+
+    private static T[] Repeated<T>(T[] old, int length)
+    {
+        var grown = new T[length];
+        for (var at = 0; old.Length > 0 && at < length; at += old.Length)
+            old.CopyTo(grown, at);
+        return grown;
     }
 
     private static ulong Mix(ulong value)
@@ -146,26 +204,38 @@ public sealed class AccessTable(MemoryLimit limit)
         return oldest;
     }
 
-    private Span<ulong> BucketOf(ReadOnlySpan<byte> key, out ulong tag) =>
-        BucketOf(IsOn ? ChecksumOf(key) : 0, out tag);
+    /// <summary>Returns the flag for the entry.</summary>
+    private ulong SetOrigin(ulong hash, int place, int slot)
+    {
+        if (_origins is not { Length: > 0 } origins)
+            return 0;
+        origins[((int)hash & (origins.Length - Ways)) + place] = ((uint)hash & ~(uint)SlotMask) | (uint)slot;
+        return HasOrigin;
+    }
 
-    private Span<ulong> BucketOf(uint checksum, out ulong tag)
+    private (long IdleMs, int Counter)? FindIn(int database, ReadOnlySpan<byte> key)
+    {
+        var bucket = BucketOf(database, key, out var tag);
+        return PlaceOf(bucket, tag) is >= 0 and var place ? (IdleMsOf(bucket[place]), CounterOf(bucket[place])) : null;
+    }
+
+    private Span<ulong> BucketOf(int database, ReadOnlySpan<byte> key, out ulong tag) =>
+        BucketOf(Mix(ChecksumOf(database, key)), out tag);
+
+    private Span<ulong> BucketOf(ulong hash, out ulong tag)
     {
         tag = 0;
         if (_entries is not { Length: > 0 } entries)
             return [];
-        var hash = Mix(checksum);
         tag = Math.Max(1, hash >> TagShift);
         return entries.AsSpan((int)hash & (entries.Length - Ways), Ways);
     }
 
     private long IdleMsOf(ulong entry) => Math.Max(0, NowMs - (long)(entry & TimeMask));
 
-    private int CounterOf(ulong entry)
-    {
-        var periods = limit.LfuDecayMinutes is > 0 and var minutes ? IdleMsOf(entry) / (minutes * 60_000L) : 0;
-        return (int)Math.Max(0, (byte)(entry >> CounterShift) - periods);
-    }
+    private long DecayOf(long idleMs) => limit.LfuDecayMinutes is > 0 and var period ? idleMs / (period * 60_000L) : 0;
+
+    private int CounterOf(ulong entry) => (int)Math.Max(0, (byte)(entry >> CounterShift) - DecayOf(IdleMsOf(entry)));
 
     private int Incremented(int counter, ulong tag)
     {
@@ -175,3 +245,6 @@ public sealed class AccessTable(MemoryLimit limit)
         return Mix(++_draws + tag) % odds == 0 ? counter + 1 : counter;
     }
 }
+
+/// <summary>An entry in a form that fits a table of any size, on a node with any clock.</summary>
+internal readonly record struct KeyUse(ulong Hash, int Slot, long IdleMs, int Counter);

@@ -21,6 +21,7 @@ public sealed class EvictionCoordinator
     private readonly PeerMessenger _messenger;
     private readonly MemoryLimit _limit;
     private readonly NodePressure _pressure;
+    private readonly UsageTransfer _transfer;
     private readonly LoopEviction[] _loops;
     private readonly Dictionary<int, (double Share, long AtMicros)> _pressures = [];
     private readonly Dictionary<int, int> _unsentRatings = [];
@@ -38,6 +39,7 @@ public sealed class EvictionCoordinator
         (_cluster, _messenger, _limit) = (cluster, messenger, hosts.First.Memory);
         (Accesses, _pressure) = (new AccessTable(_limit), new NodePressure(_limit));
         Uses = new KeyUses(Accesses, cluster, messenger);
+        _transfer = new UsageTransfer(Accesses, cluster, messenger);
         _loops = [.. hosts.All.Select(host => new LoopEviction(host, this))];
         messenger.Handle(MessageTopic.Eviction, OnMessage);
     }
@@ -63,6 +65,11 @@ public sealed class EvictionCoordinator
             Accesses.KeepRecentOnly();
         _limit.CanEvict = IsOn && (!_limit.Policy.IsVolatile || _loops.Any(loop => loop.ExpiringCount > 0));
         Uses.SendToLeaders();
+        if (Features.UsageTransfers.IsEnabledAt(_cluster.Map.Level))
+        {
+            Accesses.SeparateDatabases();
+            _transfer.Tick();
+        }
         if (!IsOn)
             return;
         var pressure = _pressure.Next(_limit.StoredBytes - _loops.Sum(loop => loop.OutdatedBytes), nowMicros);

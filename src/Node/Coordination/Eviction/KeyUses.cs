@@ -28,22 +28,25 @@ public sealed class KeyUses : IKeyUsage
         messenger.Handle(MessageTopic.KeysRead, OnMessage);
     }
 
-    public void OnWritten(ReadOnlySpan<byte> key) => _table.Touch(key);
+    public void OnWritten(int database, ReadOnlySpan<byte> key) => _table.Touch(database, key);
 
-    public void OnDeleted(ReadOnlySpan<byte> key) => _table.Forget(key);
+    public void OnDeleted(int database, ReadOnlySpan<byte> key) => _table.Forget(database, key);
+
+    public void OnSwapped(int one, int other) => _table.NoteSwap(one, other);
 
     public void OnCleared() => _table.NoteUnseenKeys();
 
-    public long? IdleSecondsOf(ReadOnlySpan<byte> key) =>
-        _table.IsByFrequency ? null : _table.IdleMsAtLeast(key) / 1000;
+    public long? IdleSecondsOf(int database, ReadOnlySpan<byte> key) =>
+        _table.IsByFrequency ? null : _table.IdleMsAtLeast(database, key) / 1000;
 
-    public long? FrequencyOf(ReadOnlySpan<byte> key) => _table.IsByFrequency ? _table.Find(key)?.Counter ?? 0 : null;
+    public long? FrequencyOf(int database, ReadOnlySpan<byte> key) =>
+        _table.IsByFrequency ? _table.Find(database, key)?.Counter ?? 0 : null;
 
     /// <summary>Lets the cache miss of <see cref="OnServed"/> overlap with the lookup of a read's key.</summary>
     public void Prefetch(ClientRequest request)
     {
         if (request is { IsWrite: false, Spec.HasSingleKey: true, Arguments.Count: > 1 })
-            _table.Prefetch(request.Arguments[1]);
+            _table.Prefetch(request.Database, request.Arguments[1]);
     }
 
     /// <summary>Records a request that this node has executed.</summary>
@@ -51,15 +54,15 @@ public sealed class KeyUses : IKeyUsage
     {
         if (_table.RecordsReads && (request.Spec is TransactionStep { Kind: StepKind.Fetch }
             || (request.Slot >= 0 && (request.KeysFound > 0 || request.IsWrite))))
-            Add(request, request.Spec, request.Arguments.List);
+            Add(request, request.Database, request.Spec, request.Arguments.List);
     }
 
     /// <summary>Records a command that a script of the request calls, whether or not it has declared the keys.
     /// </summary>
-    public void OnScriptCommand(ClientRequest request, CommandSpec spec, ArgumentList arguments)
+    public void OnScriptCommand(ClientRequest request, int database, CommandSpec spec, ArgumentList arguments)
     {
         if (_table.RecordsReads)
-            Add(request, spec, arguments);
+            Add(request, database, spec, arguments);
     }
 
     internal void SendToLeaders()
@@ -87,24 +90,24 @@ public sealed class KeyUses : IKeyUsage
         _ => true,
     });
 
-    private void Add(ClientRequest request, CommandSpec spec, ArgumentList arguments)
+    private void Add(ClientRequest request, int database, CommandSpec spec, ArgumentList arguments)
     {
         if (spec.HasSingleKey)
         {
-            AddKey(request, spec, arguments[1]);
+            AddKey(request, database, spec, arguments[1]);
             return;
         }
-        ShardCommands.VisitKeys(spec, arguments, (Uses: this, Request: request),
-            static (state, command, key) => state.Uses.AddKey(state.Request, command, key));
+        DatabaseKeys.Visit(database, spec, arguments, (Uses: this, Request: request),
+            static (state, selected, command, key) => state.Uses.AddKey(state.Request, selected, command, key));
     }
 
-    private void AddKey(ClientRequest request, CommandSpec spec, ReadOnlySpan<byte> key)
+    private void AddKey(ClientRequest request, int database, CommandSpec spec, ReadOnlySpan<byte> key)
     {
         if (!Counts(spec, request.Options.IsNoTouch))
             return;
         // A write command may leave a key unchanged. If it has changed the key, that has just been recorded.
-        var checksum = AccessTable.ChecksumOf(key);
-        _table.Touch(checksum, oncePerTick: spec.IsWrite);
+        var checksum = _table.ChecksumOf(database, key);
+        _table.Touch(checksum, key, oncePerTick: spec.IsWrite);
         if (request.IsWrite || request.Slot < 0)
             return;
         var map = _cluster.Map;
@@ -124,6 +127,6 @@ public sealed class KeyUses : IKeyUsage
     private void OnMessage(int node, ReadOnlySpan<byte> bytes)
     {
         for (var message = new MessageReader(bytes); message.HasMore;)
-            _table.Touch((uint)message.ReadNumber(), oncePerTick: false);
+            _table.Touch((uint)message.ReadNumber(), key: [], oncePerTick: false);
     }
 }

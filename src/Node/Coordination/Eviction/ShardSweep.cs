@@ -125,8 +125,8 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
         _creditBytes -= key.Length + valueBytes;
         if (!isKey)
             return false;
-        _ratings.Add(ColdnessScale.Rate(
-            policy.Order, coordinator.Accesses.Find(key), (long)(_now.Version - version), expireAtMs - _now.Ms));
+        var use = coordinator.Accesses.Find(space.Database, key);
+        _ratings.Add(ColdnessScale.Rate(policy.Order, use, (long)(_now.Version - version), expireAtMs - _now.Ms));
         if (_ratings[^1] + _random.NextDouble() < coordinator.Threshold || _request?.PayloadBytes > EntryBytesMax)
             return false;
         (_request ??= NewRequest()).Arguments.Add(key);

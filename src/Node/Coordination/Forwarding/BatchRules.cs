@@ -20,7 +20,7 @@ public enum PipelineOrder
 }
 
 /// <summary>Decides which of a connection's waiting requests may be sent at the same time. Owned by a loop.</summary>
-internal sealed class BatchRules
+internal sealed class BatchRules(ContendedSlots contended)
 {
     public const int TransactionRequestsMax = 512;
     public const int TransactionBytesMax = 1 << 20;
@@ -31,14 +31,18 @@ internal sealed class BatchRules
     private static readonly FrozenSet<string> s_handOvers =
     [
         "lpush", "rpush", "lpushx", "rpushx", "linsert", "lmove", "blmove", "rpoplpush", "brpoplpush", "xadd", "zadd",
+        "publish", "spublish",
     ];
 
     private readonly HashSet<int> _readSlots = [];
 
+    /// <summary>Whether a command may hand work to another client.</summary>
+    public static bool HandsOver(CommandSpec command) => s_handOvers.Contains(command.Name);
+
     /// <summary>Returns how many requests, from the first on, should run as one transaction across shards, or 0. Such a
     /// transaction keeps any order, so it also replaces a long series of batches that would wait for each other.
     /// </summary>
-    public static int CountTransaction(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order)
+    public int CountTransaction(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order)
     {
         var (count, bytes) = (0, 0L);
         while (count < Math.Min(waiting.Length, TransactionRequestsMax) && MayJoin(waiting[count])
@@ -101,10 +105,11 @@ internal sealed class BatchRules
         submission.IsWrite && next.Forwarding.IsCrossShard && MayJoin(submission.First) && MayJoin(next);
 
     /// <summary>Counts the requests up to the first one that must wait for another shard.</summary>
-    public static int CountOrdered(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order)
+    public int CountOrdered(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order)
     {
         // Each is 0, the only such shard, or -1 for several.
-        var (written, unproven) = (0, 0);
+        var (written, exclusive) = (0, 0);
+        var hasContention = order == PipelineOrder.Writes && contended.HasAny;
         for (var count = 0; count < waiting.Length; count++)
         {
             var (next, shard) = (waiting[count], waiting[count].ShardId);
@@ -112,13 +117,14 @@ internal sealed class BatchRules
                 return count;
             if (!next.Forwarding.MayCrossShards || !(next.IsWrite || order == PipelineOrder.Strict))
                 continue;
-            if ((unproven != 0 && unproven != shard) || (written != 0 && written != shard
-                && (order == PipelineOrder.Strict || (order != PipelineOrder.Shard && HandsOver(next)))))
+            var staysAlone = order == PipelineOrder.Strict || (hasContention && contended.MayContain(next));
+            if ((exclusive != 0 && exclusive != shard) || (written != 0 && written != shard
+                && (staysAlone || (order != PipelineOrder.Shard && HandsOver(next, order)))))
                 return count;
             written = written == 0 || written == shard ? shard : -1;
             // A script that turns out to need other shards runs again, and later writes there must not be earlier.
-            if (next.Script?.Reach == ScriptReach.Unknown)
-                unproven = shard;
+            if (staysAlone || next.Script?.Reach == ScriptReach.Unknown)
+                exclusive = shard;
         }
         return waiting.Length;
     }
@@ -130,9 +136,15 @@ internal sealed class BatchRules
         Spec.Name: not (WatchCommand.Name or WatchCommand.OlderName),
     } && !request.Spec.Has(CommandFlags.ReportsUsage);
 
-    private static bool HandsOver(ClientRequest write) => s_handOvers.Contains(write.Spec.Name)
+    private static bool HandsOver(ClientRequest write, PipelineOrder order) => HandsOver(write.Spec)
         || write.Connection.Afterwards is not null
-        || write.Script?.Programs.Exists(static each => each.Program?.MayHandOver == true) == true
+        || (write.Script is { } script && MayHandOver(script, write.Level, order))
         || (write.Spec.Name == ExecCommand.Name && ExecCommand.Any(
-            write.Arguments.List, static command => s_handOvers.Contains(ShardCommands.Table.Resolve(command)!.Name)));
+            write.Arguments.List, static command => HandsOver(ShardCommands.Table.Resolve(command)!)));
+
+    /// <summary>A script may do what its earlier runs did not, so they count only if a group keeps the order anyway.
+    /// </summary>
+    private static bool MayHandOver(ScriptCall script, int level, PipelineOrder order) =>
+        order != PipelineOrder.Writes || !Features.OrderedReaders.IsEnabledAt(level)
+        || script.Reach == ScriptReach.Unknown || script.HasHandedOver;
 }

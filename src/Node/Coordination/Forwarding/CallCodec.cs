@@ -11,7 +11,7 @@ namespace ShardStore.Node.Coordination.Forwarding;
 /// <summary>Encodes calls, each of which holds the requests that one client connection sends to one node at a time.
 /// <code>message: senderLoop (callId count request*)*, or receiverLoop (callId count reply*)*
 /// request: flags shard slot+1 [writer] [database] [lane round ordinal after [group]] arguments [scripts]
-/// reply: outcome found missed bytes</code>
+/// reply: [HandsOver] outcome found missed bytes</code>
 /// The bytes of a request that was not executed are empty, or an error line that may end in the leader's address.
 /// </summary>
 internal static class CallCodec
@@ -41,6 +41,9 @@ internal static class CallCodec
 
         /// <summary>The client gets the reply after <see cref="MessageTopic.RepliesReleased"/>.</summary>
         Held = 3,
+
+        /// <summary>Precedes the outcome of a request with <see cref="ScriptCall.HasHandedOver"/>.</summary>
+        HandsOver = 4,
     }
 
     public static void WriteRequest(FrameBuffer message, ClientRequest request, ArgumentList scripts)
@@ -113,6 +116,8 @@ internal static class CallCodec
     public static void WriteReply(FrameBuffer message, ClientRequest request, bool isHeld = false)
     {
         request.WriteOutcome();
+        if (request.Script is { HasHandedOver: true } && Features.OrderedReaders.IsEnabledAt(request.Level))
+            message.WriteNumber((int)Outcome.HandsOver);
         message.WriteNumber((int)(isHeld ? Outcome.Held : request.Outcome.IsFinal ? Outcome.Answered
             : request.Outcome == RequestOutcome.Unknown ? Outcome.Unknown : Outcome.NotExecuted));
         message.WriteNumber(request.KeysFound);
@@ -124,7 +129,12 @@ internal static class CallCodec
     /// whether it is held.</summary>
     public static bool ReadReply(ref MessageReader message, ClientRequest? request, ShardMap map)
     {
-        var outcome = (Outcome)message.ReadInt((int)Outcome.Held);
+        var outcome = (Outcome)message.ReadInt((int)Outcome.HandsOver);
+        if (outcome == Outcome.HandsOver)
+        {
+            request?.Script?.Programs.ForEach(static each => each.Program?.HasHandedOver = true);
+            outcome = (Outcome)message.ReadInt((int)Outcome.Held);
+        }
         var (found, missed) = (message.ReadInt(), message.ReadInt());
         var reply = message.ReadBytes();
         if (request is null || outcome == Outcome.Unknown)

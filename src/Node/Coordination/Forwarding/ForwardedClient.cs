@@ -163,7 +163,7 @@ public sealed class ForwardedClient : IReadWaiter
         (_isRetry, _isReassigned, _progressMicros) = (false, false, Loop.NowMicros);
         var queued = CollectionsMarshal.AsSpan(_queued);
         var (rules, order) = (_forwarder.Rules, Order);
-        var together = BatchRules.CountTransaction(queued, order);
+        var together = rules.CountTransaction(queued, order);
         foreach (var request in queued[..(together > 0 ? together : rules.CountBatch(queued, order))])
             _batch.Add(new Attempt(request));
         _queued.RemoveRange(0, _batch.Count);
@@ -228,7 +228,7 @@ public sealed class ForwardedClient : IReadWaiter
     {
         _forwarder.LastWriteOfShard.Clear();
         // After a split, requests that one shard would have kept in order may have to wait for each other.
-        var count = !_isReassigned ? _batch.Count : BatchRules.CountOrdered(
+        var count = !_isReassigned ? _batch.Count : _forwarder.Rules.CountOrdered(
             [.. _batch.Select(static each => each.Request)], Order);
         var isGrouped = _group?.IsOpen == true || BatchRules.NeedsGroup(Batch, Order);
         foreach (ref var attempt in Batch[..Math.Min(count, BatchRequestsMax)])

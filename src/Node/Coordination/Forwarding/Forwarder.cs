@@ -1,3 +1,4 @@
+using ShardStore.Engine;
 using ShardStore.Node.Network.Transport;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Requests;
@@ -36,6 +37,7 @@ internal sealed class Forwarder
         Lanes = new WriteLanes(loop.NextSeed());
         _lastCallId = (long)(loop.NextSeed() >> 16);
         ReplicaReads = new ReplicaReads(loop, replicas, gateway.Messenger, _lastCallId);
+        Rules = new BatchRules(gateway.Contended);
         Leaders = new LeaderFinder(gateway);
         Followers = new ZoneFollowers(gateway, Leaders);
         loop.Ticked += Tick;
@@ -53,7 +55,7 @@ internal sealed class Forwarder
     public long RetryCount { get; set; }
 
     // The clients share these, and use them only within one step.
-    public BatchRules Rules { get; } = new();
+    public BatchRules Rules { get; }
     public Dictionary<int, int> LastWriteOfShard { get; } = [];
     public FrameBuffer Message { get; } = new();
 
@@ -108,7 +110,9 @@ internal sealed class Forwarder
     /// <summary>Completes a request on this loop, once the node that has served it no longer holds its keys.</summary>
     public void Complete(ClientRequest request, HeldReplies? heldByPeer)
     {
-        if (heldByPeer is not null)
+        if (request.Spec is TransactionStep step && !step.MayWait(request.Arguments.List))
+            CompleteWithoutWaiting(request, heldByPeer);
+        else if (heldByPeer is not null)
             heldByPeer.Complete(request);
         else if (request.Forwarding.WasForwarded || !_tryDelay(request))
             request.Complete();
@@ -119,6 +123,15 @@ internal sealed class Forwarder
         message.ReadInt();
         if (_heldCalls.Remove(message.ReadNumber(), out var held))
             held.Release();
+    }
+
+    /// <summary>The group's other writes may be waiting for the locks of the step's transaction, so a held key is a
+    /// conflict.</summary>
+    private void CompleteWithoutWaiting(ClientRequest step, HeldReplies? heldByPeer)
+    {
+        step.Forwarding.HasMetHold = heldByPeer is not null
+            || (step is { Forwarding.WasForwarded: false, IsError: false } && _gateway.Holds.Delays(step));
+        step.Complete();
     }
 
     private void Run()

@@ -51,6 +51,10 @@ public sealed class Gateway
         Handle(MessageTopic.ReadIndexes, (loop, _, message) => _forwarders[loop].ReplicaReads.OnAnswer(message));
         Handle(MessageTopic.RepliesReleased, (loop, _, message) => _forwarders[loop].OnRepliesReleased(message));
         messenger.Handle(MessageTopic.GroupCommitted, (_, message) => Holds.Release(WriteGroup.Read(message)));
+        var first = _forwarders[0].Loop;
+        HeldMessages = new HeldMessages(Holds, first.Post);
+        Handle(MessageTopic.ContendedSlots, (_, _, message) => Contended.OnMessage(message, first.NowMicros));
+        first.Ticked += Contended.Tick;
 
         void Handle(MessageTopic topic, Receiver receiver) =>
             messenger.Handle(topic, (node, message) => Deliver(node, message, receiver));
@@ -75,6 +79,10 @@ public sealed class Gateway
     public long RetryCount => _forwarders.Sum(forwarder => forwarder.RetryCount);
 
     public required AccessTable Accesses { get; init; }
+
+    internal HeldMessages HeldMessages { get; }
+
+    internal ContendedSlots Contended { get; } = new();
 
     internal IClusterView Cluster { get; }
 

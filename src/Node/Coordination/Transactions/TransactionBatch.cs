@@ -1,5 +1,6 @@
 using System.Text;
 using ShardStore.Engine;
+using ShardStore.Node.Coordination.Forwarding;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Resp;
@@ -135,11 +136,24 @@ internal sealed class TransactionBatch(
             Refuse(failed);
         else if (_fetchedBytes > bytesMax)
             Refuse(TransactionRun.Exceeded($"read at most {bytesMax >> 20} MiB on this node"));
+        else if (round.Steps.Exists(static step => step.Forwarding.HasMetHold))
+            RetryWithoutGroups(round);
         else if (!round.IsAnyGone && !round.IsAnyNo
             && round.Steps.TrueForAll(step => _records.TryAdd(step.ShardId, step.Reply.WrittenMemory)))
             then();
         else
             Retry(round);
+    }
+
+    /// <summary>The locks may have come between two writes of a pipeline, of which only the later one is applied.
+    /// </summary>
+    private void RetryWithoutGroups(StepRound round)
+    {
+        var slots = _records.HasAllKeys ? [] : _fetches.SelectMany(
+            static step => Enumerable.Range(0, step.Arguments.Count).Skip(TransactionStep.FirstKey),
+            static (step, i) => HashSlot.Of(step.Arguments[i]));
+        ContendedSlots.Announce(coordinator.Forwarder, slots.Distinct(), _claim.HoldMs >> CheckedAttemptsMax);
+        Retry(round);
     }
 
     /// <summary>The fetch before this has waited for the keys and reserved them, because preparing never waits.

@@ -29,6 +29,8 @@ internal sealed class KeyChanges(IClusterView cluster, BlockedClients blocked, K
         uses?.OnCleared();
     }
 
+    public void OnSwapped(int one, int other) => uses?.OnSwapped(one, other);
+
     /// <summary>Another node reports a key that a client of the standalone port has asked it about.</summary>
     public void OnRemoteChange(ReadOnlySpan<byte> key, long writer)
     {
@@ -69,14 +71,14 @@ internal sealed class KeyChanges(IClusterView cluster, BlockedClients blocked, K
     {
         blocked.OnWritten(database, key, type);
         Tracking.OnChanged(key, isRemote: false, writer);
-        uses?.OnWritten(key);
+        uses?.OnWritten(database, key);
     }
 
     private void OnDeleted(int database, ReadOnlySpan<byte> key, long writer)
     {
         blocked.OnDeleted(database, key);
         Tracking.OnChanged(key, isRemote: false, writer);
-        uses?.OnDeleted(key);
+        uses?.OnDeleted(database, key);
     }
 
     private sealed class WriterChanges(KeyChanges changes, long writer) : IKeyWatcher
@@ -87,5 +89,7 @@ internal sealed class KeyChanges(IClusterView cluster, BlockedClients blocked, K
         public void OnDeleted(int database, ReadOnlySpan<byte> key) => changes.OnDeleted(database, key, writer);
 
         public void OnCleared() => changes.OnCleared();
+
+        public void OnSwapped(int one, int other) => changes.OnSwapped(one, other);
     }
 }

@@ -21,6 +21,8 @@ public enum MessageTopic : byte
     ReadIndexes = 13,
     GroupCommitted = 14,
     RepliesReleased = 15,
+    ContendedSlots = 16,
+    KeyUsage = 17,
 }
 
 /// <summary>Exchanges messages of any size with other nodes. They arrive in order, and are lost only together with the
@@ -39,7 +41,7 @@ public sealed class PeerMessenger(int self, IPeerTransport transport, Action<Act
     private const int BacklogBytesMax = 32 << 20;
 
     private readonly ConcurrentDictionary<int, Link> _links = new();
-    private readonly Action<int, ReadOnlySpan<byte>>?[] _handlers = new Action<int, ReadOnlySpan<byte>>?[16];
+    private readonly Action<int, ReadOnlySpan<byte>>?[] _handlers = new Action<int, ReadOnlySpan<byte>>?[32];
 
     /// <summary>Messages to or from the node may have been lost.</summary>
     public event Action<int>? Disconnected;

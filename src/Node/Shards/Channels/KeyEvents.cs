@@ -24,6 +24,8 @@ public sealed class KeyEvents : IKeyEvents
 
     public IKeyUsage? Usage { get; set; }
 
+    internal IEventGate? Gate { get; set; }
+
     /// <summary>notify-keyspace-events.</summary>
     public KeyEventKinds Kinds
     {
@@ -42,10 +44,10 @@ public sealed class KeyEvents : IKeyEvents
     {
         if (!Wants(kind))
             return;
-        if (Kinds.HasFlag(KeyEventKinds.ByKey))
-            Publish([.. Encoding.ASCII.GetBytes($"__keyspace@{database}__:"), .. key], name);
-        if (Kinds.HasFlag(KeyEventKinds.ByEvent))
-            Publish([.. Encoding.ASCII.GetBytes($"__keyevent@{database}__:"), .. name], key);
+        if (Gate?.Delays(key) == true)
+            PublishLater(database, name.ToArray(), key.ToArray());
+        else
+            Publish(database, name, key);
     }
 
     public void NotifyExpired(int database, ReadOnlySpan<byte> key)
@@ -62,10 +64,29 @@ public sealed class KeyEvents : IKeyEvents
 
     internal void Reset() => Interlocked.Exchange(ref _expiredCount, 0);
 
+    private void PublishLater(int database, byte[] name, byte[] key) =>
+        Gate!.SendLater(key, () => Publish(database, name, key));
+
+    private void Publish(int database, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
+    {
+        if (Kinds.HasFlag(KeyEventKinds.ByKey))
+            Publish([.. Encoding.ASCII.GetBytes($"__keyspace@{database}__:"), .. key], name);
+        if (Kinds.HasFlag(KeyEventKinds.ByEvent))
+            Publish([.. Encoding.ASCII.GetBytes($"__keyevent@{database}__:"), .. name], key);
+    }
+
     private void Publish(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
     {
         Channels.Publish(ChannelKind.Plain, channel, message);
         if (SubscribedNodes is { Length: > 0 } nodes)
             Relay?.Publish(nodes, ChannelKind.RemoteEvent, channel, message);
     }
+}
+
+/// <summary>Delays the notifications of changes that clients must not see yet.</summary>
+internal interface IEventGate
+{
+    bool Delays(ReadOnlySpan<byte> key);
+
+    void SendLater(ReadOnlySpan<byte> key, Action send);
 }

@@ -1,4 +1,3 @@
-using System.IO.Hashing;
 using ShardStore.Engine;
 
 namespace ShardStore.Node.Shards.Requests;
@@ -32,7 +31,7 @@ public sealed class KeyHolds : IKeyHolds
 
     public void Hold(in WriteTicket ticket, ReadOnlySpan<byte> key)
     {
-        var hash = XxHash3.HashToUInt64(key);
+        var hash = RevealedKeys.HashOf(key);
         lock (_gate)
         {
             ref var first = ref (_buckets ??= new Link?[BucketCount])[hash % BucketCount];
@@ -56,7 +55,14 @@ public sealed class KeyHolds : IKeyHolds
     }
 
     /// <summary>Whether the reply of a request that has just run could reveal a write of another group.</summary>
-    public bool Delays(ClientRequest request) => _count > 0 && Search(request, waiter: null);
+    public bool Delays(ClientRequest request) =>
+        (_count > 0 || request.Script is not null) && Search(request, waiter: null);
+
+    public bool IsHeld(ReadOnlySpan<byte> key) =>
+        _count > 0 && Search(RevealedKeys.HashOf(key), own: default, waiter: null);
+
+    public void Await(ReadOnlySpan<byte> key, HoldWaiter waiter) =>
+        Search(RevealedKeys.HashOf(key), own: default, waiter);
 
     /// <summary>Makes the waiter wait for the groups that hold the request's keys now, and for no later ones.</summary>
     public void Await(ClientRequest request, HoldWaiter waiter) => Search(request, waiter);
@@ -87,12 +93,6 @@ public sealed class KeyHolds : IKeyHolds
         }
     }
 
-    /// <summary>The reply of a plain SET is always the same. A transaction that has intents must not wait, because
-    /// the group's other writes may be waiting for those.</summary>
-    private static bool Reveals(ClientRequest request) => request.Spec is TransactionStep step
-        ? step.Kind == StepKind.Fetch && step.MayWait(request.Arguments.List)
-        : request is not { Spec.Name: "set", Arguments.Count: 3 };
-
     private bool CompleteLater(ClientRequest request, Action<Action> post)
     {
         var waiter = new HoldWaiter(() => post(request.Complete));
@@ -103,13 +103,45 @@ public sealed class KeyHolds : IKeyHolds
 
     private bool Search(ClientRequest request, HoldWaiter? waiter)
     {
-        if (!Reveals(request))
+        // The reply of a plain SET is always the same.
+        if (request is { Spec.Name: "set", Arguments.Count: 3 })
             return false;
-        t_isFound = false;
-        ShardCommands.VisitKeys(request.Spec, request.Arguments.List, (Holds: this, request.Ticket, Waiter: waiter),
-            static (search, _, key) =>
-                t_isFound |= search.Holds.Search(XxHash3.HashToUInt64(key), search.Ticket, search.Waiter));
-        return t_isFound;
+        if (request.Spec.HasSingleKey && request.Spec.Has(CommandFlags.Fast))
+            return Search(RevealedKeys.HashOf(request.Arguments[1]), request.Ticket, waiter);
+        t_isFound = request is { Script: IScriptTrace { HasPublished: true }, Forwarding.IsFromPeer: true }
+            && SearchOwnGroup(request.Ticket, waiter);
+        var areKeysKnown = _count == 0 || RevealedKeys.TryVisit(request, (Holds: this, request.Ticket, Waiter: waiter),
+            static (search, hash) => t_isFound |= search.Holds.Search(hash, search.Ticket, search.Waiter));
+        return (!areKeysKnown && SearchAllGroups(waiter)) || t_isFound;
+    }
+
+    /// <summary>A message is itself an effect of its pipeline, and must follow the earlier writes.</summary>
+    private bool SearchOwnGroup(in WriteTicket ticket, HoldWaiter? waiter)
+    {
+        if (ticket.Group == 0 || ticket.Group == ticket.Ordinal)
+            return false;
+        lock (_gate)
+        {
+            if (Find(ticket) is not { IsReleased: false } group)
+                return false;
+            group.Add(waiter);
+            return true;
+        }
+    }
+
+    private bool SearchAllGroups(HoldWaiter? waiter)
+    {
+        if (waiter is null)
+            return _count > 0;
+        lock (_gate)
+        {
+            foreach (var group in _lanes.Values.SelectMany(static lane => lane.Groups.Values))
+            {
+                if (group.Links is not null)
+                    group.Add(waiter);
+            }
+            return _count > 0;
+        }
     }
 
     private bool Search(ulong hash, WriteTicket own, HoldWaiter? waiter)
@@ -124,10 +156,7 @@ public sealed class KeyHolds : IKeyHolds
                     continue;
                 if (waiter is null)
                     return true;
-                if (link.Group.Waiters is [.., var last] && last == waiter)
-                    continue;
-                waiter.Join();
-                link.Group.Waiters.Add(waiter);
+                link.Group.Add(waiter);
             }
             return false;
         }
@@ -189,6 +218,14 @@ public sealed class KeyHolds : IKeyHolds
         public bool IsReleased { get; set; }
         public Link? Links { get; set; }
         public List<HoldWaiter> Waiters { get; } = [];
+
+        public void Add(HoldWaiter? waiter)
+        {
+            if (waiter is null || (Waiters is [.., var last] && last == waiter))
+                return;
+            waiter.Join();
+            Waiters.Add(waiter);
+        }
     }
 
     private sealed class Link
@@ -207,6 +244,8 @@ public sealed class KeyHolds : IKeyHolds
 public sealed class HoldWaiter(Action done)
 {
     private int _open = 1;
+
+    public bool IsDone => Volatile.Read(ref _open) == 0;
 
     public void Join() => Interlocked.Increment(ref _open);
 

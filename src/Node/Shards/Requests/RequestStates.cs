@@ -80,6 +80,9 @@ internal struct ForwardingState
 
     /// <summary>A transaction that it shared with other requests was refused.</summary>
     public bool RunsAlone;
+
+    /// <summary>This step of a transaction has read a held key, and could not wait for its release.</summary>
+    public bool HasMetHold;
 }
 
 /// <summary>A request's place in a <see cref="ShardQueue"/>, and what it has waited for. Owned by the shard's loop.

@@ -132,7 +132,7 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
         foreach (var reservation in _reservations)
         {
             // The transaction may be waiting for a key that the write's group holds in another shard.
-            var yields = request.IsWrite && (request.Ticket.Group == 0 || reservation.Keys.HasAll);
+            var yields = request.IsWrite && request.Ticket.Group == 0;
             if (((yields && reservation.BlocksWrites) || reservation.IsPrepared) && reservation.Keys.Overlaps(request))
                 return true;
         }

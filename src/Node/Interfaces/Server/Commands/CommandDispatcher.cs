@@ -20,15 +20,14 @@ internal static class CommandDispatcher
         + "belongs to an older cluster; run `shardstore ctl alerts`";
 
     /// <summary>EXEC compares versions that WATCH may still be fetching: it must wait for all before it. So must
-    /// SUBSCRIBE and MONITOR, or their first messages would come before replies that are still owed. On the standalone
-    /// port, a message must not announce a write before it happens. The others could be reordered by a split or merge.
-    /// </summary>
+    /// SUBSCRIBE and MONITOR, or their first messages would come before replies that are still owed. A message must
+    /// not announce a write before it happens. The others could be reordered by a split or merge.</summary>
     public static bool NeedsIdle(ConnectionSession session, CommandSpec? next) =>
         session.PinMap() || next?.Scope == CommandScope.Node
         || (next is ServerCommand && next.Name switch
         {
-            "exec" => session.Transaction.HasWatches,
-            "publish" or "spublish" => session.IsStandalone && !session.Transaction.IsOpen,
+            "exec" => session.Transaction.HasWatches || PublishesAtOnce(session.Transaction.Queue),
+            "publish" or "spublish" => !session.Transaction.IsOpen,
             var name => name is "subscribe" or "psubscribe" or "ssubscribe" or "monitor",
         });
 
@@ -82,6 +81,11 @@ internal static class CommandDispatcher
             request.Fail(failure);
         }
     }
+
+    /// <summary>A transaction that goes to a shard publishes only when its reply is next in order.</summary>
+    private static bool PublishesAtOnce(IReadOnlyList<QueuedCommand> queue) =>
+        queue.All(static command => command.IsLocal)
+        && queue.Any(static command => command.Spec.Name is "publish" or "spublish");
 
     /// <summary>Larger requests have had to wait for their turn, which limits their number.</summary>
     private static bool IsSizable(ConnectionSession session, ClientRequest request, CommandSpec spec) =>

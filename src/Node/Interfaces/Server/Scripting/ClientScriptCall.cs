@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using ShardStore.Engine;
+using ShardStore.Node.Coordination.Forwarding;
 using ShardStore.Node.Interfaces.Server.Commands;
 using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Shards.Requests;
@@ -12,9 +13,11 @@ namespace ShardStore.Node.Interfaces.Server.Scripting;
 
 /// <summary>Connects the scripts of a request to their client. They run on another thread than the connection, so only
 /// the deferred actions may use the session's state.</summary>
-internal sealed partial class ClientScriptCall(ConnectionSession session, ClientRequest request) : ScriptCall
+internal sealed partial class ClientScriptCall(ConnectionSession session, ClientRequest request)
+    : ScriptCall, IScriptTrace
 {
     private const int ShownArgumentsMax = 32;
+    private const int TracedKeysMax = 256;
 
     /// <summary>Log messages are dropped once a script has deferred this much, which is about 500 of them.</summary>
     private const int LoggedBytesMax = 256 << 10;
@@ -40,6 +43,10 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
     private int _monitoredBytes;
 
     public string UserName => _account?.Name ?? "";
+
+    public List<ulong>? KeyHashes { get; private set; } = [];
+
+    public bool HasPublished { get; private set; }
 
     protected override CommandTable Commands => AllCommands.Table;
 
@@ -115,10 +122,11 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
         base.Finish();
     }
 
-    protected override void OnRunBegun() => (_monitored, _monitoredBytes) = (null, 0);
+    protected override void OnRunBegun() => (_monitored, _monitoredBytes, HasPublished) = (null, 0, false);
 
     protected override void OnCommand(int database, CommandSpec spec, ArgumentList arguments)
     {
+        Trace(spec, arguments);
         var monitors = session.Server.Monitors;
         if (!monitors.IsWatched || _monitoredBytes >= MonitoredBytesMax
             || monitors.LineOf(database, "lua", spec, arguments) is not { } line)
@@ -134,7 +142,7 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
         var refusal = rights.HasAll ? Refusal.None
             : AccessCheck.Check(rights, spec, arguments, database, isNested: true);
         if (refusal.IsNone && !isDryRun)
-            session.Server.Options.KeyUses?.OnScriptCommand(request, spec, arguments);
+            session.Server.Options.KeyUses?.OnScriptCommand(request, database, spec, arguments);
         if (refusal.IsNone)
             return null;
         if (!isDryRun && DeferredBytes < LoggedBytesMax)
@@ -158,7 +166,8 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
             if (PubSubCommands.PreparePublish(session, new QueuedCommand(spec, message), reply, out var send)
                 is { } refusal)
                 throw new CommandException(refusal is RequestOutcome.NotLeader ? OtherShardError : refusal.ErrorText());
-            Defer(send, message.ByteCount);
+            HasPublished = true;
+            Defer(() => Publish(send, message.ByteCount), message.ByteCount);
             return true;
         }
         if (spec.Name == "info")
@@ -189,6 +198,30 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
 
     [LoggerMessage(EventId = 5300, Message = "Script {Script}: {Text}")]
     private static partial void LogMessage(ILogger log, LogLevel level, string script, string text);
+
+    private void Trace(CommandSpec spec, ArgumentList arguments)
+    {
+        if (!Current!.HasHandedOver && BatchRules.HandsOver(spec))
+            Current.HasHandedOver = true;
+        if (RevealedKeys.ReadsUnnamedKeys(spec, arguments))
+            KeyHashes = null;
+        for (var keys = spec.KeysOf(arguments); KeyHashes is { } hashes && keys.MoveNext();)
+        {
+            if (hashes.Count == TracedKeysMax)
+                KeyHashes = null;
+            else if (RevealedKeys.HashOf(arguments[keys.Current.Index]) is var hash && !hashes.Contains(hash))
+                hashes.Add(hash);
+        }
+    }
+
+    /// <summary>A connection of this node finishes its requests in order, and after their keys are released.</summary>
+    private void Publish(Action send, int bytes)
+    {
+        if (request.Forwarding.IsFromPeer)
+            session.Server.Options.Gateway!.HeldMessages.Send(request, send, bytes);
+        else
+            send();
+    }
 
     private void NoteRefusal(RefusalKind kind, string subject) =>
         Defer(() => AccessCheck.Note(session, kind, subject, UserName, "lua"), subject.Length);
