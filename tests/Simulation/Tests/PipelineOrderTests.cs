@@ -60,7 +60,9 @@ public sealed class PipelineOrderTests
     [MemberData(nameof(Readers))]
     public void Every_kind_of_reader_sees_a_busy_pipeline_in_order(string reader)
     {
-        var burst = new SignalBurst(Cluster, reader) { DataTag = "{a}", SignalTag = "{b}", RoundCount = 16 };
+        // It takes a while until an MGET has to lock its keys between the two writes.
+        var rounds = reader == "MGET" ? 80 : 16;
+        var burst = new SignalBurst(Cluster, reader) { DataTag = "{a}", SignalTag = "{b}", RoundCount = rounds };
         burst.Start(Cluster.Node(4), Cluster.Nodes.Take(3));
         _calm.WaitUntil(() => burst.IsDone);
         burst.Check();
