@@ -31,6 +31,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     private CheckpointRun? _run;
     private CheckpointManifest? _newest;
     private volatile DatabaseMap? _map;
+    private volatile StorageCorruptException? _damage;
 
     // The range of the log when the last checkpoint began, and the size of the logs that were cleared since.
     private (long Begin, long Tail) _checkpointed;
@@ -184,7 +185,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
 
     public KeyCursor ScanKeys(KeyCursor cursor, int keysMax, IRecordVisitor visitor) =>
         _records.Counters.RecordCount == 0
-            ? default : _keys.Scan(cursor, Math.Max(1, keysMax), Translate(visitor), _newest);
+            ? default : _keys.Scan(cursor, Math.Max(1, keysMax), Translate(visitor));
 
     public void FindKeys(KeySpace space, int keysMax, IRecordVisitor visitor) =>
         _keys.Find(Stored(space), Math.Max(1, keysMax), Translate(visitor));
@@ -209,11 +210,11 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         try
         {
             if (MayMaintain)
-                _maintenance.Step(_records.Counters, isIdle, _newest);
+                _maintenance.Step(_records.Counters, isIdle);
         }
         catch (StorageCorruptException damage)
         {
-            Damage = damage;
+            _damage = damage;
         }
     }
 
@@ -249,6 +250,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         if (run.Log != _log)
             return manifest.State;
         _log.Device.DeleteBelow(manifest.FirstSegment);
+        _log.Device.Checksums.DropBelow(manifest.FirstByte);
         _maintenance.OnCheckpointed();
         _isPunchDue = true;
         PunchIfDue();
@@ -259,7 +261,10 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     {
         if (_newest is null)
             return null;
-        FasterSnapshotSource source = new(StoreFiles.Generation(_directory, _newest.Generation), _newest);
+        FasterSnapshotSource source = new(StoreFiles.Generation(_directory, _newest.Generation), _newest)
+        {
+            OnCorruption = corruption => _damage = corruption,
+        };
         _openFiles.Add(source.Files);
         return source;
     }
@@ -273,7 +278,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         return scrub;
     }
 
-    public StorageCorruptException? Damage { get; private set; }
+    public StorageCorruptException? Damage => _damage;
 
     /// <summary>Waits for a checkpoint that is on its way: it reads the log's memory.</summary>
     public void Dispose()
@@ -319,11 +324,11 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         try
         {
             if (MayMaintain)
-                _maintenance.PayForWrite(_records.Counters, _newest);
+                _maintenance.PayForWrite(_records.Counters);
         }
         catch (StorageCorruptException damage)
         {
-            Damage = damage;
+            _damage = damage;
         }
     }
 

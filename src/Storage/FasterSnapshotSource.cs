@@ -25,6 +25,9 @@ internal sealed class FasterSnapshotSource : ISnapshotSource
         _snapshot = NumberOf(_head);
     }
 
+    /// <summary>Notifies the store, on the reader's thread, so that it is repaired whoever wanted the copy.</summary>
+    public required Action<StorageCorruptException> OnCorruption { get; init; }
+
     public SegmentFiles Files => _files;
     public CheckpointState State => _manifest.State;
     public ulong ContentHash => _manifest.Counters.ContentHash;
@@ -42,13 +45,18 @@ internal sealed class FasterSnapshotSource : ISnapshotSource
     {
         ArgumentOutOfRangeException.ThrowIfNegative(number);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(number, ChunkCount);
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(ChunkCodec.RawBytesMax);
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(_manifest.PageBytes);
         try
         {
             int headChunks = ChunksOf(_head.Length);
-            int length = number < headChunks ? ReadHead(number, buffer) : ReadLog(number - headChunks, buffer);
-            ChunkCodec.Write(number, _snapshot, buffer.AsSpan(0, length), into);
-            return length;
+            Span<byte> raw = number < headChunks ? ReadHead(number) : ReadLog(number - headChunks, buffer);
+            ChunkCodec.Write(number, _snapshot, raw, into);
+            return raw.Length;
+        }
+        catch (StorageCorruptException corruption) when (!_files.IsDisposed)
+        {
+            OnCorruption(corruption);
+            throw;
         }
         finally
         {
@@ -58,19 +66,18 @@ internal sealed class FasterSnapshotSource : ISnapshotSource
 
     public void Dispose() => _files.DisposeInBackground();
 
-    private int ReadHead(int chunk, byte[] into)
+    private Span<byte> ReadHead(int chunk)
     {
         int start = chunk * ChunkCodec.RawBytesMax;
-        int length = Math.Min(ChunkCodec.RawBytesMax, _head.Length - start);
-        _head.AsSpan(start, length).CopyTo(into);
-        return length;
+        return _head.AsSpan(start, Math.Min(ChunkCodec.RawBytesMax, _head.Length - start));
     }
 
-    private int ReadLog(int chunk, byte[] into)
+    /// <summary>A chunk is a page, or a part of a page that is larger than the default.</summary>
+    private Span<byte> ReadLog(int chunk, byte[] page)
     {
         long start = chunk * (long)ChunkCodec.RawBytesMax;
+        PageChecks.VerifyWithRecords(_files, _manifest, (int)(start / _manifest.PageBytes), page);
         int length = (int)Math.Min(ChunkCodec.RawBytesMax, _manifest.LogBytes - start);
-        _files.Read(_manifest.FirstByte + start, into.AsSpan(0, length));
-        return length;
+        return page.AsSpan((int)(start % _manifest.PageBytes), length);
     }
 }

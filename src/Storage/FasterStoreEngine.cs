@@ -42,23 +42,15 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
         state = newest?.State;
         if (newest is null)
             return CreateEmpty(directory, FirstGeneration);
-        string generation = StoreFiles.Generation(directory, newest.Generation);
-        if (!Directory.Exists(generation))
-            throw new StorageCorruptException(generation, 0, "the log of the newest checkpoint, but it is missing");
-        DeletionHistory deletions = DeletionHistory.Read(directory, newest.Deletions);
-        if (_received.TryRemove(directory, out ShardLog? received))
-            return new FasterKeyValueStore(directory, _options, _budget, received, newest) { Deletions = deletions };
-        ShardLog log = ShardLog.Recover(generation, newest, LogShape.Reopened(_options, newest), _budget);
         try
         {
-            PageChecks.Trim(generation, newest);
+            return Open(directory, newest);
         }
-        catch
+        catch (StorageCorruptException corruption)
         {
-            log.Dispose();
+            corruption.Checkpoint = state;
             throw;
         }
-        return new FasterKeyValueStore(directory, _options, _budget, log, newest) { Deletions = deletions };
     }
 
     public bool Exists(string directory) =>
@@ -85,6 +77,27 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
         DurableFile.CreateDirectories(DurableFile.ParentOf(directory));
         DurableFile.CreateDirectory(directory);
         return new FasterSnapshotReceiver(directory, _options, _budget, log => _received[directory] = log);
+    }
+
+    private FasterKeyValueStore Open(string directory, CheckpointManifest newest)
+    {
+        string generation = StoreFiles.Generation(directory, newest.Generation);
+        if (!Directory.Exists(generation))
+            throw new StorageCorruptException(generation, 0, "the log of the newest checkpoint, but it is missing");
+        DeletionHistory deletions = DeletionHistory.Read(directory, newest.Deletions);
+        if (_received.TryRemove(directory, out ShardLog? received))
+            return new FasterKeyValueStore(directory, _options, _budget, received, newest) { Deletions = deletions };
+        ShardLog log = ShardLog.Recover(generation, newest, LogShape.Reopened(_options, newest), _budget);
+        try
+        {
+            PageChecks.Trim(generation, newest);
+        }
+        catch
+        {
+            log.Dispose();
+            throw;
+        }
+        return new FasterKeyValueStore(directory, _options, _budget, log, newest) { Deletions = deletions };
     }
 
     private IKeyValueStore Create(string directory, bool isLazy)

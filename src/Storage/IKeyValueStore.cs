@@ -178,6 +178,9 @@ public interface IKeyValueStore : IRecordReader, IRecordWriter, IDisposable
     /// <summary>Damage that this store met by itself where it could go on without the damaged bytes; null when none.
     /// </summary>
     StorageCorruptException? Damage { get; }
+
+    /// <summary>Not null if this is an <see cref="UnreadableStore"/>.</summary>
+    StorageCorruptException? OpenFailure => null;
 }
 
 /// <summary>A durable checkpoint as numbered, self-checking chunks. Thread-safe: chunks may be read in the
@@ -193,6 +196,7 @@ public interface ISnapshotSource : IDisposable
 
     /// <summary>Appends chunk <paramref name="number"/> (0-based), framed, CRC32C-protected, LZ4-compressed where
     /// that pays, to <paramref name="into"/>. Returns its bytes before compression.</summary>
+    /// <exception cref="StorageCorruptException">The store's files are corrupt.</exception>
     int ReadChunk(int number, System.Buffers.IBufferWriter<byte> into);
 }
 

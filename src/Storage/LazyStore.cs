@@ -19,6 +19,8 @@ internal sealed class LazyStore(Func<FasterKeyValueStore> open, DeletionHistory 
     public IStoreMaintenance? Maintenance => _store;
     public StorageCorruptException? Damage => _store?.Damage;
 
+    public StorageCorruptException? OpenFailure { get; init; }
+
     private FasterKeyValueStore Opened => _store ?? Open();
 
     public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)

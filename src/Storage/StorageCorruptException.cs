@@ -7,4 +7,7 @@ public sealed class StorageCorruptException(string file, long offset, string exp
 {
     public string File { get; } = file;
     public long Offset { get; } = offset;
+
+    /// <summary>Set if a store cannot be opened although the manifest of its checkpoint is intact.</summary>
+    public CheckpointState? Checkpoint { get; internal set; }
 }

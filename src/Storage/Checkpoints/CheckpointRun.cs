@@ -3,8 +3,8 @@ using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Checkpoints;
 
-/// <summary>A checkpoint on its way to disk: flush of the log, sync, CRC of the new pages, manifest. All of it runs in
-/// the background; the owner asks <see cref="Work"/> now and then.</summary>
+/// <summary>A checkpoint on its way to disk: flush of the log, sync, check of the new pages, manifest. All of it runs
+/// in the background; the owner asks <see cref="Work"/> now and then.</summary>
 internal sealed class CheckpointRun
 {
     private readonly string _directory;
@@ -58,13 +58,17 @@ internal sealed class CheckpointRun
 
     private CheckpointManifest MakeDurable(CheckpointManifest draft, byte[] metadata)
     {
-        Log.Device.Sync();
+        bool isUrgent = Log.Device.IsWritingThrough;
+        Log.SyncUntil(draft.TailAddress);
         CheckpointManifest? sameLog = _before?.Generation == draft.Generation ? _before : null;
         CheckpointManifest manifest = draft with
         {
             FasterMetadata = metadata,
-            PageCrcs = PageChecks.Compute(Log, draft, sameLog),
+            PageCrcs = Log.Device.Checksums.OfCheckpoint(draft.FirstByte, draft.TailAddress),
         };
+        // Until the manifest is written, even a shard's only replica can rebuild the new pages from the Raft log.
+        if (!isUrgent)
+            PageChecks.VerifyFrom(Log.Directory, manifest, sameLog?.TailAddress ?? 0);
         try
         {
             if (_before is null)

@@ -91,7 +91,7 @@ internal sealed class CheckpointScrub : IScrub
             _page = new byte[length];
         long address = (_manifest.FirstPage + index) * _manifest.PageBytes;
         _files.ForgetCached(address, length);
-        PageChecks.Verify(_files, _manifest, index, _page);
+        PageChecks.VerifyWithRecords(_files, _manifest, index, _page);
         // Once read the page would only push out what clients ask for.
         _files.ForgetCached(address, length);
         return length;

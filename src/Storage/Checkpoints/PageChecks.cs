@@ -6,31 +6,18 @@ using ShardStore.Storage.Segments;
 
 namespace ShardStore.Storage.Checkpoints;
 
-/// <summary>A CRC32C of each log page as it lies in the files: taken when a checkpoint is made, compared when it is
-/// opened or received. Pages that the checkpoint before had whole are not read again.</summary>
+/// <summary>Compares the pages in a log's files with the checksums in a manifest.</summary>
 internal static class PageChecks
 {
-    public static uint[] Compute(ShardLog log, CheckpointManifest draft, CheckpointManifest? before)
+    /// <summary>The pages from the one that holds an address.</summary>
+    public static void VerifyFrom(string directory, CheckpointManifest manifest, long address)
     {
-        long firstPage = draft.FirstPage;
-        uint[] crcs = new uint[CheckpointManifest.PageCount(
-            draft.BeginAddress, draft.TailAddress, draft.PageBytes)];
-        using SegmentFiles files = new(log.Directory, draft.SegmentBytes);
-        byte[] page = ArrayPool<byte>.Shared.Rent(draft.PageBytes);
-        for (int index = 0; index < crcs.Length; index++)
-        {
-            if (before is not null && TryReuse(before, firstPage + index, out crcs[index]))
-                continue;
-            bool isNewAndWhole = (firstPage + index) * draft.PageBytes >= (before?.TailAddress ?? 0)
-                && LengthOf(draft, index) == draft.PageBytes;
-            if (isNewAndWhole && log.Device.TryTakeChecksum(firstPage + index, out crcs[index]))
-                continue;
-            crcs[index] = CrcOf(files, draft, index, page);
-            if (before is not null)
-                CheckOldPart(files, before, firstPage + index, page);
-        }
+        using SegmentFiles files = new(directory, manifest.SegmentBytes);
+        byte[] page = ArrayPool<byte>.Shared.Rent(manifest.PageBytes);
+        int first = (int)Math.Max(0, (address / manifest.PageBytes) - manifest.FirstPage);
+        for (int index = first; index < manifest.PageCrcs.Length; index++)
+            Verify(files, manifest, index, page);
         ArrayPool<byte>.Shared.Return(page);
-        return crcs;
     }
 
     /// <summary>The pages of one segment.</summary>
@@ -49,6 +36,22 @@ internal static class PageChecks
     /// <summary>One page, by its place in the manifest.</summary>
     public static void Verify(SegmentFiles files, CheckpointManifest manifest, int index, Span<byte> buffer) =>
         Compare(files, manifest, index, CrcOf(files, manifest, index, buffer));
+
+    /// <summary>Also verifies each record. A page matches its checksum if a record was already corrupt in memory, or if
+    /// a release before 1.5.0 computed the checksum from a corrupt file.</summary>
+    public static void VerifyWithRecords(SegmentFiles files, CheckpointManifest manifest, int index, Span<byte> buffer)
+    {
+        Verify(files, manifest, index, buffer);
+        long start = (manifest.FirstPage + index) * manifest.PageBytes;
+        int skipped = (int)Math.Max(0, manifest.BeginAddress - start);
+        string path = files.PathAt(start);
+        PageWalk walk = new(buffer[skipped..LengthOf(manifest, index)], start % manifest.SegmentBytes + skipped, path);
+        while (walk.TryNext(out RawRecord record))
+        {
+            if (!record.Info.Invalid && !record.Info.Tombstone && !StoredKey.IsPad(record.Key))
+                record.ReadHeader(path);
+        }
+    }
 
     /// <summary>Bytes of a page that belong to the checkpoint: the last one may end early.</summary>
     public static int LengthOf(CheckpointManifest manifest, int index) => (int)Math.Min(
@@ -69,24 +72,7 @@ internal static class PageChecks
         LibC.SyncDirectory(directory);
     }
 
-    private static bool TryReuse(CheckpointManifest before, long page, out uint crc)
-    {
-        long index = page - before.FirstPage;
-        bool whole = index >= 0 && (page + 1) * before.PageBytes <= before.TailAddress;
-        crc = whole ? before.PageCrcs[index] : 0;
-        return whole;
-    }
-
-    /// <summary>The page on which the checkpoint before ended is read again as a whole. What it held then must be as
-    /// it was: a new checksum over a flipped bit would hide it for ever.</summary>
-    private static void CheckOldPart(SegmentFiles files, CheckpointManifest before, long page, byte[] bytes)
-    {
-        int index = (int)(page - before.FirstPage);
-        if (index >= 0 && index < before.PageCrcs.Length)
-            Compare(files, before, index, Crc32C.Compute(bytes.AsSpan(0, LengthOf(before, index))));
-    }
-
-    private static void Compare(SegmentFiles files, CheckpointManifest manifest, int index, uint found)
+    public static void Compare(SegmentFiles files, CheckpointManifest manifest, int index, uint found)
     {
         if (found == manifest.PageCrcs[index])
             return;

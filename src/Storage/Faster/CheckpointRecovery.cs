@@ -28,7 +28,8 @@ internal static class CheckpointRecovery
             {
                 bool isKept = start + manifest.PageBytes > head;
                 Span<byte> page = (isKept ? log.Pages.Allocate(start) : buffer)[..PageChecks.LengthOf(manifest, index)];
-                PageChecks.Verify(files, manifest, index, page);
+                files.Read(start, page);
+                PageChecks.Compare(files, manifest, index, log.Device.Checksums.Append(start, page));
                 long from = Math.Max(start, manifest.BeginAddress);
                 AddRecords(log, page[(int)(from - start)..], from, isKept);
             }

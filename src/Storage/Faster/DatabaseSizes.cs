@@ -1,5 +1,3 @@
-using ShardStore.Storage.Checkpoints;
-
 namespace ShardStore.Storage.Faster;
 
 /// <summary>The bytes in each database of a log, by stored number. Every write keeps them up to date. The checkpoints
@@ -53,7 +51,7 @@ internal sealed class DatabaseSizes(ShardLog log, long[]? known)
     }
 
     /// <summary>Measures one page, which may have to be read from disk.</summary>
-    public void Step(CheckpointManifest? newest)
+    public void Step()
     {
         if (_end == 0)
         {
@@ -62,16 +60,16 @@ internal sealed class DatabaseSizes(ShardLog log, long[]? known)
         }
         _next = Math.Max(_next, log.BeginAddress);
         if (_next < _end)
-            MeasurePage(newest);
+            MeasurePage();
         _isKnown = _next >= _end;
     }
 
     private bool Awaits(long address) => address >= _next && address < _end;
 
-    private void MeasurePage(CheckpointManifest? newest)
+    private void MeasurePage()
     {
         using RawLog raw = new(log);
-        PageWalk walk = raw.WalkPage(_next, newest);
+        PageWalk walk = raw.WalkPage(_next);
         while (walk.TryNext(out RawRecord record))
         {
             if (record.IsKey && ((KeySpace)record.Key[0]).Kind == KeySpace.User && log.IsNewest(record))

@@ -2,7 +2,7 @@ namespace ShardStore.Storage.Faster;
 
 /// <summary>What FASTER asked the disk for on a reader's thread. It asks while it holds back the reuse of log memory,
 /// which the writer waits for: so the disk is read only after FASTER has returned, or not at all.</summary>
-internal sealed class DeferredRead(LogDevice device, int pageBytes)
+internal sealed class DeferredRead(LogDevice device)
 {
     [ThreadStatic]
     private static DeferredRead? t_current;
@@ -34,17 +34,16 @@ internal sealed class DeferredRead(LogDevice device, int pageBytes)
         while (_read is { } read)
         {
             _read = null;
-            // A damaged length may ask for anything; a record never spans pages.
-            if (read.Length > pageBytes + LogDevice.Sector || !device.TryReadBeside(read, mayWait))
+            if (!device.TryReadBeside(read, mayWait))
                 CutShort(read);
             read.Callback(0, (uint)read.Length, read.Context);
         }
     }
 
     /// <summary>Zeros are a record without a key or a record before it, which ends the search.</summary>
-    private unsafe void CutShort(in DiskRead read)
+    private void CutShort(in DiskRead read)
     {
         IsCutShort = true;
-        new Span<byte>((void*)read.Target, Math.Min(read.Length, pageBytes)).Clear();
+        read.Bytes.Clear();
     }
 }

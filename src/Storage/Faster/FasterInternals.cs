@@ -51,6 +51,7 @@ internal sealed class FasterInternals
             Arrays = Field(allocator, "values", typeof(byte[][])),
             Pointers = Field(allocator, "pointers", typeof(long[])),
             ClosedUntil = Field(allocator, "ClosedUntilAddress", typeof(long)),
+            FlushedUntil = Field(allocator, "FlushedUntilAddress", typeof(long)),
             PendingFlushes = Field(allocator, "PendingFlush", typeof(object[])),
             Reset = Method<Action<long, long, long, long>>(allocator, "RecoveryReset"),
             Pool = pool,
@@ -116,6 +117,7 @@ internal sealed class FasterInternals
         public required FieldInfo Arrays { get; init; }
         public required FieldInfo Pointers { get; init; }
         public required FieldInfo ClosedUntil { get; init; }
+        public required FieldInfo FlushedUntil { get; init; }
         public required FieldInfo PendingFlushes { get; init; }
         public required MethodInfo Reset { get; init; }
         public required FieldInfo Pool { get; init; }

@@ -1,5 +1,3 @@
-using ShardStore.Storage.Checkpoints;
-
 namespace ShardStore.Storage.Faster;
 
 /// <summary>Builds a larger hash index from the log, one page per step, while the current index keeps serving. When it
@@ -14,7 +12,7 @@ internal sealed class IndexGrowth(ShardLog log)
     public bool HasWork =>
         log.NextIndex is not null || (log.Index.IsCrowded && log.Index.TableBytes < StoreOptions.IndexBytesMax);
 
-    public void Step(CheckpointManifest? newest)
+    public void Step()
     {
         if (log.NextIndex is not { } next)
         {
@@ -27,7 +25,7 @@ internal sealed class IndexGrowth(ShardLog log)
         if (_position < log.TailAddress)
         {
             using RawLog raw = new(log);
-            _position = next.AddAll(raw.WalkPage(_position, newest));
+            _position = next.AddAll(raw.WalkPage(_position));
         }
         if (_position == log.TailAddress)
             log.SwitchIndex();

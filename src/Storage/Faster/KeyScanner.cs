@@ -1,5 +1,3 @@
-using ShardStore.Storage.Checkpoints;
-
 namespace ShardStore.Storage.Faster;
 
 /// <summary>Enumerates keys while they are being written. Reading the log to its end would never finish if the keys
@@ -29,7 +27,7 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
 
     private bool IsExhausted => _keysLeft <= 0 || _examinedLeft <= 0;
 
-    public KeyCursor Scan(KeyCursor cursor, int keysMax, IRecordVisitor visitor, CheckpointManifest? newest)
+    public KeyCursor Scan(KeyCursor cursor, int keysMax, IRecordVisitor visitor)
     {
         ulong generation = log.Generation << GenerationShift;
         long boundary = cursor.Boundary;
@@ -44,7 +42,7 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
         while (position < InIndex && !IsExhausted)
         {
             position = Math.Max(position, log.BeginAddress);
-            position = position < boundary ? VisitPage(raw.WalkPage(position, newest), boundary, visitor) : InIndex;
+            position = position < boundary ? VisitPage(raw.WalkPage(position), boundary, visitor) : InIndex;
         }
         for (; position < InIndex + HashPositions && !IsExhausted; position += HashPositions / log.Index.Buckets)
             VisitBucket(raw, log.Index.BucketOf(Reversed((uint)position)), boundary, visitor);

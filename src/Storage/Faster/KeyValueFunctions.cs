@@ -4,7 +4,7 @@ namespace ShardStore.Storage.Faster;
 
 /// <summary>FASTER's callbacks. A value is overwritten in place only by one of the same length: FASTER finds the next
 /// record by the length of this one.</summary>
-internal sealed class KeyValueFunctions : FunctionsBase<SpanByte, SpanByte, SpanByte, ReadSink, Empty>
+internal sealed class KeyValueFunctions(LogDevice device) : FunctionsBase<SpanByte, SpanByte, SpanByte, ReadSink, Empty>
 {
     public override bool SingleReader(ref SpanByte key, ref SpanByte input, ref SpanByte value, ref ReadSink dst,
         ref ReadInfo readInfo)
@@ -63,6 +63,10 @@ internal sealed class KeyValueFunctions : FunctionsBase<SpanByte, SpanByte, Span
         input.CopyTo(ref newValue);
         return true;
     }
+
+    /// <summary>After a corrupt read, the key only appears to be new.</summary>
+    public override bool NeedInitialUpdate(ref SpanByte key, ref SpanByte input, ref ReadSink output,
+        ref RMWInfo rmwInfo) => !device.HasCorruptRead;
 
     public override bool InitialUpdater(ref SpanByte key, ref SpanByte input, ref SpanByte value, ref ReadSink output,
         ref RMWInfo rmwInfo)

@@ -20,11 +20,11 @@ internal sealed class LogCompactor(ShardLog log, StoreBudget budget, DatabaseSiz
 
     /// <summary>Must not be called during a checkpoint. If it throws <see cref="StorageCorruptException"/>, no record
     /// has been lost.</summary>
-    public void Step(CheckpointManifest? newest)
+    public void Step()
     {
         long until = Math.Min(log.BeginAddress + StepBytes, log.ReadOnlyAddress);
         using RawLog raw = new(log);
-        PageWalk walk = raw.WalkPage(log.BeginAddress, newest);
+        PageWalk walk = raw.WalkPage(log.BeginAddress);
         while (walk.TryNext(out RawRecord record))
         {
             if (record.Address >= until)

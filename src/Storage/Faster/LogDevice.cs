@@ -11,17 +11,11 @@ namespace ShardStore.Storage.Faster;
 /// made durable by <see cref="Sync"/>. FASTER's own device neither syncs directories nor tells its caller of a failed
 /// write, so the first failure is kept here and every later use of the store throws it. FASTER's requests to delete
 /// segments are not followed: the newest checkpoint may need them; <see cref="DeleteBelow"/> does it when told.
-/// </summary>
+/// Every read is verified against <see cref="Checksums"/>, so FASTER never sees a corrupt byte.</summary>
 internal sealed class LogDevice(string directory, int pageBytes, StoreBudget budget)
     : StorageDeviceBase(Path.Combine(directory, "log"), Sector, -1)
 {
     public const uint Sector = 512;
-
-    /// <summary>The disk reads this much at least.</summary>
-    private const int ReadAheadBytes = 4096;
-
-    /// <summary>No record is longer: it holds at most one key and one part of a value.</summary>
-    private const int CachedBytesMax = 128 << 10;
 
     /// <summary>Beyond this many unsynced bytes, each page goes to the disk at once. The kernel would otherwise write
     /// them back in one burst, ahead of the Raft log.</summary>
@@ -32,9 +26,9 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
     private readonly PageWriteQueue _writes = new();
     private readonly ConcurrentDictionary<int, SafeFileHandle> _segments = new();
     private readonly ConcurrentDictionary<int, bool> _dirty = new();
-    private readonly ConcurrentDictionary<long, uint> _checksums = new(concurrencyLevel: 1, capacity: 0);
     private readonly Lock _creating = new();
     private IOException? _failure;
+    private StorageCorruptException? _corruptRead;
     private volatile bool _directoryDirty = true;
     private volatile bool _isWritingThrough;
     private bool _disposed;
@@ -42,6 +36,14 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
     private ReadCache? _cache;
     private long _cacheKey;
     private Func<long> _head = () => 0;
+
+    public LogChecksums Checksums { get; } = new(pageBytes);
+
+    /// <summary>FASTER was given zeros for a corrupt record, so the result of the owner's operation is invalid.
+    /// </summary>
+    public bool HasCorruptRead => _corruptRead is not null;
+
+    public bool IsWritingThrough => _isWritingThrough;
 
     /// <summary>Records are read through the cache from now on. Bytes below <paramref name="head"/> are final.
     /// </summary>
@@ -56,6 +58,15 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
     {
         if (Volatile.Read(ref _failure) is { } failure)
             throw new IOException($"{directory}: an earlier failure stopped this store: {failure.Message}", failure);
+    }
+
+    /// <summary>Exceptions must not cross FASTER, so the owner calls this after each operation that may read.</summary>
+    public void ThrowIfReadWasCorrupt()
+    {
+        if (_corruptRead is not { } corruption)
+            return;
+        _corruptRead = null;
+        throw corruption;
     }
 
     public bool HasFailed => Volatile.Read(ref _failure) is not null;
@@ -75,45 +86,38 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
         });
     }
 
-    /// <summary>Until the next <see cref="Sync"/>, sends each page to the disk at once and takes its checksum, which
-    /// leaves little to do for the next checkpoint.</summary>
+    /// <summary>Until the next <see cref="Sync"/>, sends each page to the disk at once, which leaves little to do
+    /// for the next checkpoint.</summary>
     public void WriteThrough() => _isWritingThrough = true;
-
-    /// <summary>The checksum of a whole page in its file, if it was taken when the page was written.</summary>
-    public bool TryTakeChecksum(long page, out uint crc) => _checksums.TryRemove(page, out crc);
 
     /// <summary>Waits for the writes under way: they read FASTER's memory, which must not go before them.</summary>
     public void Drain() => _writes.WaitUntilEmpty();
 
     /// <summary>Reads at once: the caller, the store's own thread, waits for the record anyway. A reader does so a
-    /// little later; and the page that the owner's scan waits for is not its business, though FASTER may ask on its
-    /// thread. What lies behind the end of a file reads as zeros, as FASTER expects of a page that is not
-    /// full.</summary>
+    /// little later.</summary>
     public override void ReadAsync(int segmentId, ulong sourceAddress, nint destinationAddress, uint readLength,
         DeviceIOCompletionCallback callback, object context)
     {
         DiskRead read = new(segmentId, (long)sourceAddress, destinationAddress, (int)readLength, callback, context);
         if (DeferredRead.Current is not { } reader)
             Complete(read);
-        else if (context is PageAsyncReadResult<Empty>)
-            ThreadPool.UnsafeQueueUserWorkItem(Complete, read, preferLocal: false);
         else
             reader.Keep(read);
     }
 
     /// <summary>For threads beside the store's own. A segment that has gone is no failure: its records have moved.
-    /// </summary>
+    /// Corruption cannot be distinguished from that here, so it is left to the owner to find.</summary>
     public bool TryReadBeside(in DiskRead read, bool mayWait)
     {
         if (!mayWait)
             return TryReadCached(AddressOf(read), read.Bytes);
         try
         {
-            ReadRecord(AddressOf(read), read.Bytes, FileMode.Open);
+            ReadRecord(AddressOf(read), read.Bytes);
             return true;
         }
-        catch (Exception failure)
-            when (failure is IOException or UnauthorizedAccessException or ObjectDisposedException)
+        catch (Exception failure) when (failure
+            is IOException or UnauthorizedAccessException or ObjectDisposedException or StorageCorruptException)
         {
             return false;
         }
@@ -149,32 +153,29 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
         }
     }
 
-    /// <summary>Reads a part of the log from its file, not from FASTER's memory, and tells which file. What lies behind
-    /// the file's end reads as zeros.</summary>
-    public string ReadAt(long address, Span<byte> into)
+    /// <summary>Reads a page from its file. Only the bytes from the address on are needed.</summary>
+    public void ReadPage(long from, Span<byte> page)
     {
-        ReadFile(address, into, FileMode.Open);
-        return PathOf(directory, (int)(address / SegmentSize));
+        int skipped = (int)(from % pageBytes) & -LogChecksums.BlockBytes;
+        ReadBlocks(from & -LogChecksums.BlockBytes, page[skipped..], page.Length - skipped);
     }
 
     /// <summary>Reads a few bytes through the cache.</summary>
-    public void ReadRecord(long address, Span<byte> into, FileMode mode = FileMode.OpenOrCreate)
+    public void ReadRecord(long address, Span<byte> into)
     {
-        if (_cache is null)
-        {
-            ReadFile(address, into, mode);
-            return;
-        }
+        const int blockBytes = LogChecksums.BlockBytes;
         if (TryReadCached(address, into))
             return;
         long final = _head();
-        int skipped = (int)(address % ReadCache.BlockBytes);
+        int skipped = (int)(address % blockBytes);
         long from = address - skipped;
-        long end = address + Math.Max(into.Length, TypicalRecordBytes + Sector);
-        int length = (int)(((end + ReadAheadBytes - 1) & -ReadAheadBytes) - from);
+        int wanted = Math.Max(into.Length, _cache is null ? 0 : TypicalRecordBytes + (int)Sector);
+        int length = (skipped + wanted + blockBytes - 1) & -blockBytes;
         byte[] buffer = ArrayPool<byte>.Shared.Rent(length);
-        int read = ReadFile(from, buffer.AsSpan(0, length), mode);
-        _cache.Add(_cacheKey, from, buffer.AsSpan(0, (int)Math.Clamp(final - from, 0, read)));
+        int intact = ReadBlocks(from, buffer.AsSpan(0, length), skipped + into.Length);
+        int uncached = skipped & -ReadCache.BlockBytes;
+        int cachedEnd = (int)Math.Max(uncached, Math.Min(final - from, intact));
+        _cache?.Add(_cacheKey, from + uncached, buffer.AsSpan(uncached..cachedEnd));
         buffer.AsSpan(skipped, into.Length).CopyTo(into);
         ArrayPool<byte>.Shared.Return(buffer);
     }
@@ -254,9 +255,14 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
     {
         try
         {
-            RandomAccess.Write(Open(segment), new ReadOnlySpan<byte>((void*)source, length), offset);
+            // FASTER may mark a record as superseded during the write, so the file and the checksums share one copy.
+            byte[] copy = ArrayPool<byte>.Shared.Rent(length);
+            new ReadOnlySpan<byte>((void*)source, length).CopyTo(copy);
+            RandomAccess.Write(Open(segment), copy.AsSpan(0, length), offset);
+            if (!HasFailed)
+                Checksums.Append((segment * SegmentSize) + offset, copy.AsSpan(0, length));
+            ArrayPool<byte>.Shared.Return(copy);
             _dirty[segment] = true;
-            UpdateChecksum((segment * SegmentSize) + offset, length);
             if ((Interlocked.Add(ref _unsyncedBytes, length) > UnsyncedBytesMax || _isWritingThrough)
                 && budget.FreeBytes > -ExcessBytesMax)
                 LibC.WriteBack(PathOf(directory, segment), offset, length);
@@ -269,33 +275,26 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
         }
     }
 
-    /// <summary>Reads the page back, because the checksum must describe the file, whatever happens in memory.</summary>
-    private void UpdateChecksum(long address, int length)
-    {
-        _checksums.TryRemove(address / pageBytes, out _);
-        if (!_isWritingThrough || length != pageBytes)
-            return;
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(length);
-        ReadFile(address, buffer.AsSpan(0, length), FileMode.Open);
-        _checksums[address / pageBytes] = Crc32C.Compute(buffer.AsSpan(0, length));
-        ArrayPool<byte>.Shared.Return(buffer);
-    }
-
     private void Complete(DiskRead read) => read.Callback(TryRead(read) ? 0u : 1u, (uint)read.Length, read.Context);
 
     private bool TryRead(in DiskRead read)
     {
         try
         {
-            if (read.Context is PageAsyncReadResult<Empty> || read.Length > CachedBytesMax)
-                ReadFile(AddressOf(read), read.Bytes, FileMode.OpenOrCreate);
-            else
-                ReadRecord(AddressOf(read), read.Bytes);
+            ReadRecord(AddressOf(read), read.Bytes);
+            return true;
+        }
+        catch (StorageCorruptException corruption)
+        {
+            // Zeros are a record without a key or a predecessor, which ends FASTER's search.
+            read.Bytes.Clear();
+            _corruptRead = corruption;
             return true;
         }
         catch (Exception failure)
             when (failure is IOException or UnauthorizedAccessException or ObjectDisposedException)
         {
+            read.Bytes.Clear();
             Fail(new IOException($"{PathOf(directory, read.Segment)}: read of {read.Length} bytes at {read.Offset}: "
                 + failure.Message, failure));
             return false;
@@ -304,32 +303,53 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
 
     private long AddressOf(in DiskRead read) => (read.Segment * SegmentSize) + read.Offset;
 
-    /// <summary>FASTER guesses a record's length, so it may ask for bytes beyond the end of the segment.</summary>
+    /// <summary>FASTER guesses a record's length, so it may ask for bytes beyond the end of the page.</summary>
     private bool TryReadCached(long address, Span<byte> into)
     {
-        int length = (int)Math.Min(into.Length, SegmentSize - (address % SegmentSize));
+        int length = (int)Math.Min(into.Length, pageBytes - (address % pageBytes));
         into[length..].Clear();
         return _cache?.TryRead(_cacheKey, address, into[..length]) == true;
     }
 
-    /// <summary>Returns the number of bytes that the file had. The rest is filled with zeros.</summary>
-    private int ReadFile(long address, Span<byte> into, FileMode mode)
+    /// <summary>Reads whole blocks of one page, and returns how many bytes have been verified. The rest is filled with
+    /// zeros: it has not been written, or is corrupt but lies beyond the bytes that are needed.</summary>
+    private int ReadBlocks(long address, Span<byte> into, int needed)
     {
-        int filled = 0;
+        ThrowIfFailed();
+        WrittenPage page = Checksums.PageAt(address);
+        int offset = (int)(address % pageBytes);
+        if (offset >= page.Length)
+            throw Corrupt(address, "a block that belongs to the log");
+        Span<byte> written = into[..Math.Min(into.Length, page.Length - offset)];
+        int intact = page.CountIntact(offset, written[..ReadFile(address, written)]);
+        if (intact < Math.Min(needed, written.Length))
+            throw Corrupt(address + intact, "a block with the checksum that it was written with");
+        into[intact..].Clear();
+        return intact;
+    }
+
+    /// <summary>Returns the number of bytes that the file had.</summary>
+    private int ReadFile(long address, Span<byte> into)
+    {
+        SafeFileHandle? file = null;
         try
         {
-            ThrowIfFailed();
-            SafeFileHandle file = Open((int)(address / SegmentSize), mode);
+            file = Open((int)(address / SegmentSize), FileMode.Open);
+            int filled = 0;
             while (filled < into.Length
                 && RandomAccess.Read(file, into[filled..], (address % SegmentSize) + filled) is var got and not 0)
                 filled += got;
             return filled;
         }
-        finally
+        // An unreadable sector or a missing file needs the same repair as a wrong byte. A lack of handles does not.
+        catch (IOException failure) when (file is not null || failure is FileNotFoundException)
         {
-            into[filled..].Clear();
+            throw Corrupt(address, $"a successful read: {failure.Message}");
         }
     }
+
+    private StorageCorruptException Corrupt(long address, string expected) =>
+        new(PathOf(directory, (int)(address / SegmentSize)), address % SegmentSize, expected);
 }
 
 /// <summary>What FASTER wants read, and where it waits for it.</summary>

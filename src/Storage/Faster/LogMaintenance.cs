@@ -1,5 +1,3 @@
-using ShardStore.Storage.Checkpoints;
-
 namespace ShardStore.Storage.Faster;
 
 /// <summary>Decides when a log is compacted and when its index grows. Writes pay for both in small steps, so that the
@@ -27,15 +25,15 @@ internal sealed class LogMaintenance(ShardLog log, StoreBudget budget, DatabaseS
     private long _passEnd = log.TailAddress;
 
     /// <summary>Called after each write, except during a checkpoint.</summary>
-    public void PayForWrite(in StoreCounters counters, CheckpointManifest? newest)
+    public void PayForWrite(in StoreCounters counters)
     {
         long written = log.TailAddress - _tailSeen;
         if (written != 0)
         {
             _compactionOwed += written * CompactedPerByte;
             _indexingOwed += written * IndexedPerByte;
-            Compact(counters, newest);
-            Index(newest);
+            Compact(counters);
+            Index();
         }
         _passEnd = _tailSeen = log.TailAddress;
     }
@@ -43,14 +41,14 @@ internal sealed class LogMaintenance(ShardLog log, StoreBudget budget, DatabaseS
     public bool HasWork(in StoreCounters counters, bool isIdle) =>
         NeedsCompaction(counters, isIdle) || sizes.HasWork || (isIdle && _growth.HasWork);
 
-    public void Step(in StoreCounters counters, bool isIdle, CheckpointManifest? newest)
+    public void Step(in StoreCounters counters, bool isIdle)
     {
         if (NeedsCompaction(counters, isIdle))
-            _compactor.Step(newest);
+            _compactor.Step();
         else if (sizes.HasWork)
-            sizes.Step(newest);
+            sizes.Step();
         else if (_growth.HasWork)
-            _growth.Step(newest);
+            _growth.Step();
         _tailSeen = log.TailAddress;
     }
 
@@ -64,7 +62,7 @@ internal sealed class LogMaintenance(ShardLog log, StoreBudget budget, DatabaseS
     private bool NeedsCompaction(in StoreCounters counters, bool isIdle) =>
         log.BeginAddress < _passEnd && _compactor.Exceeds(isIdle ? IdleFactor : BehindFactor, counters);
 
-    private void Compact(in StoreCounters counters, CheckpointManifest? newest)
+    private void Compact(in StoreCounters counters)
     {
         for (int step = 0; step < StepsPerWriteMax && _compactionOwed >= _compactor.StepBytes; step++)
         {
@@ -74,11 +72,11 @@ internal sealed class LogMaintenance(ShardLog log, StoreBudget budget, DatabaseS
                 return;
             }
             _compactionOwed -= _compactor.StepBytes;
-            _compactor.Step(newest);
+            _compactor.Step();
         }
     }
 
-    private void Index(CheckpointManifest? newest)
+    private void Index()
     {
         for (int step = 0; step < StepsPerWriteMax && _indexingOwed >= log.Shape.PageBytes; step++)
         {
@@ -88,7 +86,7 @@ internal sealed class LogMaintenance(ShardLog log, StoreBudget budget, DatabaseS
                 return;
             }
             _indexingOwed -= log.Shape.PageBytes;
-            _growth.Step(newest);
+            _growth.Step();
         }
     }
 }

@@ -107,7 +107,7 @@ internal sealed class LogMemory : IDisposable
     {
         long end = _isTrimmed ? _log.TailAddress : _nextPageAddress + _pageBytes;
         long pageBytes = end - (_log.HeadAddress / _pageBytes * _pageBytes);
-        Count(pageBytes, _log.Index.Bytes + (_log.NextIndex?.Bytes ?? 0));
+        Count(pageBytes, _log.Index.Bytes + (_log.NextIndex?.Bytes ?? 0) + _log.Device.Checksums.Bytes);
     }
 
     public void Dispose()

@@ -38,6 +38,9 @@ internal sealed class LogPages
     /// <summary>The most pages that can be kept in addition to the one that is being written.</summary>
     public int OlderPagesMax => _pointers.Length - 3;
 
+    /// <summary>The writes of everything below it have ended. Any thread.</summary>
+    public long FlushedUntilAddress => (long)Members.FlushedUntil.GetValue(_allocator)!;
+
     public byte[][] Arrays => [.. _arrays.OfType<byte[]>()];
 
     private static FasterInternals.LogMembers Members => FasterInternals.Instance.Log;

@@ -18,16 +18,16 @@ internal sealed class LogReader : IDisposable
     private readonly LogDevice _device;
     private readonly DeferredRead _disk;
     private readonly LogReaders _all;
-    private Session _session;
+    private readonly Session _session;
     private int _state;
 
-    public LogReader(FasterKV<SpanByte, SpanByte> faster, LogDevice device, int pageBytes, LogReaders all)
+    public LogReader(FasterKV<SpanByte, SpanByte> faster, LogDevice device, LogReaders all)
     {
         _all = all;
         _faster = faster;
         _device = device;
-        _disk = new DeferredRead(device, pageBytes);
-        _session = StartSession();
+        _disk = new DeferredRead(device);
+        _session = faster.For(new ReaderFunctions()).NewSession<ReaderFunctions>();
     }
 
     public bool IsClosed => Volatile.Read(ref _state) == Closed;
@@ -56,12 +56,6 @@ internal sealed class LogReader : IDisposable
                 return StoreRead.Found;
             // A record may have been moved from before the new begin to the end after its place was looked up.
             return status.NotFound && begin == _faster.Log.BeginAddress ? StoreRead.Missing : StoreRead.Unsure;
-        }
-        catch (Exception)
-        {
-            // FASTER trusts the lengths that it reads from disk. Its session would wait for that read for ever.
-            _session = StartSession();
-            return StoreRead.Unsure;
         }
         finally
         {
@@ -107,8 +101,6 @@ internal sealed class LogReader : IDisposable
         while (!_session.CompletePending(wait: false));
         return into.Status;
     }
-
-    private Session StartSession() => _faster.For(new ReaderFunctions()).NewSession<ReaderFunctions>();
 }
 
 /// <summary>FASTER's callbacks for readers.</summary>

@@ -4,7 +4,7 @@ using FASTER.core;
 namespace ShardStore.Storage.Faster;
 
 /// <summary>The open readers of one log. A reader may be opened on any thread.</summary>
-internal sealed class LogReaders(FasterKV<SpanByte, SpanByte> faster, LogDevice device, int pageBytes)
+internal sealed class LogReaders(FasterKV<SpanByte, SpanByte> faster, LogDevice device)
 {
     private ImmutableArray<LogReader> _readers = [];
     private volatile bool _arePaused;
@@ -25,7 +25,7 @@ internal sealed class LogReaders(FasterKV<SpanByte, SpanByte> faster, LogDevice 
 
     public LogReader Open()
     {
-        LogReader reader = new(faster, device, pageBytes, this);
+        LogReader reader = new(faster, device, this);
         ImmutableInterlocked.Update(ref _readers, all => all.RemoveAll(each => each.IsClosed).Add(reader));
         if (_areClosed)
             reader.Dispose();

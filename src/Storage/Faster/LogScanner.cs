@@ -1,5 +1,3 @@
-using FASTER.core;
-
 namespace ShardStore.Storage.Faster;
 
 /// <summary>Walks the log and keeps the records that the index still points at. (FASTER's own iterator gives records
@@ -14,76 +12,63 @@ internal sealed class LogScanner(ShardLog log, ShardRecords records)
     /// <summary>Dead records looked at in one call for each live one asked for, so that a call stays short.</summary>
     private const int ExaminedPerRecord = 16;
     private const int ExaminedMin = 4096;
-    private readonly ReadSink _sink = new();
     private readonly RecordBuffer _long = new();
     private long _lastNext = -1;
 
     public ulong Scan(ulong cursor, int recordsMax, IRecordVisitor visitor)
     {
         long from = AddressOf(cursor);
-        long until = log.TailAddress;
-        int examinedMax = Math.Max(ExaminedMin, (int)Math.Min(int.MaxValue, recordsMax * (long)ExaminedPerRecord));
-        using IFasterScanIterator<SpanByte, SpanByte> walk = log.Scan(WalkStart(from), until);
-        int visited = 0;
-        for (int examined = 0; visited < recordsMax && examined < examinedMax; examined++)
+        long examinedLeft = Math.Max(ExaminedMin, recordsMax * (long)ExaminedPerRecord);
+        int recordsLeft = recordsMax;
+        long next = WalkStart(from);
+        using RawLog raw = new(log);
+        while (next < log.TailAddress && recordsLeft > 0 && examinedLeft > 0)
         {
-            if (!walk.GetNext(out RecordInfo info))
-                return 0;
-            if (walk.CurrentAddress >= from && !info.Tombstone && TryVisit(walk, visitor))
-                visited++;
+            PageWalk walk = raw.WalkPage(next);
+            while (recordsLeft > 0 && examinedLeft > 0 && walk.TryNext(out RawRecord record))
+            {
+                if (record.Address < from)
+                    continue;
+                examinedLeft--;
+                if (TryVisit(record, visitor))
+                    recordsLeft--;
+            }
+            next = walk.Next;
         }
-        _lastNext = walk.NextAddress;
-        return _lastNext >= until && until == log.TailAddress ? 0 : CursorOf(_lastNext);
+        _lastNext = next;
+        return next >= log.TailAddress ? 0 : CursorOf(next);
     }
 
     /// <summary>Copies the live records of one space into another log's records.</summary>
     public void CopyTo(ShardRecords target, KeySpace space)
     {
-        using IFasterScanIterator<SpanByte, SpanByte> walk = log.Scan(log.BeginAddress, log.TailAddress);
-        while (walk.GetNext(out RecordInfo info))
+        using RawLog raw = new(log);
+        for (long next = log.BeginAddress; next < log.TailAddress;)
         {
-            ReadOnlySpan<byte> storedKey = walk.GetKey().AsReadOnlySpan();
-            if (info.Tombstone || storedKey[0] != (byte)space || !IsLive(storedKey, walk.CurrentAddress))
-                continue;
-            RecordStamp stamp = _sink.Header.Stamp;
-            if (records.TryRead(space, storedKey[1..], _long))
-                target.Put(stamp, storedKey[1..], _long.Value);
+            PageWalk walk = raw.WalkPage(next);
+            while (walk.TryNext(out RawRecord record))
+            {
+                if (record.IsKey && record.Key[0] == (byte)space && log.IsNewest(record)
+                    && records.TryRead(space, record.Key[1..], _long))
+                    target.Put(record.ReadHeader(log.Directory).Stamp, record.Key[1..], _long.Value);
+            }
+            next = walk.Next;
         }
     }
 
-    private bool TryVisit(IFasterScanIterator<SpanByte, SpanByte> walk, IRecordVisitor visitor)
+    private bool TryVisit(in RawRecord record, IRecordVisitor visitor)
     {
-        ReadOnlySpan<byte> storedKey = walk.GetKey().AsReadOnlySpan();
-        if (StoredKey.IsPart(storedKey) || !TryReadLive(walk, out RecordHeader header))
+        if (!record.IsKey || !log.IsNewest(record))
             return false;
-        ReadOnlySpan<byte> value = walk.GetValue().AsReadOnlySpan()[RecordCodec.HeaderBytes..];
+        RecordHeader header = record.ReadHeader(log.Directory);
+        ReadOnlySpan<byte> value = record.Value[RecordCodec.HeaderBytes..];
         if (header.Format == RecordCodec.FormatHead)
         {
-            records.TryRead(header.Stamp.Space, storedKey[1..], _long);
+            records.TryRead(header.Stamp.Space, record.Key[1..], _long);
             value = _long.Value;
         }
-        visitor.Visit(header.Stamp.Space, storedKey[1..], value, header.Stamp.ExpireAtMs, header.Stamp.Sequence);
+        visitor.Visit(header.Stamp.Space, record.Key[1..], value, header.Stamp.ExpireAtMs, header.Stamp.Sequence);
         return true;
-    }
-
-    /// <summary>The record is checked where the walk has it, and looked up only where the index alone cannot tell: on
-    /// disk that would cost ten times as much.</summary>
-    private bool TryReadLive(IFasterScanIterator<SpanByte, SpanByte> walk, out RecordHeader header)
-    {
-        ReadOnlySpan<byte> storedKey = walk.GetKey().AsReadOnlySpan();
-        header = default;
-        if (!log.IsNewest(storedKey, walk.CurrentAddress))
-            return false;
-        return RecordHeader.TryRead(storedKey, walk.GetValue().AsReadOnlySpan(), out header) ? true
-            : throw new StorageCorruptException(
-                log.Directory, walk.CurrentAddress, "a record with a valid checksum");
-    }
-
-    /// <summary>The index is asked for the key: only the newest record of a key has the address it names.</summary>
-    private bool IsLive(ReadOnlySpan<byte> storedKey, long address)
-    {
-        _sink.Begin(null);
-        return log.TryFind(storedKey, _sink) && _sink.Address == address;
     }
 
     private ulong CursorOf(long address) => ((log.Generation & 0xFFFF) << GenerationShift) | (ulong)address;

@@ -1,7 +1,5 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
-using ShardStore.Storage.Checkpoints;
-using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Faster;
 
@@ -15,24 +13,17 @@ internal sealed class RawLog(ShardLog log) : IDisposable
 
     private Span<byte> Buffer => (_buffer ??= ArrayPool<byte>.Shared.Rent(_pageBytes)).AsSpan(0, _pageBytes);
 
-    /// <summary>The records from an address to the end of its page or of the log. The result survives writes. A page
-    /// on disk is verified if <paramref name="newest"/> has its checksum: records have checksums of their own, but
-    /// their lengths do not, and a flipped bit there could make the walk skip a live record.</summary>
-    public PageWalk WalkPage(long from, CheckpointManifest? newest)
+    /// <summary>The records from an address to the end of its page or of the log. The result survives writes.
+    /// </summary>
+    public PageWalk WalkPage(long from)
     {
         int offset = (int)(from % _pageBytes);
         long start = from - offset;
         Span<byte> page = Buffer[..(int)Math.Min(_pageBytes, log.TailAddress - start)];
         if (log.Memory.Holds(from))
-        {
             log.Memory.From(from)[..(page.Length - offset)].CopyTo(page[offset..]);
-        }
         else
-        {
-            string path = log.Device.ReadAt(start, page);
-            if (newest?.Generation == log.Generation)
-                Verify(page, start, path, newest);
-        }
+            log.Device.ReadPage(from, page);
         return new PageWalk(page[offset..], from, log.Directory);
     }
 
@@ -67,18 +58,5 @@ internal sealed class RawLog(ShardLog log) : IDisposable
             return log.Memory.From(address)[..length];
         log.Device.ReadRecord(address, Buffer[..length]);
         return Buffer[..length];
-    }
-
-    private void Verify(ReadOnlySpan<byte> page, long start, string path, CheckpointManifest newest)
-    {
-        long index = (start / _pageBytes) - newest.FirstPage;
-        if (index < 0 || start + _pageBytes > newest.TailAddress)
-            return;
-        uint found = Crc32C.Compute(page);
-        if (found != newest.PageCrcs[index])
-        {
-            throw new StorageCorruptException(path, start % newest.SegmentBytes,
-                $"a log page with CRC32C {newest.PageCrcs[index]:x8}, found {found:x8}");
-        }
     }
 }

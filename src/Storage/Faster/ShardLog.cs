@@ -44,8 +44,8 @@ internal sealed class ShardLog : IDisposable
         Pages = new LogPages(_faster, shape.PageBytes);
         _resident = new ResidentRecords(_faster.Log, Pages);
         Memory = new LogMemory(this, Pages, budget);
-        Readers = new LogReaders(_faster, _device, shape.PageBytes);
-        _session = _faster.For(new KeyValueFunctions()).NewSession<KeyValueFunctions>(
+        Readers = new LogReaders(_faster, _device);
+        _session = _faster.For(new KeyValueFunctions(_device)).NewSession<KeyValueFunctions>(
             sessionVariableLengthStructSettings: new() { valueLength = new NewLength() });
     }
 
@@ -117,14 +117,12 @@ internal sealed class ShardLog : IDisposable
 
     /// <summary>Whether a record that is no tombstone is the current one of its key. The index alone usually tells,
     /// which saves a read if the record is on disk.</summary>
-    public bool IsNewest(in RawRecord record) => IsNewest(record.Key, record.Address);
-
-    public bool IsNewest(ReadOnlySpan<byte> storedKey, long address)
+    public bool IsNewest(in RawRecord record)
     {
-        if (Index.HeadOf(storedKey) == address)
+        if (Index.HeadOf(record.Key) == record.Address)
             return true;
         _probe.Begin(null);
-        return TryFind(storedKey, _probe) && _probe.Address == address;
+        return TryFind(record.Key, _probe) && _probe.Address == record.Address;
     }
 
     /// <summary>Writes a record and leaves the header of the one it replaces in <paramref name="old"/>; false when
@@ -174,14 +172,6 @@ internal sealed class ShardLog : IDisposable
         OnWritten();
     }
 
-    /// <summary>Walks records from one's address. To the end of the page that holds <paramref name="until"/>: pages
-    /// on disk are loaded no further than a walk's end, so a record across it would be cut short.</summary>
-    public IFasterScanIterator<SpanByte, SpanByte> Scan(long from, long until)
-    {
-        long pageEnd = (until + Shape.PageBytes - 1) / Shape.PageBytes * Shape.PageBytes;
-        return _faster.Log.Scan(from, Math.Min(pageEnd, TailAddress), ScanBufferingMode.SinglePageBuffering);
-    }
-
     /// <summary>Gives up everything below an address. Files stay until a checkpoint no longer needs them.</summary>
     public void ShiftBegin(long address)
     {
@@ -199,6 +189,7 @@ internal sealed class ShardLog : IDisposable
     {
         PadToSector();
         tailAddress = TailAddress;
+        _device.Checksums.BeginCheckpoint(tailAddress);
         if (!_faster.TryInitiateHybridLogCheckpoint(out Guid token, CheckpointType.FoldOver))
             throw new IOException($"{Directory}: FASTER refused to start a checkpoint while none is running");
         SpinDeadline deadline = new(s_versionShiftMax, Environment.TickCount64);
@@ -213,12 +204,20 @@ internal sealed class ShardLog : IDisposable
         return token;
     }
 
-    /// <summary>Waits in the background until everything is written. It is not durable yet.</summary>
+    /// <summary>Waits in the background for FASTER's part of the checkpoint.</summary>
     public async Task<byte[]> CompleteCheckpoint(Guid token)
     {
         await _faster.CompleteCheckpointAsync().ConfigureAwait(false);
         return _tokens.Take(token)
             ?? throw new IOException($"{Directory}: FASTER ended checkpoint {token} without its metadata");
+    }
+
+    /// <summary>Makes the log durable up to the end of a checkpoint. FASTER does not wait for its page writes if the
+    /// whole log was already read-only when the checkpoint began.</summary>
+    public void SyncUntil(long tail)
+    {
+        SpinWait.SpinUntil(() => Pages.FlushedUntilAddress >= tail);
+        _device.Sync();
     }
 
     public void FlushFullPages()
@@ -284,6 +283,7 @@ internal sealed class ShardLog : IDisposable
     private void ThrowIfDamaged(ReadSink sink)
     {
         _device.ThrowIfFailed();
+        _device.ThrowIfReadWasCorrupt();
         if (sink.IsDamaged)
             throw new StorageCorruptException(Directory, sink.Address, "a record with a valid checksum");
     }

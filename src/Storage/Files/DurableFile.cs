@@ -20,6 +20,14 @@ public static class DurableFile
         LibC.SyncDirectory(ParentOf(path));
     }
 
+    /// <summary>Replaces less than a sector by as many bytes. That is atomic, and works on a full disk.</summary>
+    public static void Overwrite(string path, ReadOnlySpan<byte> bytes)
+    {
+        using SafeFileHandle file = File.OpenHandle(
+            path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite, FileOptions.WriteThrough);
+        RandomAccess.Write(file, bytes, 0);
+    }
+
     /// <summary>Like <see cref="Write"/>, for a directory that several processes write to. Only the owner and the group
     /// can read the file. Returns false if it exists and may not be replaced.</summary>
     public static bool Publish(string path, ReadOnlySpan<byte> bytes, bool replaces)
@@ -60,6 +68,9 @@ public static class DurableFile
             SyncTree(path);
         LibC.SyncDirectory(directory);
     }
+
+    /// <summary>Makes the deletions in a directory durable.</summary>
+    public static void SyncDirectory(string path) => LibC.SyncDirectory(path);
 
     /// <summary>Creates a directory and makes its entry durable; its parents must exist.</summary>
     public static void CreateDirectory(string path)

@@ -1,3 +1,5 @@
+using System.Buffers;
+using ShardStore.Storage.Checkpoints;
 using ShardStore.Storage.Files;
 using Xunit;
 
@@ -8,6 +10,7 @@ namespace ShardStore.Storage.Tests.Store;
 public sealed class CheckpointScrubTests : IDisposable
 {
     private const int Keys = 4000;
+    private const int KeysInFirstBlock = 4;
     private readonly TemporaryDirectory _root = new();
     private readonly FasterStoreEngine _engine = new(new StoreOptions
     {
@@ -138,6 +141,44 @@ public sealed class CheckpointScrubTests : IDisposable
         Assert.Throws<StorageCorruptException>(() => ReadAll(scrub));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_flip_before_the_first_checkpoint_of_a_page_is_found(bool isFlushedEarly)
+    {
+        int checkpointed = Segments.Length;
+        for (int key = Keys; key < 2 * Keys; key++)
+            _store.Put(KeySpace.User, BitConverter.GetBytes(key), new byte[1000], 0, 2);
+        if (isFlushedEarly)
+            _store.Maintenance!.FlushFullPages();
+        string segment = Segments[checkpointed];
+        Flip(segment, 1);
+        StorageCorruptException found = Assert.Throws<StorageCorruptException>(() =>
+        {
+            _store.Checkpoint(2);
+            using IScrub scrub = _store.OpenScrub()!;
+            ReadAll(scrub);
+        });
+        Assert.Equal(segment, found.File);
+    }
+
+    [Fact]
+    public void A_corrupt_record_under_a_matching_page_checksum_is_found_and_not_copied()
+    {
+        _store.Dispose();
+        Flip(Segments[0], 64 + 14);
+        CheckpointManifest manifest = CheckpointManifest.Read(Manifest, File.ReadAllBytes(Manifest));
+        manifest.PageCrcs[0] = Crc32C.Compute(File.ReadAllBytes(Segments[0]).AsSpan(0, manifest.PageBytes));
+        File.WriteAllBytes(Manifest, manifest.Write());
+
+        using IKeyValueStore store = _engine.Open(Path.Combine(_root.Path, "a"), out _);
+        using IScrub scrub = store.OpenScrub()!;
+        Assert.Equal(64, Assert.Throws<StorageCorruptException>(() => ReadAll(scrub)).Offset);
+        using ISnapshotSource source = store.OpenSnapshot()!;
+        Assert.Throws<StorageCorruptException>(() => source.ReadChunk(1, new ArrayBufferWriter<byte>()));
+        Assert.Equal(Segments[0], store.Damage?.File);
+    }
+
     [Fact]
     public void Compaction_does_not_go_over_a_damaged_page_and_the_writes_that_pay_for_it_go_on()
     {
@@ -145,7 +186,7 @@ public sealed class CheckpointScrubTests : IDisposable
         // In the first record's head, which has no checksum of its own: a walk could take the record for a dead one.
         Flip(oldest, 64 + 6);
         for (ulong sequence = 2; sequence < 8; sequence++)
-            Fill(sequence, firstKey: 1);
+            Fill(sequence, firstKey: KeysInFirstBlock);
         Assert.Equal(oldest, _store.Damage?.File);
         _store.Checkpoint(8);
         Assert.True(File.Exists(oldest));

@@ -22,6 +22,27 @@ public sealed class EarlyFlushTests : StoreTestBase
     }
 
     [Fact]
+    public void A_checkpoint_waits_for_a_flush_that_already_covers_the_whole_log()
+    {
+        const int firstAddress = 64;
+        const int overheadBytes = 44;
+        int keys = 0;
+        using (IKeyValueStore store = _engine.Create(PathOf("a")))
+        {
+            while (keys < 3000 || RoomInPage() is < overheadBytes or > 10_000)
+                Fill(store, keys..++keys, 4000);
+            store.Put(KeySpace.User, "end"u8, new byte[RoomInPage() - overheadBytes], 0, 1);
+            Assert.Equal(0, RoomInPage());
+            store.Maintenance!.FlushFullPages();
+            store.Checkpoint(1);
+
+            long RoomInPage() => -(firstAddress + store.Maintenance!.UncheckpointedBytes) & (Small.PageBytes - 1);
+        }
+        using IKeyValueStore reopened = _engine.Open(PathOf("a"), out _);
+        AssertHolds(reopened, ..keys);
+    }
+
+    [Fact]
     public void Repeated_overwrites_do_not_keep_the_log_growing()
     {
         using IKeyValueStore store = _engine.Create(PathOf("a"));

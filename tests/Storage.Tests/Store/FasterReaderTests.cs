@@ -48,8 +48,7 @@ public sealed class FasterReaderTests : StoreReaderContract
             damaged[at] ^= 0x55;
             File.WriteAllBytes(first, damaged);
             StoreRead read = reader.TryRead(KeySpace.User, BitConverter.GetBytes(0), Buffer, true);
-            if (read == StoreRead.Found)
-                Assert.True(Buffer.Value.SequenceEqual(new byte[1000]));
+            Assert.Equal(StoreRead.Unsure, read);
         }
         File.WriteAllBytes(first, sound);
         Assert.Equal(StoreRead.Found, reader.TryRead(KeySpace.User, BitConverter.GetBytes(0), Buffer, true));

@@ -1,4 +1,5 @@
 using System.Buffers;
+using ShardStore.Storage.Segments;
 using Xunit;
 
 namespace ShardStore.Storage.Tests.Store;
@@ -48,23 +49,18 @@ public sealed class SnapshotVerifierTests
     public void A_page_that_the_disk_changed_since_the_checkpoint_is_found(int pageBytes)
     {
         using TemporaryDirectory folder = new();
-        using IKeyValueStore store = Filled(folder, pageBytes);
-        using ISnapshotSource source = CheckpointOf(store);
-        string segment = Directory.GetFiles(folder.Path, "*", SearchOption.AllDirectories)
-            .MaxBy(file => new FileInfo(file).Length)!;
-        using (FileStream file = new(segment, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite))
-        {
-            file.Position = 1_500_000;
-            int before = file.ReadByte();
-            file.Position = 1_500_000;
-            file.WriteByte((byte)(before ^ 1));
-        }
+        List<byte[]> chunks = ChunksOf(folder, pageBytes, out _, out _);
+        // A node of an earlier release sends its pages without verifying them.
+        const int number = 6;
+        byte[] raw = new byte[ChunkCodec.RawBytesMax];
+        ChunkCodec.Read("sample", number, chunks[number], raw);
+        raw[1_000] ^= 1;
+        ArrayBufferWriter<byte> changed = new();
+        ChunkCodec.Write(number, ChunkCodec.SnapshotOf(chunks[number]), raw, changed);
+        chunks[number] = changed.WrittenSpan.ToArray();
         SnapshotVerifier verifier = new("sample");
-        StorageCorruptException damage = Assert.Throws<StorageCorruptException>(() =>
-        {
-            for (int number = 0; number < source.ChunkCount; number++)
-                verifier.Add(Chunk(source, number));
-        });
+        StorageCorruptException damage =
+            Assert.Throws<StorageCorruptException>(() => chunks.ForEach(chunk => verifier.Add(chunk)));
         Assert.Contains("a log page with CRC32C", damage.Message);
     }
 

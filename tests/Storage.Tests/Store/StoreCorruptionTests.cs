@@ -1,4 +1,5 @@
 using ShardStore.Storage.Files;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Storage.Tests.Store;
@@ -78,8 +79,40 @@ public sealed class StoreCorruptionTests : IDisposable
         }
         StorageCorruptException found = Assert.Throws<StorageCorruptException>(() =>
             store.TryRead(KeySpace.User, BitConverter.GetBytes(0), new RecordBuffer()));
-        Assert.Equal(64, found.Offset);
+        Assert.Equal((log, 0), (found.File, found.Offset));
         Assert.Throws<StorageCorruptException>(() => store.ComputeContentHash());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void No_flipped_bit_in_a_record_brings_the_previous_value_back(bool isDeleted)
+    {
+        using IKeyValueStore store = _engine.Open(_store, out _);
+        store.Put(KeySpace.User, "balance"u8, "100"u8, 0, 2);
+        store.Checkpoint(2);
+        long start = new FileInfo(_log).Length;
+        if (isDeleted)
+            store.Delete(KeySpace.User, "balance"u8, 3);
+        else
+            store.Put(KeySpace.User, "balance"u8, "25000"u8, 0, 3);
+        for (int key = 1000; key < 1200; key++)
+            store.Put(KeySpace.User, BitConverter.GetBytes(key), new byte[20_000], 0, 4);
+        using IStoreReader reader = store.OpenReader();
+        RecordBuffer value = new();
+
+        for (int bit = 0; bit < 64 * 8; bit++)
+        {
+            FileDamage.FlipBit(_log, start + (bit / 8), bit % 8);
+            Assert.Equal(StoreRead.Unsure, reader.TryRead(KeySpace.User, "balance"u8, value, mayWait: true));
+            Assert.Throws<StorageCorruptException>(() => store.TryRead(KeySpace.User, "balance"u8, value));
+            Assert.Throws<StorageCorruptException>(() => store.Put(KeySpace.User, "balance"u8, "101"u8, 0, 5));
+            Assert.Throws<StorageCorruptException>(() => store.Delete(KeySpace.User, "balance"u8, 5));
+            FileDamage.FlipBit(_log, start + (bit / 8), bit % 8);
+        }
+
+        Assert.Equal(!isDeleted, store.TryRead(KeySpace.User, "balance"u8, value));
+        Assert.Equal(store.ContentHash, store.ComputeContentHash());
     }
 
     private void FlipEverywhere(string path, int step)

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Connections;
 using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Network.Transport;
 using ShardStore.Node.Shards.Replication;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Control.Consensus;
 
@@ -59,9 +60,11 @@ internal sealed class DecisionFeed(
                     await Polling.NextAsync(s_pause, token);
             }
         }
-        catch (Exception ended) when (ended is IOException or OperationCanceledException or ConnectionAbortedException)
+        catch (Exception ended) when (ended is IOException or OperationCanceledException or ConnectionAbortedException
+            or StorageCorruptException)
         {
-            // The other node is gone, or has a vote now; it asks again when it wants more.
+            // The other node is gone, or has a vote now; it asks again when it wants more. A corrupt store has
+            // reported itself.
             stream.Abort();
         }
         await stream.DisposeAsync();
