@@ -9,7 +9,8 @@ public enum ClientErrorKind
     /// <summary>No connection could be made, or it broke, and the retries ran out.</summary>
     ConnectionFailed,
 
-    /// <summary>The server answered with an error; its text is the message. The command did not run.</summary>
+    /// <summary>The server answered with an error; its text is the message. The command did not run, unless
+    /// <see cref="ClientException.MayHaveRun"/> is set, as for a script that fails after a write.</summary>
     Refused,
 
     /// <summary>The cluster said "not now" (no leader, loading, slots in motion) until the retries ran out.</summary>

@@ -27,7 +27,8 @@ public sealed record ClientOptions
     public TimeSpan UnacknowledgedMax { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Most tries for a call, the first included; a redirect is a try. Default 16, as other cluster clients
-    /// allow. Range 1 to 1000.</summary>
+    /// allow. Only the deadline limits the retries after a tenant's rate was exceeded, unless this is 1. Range 1 to
+    /// 1000.</summary>
     public int AttemptsMax { get; init; } = 16;
 
     /// <summary>First pause before a retry; it doubles with each, up to <see cref="BackoffMax"/>, and a random half

@@ -59,15 +59,14 @@ public sealed class ShardStoreTransaction : IAsyncDisposable
     }
 
     /// <summary>Queues a read of a key, which returns null if it does not exist.</summary>
-    public async Task<KvBytes?> GetAsync(KvBytes key) =>
-        ReplyReading.Value(await ReadAsync(CommandNames.Get, key).ConfigureAwait(false));
+    public Task<KvBytes?> GetAsync(KvBytes key) => ReadAsync(CommandNames.Get, key, reply => ReplyReading.Value(reply));
 
     /// <summary>Queues a read of a key as UTF-8 text.</summary>
-    public async Task<string?> GetStringAsync(KvBytes key) => (await GetAsync(key).ConfigureAwait(false))?.ToString();
+    public Task<string?> GetStringAsync(KvBytes key) =>
+        ReadAsync(CommandNames.Get, key, reply => ReplyReading.Value(reply)?.ToString());
 
     /// <summary>Queues a check of whether a key exists.</summary>
-    public async Task<bool> ExistsAsync(KvBytes key) =>
-        (await ReadAsync(CommandNames.Exists, key).ConfigureAwait(false)).Integer != 0;
+    public Task<bool> ExistsAsync(KvBytes key) => ReadAsync(CommandNames.Exists, key, reply => reply.Integer != 0);
 
     /// <summary>Queues <see cref="ShardStoreClient.SetAsync"/>.</summary>
     public Task<KvResult<bool>> SetAsync(KvBytes key, KvBytes value, SetOptions options = default) =>
@@ -96,7 +95,8 @@ public sealed class ShardStoreTransaction : IAsyncDisposable
         if (command.Name?.ToUpperInvariant() is "MULTI" or "EXEC" or "DISCARD" or "WATCH" or "RESET" or "QUIT"
             or "SELECT")
             throw new ArgumentException($"{command.Name} cannot be queued in a transaction", nameof(command));
-        return _queue.RunAsync(new Call(CommandBuilder.Raw(command)), null, CancellationToken.None).AsTask();
+        _queue.ThrowIfClosed();
+        return _queue.ReadAsync(CommandBuilder.Raw(command), reply => reply, null, CancellationToken.None).AsTask();
     }
 
     /// <summary>Refers to a hash, whose commands are queued.</summary>
@@ -135,8 +135,8 @@ public sealed class ShardStoreTransaction : IAsyncDisposable
 
     private static ClientCommand Write(byte[] name, KvBytes key) => ClientCommand.OnKey(name, CommandKind.Write, key);
 
-    private ValueTask<RespReply> ReadAsync(byte[] name, KvBytes key) =>
-        _queue.RunAsync(new Call(ClientCommand.OnKey(name, CommandKind.Read, key)), null, CancellationToken.None);
+    private Task<T> ReadAsync<T>(byte[] name, KvBytes key, Func<RespReply, T> read) =>
+        _queue.ReadAsync(ClientCommand.OnKey(name, CommandKind.Read, key), read, null, CancellationToken.None).AsTask();
 
     private Task<KvResult<T>> WriteAsync<T>(ClientCommand command, Func<RespReply, KvResult<T>> read) =>
         _queue.WriteAsync(command, read, null, CancellationToken.None).AsTask();

@@ -93,6 +93,8 @@ public sealed class ClientRoutingTests
     [InlineData("TRYAGAIN Multiple keys request during rehashing of slot")]
     [InlineData("CLUSTERDOWN Hash slot not served")]
     [InlineData("LOADING Redis is loading the dataset in memory")]
+    [InlineData("SHARDSTORE.THROTTLED tenant 'app' exceeds its 200 units/s; retry later")]
+    [InlineData("SHARDSTORE.OVERLOADED too many requests are waiting on this node; retry later")]
     [InlineData("MASTERDOWN Link with MASTER is down")]
     public async Task Not_now_is_tried_again_until_it_is_now(string error)
     {

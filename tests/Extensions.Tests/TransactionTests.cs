@@ -27,6 +27,7 @@ public sealed class TransactionTests(SharedCluster cluster) : IDisposable
 
         Assert.True((await transaction.CommitAsync()).EnsureDone());
 
+        Assert.All<Task>([.. sums, field, wrongType, read], task => Assert.True(task.IsCompletedSuccessfully));
         Assert.Equal(Enumerable.Range(0, 30), (await Task.WhenAll(sums)).Select(sum => (int)sum.EnsureDone()));
         Assert.True((await field).EnsureDone());
         Assert.Equal((KvOutcome.NotDone, "WRONGTYPE"), ((await wrongType).Outcome, (await wrongType).Error?.ErrorCode));
@@ -47,6 +48,46 @@ public sealed class TransactionTests(SharedCluster cluster) : IDisposable
 
         Assert.Equal(KvOutcome.NotDone, (await write).Outcome);
         Assert.False(await _client.ExistsAsync("tx:third"));
+    }
+
+    [Fact]
+    public async Task A_script_that_fails_may_have_run_unless_it_was_not_found()
+    {
+        var failing = new RawCommand
+        {
+            Name = "eval",
+            Arguments = ["redis.call('INCR', KEYS[1]) error('late')", "1", "tx:paid"],
+            KeyIndex = 2,
+        };
+        var missing = failing with { Name = "EVALSHA", Arguments = [new string('0', 40), "1", "tx:paid"] };
+        await using var transaction = _client.CreateTransaction();
+        Task[] calls = [transaction.ExecuteAsync(failing), _client.ExecuteAsync(failing).AsTask(),
+            _client.ExecuteAsync(missing).AsTask()];
+        await transaction.CommitAsync();
+
+        var errors = await Task.WhenAll(calls.Select(call => Assert.ThrowsAsync<ClientException>(() => call)));
+        Assert.Equal([true, true, false], errors.Select(error => error.MayHaveRun));
+        Assert.Equal("2", await _client.GetStringAsync("tx:paid"));
+    }
+
+    [Fact]
+    public async Task Discarded_tasks_raise_no_unobserved_exception()
+    {
+        var unobserved = 0;
+        TaskScheduler.UnobservedTaskException += Count;
+        for (var i = 0; i < 10; i++)
+        {
+            await using var transaction = _client.CreateTransaction();
+            _ = transaction.GetAsync("tx:discarded");
+            _ = transaction.ExecuteAsync(new RawCommand { Name = "PING", KeyIndex = -1 });
+        }
+        GC.Collect();
+        GC.WaitForPendingFinalizers();
+        TaskScheduler.UnobservedTaskException -= Count;
+        Assert.Equal(0, unobserved);
+
+        void Count(object? sender, UnobservedTaskExceptionEventArgs raised) =>
+            unobserved += raised.Exception.Message.Contains("was not committed", StringComparison.Ordinal) ? 1 : 0;
     }
 
     [Fact]

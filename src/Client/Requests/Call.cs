@@ -7,6 +7,9 @@ namespace ShardStore.Client.Requests;
 /// <summary>One call from its start to its end, over all its tries. Used by one caller's flow at a time.</summary>
 internal sealed class Call(ClientCommand command)
 {
+    /// <summary>A node may hold back the error of a throttled write for half of this time.</summary>
+    private const double LastAttemptMsMax = 500;
+
     private static readonly SearchValues<char> s_codeLetters =
         SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.");
 
@@ -37,6 +40,13 @@ internal sealed class Call(ClientCommand command)
 
     internal int Waits { get; set; }
 
+    /// <summary>The attempts that a quota has refused. Only the deadline limits them.</summary>
+    internal int Throttles { get; set; }
+
+    /// <summary>A refused call is not repeated after this tick count, because a deadline that passes during an attempt
+    /// would make a certain outcome unknown.</summary>
+    internal long LastRetryMs { get; private set; }
+
     /// <summary>True from the moment a command was queued until its fate is known. Once a try's fate cannot be known
     /// it stays true, unless a later try brings the answer.</summary>
     internal bool MayHaveRun { get; set; }
@@ -49,6 +59,9 @@ internal sealed class Call(ClientCommand command)
 
     /// <summary>True when a lost answer may be asked for again without harm.</summary>
     internal bool IsRepeatable => Command.Kind == CommandKind.Read || !Identity.IsNone;
+
+    internal void Begin(TimeSpan limit) => LastRetryMs = Environment.TickCount64
+        + (long)Math.Max(limit.TotalMilliseconds - LastAttemptMsMax, limit.TotalMilliseconds / 2);
 
     internal ClientException Failure(
         ClientErrorKind kind, string problem, Exception? inner = null, string? errorCode = null)
@@ -67,6 +80,7 @@ internal sealed class Call(ClientCommand command)
         var text = reply.Text;
         var code = text.Split(' ', 2)[0];
         var isCode = code.Length > 0 && !code.AsSpan().ContainsAnyExcept(s_codeLetters);
+        MayHaveRun |= code == "SHARDSTORE.APPLIED" || IsErrorOfScript(code, text);
         return Failure(ClientErrorKind.Refused, text, errorCode: isCode ? code : null);
     }
 
@@ -86,4 +100,12 @@ internal sealed class Call(ClientCommand command)
                 + $"{pool}{problem})",
             inner);
     }
+
+    /// <summary>A script keeps the writes that it has made before an error, unless the server has refused all of it.
+    /// </summary>
+    private bool IsErrorOfScript(string code, string text) =>
+        Command.NameText.ToUpperInvariant() is "EVAL" or "EVALSHA" or "FCALL"
+        && code is not ("SHARDSTORE.THROTTLED" or "SHARDSTORE.OVERLOADED" or "NOSCRIPT" or "NOAUTH" or "CROSSSLOT")
+        && !text.StartsWith("OOM tenant '", StringComparison.Ordinal)
+        && !text.EndsWith("; no changes were made", StringComparison.Ordinal);
 }

@@ -25,6 +25,24 @@ internal sealed class CallGate(
             : RunAsync(call, limit, cancellationToken);
     }
 
+    public async ValueTask<T> ReadAsync<T>(
+        ClientCommand command, Func<RespReply, T> read, TimeSpan? deadline, CancellationToken cancellationToken) =>
+        read(await RunAsync(new Call(command), deadline, cancellationToken).ConfigureAwait(false));
+
+    public async ValueTask<KvResult<T>> WriteAsync<T>(
+        ClientCommand command, Func<RespReply, KvResult<T>> read, TimeSpan? deadline,
+        CancellationToken cancellationToken)
+    {
+        try
+        {
+            return read(await RunAsync(new Call(command), deadline, cancellationToken).ConfigureAwait(false));
+        }
+        catch (ClientException error)
+        {
+            return CallOutcomes.Of<T>(error);
+        }
+    }
+
     internal TimeSpan LimitOf(TimeSpan? deadline)
     {
         var limit = deadline ?? options.Deadline;
@@ -58,6 +76,7 @@ internal sealed class CallGate(
     {
         ClientMetrics.OnStart();
         using var source = new DeadlineSource(limit + call.Block, cancellationToken);
+        call.Begin(limit);
         WriteLane? lane = null;
         try
         {
@@ -73,11 +92,7 @@ internal sealed class CallGate(
                 call.Identity = RequestIdentity.None;
                 reply = await runner.RunAsync(call, source.Token).ConfigureAwait(false);
             }
-            if (!reply.IsError)
-                return reply;
-            // A duplicate whose first reply was too long to be kept: applied, but what it answered is gone.
-            call.MayHaveRun |= reply.Bytes.Span.StartsWith("SHARDSTORE.APPLIED"u8);
-            throw call.Refusal(reply);
+            return reply.IsError ? throw call.Refusal(reply) : reply;
         }
         catch (Exception error) when (IsTimeOut(error, cancellationToken))
         {

@@ -24,6 +24,7 @@ internal sealed class CallRunner(
         while (true)
         {
             call.Attempts++;
+            var throttles = call.Throttles;
             TimeSpan pause;
             try
             {
@@ -40,7 +41,10 @@ internal sealed class CallRunner(
                 // This try did not get through, but the fate of an earlier one is still open.
                 throw call.Failure(error.Kind, error.Message, error);
             }
-            if (pause > TimeSpan.Zero)
+            // A quota applies on every node, so reading the map would only add to the load.
+            if (call.Throttles > throttles)
+                await Task.Delay(pause, cancellationToken).ConfigureAwait(false);
+            else if (pause > TimeSpan.Zero)
                 await PauseAsync(call, pause, cancellationToken).ConfigureAwait(false);
         }
     }
@@ -162,9 +166,25 @@ internal sealed class CallRunner(
                 call.MayHaveRun |= redirect.Kind == RedirectKind.Unknown;
                 pause = PauseBeforeRetry(call, error);
                 return true;
+            case RedirectKind.Throttled or RedirectKind.Overloaded:
+                call.LastProblem = error.Text;
+                return TryPauseAfterRefusal(call, redirect.Kind, out pause);
             default:
                 return false;
         }
+    }
+
+    /// <summary>A refused transaction has lost its watches, so a retry would report a conflict that did not happen.
+    /// </summary>
+    private bool TryPauseAfterRefusal(Call call, RedirectKind kind, out TimeSpan pause)
+    {
+        var leftMs = call.LastRetryMs - Environment.TickCount64;
+        pause = TimeSpan.FromMilliseconds(Math.Min(leftMs, retries.PauseBefore(call.Waits++).TotalMilliseconds));
+        if (leftMs <= 0 || !retries.MayTryAgain(call.Attempts - call.Throttles) || call.Transaction?.HasWatches == true)
+            return false;
+        call.Throttles += kind == RedirectKind.Throttled ? 1 : 0;
+        ClientMetrics.OnRetry();
+        return true;
     }
 
     private TimeSpan FollowRedirect(Call call, Redirect redirect, in RespReply error)
@@ -181,7 +201,7 @@ internal sealed class CallRunner(
             call.AskedNode = redirect.Target;
         }
         call.LastProblem = error.Text;
-        if (!retries.MayTryAgain(call.Attempts))
+        if (!retries.MayTryAgain(call.Attempts - call.Throttles))
             throw call.Failure(ClientErrorKind.TooManyRedirects, $"{call.Redirects} redirects, the last {error.Text}");
         return retries.PauseBeforeRedirect(call.Redirects);
     }
@@ -202,7 +222,7 @@ internal sealed class CallRunner(
     /// refreshes it, after it has noted the owner that failed.</summary>
     private TimeSpan? NextPause(Call call)
     {
-        if (!retries.MayTryAgain(call.Attempts) || (call.MayHaveRun && !call.IsRepeatable))
+        if (!retries.MayTryAgain(call.Attempts - call.Throttles) || (call.MayHaveRun && !call.IsRepeatable))
         {
             topology.RefreshAsync();
             return null;

@@ -6,30 +6,21 @@ namespace ShardStore.Client.Requests;
 internal interface ICallGate
 {
     /// <exception cref="ClientException">The call has failed, or its reply is an error.</exception>
-    ValueTask<RespReply> RunAsync(Call call, TimeSpan? deadline, CancellationToken cancellationToken);
+    ValueTask<T> ReadAsync<T>(
+        ClientCommand command, Func<RespReply, T> read, TimeSpan? deadline, CancellationToken cancellationToken);
 
-    /// <summary>The same for a command that the server may block for the given time.</summary>
+    /// <summary>Runs a write, and returns its outcome instead of throwing.</summary>
+    ValueTask<KvResult<T>> WriteAsync<T>(
+        ClientCommand command, Func<RespReply, KvResult<T>> read, TimeSpan? deadline,
+        CancellationToken cancellationToken);
+
+    /// <summary>Runs a command that the server may block for the given time.</summary>
     ValueTask<RespReply> RunBlockingAsync(
         ClientCommand command, TimeSpan block, TimeSpan? deadline, CancellationToken cancellationToken);
 }
 
 internal static class CallOutcomes
 {
-    /// <summary>Runs a write, and returns its outcome instead of throwing.</summary>
-    internal static async ValueTask<KvResult<T>> WriteAsync<T>(
-        this ICallGate gate, ClientCommand command, Func<RespReply, KvResult<T>> read, TimeSpan? deadline,
-        CancellationToken cancellationToken)
-    {
-        try
-        {
-            return read(await gate.RunAsync(new Call(command), deadline, cancellationToken).ConfigureAwait(false));
-        }
-        catch (ClientException error)
-        {
-            return Of<T>(error);
-        }
-    }
-
     internal static KvResult<T> Of<T>(ClientException error) =>
         new(error.MayHaveRun ? KvOutcome.Unknown : KvOutcome.NotDone, default!, error);
 }

@@ -18,8 +18,8 @@ internal readonly struct KeyCalls(ICallGate gate, KvBytes key, TimeSpan? deadlin
     internal static KvBytes Text(double number) => double.IsInfinity(number)
         ? number < 0 ? "-inf" : "inf" : number.ToString(CultureInfo.InvariantCulture);
 
-    internal async ValueTask<T> ReadAsync<T>(KvBytes[] words, Func<RespReply, T> read, CancellationToken stop) =>
-        read(await gate.RunAsync(new Call(Command(CommandKind.Read, words)), deadline, stop).ConfigureAwait(false));
+    internal ValueTask<T> ReadAsync<T>(KvBytes[] words, Func<RespReply, T> read, CancellationToken stop) =>
+        gate.ReadAsync(Command(CommandKind.Read, words), read, deadline, stop);
 
     internal ValueTask<KvResult<T>> WriteAsync<T>(KvBytes[] words, Func<RespReply, T> read, CancellationToken stop) =>
         gate.WriteAsync(

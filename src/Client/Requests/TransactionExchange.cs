@@ -16,6 +16,8 @@ internal sealed class TransactionExchange(CallGate gate, LanePool places, TimeSp
     /// <summary>The connection on which MULTI has been sent, until EXEC has succeeded.</summary>
     private NodeConnection? _queuing;
 
+    internal bool HasWatches => _watchedSlot >= 0;
+
     internal async Task WatchAsync(KvBytes[] keys, CancellationToken cancellationToken)
     {
         var isFirst = _watchedSlot < 0;
@@ -72,7 +74,7 @@ internal sealed class TransactionExchange(CallGate gate, LanePool places, TimeSp
     {
         // An earlier attempt has either ended with the reply to its EXEC, or with a broken connection.
         _queuing = null;
-        if (_watchedSlot >= 0 && connection != _watching)
+        if (HasWatches && connection != _watching)
             return RespReply.Null;
         (_watching, _queuing) = (null, connection);
         try

@@ -16,6 +16,10 @@ internal readonly record struct Redirect(RedirectKind Kind, int Slot, NodeAddres
             return ParseTarget(RedirectKind.Ask, error[4..], asked);
         if (error.StartsWith("SHARDSTORE.UNKNOWN"u8))
             return new Redirect(RedirectKind.Unknown, -1, default);
+        if (error.StartsWith("SHARDSTORE.THROTTLED"u8))
+            return new Redirect(RedirectKind.Throttled, -1, default);
+        if (error.StartsWith("SHARDSTORE.OVERLOADED"u8))
+            return new Redirect(RedirectKind.Overloaded, -1, default);
         return IsTryAgain(error) ? new Redirect(RedirectKind.TryAgain, -1, default) : default;
     }
 

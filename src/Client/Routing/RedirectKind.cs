@@ -17,4 +17,10 @@ internal enum RedirectKind : byte
 
     /// <summary>The node cannot tell whether the command ran.</summary>
     Unknown,
+
+    /// <summary>The tenant has exceeded its rate; the command did not run.</summary>
+    Throttled,
+
+    /// <summary>The node has no room for it now; the command did not run.</summary>
+    Overloaded,
 }

@@ -56,7 +56,6 @@ public static class TypedCalls
         IEnumerable<KvBytes>? arguments = null, CancellationToken cancellationToken = default) =>
         RunAsync(client, ["FCALL", name], keys, arguments ?? [], cancellationToken);
 
-    /// <summary>A script that raises an error keeps the writes that it has made, so its outcome is unknown.</summary>
     private static async ValueTask<KvResult<RespReply>> RunAsync(
         ShardStoreClient client, KvBytes[] command, IReadOnlyList<KvBytes> keys, IEnumerable<KvBytes> arguments,
         CancellationToken stop)
@@ -64,10 +63,6 @@ public static class TypedCalls
         if (keys.Count == 0)
             throw new ArgumentException("a script needs at least one key, which selects its shard", nameof(keys));
         KvBytes[] words = [.. command, KeyCalls.Text(keys.Count), .. keys, .. arguments];
-        var result = await client.CallsOn(keys[0], null).WriteAsync(words, reply => reply, stop).ConfigureAwait(false);
-        if (result.Error is not { Kind: ClientErrorKind.Refused } error)
-            return result;
-        return CallOutcomes.Of<RespReply>(
-            new(error.Kind, error.Message, mayHaveRun: true) { Node = error.Node, ErrorCode = error.ErrorCode });
+        return await client.CallsOn(keys[0], null).WriteAsync(words, reply => reply, stop).ConfigureAwait(false);
     }
 }

@@ -14,6 +14,7 @@ internal sealed class LockRecord(ShardStoreClient client, string name, TimeSpan 
     // if it is still mine".
     private static readonly ExpiringValue s_released = new("released", TimeSpan.FromMilliseconds(1));
     private static readonly TimeSpan s_releaseMax = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_throttledPause = TimeSpan.FromMilliseconds(50);
 
     private readonly KvBytes _owner =
         $"{Environment.MachineName} process {Environment.ProcessId} {Guid.NewGuid():N}";
@@ -28,6 +29,8 @@ internal sealed class LockRecord(ShardStoreClient client, string name, TimeSpan 
     internal TimeSpan Left => Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), _endTimestamp);
 
     internal TimeSpan Expiry => expiry;
+
+    internal static bool IsThrottled(ClientException error) => error.ErrorCode == "SHARDSTORE.THROTTLED";
 
     /// <summary>Takes or prolongs the lock. False when another has it.</summary>
     /// <exception cref="ClientException">Nobody knows, or the cluster refused.</exception>
@@ -47,8 +50,10 @@ internal sealed class LockRecord(ShardStoreClient client, string name, TimeSpan 
             }
             if (!written.IsConditionFailed)
                 throw written.Error!;
-            if (written.Value == 0 || !await IsOursAsync(cancellationToken).ConfigureAwait(false))
-                return false;
+            if (written.Value != 0 && await IsOursAsync(null, cancellationToken).ConfigureAwait(false))
+                continue;
+            Version = 0;
+            return false;
         }
     }
 
@@ -59,30 +64,36 @@ internal sealed class LockRecord(ShardStoreClient client, string name, TimeSpan 
         return seen.Value is null;
     }
 
-    /// <summary>Gives the lock back if it is still ours. One that cannot be given back ends by itself.</summary>
+    /// <summary>Gives the lock back if it is still ours. One that cannot be given back ends by itself. A
+    /// quota only postpones the release, so that is tried for as long as the lock lasts.</summary>
     internal async Task ReleaseAsync()
     {
-        using var limit = new CancellationTokenSource(s_releaseMax);
-        try
+        while (Version != 0)
         {
-            while (Version != 0)
+            try
             {
-                var written = await client.CompareAndSetAsync(
-                    name, Version, s_released, cancellationToken: limit.Token).ConfigureAwait(false);
-                if (!written.IsConditionFailed || !await IsOursAsync(limit.Token).ConfigureAwait(false))
+                var written = await client.CompareAndSetAsync(name, Version, s_released, s_releaseMax)
+                    .ConfigureAwait(false);
+                if (written.Error is { } error)
+                    throw error;
+                if (written.IsDone || !await IsOursAsync(s_releaseMax, CancellationToken.None).ConfigureAwait(false))
                     Version = 0;
             }
-        }
-        catch (Exception error) when (error is ClientException or OperationCanceledException or ObjectDisposedException)
-        {
-            Version = 0;
+            catch (ClientException error) when (IsThrottled(error) && Left > TimeSpan.Zero)
+            {
+                await Task.Delay(s_throttledPause).ConfigureAwait(false);
+            }
+            catch (Exception error) when (error is ClientException or ObjectDisposedException)
+            {
+                Version = 0;
+            }
         }
     }
 
     /// <summary>True when a change whose answer was lost had been made; then its version is known again.</summary>
-    private async Task<bool> IsOursAsync(CancellationToken cancellationToken)
+    private async Task<bool> IsOursAsync(TimeSpan? deadline, CancellationToken cancellationToken)
     {
-        var seen = await client.GetVersionedAsync(name, cancellationToken: cancellationToken).ConfigureAwait(false);
+        var seen = await client.GetVersionedAsync(name, deadline, cancellationToken).ConfigureAwait(false);
         if (seen.Value != _owner)
             return false;
         Version = seen.Version;

@@ -41,7 +41,7 @@ public sealed class ShardStoreLock : IAsyncDisposable
     public bool IsHeld => !Lost.IsCancellationRequested && Volatile.Read(ref _disposed) == 0;
 
     /// <summary>Gives the lock back, if it is still this one's. Never throws; when the cluster does not answer, the
-    /// lock ends by itself.</summary>
+    /// lock ends by itself. If the tenant has exceeded its rate, this waits until it may release the lock.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0)

@@ -37,22 +37,29 @@ public static class ShardStoreLocks
         cancellationToken.ThrowIfCancellationRequested();
         var record = new LockRecord(client, name, options.Expiry);
         var started = Stopwatch.GetTimestamp();
-        var pauseMs = PauseMsMin;
-        while (!await TryHoldAsync(record, cancellationToken).ConfigureAwait(false))
+        var isTaken = false;
+        for (var pauseMs = PauseMsMin; ; pauseMs = Math.Min(pauseMs * 2, PauseMsMax))
         {
-            do
+            try
             {
-                var left = options.Wait - Stopwatch.GetElapsedTime(started);
-                if (left <= TimeSpan.Zero)
+                if ((!isTaken || await record.IsFreeAsync(cancellationToken).ConfigureAwait(false))
+                    && await TryHoldAsync(record, cancellationToken).ConfigureAwait(false))
+                    return new ShardStoreLock(name, record);
+                isTaken = true;
+                if (Left() == TimeSpan.Zero)
                     return null;
-                // Jittered, so that those who wait do not all come at once.
-                var pause = TimeSpan.FromMilliseconds(Random.Shared.Next(pauseMs / 2, pauseMs + 1));
-                await Task.Delay(pause < left ? pause : left, cancellationToken).ConfigureAwait(false);
-                pauseMs = Math.Min(pauseMs * 2, PauseMsMax);
             }
-            while (!await record.IsFreeAsync(cancellationToken).ConfigureAwait(false));
+            catch (ClientException error) when (LockRecord.IsThrottled(error) && Left() > TimeSpan.Zero)
+            {
+                // An earlier attempt may have taken the lock, which only the next write finds out.
+                isTaken = false;
+            }
+            // Jittered, so that those who wait do not all come at once.
+            var (pause, left) = (TimeSpan.FromMilliseconds(Random.Shared.Next(pauseMs / 2, pauseMs + 1)), Left());
+            await Task.Delay(pause < left ? pause : left, cancellationToken).ConfigureAwait(false);
         }
-        return new ShardStoreLock(name, record);
+
+        TimeSpan Left() => TimeSpan.FromTicks(Math.Max(0, (options.Wait - Stopwatch.GetElapsedTime(started)).Ticks));
     }
 
     /// <summary>The caller's cancellation ends the wait for an answer a little later than at once: otherwise a lock
@@ -64,6 +71,9 @@ public static class ShardStoreLocks
             static state => ((CancellationTokenSource)state!).CancelAfter(s_lastAnswerMax), patience))
         {
             var isHeld = await record.TryHoldAsync(patience.Token).ConfigureAwait(false);
+            // The expiry counts from the first attempt, so retries may have used it up.
+            if (isHeld && record.Left < record.Expiry / 3)
+                isHeld = await record.TryHoldAsync(patience.Token).ConfigureAwait(false);
             if (isHeld && cancellationToken.IsCancellationRequested)
                 await record.ReleaseAsync().ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
