@@ -156,5 +156,6 @@ public sealed class LargeWriteTests
         return entry.WrittenSpan.ToArray();
     }
 
-    private string? Try(Invocation request) => WriteTrial.Run(_shard.Leader, request, _shard.Index + 1, _shard.NowMs);
+    private string? Try(Invocation request) =>
+        WriteTrial.Run(_shard.Leader, request, _shard.Index + 1, _shard.NowMs, DatabaseQuotas.None);
 }

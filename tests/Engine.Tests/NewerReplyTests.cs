@@ -75,6 +75,15 @@ public sealed class NewerReplyTests
         }
     }
 
+    [Fact]
+    public void Entries_of_release_14_keep_their_digits_of_positions_and_their_read_counts()
+    {
+        _shard.Write("geoadd g 13.361389 38.115556 a", "xadd s 1 f v");
+        Assert.EndsWith("38.11555639549629859", _shard.WriteAt(CommandLevel.Release14, "geopos g a"));
+        _shard.WriteAt(CommandLevel.Release14, "xgroup create s g 1 entriesread 2");
+        Assert.Contains("entries-read\r\n:2", _shard.Read("xinfo groups s"));
+    }
+
     private string Older(string line) => _shard.WriteAt(CommandLevel.Release13, line);
 
     private void AssertConsumer(long idle, long inactive)

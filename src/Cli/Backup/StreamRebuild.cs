@@ -18,7 +18,10 @@ internal sealed class StreamRebuild(KvBytes key, StreamState state)
         var rest = state.FitsIntoDump ? entries.Select(entry => Add(entry.Id, entry.Fields)) : AddAndClaim(entries);
         KvBytes[] last = ["XSETID", key, Text(state.LastId), "ENTRIESADDED", $"{state.AddedCount}", "MAXDELETEDID",
             Text(state.MaxDeletedId)];
-        return CommandScripts.Together(key, rest.Append(last)).Prepend(first);
+        // A group's count is limited to the entries that were added, so it can be set only after that number.
+        var counts = state.Groups.Where(_ => !state.FitsIntoDump).Select(KvBytes[] (group) =>
+            ["XGROUP", "SETID", key, group.Name, Text(group.LastDeliveredId), "ENTRIESREAD", $"{group.ReadCount}"]);
+        return CommandScripts.Together(key, rest.Append(last).Concat(counts)).Prepend(first);
     }
 
     private static KvBytes Text(StreamId id) => $"{id.Ms}-{id.Sequence}";
@@ -97,8 +100,7 @@ internal sealed class StreamRebuild(KvBytes key, StreamState state)
 
     private IEnumerable<KvBytes[]> CreateGroup(StreamGroup group)
     {
-        yield return ["XGROUP", "CREATE", key, group.Name, Text(group.LastDeliveredId), "MKSTREAM", "ENTRIESREAD",
-            $"{group.ReadCount}"];
+        yield return ["XGROUP", "CREATE", key, group.Name, Text(group.LastDeliveredId), "MKSTREAM"];
         foreach (var consumer in group.Consumers.Keys)
             yield return ["XGROUP", "CREATECONSUMER", key, group.Name, consumer];
         foreach (var (id, consumer, deliveredMs, count) in group.Pending)

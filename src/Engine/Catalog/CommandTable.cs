@@ -127,7 +127,7 @@ public sealed class CommandTable
         var speed = row.Has(CommandFlags.Fast) ? CommandCategories.Fast : CommandCategories.Slow;
         return row.Subcommands.Length > 0 ? speed : speed
             | (row.IsWrite ? CommandCategories.Write : 0)
-            | (row.Has(CommandFlags.ReadOnly) ? CommandCategories.Read : 0)
+            | (row.Has(CommandFlags.ReadOnly) && !row.IsScript ? CommandCategories.Read : 0)
             | (row.Has(CommandFlags.Admin) ? CommandCategories.Admin | CommandCategories.Dangerous : 0)
             | row.Group switch
             {

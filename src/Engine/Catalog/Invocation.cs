@@ -46,6 +46,9 @@ public class Invocation
 
     public int KeysMissed { get; set; }
 
+    /// <summary>The <see cref="CausedWork"/> of its execution, in <see cref="RequestUnits"/>.</summary>
+    public int CausedUnits { get; set; }
+
     /// <summary>Receives the keys that were not found, unless it is null.</summary>
     public List<(int Database, byte[] Key)>? MissedKeys { get; set; }
 
@@ -79,7 +82,7 @@ public class Invocation
         Reply.Clear();
         (Reply.Protocol, Reply.MayOverdraw) = (protocol, false);
         (Spec, IsWrite, Ticket, Writer) = (CommandSpec.None, false, default, 0);
-        Database = Level = MemoryBytesMax = KeysFound = KeysMissed = 0;
+        Database = Level = MemoryBytesMax = KeysFound = KeysMissed = CausedUnits = 0;
         (MissedKeys, Failure) = (null, null);
     }
 }

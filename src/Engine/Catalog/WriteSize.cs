@@ -6,7 +6,8 @@ namespace ShardStore.Engine;
 /// selects the writes that get a <see cref="WriteTrial"/>.</summary>
 /// <param name="ReplyBytes">What the write returns.</param>
 /// <param name="WorkBytes">What it builds, sorts or copies.</param>
-public readonly record struct WriteSize(long ReplyBytes, long WorkBytes)
+/// <param name="GrowthBytes">What it may add to a database.</param>
+public readonly record struct WriteSize(long ReplyBytes, long WorkBytes, long GrowthBytes = 0)
 {
     /// <summary>An eighth of the lowest limit, because sorting small elements takes several times their size.</summary>
     private const long LargeBytes = 4 << 20;
@@ -94,17 +95,32 @@ public readonly record struct WriteSize(long ReplyBytes, long WorkBytes)
             Rule.ReturnsCountArgument => new(Stored(spec, arguments, context, Number(arguments, 2) ?? 1), 0),
             Rule.ReturnsCountOption => new(Stored(spec, arguments, context, CountOption(spec, arguments)), 0),
             Rule.ReturnsOnePerArgument => new(Stored(spec, arguments, context, arguments.Count), 0),
-            Rule.ReturnsAll => new(Stored(spec, arguments, context, All), 0),
+            Rule.ReturnsAll or Rule.Copies or Rule.Extends => OfWholeValues(spec, arguments, context),
             Rule.Set when ReturnsOldValue(arguments) => new(Stored(spec, arguments, context, All), 0),
             Rule.Unbounded => Unknown,
-            Rule.Copies => new(0, Stored(spec, arguments, context, All) + (arguments.Count * TreePage.RootBytesMax)),
-            Rule.Extends => new(0, Stored(spec, arguments, context, All) + Extent(spec, arguments)),
-            Rule.Unpacks => new(0, (long)arguments.LengthOf(3) * RdbReader.ExpansionMax / 8),
+            Rule.Unpacks when (long)arguments.LengthOf(3) * RdbReader.ExpansionMax is var bytes =>
+                new(0, bytes / 8, bytes),
             Rule.Wraps when ShardCommands.Table.Unwrap(spec, ref arguments) is { } inner =>
                 Of(inner, arguments, context),
             Rule.Transaction => OfTransaction(arguments, context),
             _ => default,
         };
+
+    private static WriteSize OfWholeValues(CommandSpec spec, ArgumentList arguments, ReadContext context)
+    {
+        var stored = Stored(spec, arguments, context, All);
+        return s_rules[spec.Ordinal] switch
+        {
+            Rule.Extends when Extent(spec, arguments) is var end => new(0, stored + end, Math.Max(0, end - stored)),
+            Rule.Copies => new(
+                0, stored + (arguments.Count * TreePage.RootBytesMax),
+                spec.Name is "append" or "rename" or "renamenx" ? 0 : stored),
+            _ => new(stored, 0, spec.IsWrite && HasStoreOption(arguments) ? stored : 0),
+        };
+    }
+
+    private static bool HasStoreOption(ArgumentList arguments) =>
+        Token.IndexOf(arguments, 2, "STORE"u8) >= 0 || Token.IndexOf(arguments, 2, "STOREDIST"u8) >= 0;
 
     /// <summary>A command may also return what the commands before it have stored.</summary>
     private static WriteSize OfTransaction(ArgumentList arguments, ReadContext context)
@@ -118,7 +134,9 @@ public readonly record struct WriteSize(long ReplyBytes, long WorkBytes)
             var size = Of(spec, command, context);
             var returns = s_rules[spec.Ordinal] is > Rule.None and < Rule.Set
                 || (s_rules[spec.Ordinal] == Rule.Set && ReturnsOldValue(command));
-            sum = new(sum.ReplyBytes + size.ReplyBytes, sum.WorkBytes + size.WorkBytes + (returns ? addedBytes : 0));
+            sum = new(
+                sum.ReplyBytes + size.ReplyBytes, sum.WorkBytes + size.WorkBytes + (returns ? addedBytes : 0),
+                sum.GrowthBytes + size.GrowthBytes + (spec.Name == "copy" ? addedBytes : 0));
             if (sum.IsLarge)
                 break;
             addedBytes += spec.IsWrite ? command.Bytes.Length + size.WorkBytes : 0;

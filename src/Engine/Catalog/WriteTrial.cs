@@ -12,7 +12,8 @@ public static class WriteTrial
     private const int BufferedBytesMax = 16 << 20;
 
     /// <summary>Returns the error with which the request must be refused, or null.</summary>
-    public static string? Run(ShardStateMachine machine, Invocation request, ulong index, long timeMs)
+    public static string? Run(
+        ShardStateMachine machine, Invocation request, ulong index, long timeMs, DatabaseQuotas quotas)
     {
         var keys = new Keyspace(machine.Store) { Version = machine.VersionAt(index), NowMs = timeMs };
         var context = new ShardContext(keys, seed: 0, ShardStateMachine.ValueBytesMax)
@@ -29,15 +30,18 @@ public static class WriteTrial
         };
         keys.Database = request.Database;
         keys.Buffer.Begin();
+        var check = QuotaCheck.Of(quotas, keys);
+        check?.Begin(request);
         try
         {
             CommandExecutor.Execute(request.Spec, context, request.Arguments.List);
-            return null;
+            return check?.End(request);
         }
         catch (BudgetExceededException)
         {
+            var error = context.Refusal ?? check?.EndEarly(request);
             var isTransaction = request.Spec.Name == ExecCommand.Name;
-            return isTransaction && context.Refusal is { } error ? RespErrorText.ExecAbortedBy(error) : context.Refusal;
+            return isTransaction && error is not null ? RespErrorText.ExecAbortedBy(error) : error;
         }
         finally
         {

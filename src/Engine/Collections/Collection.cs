@@ -25,6 +25,7 @@ internal sealed class Collection
     private readonly RecordBuffer _valueRoom = new();
     private int _treeCount;
     private long _storedDueAtMs;
+    private long _storedBytes;
 
     public KeyReader Keys { get => _pages.Keys; set => _pages.Keys = value; }
 
@@ -108,6 +109,7 @@ internal sealed class Collection
             _pages.Id = new(_pages.Id.Slot, (ulong)Varint.Read(head, ref at), (int)Varint.Read(head, ref at));
             _pages.LastNumber = Varint.Read(head, ref at);
         }
+        _storedBytes = _pages.Bytes + head.Length;
         DueAtMs = _storedDueAtMs = Varint.Read(head, ref at);
         foreach (ref var counter in _counters.AsSpan(0, head[at++]))
             counter = Varint.Read(head, ref at);
@@ -172,7 +174,7 @@ internal sealed class Collection
         for (; _treeCount > 0; _treeCount--)
             _trees[_treeCount - 1].Reset();
         Counters.Clear();
-        (Exists, ExpireAtMs, DueAtMs, _storedDueAtMs) = (false, 0, 0, 0);
+        (Exists, ExpireAtMs, DueAtMs, _storedDueAtMs, _storedBytes) = (false, 0, 0, 0, 0);
         _pages.Reset();
         _keyRoom.Release();
         _valueRoom.Release();
@@ -224,6 +226,8 @@ internal sealed class Collection
             tree.Root.Encode(head.Slice(at, tree.Root.Bytes));
             at += tree.Root.Bytes;
         }
+        Keys.Budget.Caused.AddBytes(_pages.Bytes + at - _storedBytes);
+        _storedBytes = _pages.Bytes + at;
         // Most changes keep the padded size, which lets FASTER overwrite the record in place.
         var padding = at <= 256 ? 32 : 128;
         head.Slice(at, padding).Clear();

@@ -58,22 +58,23 @@ internal static class GeoCommands
     private static void Geohashes(ReadContext context, ArgumentList arguments) =>
         WriteEach(context, arguments, WriteGeohash, reply => reply.WriteNull());
 
-    private static void WriteGeohash(RespWriter reply, GeoPoint point)
+    private static void WriteGeohash(ReadContext context, GeoPoint point)
     {
         Span<byte> text = stackalloc byte[GeoPoint.GeohashLength];
         point.WriteGeohash(text);
-        reply.WriteBulk(text);
+        context.Reply.WriteBulk(text);
     }
 
     private static void WriteEach(
-        ReadContext context, ArgumentList arguments, Action<RespWriter, GeoPoint> write, Action<RespWriter> writeAbsent)
+        ReadContext context, ArgumentList arguments, Action<ReadContext, GeoPoint> write,
+        Action<RespWriter> writeAbsent)
     {
         var members = ScoredMembers.Open(context, arguments[1]);
         context.Reply.WriteArrayHeader(arguments.Count - 2);
         for (var i = 2; i < arguments.Count; i++)
         {
             if (members.PositionOf(arguments[i]) is { } point)
-                write(context.Reply, point);
+                write(context, point);
             else
                 writeAbsent(context.Reply);
         }

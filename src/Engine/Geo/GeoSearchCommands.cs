@@ -68,7 +68,7 @@ internal static class GeoSearchCommands
             if (query.WithScore)
                 reply.WriteInteger((long)query.Members.ScoreAt(rank));
             if (query.WithPosition)
-                reply.WritePoint(GeoPoint.OfScore(query.Members.ScoreAt(rank)));
+                context.WritePoint(GeoPoint.OfScore(query.Members.ScoreAt(rank)));
         }
     }
 

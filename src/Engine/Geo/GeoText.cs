@@ -28,14 +28,19 @@ internal static class GeoText
         reply.WriteBulk(text[..length]);
     }
 
-    public static void WritePoint(this RespWriter reply, GeoPoint point)
+    public static void WritePoint(this ReadContext context, GeoPoint point)
     {
         Span<byte> text = stackalloc byte[NumberBytesMax];
-        reply.WriteArrayHeader(2);
+        context.Reply.WriteArrayHeader(2);
         foreach (var degrees in (ReadOnlySpan<double>)[point.Longitude, point.Latitude])
         {
+            if (Features.ShortestPositions.IsEnabledAt(context.Level))
+            {
+                context.WriteScore(degrees);
+                continue;
+            }
             degrees.TryFormat(text, out var length, "F17", CultureInfo.InvariantCulture);
-            reply.WriteDouble(text[..length].TrimEnd((byte)'0').TrimEnd((byte)'.'));
+            context.Reply.WriteDouble(text[..length].TrimEnd((byte)'0').TrimEnd((byte)'.'));
         }
     }
 }

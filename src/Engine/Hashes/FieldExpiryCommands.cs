@@ -45,7 +45,7 @@ internal static class FieldExpiryCommands
     }
 
     private static CommandSpec Expire(string name, ExpiryUnit unit, string summary) =>
-        Write(name, -6, Fast | Grows, (context, arguments) => SetExpiry(context, arguments, unit, name), summary);
+        Write(name, -6, Fast, (context, arguments) => SetExpiry(context, arguments, unit, name), summary);
 
     private static CommandSpec Time(string name, ExpiryUnit unit, string summary) =>
         Read(name, -5, Fast, (context, arguments) => WriteTimes(context, arguments, unit), summary);

@@ -50,8 +50,11 @@ public sealed class Keyspace : KeyReader
         Put(key, value, expireAtMs, KeyType.String);
 
     /// <summary>Reports the key as new even if it exists, because Redis deletes it first.</summary>
-    public void Replace(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs) =>
+    public void Replace(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs)
+    {
+        Budget.Caused.AddBytes(value.Length);
         Put(key, value, expireAtMs, KeyType.String, countsAsNew: true);
+    }
 
     /// <summary>Changes the expiry time of the key that was read last, whatever its type.</summary>
     public void SetExpiry(ReadOnlySpan<byte> key, long expireAtMs) =>

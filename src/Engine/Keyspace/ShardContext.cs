@@ -31,6 +31,9 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
     /// <summary>The context belongs to a <see cref="WriteTrial"/> or a <see cref="TransactionRun"/>.</summary>
     internal bool IsTrial { get; init; }
 
+    /// <summary>Is set while tentative writes are subject to storage quotas.</summary>
+    internal QuotaCheck? Quotas { get; set; }
+
     /// <summary>Why the trial has failed.</summary>
     internal string? Refusal { get; private set; }
 
@@ -107,6 +110,7 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
         }
         if (length > old.Length)
             CheckMemory(length);
+        Keys.Budget.Caused.AddBytes(length - old.Length);
         var isInPlace = isPending && length <= pending.Room.Length;
         copy = new ValueCopy
         {

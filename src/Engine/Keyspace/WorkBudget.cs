@@ -11,6 +11,9 @@ public sealed class WorkBudget
     /// <summary>About a millisecond.</summary>
     private const long PerCommand = 512 << 10;
 
+    // This is a field, so that it can be changed in place.
+    internal CausedWork Caused;
+
     private long _left;
 
     public bool IsLimited { get; private set; }
@@ -28,6 +31,7 @@ public sealed class WorkBudget
         if (IsLimited)
             Exceed();
         _left = PerCommand;
+        Caused.AddBudget();
         OnProgress?.Invoke();
     }
 

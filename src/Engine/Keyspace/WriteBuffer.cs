@@ -255,6 +255,27 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
         return count;
     }
 
+    /// <summary>For each database, the bytes that the writes to single keys have added since a savepoint.</summary>
+    public long[] MeasureGrowth(int savepoint, RecordBuffer scratch)
+    {
+        var growth = new long[Databases.CountMax];
+        for (var i = savepoint; i < _pending.Count; i++)
+        {
+            var write = _pending[i];
+            if (write.Space.Kind != KeySpace.User || !_pending.IsNewest(i))
+                continue;
+            var earlier = _pending.FindBefore(savepoint, write.Space, write.Key);
+            var bytesBefore = earlier >= 0 ? BytesOf(_pending[earlier])
+                : !records.TryRead(write.Space, write.Key, scratch) ? 0
+                : write.KeyBytes + KeyTypes.ValueBytes(scratch.Sequence, scratch.Value);
+            growth[write.Space.Database] += BytesOf(write) - bytesBefore;
+        }
+        return growth;
+
+        static long BytesOf(in PendingWrites.Write write) =>
+            write.Change.IsDeletion ? 0 : write.KeyBytes + KeyTypes.ValueBytes(write.Change.Sequence, write.Value);
+    }
+
     /// <summary>Whether a scan of the store must skip the key, because a pending write supersedes it.</summary>
     public bool Hides(KeySpace space, ReadOnlySpan<byte> key) => Locate(space, key).Index != InStore;
 

@@ -72,6 +72,15 @@ public static class Features
     public static Feature Tenants { get; } = new(
         CommandLevel.Release14, "The policy may define tenants, with their own shares, quotas and forecasts.");
 
+    public static Feature ForwardedCharges { get; } = new(
+        CommandLevel.Release15, "Tenants are charged for the work that their requests cause on other nodes.");
+
+    public static Feature ShortestPositions { get; } = new(
+        CommandLevel.Release15, "Writes, transactions and scripts print positions with the fewest digits.");
+
+    public static Feature LimitedReadCounts { get; } = new(
+        CommandLevel.Release15, "XGROUP limits ENTRIESREAD to the number of entries that were added to the stream.");
+
     public static Feature Topology { get; } = new(
         CommandLevel.Release14, "Nodes report their regions, and the links between all zones are measured.");
 

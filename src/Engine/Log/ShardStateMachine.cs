@@ -79,6 +79,7 @@ public sealed class ShardStateMachine
     public bool Read(Invocation read, long nowMs, bool isOnLoop = false)
     {
         _context.Keys.Budget.Reset(isOnLoop);
+        _context.Keys.Budget.Caused = default;
         try
         {
             return CommandExecutor.Read(read, _context, TimeAt(nowMs), ClockMs);
@@ -90,6 +91,7 @@ public sealed class ShardStateMachine
         finally
         {
             _context.Keys.Budget.Reset(isLimited: false);
+            TakeCausedWork(read);
         }
     }
 
@@ -151,6 +153,7 @@ public sealed class ShardStateMachine
         if (reader.Count > CommandsPerEntryMax)
             reader.Throw($"holds {reader.Count} commands; at most {CommandsPerEntryMax} are allowed");
         var next = 0;
+        _context.Keys.Budget.Caused = default;
         for (var i = 0; i < reader.Count; i++)
         {
             if (!ServeReads(waiting, ref next, isOutOfTime))
@@ -188,6 +191,7 @@ public sealed class ShardStateMachine
             }
             _deletions.Advance(VersionAt(index) + (uint)i, ClockMs);
             request?.Failure = _context.Failure;
+            TakeCausedWork(request);
             _context.Reply.DropIfOverdrawn();
             if (i == reader.Count - 1 || isOutOfTime?.Invoke() != true)
                 continue;
@@ -212,6 +216,16 @@ public sealed class ShardStateMachine
             _deletions.Start();
     }
 
+    /// <summary>A script was charged when it ran, and the entry contains only its effects.</summary>
+    private void TakeCausedWork(Invocation? request)
+    {
+        if (request is null || _context.Keys.Budget.Caused.IsEmpty)
+            return;
+        var units = _context.Keys.Budget.Caused.Take(request.Arguments);
+        if (request.Script is null)
+            request.CausedUnits = units;
+    }
+
     private bool TryExecute(scoped in CommandStep step, WriteTicket ticket, bool isOnLoop)
     {
         if (ticket.IsNone)
@@ -234,6 +248,7 @@ public sealed class ShardStateMachine
                 continue;
             if (!_steps.TryRun(new ReadStep(waiting[next], ClockMs), isOnLoop: isOutOfTime is not null))
                 return false;
+            TakeCausedWork(waiting[next]);
             _servedOfEntry = next + 1;
             if (isOutOfTime?.Invoke() == true)
                 return false;

@@ -19,7 +19,8 @@ internal static class EvalCommands
     {
         var isReadOnly = name.EndsWith("_ro", StringComparison.Ordinal);
         var notANumber = name is "fcall" or "fcall_ro" ? "ERR Bad number of keys provided" : RespErrorText.NotAnInteger;
-        return new(name, -3, CommandFlags.Script | CommandFlags.NoScript | CommandFlags.Stale, summary)
+        var flags = CommandFlags.Script | CommandFlags.NoScript | CommandFlags.Stale;
+        return new(name, -3, isReadOnly ? flags | CommandFlags.ReadOnly : flags, summary)
         {
             Keys = [KeySpec.KeysCountedAt(2, isReadOnly ? KeyPermissions.Read : KeyPermissions.All)],
             OnShard = (context, arguments) => Run(context, arguments, isReadOnly, notANumber),

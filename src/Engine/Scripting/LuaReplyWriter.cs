@@ -44,6 +44,10 @@ internal readonly struct LuaReplyWriter(LuaMeter meter, RespWriter reply, int sc
 
     private static string OneLine(string text) => text.Replace('\r', ' ').Replace('\n', ' ');
 
+    /// <summary>Replicas never run a script, so the text need not depend on the cluster's level.</summary>
+    private static string TextOf(double number) => double.IsNaN(number) ? "nan"
+        : number == 0 && double.IsNegative(number) ? "-0" : Score.ToText(number, CommandLevel.Current);
+
     private void WriteTable(LuaTable table, int depth)
     {
         if (table["err"].String is { } error)
@@ -51,7 +55,7 @@ internal readonly struct LuaReplyWriter(LuaMeter meter, RespWriter reply, int sc
         else if (table["ok"].String is { } status)
             WriteLine('+', status);
         else if (table["double"] is { IsNumber: true } number)
-            WriteNumber(',', LuaNumber.Format(number.Number, precision: 17));
+            WriteNumber(',', TextOf(number.Number));
         else if (table["big_number"].String is { } digits)
             WriteNumber('(', OneLine(digits));
         else if (table["verbatim_string"].Table is { } verbatim

@@ -60,6 +60,7 @@ public sealed class ScriptBatch
         var (version, startMicros) = (Machine.VersionAt(attempt.Index), attempt.NowMicros());
         var (count, bytes) = (0, 0L);
         _needsEntry = false;
+        _context.Quotas = QuotaCheck.Of(attempt.Quotas, Keys);
         for (; count < requests.Count; count++)
         {
             var request = requests[count];
@@ -129,11 +130,15 @@ public sealed class ScriptBatch
         // Only the standalone port gives scripts a ticket.
         _run.MayPromote = !request.Ticket.IsNone && request.Spec.InnerAt == 0
             && Features.Transactions.IsEnabledAt(request.Level);
+        _context.Quotas?.Begin(request);
+        Keys.Budget.Caused = default;
         var isComplete = TryExecute(request);
+        request.CausedUnits = Keys.Budget.Caused.Take(request.Arguments);
         _needsEntry |= !Keys.EndRead(request);
         request.Failure = _context.Failure;
         var error = request.Failure is { } failure ? CommandExecutor.ErrorFor(failure)
-            : _run.Error ?? _run.Writes.CheckEntry(EffectsCommand.LoggedReplyBytes(request));
+            : _run.Error ?? _run.Writes.CheckEntry(EffectsCommand.LoggedReplyBytes(request))
+                ?? (isComplete ? _context.Quotas?.End(request) : null);
         if (error is not null)
         {
             Keys.Buffer.RollBack(savepoint);

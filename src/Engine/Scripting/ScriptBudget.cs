@@ -50,5 +50,5 @@ public sealed record ScriptAttempt
 
     public string? DiskRefusal { get; init; }
 
-    public FullDatabases FullDatabases { get; init; } = FullDatabases.None;
+    public DatabaseQuotas Quotas { get; init; } = DatabaseQuotas.None;
 }

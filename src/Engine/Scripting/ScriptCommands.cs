@@ -125,6 +125,7 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
         if (!spec.RunsOnShard)
         {
             ExecuteOnNode(spec, arguments);
+            context.Keys.Budget.Caused.AddCall(spec, _arguments, _reply.Length);
             return null;
         }
         if (spec.Level > context.Level)
@@ -133,6 +134,7 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
         if (CheckRoom(spec, arguments) is { } refusal)
             return refusal;
         ExecuteOnShard(spec, arguments);
+        context.Keys.Budget.Caused.AddCall(spec, _arguments, _reply.Length);
         return null;
     }
 
@@ -175,11 +177,11 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
         }
     }
 
-    /// <summary>A script that has begun to write may finish even above maxmemory, as in Redis. On a full disk or
-    /// above a quota it must not, and it must not be left half done either.</summary>
+    /// <summary>A script that has begun to write may finish even above maxmemory, as in Redis. On a full disk it
+    /// must not, and it must not be left half done either. Quotas are checked when it has ended.</summary>
     private string? CheckRoom(CommandSpec spec, ArgumentList arguments)
     {
-        if (run.Attempt.FullDatabases.RefusalOf(spec, arguments, context.Keys.Database) is { } refusal)
+        if (context.Quotas?.OnCommand(spec, arguments) is { } refusal)
             run.Fail(refusal);
         if (spec.Has(CommandFlags.DenyOutOfMemory) && _diskRefusal is not null)
             run.Fail(_diskRefusal);

@@ -79,7 +79,7 @@ internal sealed class ScriptRun
         using var selection = _context.Keys.Select(_context.Keys.Database);
         Call.Current = program;
         Commands.Begin(program.Flags, isReadOnly);
-        var (instance, wasStopped) = (Call.Memory.Rent(program.Library), true);
+        var (instance, hasStarted, wasStopped) = (Call.Memory.Rent(program.Library), false, true);
         try
         {
             if (_programsUsed > 1)
@@ -88,6 +88,7 @@ internal sealed class ScriptRun
                 WorkBudget.Exceed();
             var limits = new LuaLimits(Attempt.Budget.StepsMax, LuaProgram.MemoryBytesMax, _shouldStop);
             instance.Start(limits, _context.Random.Next());
+            hasStarted = true;
             (instance.State.Host, instance.State.Speculation) = (this, _context.Keys.Transaction);
             WriteResult(program, instance, PushList(instance.State, keys), PushList(instance.State, arguments));
             wasStopped = false;
@@ -105,6 +106,7 @@ internal sealed class ScriptRun
         }
         finally
         {
+            _context.Keys.Budget.Caused.AddLuaSteps(hasStarted ? instance.State.Meter.Steps : 0);
             if (instance.TryFinish(wasStopped, IsOnLoop))
                 Call.Memory.Return(instance, _deadlineMicros - Attempt.Budget.MicrosMax);
         }

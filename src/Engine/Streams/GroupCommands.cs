@@ -34,6 +34,7 @@ internal static class GroupCommands
         var stream = createsStream ? StreamValue.Open(context, arguments[2]) : OpenExisting(context, arguments);
         var id = arguments[4] is [(byte)'$'] ? stream.LastId : StreamId.Parse(arguments[4]);
         ThrowIf(ConsumerGroup.Find(stream, arguments[3]) is not null, "BUSYGROUP Consumer Group name already exists");
+        readCount = Limit(readCount, stream, context.Level);
         var group = new ConsumerGroup(stream, stream.NewNumber()) { LastDeliveredId = id, ReadCount = readCount };
         group.Store(arguments[3]);
         stream.Save(arguments[2], "xgroup-create"u8);
@@ -45,7 +46,7 @@ internal static class GroupCommands
         var (readCount, _) = ParseOptions(arguments, mayCreate: false);
         var group = OpenGroup(context, arguments);
         group.LastDeliveredId = arguments[4] is [(byte)'$'] ? group.Stream.LastId : StreamId.ParseBound(arguments[4]);
-        group.ReadCount = readCount;
+        group.ReadCount = Limit(readCount, group.Stream, context.Level);
         group.Store(arguments[3]);
         group.Stream.Save(arguments[2], "xgroup-setid"u8);
         context.Reply.WriteOk();
@@ -96,6 +97,9 @@ internal static class GroupCommands
         }
         return (readCount, createsStream);
     }
+
+    private static long Limit(long readCount, StreamValue stream, int level) =>
+        Features.LimitedReadCounts.IsEnabledAt(level) ? Math.Min(readCount, stream.AddedCount) : readCount;
 
     private static ConsumerGroup OpenGroup(ShardContext context, ArgumentList arguments) =>
         ConsumerGroup.OfSubcommand(OpenExisting(context, arguments), arguments);

@@ -179,6 +179,7 @@ internal static class BitCommands
             var source = context.Keys.TryReadString(arguments[i]) ? context.Keys.Record.Value : [];
             Combine(isNot ? (byte)'n' : (byte)(operation[0] | 0x20), source, result, isFirst: i == 3);
         }
+        context.Keys.Budget.Caused.AddBytes(result.Length);
         context.Keys.Put(arguments[2], result, 0);
         context.NotifyString("set"u8, arguments[2]);
         context.Reply.WriteInteger(length);

@@ -159,6 +159,9 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
         return mayRun;
     }
 
+    /// <summary>Decides whether the reads until the next command fetch large strings.</summary>
+    internal void SetNeedsValues(bool needsValues) => _needsValues = needsValues;
+
     /// <summary>Repeats an action that calls <see cref="HasOrWants"/> until it wants no more pages.</summary>
     internal void FetchPages(Action visit)
     {

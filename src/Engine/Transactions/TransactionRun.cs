@@ -84,6 +84,7 @@ public sealed class TransactionRun : IKeyEvents, ILuaSpeculation
         var agreedMs = _records.Participants.Select(static each => each.AgreedMs).DefaultIfEmpty().Min();
         _records.BeginRun(TryFetch);
         Keys.Buffer.Begin();
+        _context.Quotas = QuotaCheck.Of(attempt.Quotas, Keys);
         try
         {
             foreach (var request in requests)
@@ -159,16 +160,17 @@ public sealed class TransactionRun : IKeyEvents, ILuaSpeculation
         request.Script?.Range = new ShardRange(0, 0, HashSlot.Count - 1);
         Keys.Buffer.OnBuffered ??= CheckWrite;
         // Unlike a refusal of the batch, this costs the requests of other tenants nothing.
-        if (attempt.FullDatabases.RefusalOf(request.Spec, request.Arguments.List, request.Database) is { } refusal)
+        if (attempt.Quotas.RefusalOf(request) is { } refusal)
         {
             request.Reply.WriteError(refusal);
             return true;
         }
+        _context.Quotas?.Begin(request);
         try
         {
             CommandExecutor.Execute(request.Spec, _context, request.Arguments.List);
             if (_context.Failure is null)
-                return true;
+                return KeepsToQuotas(request);
         }
         catch (BudgetExceededException)
         {
@@ -180,9 +182,27 @@ public sealed class TransactionRun : IKeyEvents, ILuaSpeculation
         {
             _context.Failure = failure;
         }
+        finally
+        {
+            request.CausedUnits = Keys.Budget.Caused.Take(request.Arguments);
+        }
         request.Failure = _records.IsIncomplete ? null : _context.Failure;
         Refusal = CommandExecutor.ErrorFor(_context.Failure);
         return false;
+    }
+
+    /// <summary>The large strings that a request deletes are fetched only if it does not free enough without them.
+    /// </summary>
+    private bool KeepsToQuotas(Invocation request)
+    {
+        if (_context.Quotas is not { } quotas || _records.IsIncomplete)
+            return true;
+        _records.SetNeedsValues(false);
+        if (quotas.End(request) is null)
+            return true;
+        _records.SetNeedsValues(true);
+        var refusal = quotas.End(request);
+        return _records.IsIncomplete || (Refusal = refusal) is null;
     }
 
     private void CheckWrite(int bytes)

@@ -11,7 +11,7 @@ public sealed class TenantPageTests
 {
     public const string Page = "tenants.md";
 
-    [ToolFact("/usr/bin/redis-cli")]
+    [ToolFact(OutsidePrograms.RedisCli)]
     public async Task The_page_leads_from_one_application_to_three_tenants()
     {
         await using var cluster = await LiveCluster.StartAsync(new() { Shards = 3, HasStandalonePorts = true });
@@ -31,6 +31,11 @@ public sealed class TenantPageTests
             foreach (var (name, value) in JsonNode.Parse(block.Groups[2].Value)!.AsObject())
                 policy[name] = value!.DeepClone();
             await File.WriteAllTextAsync(Path.Combine(cluster.Folder, "tenants.json"), policy.ToJsonString());
+        }
+        foreach (var shared in (string[])["FUNCTION FLUSH", "FUNCTION LIST", "SCRIPT FLUSH", "SCRIPT KILL", "FLUSHALL"])
+        {
+            var result = await shell.RunAsync($"redis-cli -u redis://shop:shop-secret@127.0.0.1:6379/0 {shared}");
+            Assert.StartsWith("NOPERM", result.Output, StringComparison.Ordinal);
         }
     }
 

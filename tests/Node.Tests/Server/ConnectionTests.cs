@@ -118,6 +118,29 @@ public sealed class ConnectionTests
     }
 
     [Fact]
+    public async Task A_paused_write_is_dropped_if_its_client_closes_but_not_if_it_only_stops_sending()
+    {
+        await using var cluster = LocalCluster.Start();
+        using var admin = await cluster.ConnectAsync();
+        using var staying = await cluster.ConnectAsync();
+        admin.Call("client pause 600000 write");
+        staying.SendRaw("set kept 1\r\n");
+        staying.Socket.Shutdown(SocketShutdown.Send);
+        using (var leaving = await cluster.ConnectAsync())
+        {
+            leaving.Call("client setname leaving");
+            leaving.SendRaw("set dropped 1\r\n");
+        }
+        await Waiting.UntilAsync(
+            () => Task.FromResult(!admin.Call("client list").Contains("leaving", StringComparison.Ordinal)),
+            TimeSpan.FromSeconds(30), () => "the closed connection is still listed");
+
+        admin.Call("client unpause");
+        Assert.Equal("+OK closed", $"{staying.Read()} {Closed(staying)}");
+        Assert.Equal(":0", admin.Call("exists dropped"));
+    }
+
+    [Fact]
     public async Task Before_login_only_the_greeting_works()
     {
         await using var cluster = LocalCluster.Start(password: "secret");

@@ -111,6 +111,7 @@ public sealed class FormatGateTests
         ["tag MessageTopic 17"] = Features.UsageTransfers,
         ["tag Outcome 3"] = Features.OrderedWrites,
         ["tag Outcome 4"] = Features.OrderedReaders,
+        ["tag Outcome 5"] = Features.ForwardedCharges,
         ["tag PublishMarker 4"] = Features.LargeMessages,
         ["tag ScaleStage 1"] = Features.Autoscaling,
         ["tag ScaleStage 2"] = Features.Autoscaling,

@@ -40,6 +40,11 @@ internal sealed class SimulatedSocket : IClientSocket, ILoopItem
     /// <summary>How often the node has replied while it was reading, without waiting for the loop of a shard.</summary>
     public int ImmediateReplies { get; private set; }
 
+    /// <summary>The client does not receive either, once it has closed its side.</summary>
+    public bool IsAbandoned { get; set; }
+
+    public bool IsClientGone() => IsHungUp && IsAbandoned;
+
     public void OnArrived(ReadOnlySpan<byte> bytes, bool isLast)
     {
         if (IsClosed)

@@ -1,4 +1,3 @@
-using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Simulation.Clients;
@@ -35,7 +34,7 @@ public sealed class StorageQuotaTests
         Assert.All(
             ["SET a 2", "RPUSH list 3", "MSET a 2 b 2", "COPY a b", "SHARDSTORE.ONCE 1 0 1 SET a 2", "SWAPDB 0 4",
                 "EVAL redis.call('del','a');redis.pcall('set','a',2) 1 a",
-                "EVAL redis.call('del','a');redis.call('set','b',2) 2 a b",
+                "EVAL redis.call('del','a');redis.call('set','b',2345) 2 a b",
                 "EVAL #!lua\tflags=allow-oom\nredis.call('set','a',2) 1 a"],
             line => Assert.Equal(Full, Call(3, line)));
         Assert.All(
@@ -50,6 +49,41 @@ public sealed class StorageQuotaTests
                 "EVAL redis.call('select',0);return(redis.call('incr','n')) 1 n"],
             line => Assert.Equal("1", Call(3, line)));
         Assert.Equal("2", Call(3, "MULTI", "SELECT 5", "MSET a 2 b 2", "EXEC", "GET b"));
+    }
+
+    [Theory]
+    [InlineData("EVAL redis.call('del','a');redis.call('xadd','{a}log','*','f','v') 1 a")]
+    [InlineData("EVAL redis.call('xadd','b','*','f','v');redis.call('del','a') 2 a b")]
+    [InlineData("MULTI", "DEL a", "XADD {a}log * f v", "EXEC")]
+    [InlineData("MULTI", "XADD b * f v", "DEL a", "EXEC")]
+    public void A_full_tenant_may_add_less_than_it_frees(params string[] cleanup)
+    {
+        Call(3, $"SETRANGE a {BytesMax} x");
+        AwaitExchange();
+        Assert.Equal(Full, Call(3, "XADD b * f v"));
+        Call(3, cleanup);
+        Assert.Equal(("0", "1"), (Call(3, "EXISTS a"), Call(3, "EXISTS b {a}log")));
+    }
+
+    [Fact]
+    public void Short_requests_cannot_store_a_multiple_of_the_quota()
+    {
+        string[][] huge =
+        [
+            ["SETBIT a 4000000 1"], ["SETRANGE a 500000 x"], ["BITFIELD a SET u8 #500000 1"],
+            ["EVAL redis.call('set','a',string.rep('x',500000)) 1 a"], ["MULTI", "SETBIT a 4000000 1", "EXEC"],
+            ["MULTI", "SET b 1", "SETBIT a 4000000 1", "EXEC"],
+        ];
+        Assert.All(huge, lines => Assert.Contains("OOM tenant 'shop' has no room for 5000", Call(3, lines)));
+        Assert.Equal("0", Call(3, "DBSIZE"));
+
+        Call(3, $"SETRANGE a {BytesMax - KeyBytes} x");
+        foreach (var copy in (string[])["COPY a {a}#", "BITOP NOT {a}# a", "EVAL redis.call('copy','a','{a}#') 1 a"])
+        {
+            AwaitExchange();
+            Assert.Equal(Full, Call(3, [.. Enumerable.Range(0, 10).Select(i => copy.Replace("#", $"{i}"))]));
+            Assert.Equal("1", Call(3, "DEL {a}0", "DBSIZE"));
+        }
     }
 
     [Fact]
@@ -118,7 +152,7 @@ public sealed class StorageQuotaTests
             victim.Start();
             // Its loops close the databases at their next tick after the first totals have arrived.
             _calm.WaitUntil(
-                () => victim.Core!.Hosts.All.All(host => host.Admission.FullDatabases != FullDatabases.None));
+                () => victim.Core!.Hosts.All.All(host => host.Admission.Quotas.HasFull));
             Probe(() => refusals++);
         }
         moves.Stop();

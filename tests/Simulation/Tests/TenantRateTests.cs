@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Interfaces.Server.Admission;
 using ShardStore.Resp;
@@ -16,7 +17,7 @@ public sealed class TenantRateTests
     private const long Second = 1_000_000;
     private const string Throttled = "SHARDSTORE.THROTTLED tenant 'strict' exceeds its 400 units/s; retry later";
 
-    private readonly CalmCluster _calm = new();
+    private readonly CalmCluster _calm = new(loops: 2);
 
     public TenantRateTests()
     {
@@ -85,7 +86,7 @@ public sealed class TenantRateTests
     {
         SetMaximum(20);
         var waiting = Connect(Cluster.Node(1), "slow");
-        Call(waiting, $"SETRANGE a {128 << 10} x", "GET a");
+        Call(waiting, $"SETRANGE a {128 << 10} x");
         waiting.Send(["GET", "b"], _ => { });
         var startMicros = _calm.World.NowMicros;
         Assert.Equal(["PONG", "OK"], Call(Connect(Cluster.Node(1), "slow"), "PING", "SELECT 1").AsEnumerable());
@@ -140,9 +141,103 @@ public sealed class TenantRateTests
         }
     }
 
-    private static ClientConnection Connect(SimulatedNode node, string user)
+    [Theory]
+    [InlineData(true, "0")]
+    [InlineData(false, "1")]
+    public void A_delayed_write_is_dropped_only_if_its_client_has_gone(bool isGone, string exists)
     {
-        var connection = new ClientConnection(node, isStandalone: true);
+        var client = Connect(Cluster.Node(1), "slow");
+        Call(client, $"SETRANGE a {128 << 10} x");
+        client.Send(["SET", "b", "late"], _ => { });
+        _calm.Run(Second / 10);
+        client.Socket.IsAbandoned = isGone;
+        client.Close();
+        _calm.Run(2 * Second);
+        Assert.Equal(exists, Call(Connect(Cluster.Node(1), "default"), "EXISTS b")[0]);
+    }
+
+    [Fact]
+    public void A_refused_write_takes_the_rest_of_its_pipeline_with_it()
+    {
+        var (client, replies) = (Connect(Cluster.Node(1), "strict"), new List<string?>());
+        for (var piece = 0; piece < 30; piece++, _calm.Run(5_000))
+        {
+            for (var i = 0; i < 10; i++)
+                client.Send(["SET", "a", "1"], reply => replies.Add(reply?.Text));
+        }
+        _calm.WaitUntil(() => client.IsIdle);
+        Assert.Equal([Throttled], replies.SkipWhile(reply => reply == "OK").Distinct());
+        Assert.Equal("OK", Call(client, "SET a 2")[0]);
+    }
+
+    [Fact]
+    public void Handshakes_use_no_quota()
+    {
+        for (var i = 0; i < 8; i++)
+        {
+            var client = Connect(Cluster.Node(1), "strict");
+            Call(client, "COMMAND", "INFO server");
+            Assert.Equal("0", Call(client, "EXISTS a")[0]);
+        }
+    }
+
+    [Fact]
+    public void Bursts_through_one_node_get_the_whole_rate()
+    {
+        var client = Connect(Cluster.Node(1), "strict");
+        Call(client, "GET a");
+        for (var burst = 0; burst < 8; burst++)
+        {
+            _calm.Run(Second / 2);
+            Assert.DoesNotContain(Throttled, Call(client, [.. Enumerable.Repeat("GET a", UnitsMax * 9 / 20)]));
+        }
+    }
+
+    /// <summary>Each request causes about 100 units, of which a burst covers 20.</summary>
+    [Theory]
+    [InlineData("COPY a {a}2 REPLACE")]
+    [InlineData("COPY a b REPLACE")]
+    [InlineData("SUNIONSTORE {s}2 s")]
+    [InlineData("EVAL for\ti=1,25\tdo\tredis.call('set','b',i)end 1 b")]
+    public void Caused_work_is_paid_off_at_the_whole_rate_before_the_next_request(string line)
+    {
+        SetMaximum(40);
+        var members = string.Join(' ', Enumerable.Range(0, 50).Select(i => $"{i:D500}"));
+        Call(Connect(Cluster.Node(1), "default"), line[0] == 'S' ? $"SADD s {members}" : $"SETRANGE a {25 << 10} x");
+        foreach (var node in (SimulatedNode[])[Cluster.Node(1), Cluster.Node(2)])
+        {
+            var (client, answeredMicros) = (Connect(node, "slow"), 0L);
+            client.Send(line.Split(' '), _ => answeredMicros = _calm.World.NowMicros);
+            Call(client, "EXISTS a");
+            Assert.InRange(_calm.World.NowMicros - answeredMicros, 1.8 * Second, 3.5 * Second);
+        }
+    }
+
+    [Fact]
+    public void A_lasting_connection_gets_its_share_beside_short_ones_on_any_loop()
+    {
+        const int webClients = 8;
+        var node = Cluster.Node(1);
+        Load[] workers = [.. ((int[])[0, 1])
+            .Select(loop => new Load(Connect(node, "slow", loop), "SET a 1", depth: 1))];
+        _calm.Run(3 * Second);
+        for (var i = 0; i < webClients; i++)
+            SendOnNewConnection();
+        _calm.Run(Second);
+        var share = (double)UnitsMax / RequestUnits.Write / (webClients + workers.Length);
+        Assert.All(workers, worker => Assert.InRange(RateOf(2 * Second, worker), 0.7 * share, 1.5 * share));
+
+        void SendOnNewConnection()
+        {
+            var web = Connect(node, "slow", loop: 0);
+            web.Send(["SET", "b", "1"], _ => SendOnNewConnection());
+            web.Close();
+        }
+    }
+
+    private static ClientConnection Connect(SimulatedNode node, string user, int? loop = null)
+    {
+        var connection = new ClientConnection(node, isStandalone: true, loop);
         connection.Configure("AUTH", user, "any");
         return connection;
     }

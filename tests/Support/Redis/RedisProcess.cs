@@ -21,9 +21,10 @@ internal sealed class RedisProcess : IDisposable
 
     /// <summary>Redis 7.0 prints 17 digits, and later versions the fewest that give the same number.</summary>
     public static string WithShortestScores(string command, string reply) =>
-        command[0] != 'z' ? reply : Regex.Replace(
+        command[0] != 'z' && !command.StartsWith("geo", StringComparison.Ordinal) ? reply : Regex.Replace(
             reply, @"(?<=["",])-?\d+(\.\d+(e[+-]\d+)?|e[+-]\d+|\d{17})\b",
-            number => double.Parse(number.Value, provider: null).ToString("R", provider: null));
+            // Positions had 17 decimal places, which do not identify a number near zero.
+            number => double.Parse(number.Value, provider: null).ToString(command[0] == 'z' ? "R" : "F17", null));
 
     public static Task<RedisProcess> StartAsync(params string[] options) => StartProgramAsync(Path, options);
 

@@ -22,6 +22,7 @@ public sealed class TenantExchange
     private readonly MetadataAccess _node;
     private readonly Queue<TenantTotalRow[]> _recent = [];
     private Dictionary<Tenant, TenantSampler> _samplers = [];
+    private volatile Tuple<TenantReport, TenantTotalRow[]>? _lastExchange;
     private PolicyRecord? _policy;
     private TenantLedger? _ledger;
     private long _nextMicros;
@@ -39,13 +40,30 @@ public sealed class TenantExchange
     }
 
     /// <summary>Returns the bytes in each database of a shard that this node leads, or null if they are not known yet.
-    /// It is called on the first loop.</summary>
+    /// Any thread may call it.</summary>
     public Func<int, IReadOnlyList<long>?> BytesByDatabase { get; set; } = _ => null;
 
     /// <summary>When the totals last arrived, on the monotonic clock. Any thread may read it.</summary>
     public long? UpdatedMicros => Volatile.Read(ref _updatedMicros) is >= 0 and var micros ? micros : null;
 
     private TenantDirectory Directory => _node.Host.Tenants.Directory;
+
+    /// <summary>The tenant's last total, with what has changed since then in the shards that this node leads. Any
+    /// thread may call it.</summary>
+    public long StoredBytesNow(Tenant tenant)
+    {
+        if (_lastExchange is not var (report, totals))
+            return 0;
+        var bytes = Array.Find(totals, row => row.Tenant == tenant.Id).StoredBytes;
+        foreach (var reported in report.Bytes.GroupBy(row => row.Shard))
+        {
+            if (BytesOf(reported.Key).ToArray() is [_, ..] current)
+                bytes += Sum(current) - Sum(reported);
+        }
+        return bytes;
+
+        long Sum(IEnumerable<TenantBytesRow> rows) => rows.Where(row => row.Tenant == tenant.Id).Sum(row => row.Bytes);
+    }
 
     public void Tick(long nowMicros)
     {
@@ -138,12 +156,16 @@ public sealed class TenantExchange
         if (totals is null || number <= _answered)
             return;
         _answered = number;
+        _lastExchange = Tuple.Create(report, totals);
         _recent.Enqueue(totals);
         if (_recent.Count > RecentAnswers)
             _recent.Dequeue();
         var own = report.Rates.ToDictionary(row => row.Tenant, row => row.Rates);
         foreach (var (bytes, id, nodes, rates) in totals)
-            Directory.Find(id)?.Totals = new TenantTotals(rates, own.GetValueOrDefault(id), bytes, nodes);
+        {
+            if (Directory.Find(id) is { } tenant)
+                tenant.Totals = new TenantTotals(rates, own.GetValueOrDefault(id), bytes, nodes).After(tenant.Totals);
+        }
         Volatile.Write(ref _updatedMicros, _node.Host.NowMicros);
     }
 }

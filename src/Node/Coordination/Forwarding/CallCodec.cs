@@ -11,7 +11,7 @@ namespace ShardStore.Node.Coordination.Forwarding;
 /// <summary>Encodes calls, each of which holds the requests that one client connection sends to one node at a time.
 /// <code>message: senderLoop (callId count request*)*, or receiverLoop (callId count reply*)*
 /// request: flags shard slot+1 [writer] [database] [lane round ordinal after [group]] arguments [scripts]
-/// reply: [HandsOver] outcome found missed bytes</code>
+/// reply: [Charged units] [HandsOver] outcome found missed bytes</code>
 /// The bytes of a request that was not executed are empty, or an error line that may end in the leader's address.
 /// </summary>
 internal static class CallCodec
@@ -44,6 +44,9 @@ internal static class CallCodec
 
         /// <summary>Precedes the outcome of a request with <see cref="ScriptCall.HasHandedOver"/>.</summary>
         HandsOver = 4,
+
+        /// <summary>Is followed by <see cref="Invocation.CausedUnits"/>, and then by the actual outcome.</summary>
+        Charged = 5,
     }
 
     public static void WriteRequest(FrameBuffer message, ClientRequest request, ArgumentList scripts)
@@ -116,6 +119,11 @@ internal static class CallCodec
     public static void WriteReply(FrameBuffer message, ClientRequest request, bool isHeld = false)
     {
         request.WriteOutcome();
+        if (request.CausedUnits > 0 && Features.ForwardedCharges.IsEnabledAt(request.Level))
+        {
+            message.WriteNumber((int)Outcome.Charged);
+            message.WriteNumber(request.CausedUnits);
+        }
         if (request.Script is { HasHandedOver: true } && Features.OrderedReaders.IsEnabledAt(request.Level))
             message.WriteNumber((int)Outcome.HandsOver);
         message.WriteNumber((int)(isHeld ? Outcome.Held : request.Outcome.IsFinal ? Outcome.Answered
@@ -129,7 +137,12 @@ internal static class CallCodec
     /// whether it is held.</summary>
     public static bool ReadReply(ref MessageReader message, ClientRequest? request, ShardMap map)
     {
-        var outcome = (Outcome)message.ReadInt((int)Outcome.HandsOver);
+        var outcome = (Outcome)message.ReadInt((int)Outcome.Charged);
+        if (outcome == Outcome.Charged)
+        {
+            (var units, outcome) = (message.ReadInt(), (Outcome)message.ReadInt((int)Outcome.HandsOver));
+            request?.CausedUnits = units;
+        }
         if (outcome == Outcome.HandsOver)
         {
             request?.Script?.Programs.ForEach(static each => each.Program?.HasHandedOver = true);

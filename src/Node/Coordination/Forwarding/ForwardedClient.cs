@@ -31,6 +31,7 @@ public sealed class ForwardedClient : IReadWaiter
     private bool _isActive;
     private bool _isRetry;
     private bool _isReassigned;
+    private int _startedCount;
     private int _openCalls;
     private int _openLocal;
     private int _insertAt = -1;
@@ -166,7 +167,7 @@ public sealed class ForwardedClient : IReadWaiter
         var together = rules.CountTransaction(queued, order);
         foreach (var request in queued[..(together > 0 ? together : rules.CountBatch(queued, order))])
             _batch.Add(new Attempt(request));
-        _queued.RemoveRange(0, _batch.Count);
+        _queued.RemoveRange(0, _startedCount = _batch.Count);
         return together > 0;
     }
 
@@ -328,6 +329,8 @@ public sealed class ForwardedClient : IReadWaiter
         var hasProgress = _batch.Count < count;
         if (hasProgress)
             _progressMicros = Loop.NowMicros;
+        else if (_isRetry && IsAbandoned())
+            DropAll();
         else if (Loop.NowMicros - _progressMicros > PatienceMicros)
             GiveUp();
         _forwarder.RetryCount += _batch.Count;
@@ -382,6 +385,19 @@ public sealed class ForwardedClient : IReadWaiter
             _batch[left++] = new Attempt(request);
         }
         _batch.RemoveRange(left, _batch.Count - left);
+    }
+
+    /// <summary>The client has gone, and dropping its requests leaves no later effect without an earlier one.</summary>
+    private bool IsAbandoned() => _batch is [{ Request: { IsAbandoned: true } first }, ..]
+        && _batch.Count == _startedCount
+        && (_batch.TrueForAll(static each => !each.Request.Forwarding.MayHaveRun)
+            || _batch.TrueForAll(each => each.Request.ShardId == first.ShardId));
+
+    private void DropAll()
+    {
+        _batch.AddRange(_queued.Select(static request => new Attempt(request)));
+        _queued.Clear();
+        GiveUp();
     }
 
     private void GiveUp()

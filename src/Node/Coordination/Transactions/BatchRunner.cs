@@ -127,6 +127,6 @@ internal sealed class BatchRunner(
         Budget = Budget,
         NowMicros = nowMicros,
         EntryBytesMax = ClientRequest.BytesMax,
-        FullDatabases = _loop.Admission.FullDatabases,
+        Quotas = _loop.Admission.Quotas,
     });
 }

@@ -11,6 +11,7 @@ internal sealed class ClientSocket(Wire wire, EventLoop loop, ILogger logger) : 
 {
     private RespConnection _connection = null!;
     private bool _isWatched;
+    private bool _isProbed;
 
     public (EndPoint? Remote, EndPoint? Local) EndPoints =>
         (DualStack.Unmapped(wire.Socket.RemoteEndPoint), DualStack.Unmapped(wire.Socket.LocalEndPoint));
@@ -44,6 +45,21 @@ internal sealed class ClientSocket(Wire wire, EventLoop loop, ILogger logger) : 
         CpuCache.Prefetch(wire.Socket, lines: 3);
         _connection.Prefetch();
         _connection.Visit();
+    }
+
+    /// <summary>A closed and a half-closed socket differ only in that the first answers data with a reset. RESP has no
+    /// bytes that a client ignores, but TCP keeps one urgent byte out of the stream. A second one could push the first
+    /// into it.</summary>
+    public bool IsClientGone()
+    {
+        var (socket, error) = (wire.Socket, SocketError.Success);
+        if (!IsHungUp && !(socket.Poll(0, SelectMode.SelectRead) && socket.Available == 0))
+            return false;
+        if (!_isProbed)
+            _isProbed = socket.Send("\n"u8, SocketFlags.OutOfBand, out error) > 0;
+        if (error == SocketError.Success)
+            socket.Send(ReadOnlySpan<byte>.Empty, SocketFlags.None, out error);
+        return error is not (SocketError.Success or SocketError.WouldBlock);
     }
 
     public int Receive(Memory<byte> into, out SocketError error)

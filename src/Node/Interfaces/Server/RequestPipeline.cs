@@ -27,6 +27,8 @@ internal sealed class RequestPipeline(
     /// <summary>After waiting this long for memory that other clients keep, a request competes for it.</summary>
     private const int RoomSecondsMax = 5;
 
+    private const long StalledMicros = 500_000;
+
     private readonly ConnectionSession _session = connection.Session;
     private readonly RequestRing _ring = new(server.Options.Limits.RequestsInFlightMax, connection);
     private readonly RespRequestReader _parser = new(server.Options.Limits.Request);
@@ -37,6 +39,9 @@ internal sealed class RequestPipeline(
 
     // The next request is parsed, but has not been admitted.
     private bool _awaitsAdmission;
+
+    // A large request has waited before it was received.
+    private bool _wasLargeDelayed;
 
     // The complete replies that wait for earlier ones, and that the reply budget does not count.
     private long _waitingReplyBytes;
@@ -83,6 +88,14 @@ internal sealed class RequestPipeline(
     public bool MustWaitToReceive => HasNext && (IsReceivingLarge ? !TryTakeTurn()
         : NextBytes > IncompleteBytes && server.Memory.IsCrowded
             && (_roomSeconds < RoomSecondsMax || server.Memory.HasManyRequests));
+
+    /// <summary>Every request of which a byte has been parsed is answered.</summary>
+    public bool IsDrained => IsEmpty && !HasNext;
+
+    /// <summary>A request is held back by a quota or a pause, or has been waiting for so long that its client may have
+    /// given up.</summary>
+    public bool IsDelayed => admission.IsDelayed || (_prerequisites.IsBusy && server.Pause.IsOn)
+        || (!IsEmpty && _session.Blocked is null && server.NowMicros - _session.LastUsedMicros > StalledMicros);
 
     private bool HasNext => (_parser.IsWithinRequest || IsParsed) && !_ring.IsFull;
 
@@ -132,6 +145,9 @@ internal sealed class RequestPipeline(
             _nextCommand = AllCommands.Table.Find(request.Arguments[0]);
         if (_awaitsAdmission = !WaitsForIdle && !_hasTurn && !admission.TryAdmit(_nextCommand))
             return true;
+        // The end of the stream could not arrive while the request filled the socket.
+        if (_wasLargeDelayed && connection.TryDropAbandoned())
+            return IsInputOver = true;
         WaitsForIdle = !WaitsForIdle && CommandDispatcher.NeedsIdle(_session, _nextCommand);
         if (!WaitsForIdle && _nextCommand is { } next
             && (_session.Pushed is not null || _session.Transaction.HasWatches || next.Group == "scripting"
@@ -176,8 +192,11 @@ internal sealed class RequestPipeline(
     public long Discard()
     {
         EndTurn();
-        while (_ring.DoneHead() is not null)
+        while (_ring.DoneHead() is { } request)
+        {
+            admission.OnDiscarded(request);
             _ring.ReleaseHead();
+        }
         _ring.DiscardReplies();
         _ring.Trim(keepsNext: false);
         return _ring.StartedBytes;
@@ -247,7 +266,10 @@ internal sealed class RequestPipeline(
     private bool TryTakeTurn()
     {
         if (!IsEmpty || (LargeSinceMs == 0 && !admission.TryAdmit(command: null)))
+        {
+            _wasLargeDelayed |= admission.IsDelayed;
             return false;
+        }
         LargeSinceMs = server.NowMs;
         return _hasTurn = server.Memory.LargeRequests.TryEnter(connection);
     }
@@ -256,7 +278,7 @@ internal sealed class RequestPipeline(
     {
         if (LargeSinceMs == 0)
             return;
-        (LargeSinceMs, _hasTurn) = (0, false);
+        (LargeSinceMs, _hasTurn, _wasLargeDelayed) = (0, false, false);
         server.Memory.LargeRequests.Leave(connection);
     }
 

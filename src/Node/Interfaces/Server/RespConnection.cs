@@ -21,7 +21,8 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
     /// <summary>A connection that has received nothing at this many checks in a row is idle.</summary>
     private const int IdleChecks = 2;
 
-    /// <summary>A client that has closed its side, and has waited this long for a turn, has given up.</summary>
+    /// <summary>A client that has closed its side, and has waited this long for a turn, has given up. Behind a
+    /// proxy, nothing else shows that.</summary>
     private const long AbandonedMicros = 10_000_000;
 
     private static readonly byte[] s_noTls =
@@ -122,6 +123,10 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         return wasOpen;
     }
 
+    /// <summary>Closes the connection if its client has gone. That client may already have repeated its delayed
+    /// requests elsewhere, so they must not run any more. Loop only.</summary>
+    public bool TryDropAbandoned() => _socket.IsClientGone() && TryDisconnect();
+
     /// <summary>Reads no further commands until the other nodes have caught up with what was published.</summary>
     public void PauseFor(PublishRelay relay)
     {
@@ -181,7 +186,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
             && now - _requests.LargeSinceMs > _limits.StalledRequestSecondsMax * 1000L
             && _memory.LargeRequests.AnyWaits;
         _held.Settle(isIdle: ++_quietChecks >= IdleChecks);
-        if (_isPaused && _requests.CountPause())
+        if ((_isPaused && _requests.CountPause()) || _socket.IsHungUp)
             Post();
         var incompleteBytes = _isPaused ? 0 : _requests.IncompleteBytes + _held.Rest.Length;
         _stalledChecks = incompleteBytes > ClientCharge.FreeBytes ? _stalledChecks + 1 : 0;
@@ -241,6 +246,8 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         try
         {
             _visitBytes = 0;
+            if (_socket.IsHungUp && _requests.IsDelayed)
+                TryDropAbandoned();
             Collect();
             if (_isStopping)
                 ReadLast();
@@ -249,7 +256,10 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
             if (_socket.IsHungUp || _isStopping)
                 Session.Blocked?.Interrupt(_socket.IsHungUp ? Interruption.Disconnected : Interruption.Stopping);
             Collect();
-            Send();
+            if (!_admission.IsRefusing || _isPaused || !_requests.IsDrained || _admission.TryEndRefusal())
+                Send();
+            if (_socket.IsHungUp && _requests.IsDelayed)
+                TryDropAbandoned();
         }
         catch (Exception error)
         {

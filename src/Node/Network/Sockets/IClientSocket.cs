@@ -18,6 +18,10 @@ internal interface IClientSocket
     /// <summary>The client has closed its side, possibly after bytes that have not been received yet.</summary>
     bool IsHungUp { get; }
 
+    /// <summary>Whether the client has closed both directions, and not only its own. Finding that out may take a round
+    /// trip, after which the connection is visited again.</summary>
+    bool IsClientGone();
+
     /// <summary>Returns 0 at the end of the stream.</summary>
     int Receive(Memory<byte> into, out SocketError error);
 

@@ -24,8 +24,7 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock 
     /// <summary>Other nodes that said that their disk is nearly full.</summary>
     public IReadOnlySet<int> LowNodes { get; set; } = new HashSet<int>();
 
-    /// <summary>Those of the tenants that have reached their storage quota.</summary>
-    public FullDatabases FullDatabases { get; set; } = FullDatabases.None;
+    public DatabaseQuotas Quotas { get; set; } = DatabaseQuotas.None;
 
     /// <summary>The limits of the node with the least memory, which must be able to apply every write.</summary>
     public HeapLimits SmallestHeap { get; private set; } = heap;
@@ -62,7 +61,7 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock 
         && ShardCommands.MayGrow(request.Spec, request.Arguments.List);
 
     private string? QuotaRefusalOf(ClientRequest request) => request.IsWrite && !request.Forwarding.MayHaveRun
-        ? FullDatabases.RefusalOf(request.Spec, request.Arguments.List, request.Database) : null;
+        ? Quotas.RefusalOf(request) : null;
 
     private bool IsOutOfMemory(ClientRequest request) => memory.IsReached && (!memory.CanEvict || HasWaited(request));
 

@@ -140,7 +140,7 @@ public sealed class ClientRequest : Invocation
     {
         Reply.MoveFrom(part.Reply);
         (Outcome, Failure, Forwarding.WasForwarded) = (part.Outcome, part.Failure, part.Forwarding.WasForwarded);
-        (KeysFound, KeysMissed) = (part.KeysFound, part.KeysMissed);
+        (KeysFound, KeysMissed, CausedUnits) = (part.KeysFound, part.KeysMissed, part.CausedUnits);
     }
 
     /// <summary>For the owner of a complete request. The other reply must have the same budget.</summary>

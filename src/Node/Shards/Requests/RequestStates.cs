@@ -41,6 +41,12 @@ internal struct ConnectionState
     /// <summary>Admission counts its units until it is answered.</summary>
     public bool IsInFlight;
 
+    /// <summary>Not even its reply is charged.</summary>
+    public bool IsFree;
+
+    /// <summary>Its cost is known only with its reply, and its tenant has a maximum rate.</summary>
+    public bool IsOpenEnded;
+
     /// <summary>The reply is not sent (CLIENT REPLY OFF or SKIP).</summary>
     public bool IsSilent;
 

@@ -30,7 +30,8 @@ internal sealed class LargeWrites(IShardLoop loop, ReplicaGroup group, ShardRequ
     {
         needsTrial = request is { IsWrite: true, Forwarding.MayHaveRun: false } && WriteSize.Varies(request)
             && group.Leased!.SizeOf(requests.Shard.Store, loop.Options.Loop, request) is var size
-            && (size.IsLarge || !request.Reply.TryReserve(size.ReplyBytes));
+            && (size.IsLarge || loop.Admission.Quotas.NeedsTrial(request, size)
+                || !request.Reply.TryReserve(size.ReplyBytes));
         return needsTrial || HasLargeValue(request);
     }
 
@@ -80,8 +81,10 @@ internal sealed class LargeWrites(IShardLoop loop, ReplicaGroup group, ShardRequ
             return;
         }
         var (machine, index) = (requests.Shard.Commands, group.Raft.LastIndex.Value + 1);
+        var quotas = loop.Admission.Quotas;
         string? refusal = null;
-        group.Applier.RunInBackground(() => refusal = WriteTrial.Run(machine, request, index, timeMs), failure =>
+        void Run() => refusal = WriteTrial.Run(machine, request, index, timeMs, quotas);
+        group.Applier.RunInBackground(Run, failure =>
         {
             if (failure is FatalStorageException or InvariantException)
                 ExceptionDispatchInfo.Throw(failure);
@@ -104,7 +107,8 @@ internal sealed class LargeWrites(IShardLoop loop, ReplicaGroup group, ShardRequ
         batch.Requests.Add(request);
         batch.IsSlow = true;
         ReadOnlyMemory<byte>[] parts = [];
-        var holdsUpOthers = HasLargeValue(request) || WriteSize.MayEnlargeKeys(request);
+        var holdsUpOthers = HasLargeValue(request) || WriteSize.MayEnlargeKeys(request)
+            || loop.Admission.Quotas.NeedsTrial(request, size: default);
         // Interleaving prolongs a transaction's locks, and delays the checkpoints that a nearly full disk needs.
         var interleaves = Features.InterleavedParts.IsEnabledAt(request.Level) && request.Spec is not TransactionStep
             && loop.Admission.LowNodes.Count == 0;

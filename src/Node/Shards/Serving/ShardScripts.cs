@@ -59,7 +59,7 @@ internal sealed class ShardScripts(
             EntryBytesMax = Math.Min(loop.Options.EntryBytesMax, loop.Options.SlowEntryBytes),
             MemoryRefusal = loop.Admission.MemoryRefusal,
             DiskRefusal = loop.Admission.DiskRefusalOf(group),
-            FullDatabases = loop.Admission.FullDatabases,
+            Quotas = loop.Admission.Quotas,
         });
         if (budget == ScriptBudget.Short)
         {

@@ -28,6 +28,9 @@ public sealed class Tenant
         internal set => Volatile.Write(ref field, value);
     } = TenantTotals.Unknown;
 
+    /// <summary>Returns the units that this node has served ahead of the tenant's maximum rate.</summary>
+    internal Func<long>? ReadDebt { get; set; }
+
     internal IEnumerable<TenantMeter> Meters => _meters.OfType<TenantMeter>();
 
     /// <summary>Only on that loop.</summary>
@@ -42,6 +45,19 @@ public sealed class Tenant
 public sealed record TenantTotals(TenantRates Cluster, TenantRates Own, long StoredBytes, int Nodes)
 {
     public static readonly TenantTotals Unknown = new(default, default, 0, 0);
+
+    /// <summary>With four reports per second, demand is remembered for a few seconds.</summary>
+    private const double KeptPart = 0.9;
+
+    /// <summary>Decaying sums of the demand, whose ratio outlasts the pauses of the clients.</summary>
+    internal (double Own, double Cluster) RecentDemand { get; private init; }
+
+    internal TenantTotals After(TenantTotals earlier) => this with
+    {
+        RecentDemand = (
+            Own.Demand + (KeptPart * earlier.RecentDemand.Own),
+            Cluster.Demand + (KeptPart * earlier.RecentDemand.Cluster)),
+    };
 }
 
 /// <summary>What the clients of a tenant have done recently, per second.</summary>

@@ -19,6 +19,8 @@ internal sealed class TenantSampler(Tenant tenant, long startMicros)
     public TenantRates TakeRates(long nowMicros)
     {
         var (before, now) = (_counts, TenantCounts.Of(tenant));
+        // A large request counts while it is paid off, or the node would seem idle and lose its share of the rate.
+        now = now with { Served = Math.Max(before.Served, now.Served - (tenant.ReadDebt?.Invoke() ?? 0)) };
         var seconds = Math.Max(1, nowMicros - _ratesMicros) / 1e6f;
         (_counts, _ratesMicros) = (now, nowMicros);
         var delay = (now.DelayMicros - before.DelayMicros) / 1e6f / seconds;

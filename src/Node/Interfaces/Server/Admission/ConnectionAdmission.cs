@@ -16,6 +16,9 @@ internal sealed class ConnectionAdmission(RespConnection connection, LoopAdmissi
     /// <summary>For this long after a deep pipeline, a few requests are probably only its tail.</summary>
     private const long BulkMicros = 1_000_000;
 
+    /// <summary>A shorter wait for a turn is part of being served.</summary>
+    private const long DelayMicrosMin = 200_000;
+
     private readonly ConnectionSession _session = connection.Session;
     private readonly FairScheduler _scheduler = loop.Scheduler;
     private TenantDirectory? _tenants;
@@ -25,6 +28,13 @@ internal sealed class ConnectionAdmission(RespConnection connection, LoopAdmissi
     // Null unless the policy has tenants.
     private TenantMeter? _meter;
     private string? _refusal;
+    private RefusedPipeline? _refused;
+    private bool _hasPipelined;
+
+    // Under a maximum rate, a pipeline must not start many requests before their cost is known. The limit grows while
+    // they turn out to be cheap.
+    private int _openEnded;
+    private int _openEndedMax = 1;
 
     private long _grantEndMicros;
     private long _waitStartMicros;
@@ -45,6 +55,13 @@ internal sealed class ConnectionAdmission(RespConnection connection, LoopAdmissi
 
     public RespConnection Connection => connection;
 
+    /// <summary>A write has been refused, and its pipeline may not have ended yet.</summary>
+    public bool IsRefusing => _refused is not null;
+
+    /// <summary>The next request waits for its tenant's rate, or unusually long for its turn.</summary>
+    public bool IsDelayed => IsWaiting
+        && (Lane.ResumeMicros > _waitStartMicros || WaitMicrosAt(_session.Server.NowMicros) > DelayMicrosMin);
+
     /// <summary>How long the connection has been waiting for its turn.</summary>
     public long WaitMicrosAt(long nowMicros) => IsWaiting ? nowMicros - _waitStartMicros : 0;
 
@@ -58,7 +75,7 @@ internal sealed class ConnectionAdmission(RespConnection connection, LoopAdmissi
     {
         var called = command is { Subcommands: [] } ? command : AllCommands.Table.Resolve(request.Arguments.List);
         var units = RequestUnits.Of(called, request.Arguments);
-        var refusal = Grant.IsExcess || _isFree ? Waive(called, ref units) : null;
+        var refusal = _meter is not null || _isFree ? ApplyQuota(request, called, ref units) : null;
         CommandDispatcher.Dispatch(_session, request, command, refusal);
         _usedUnits += units;
         _hasUsedKeys |= called is { RunsOnShard: true };
@@ -79,7 +96,7 @@ internal sealed class ConnectionAdmission(RespConnection connection, LoopAdmissi
 
     public void OnAnswered(ClientRequest request, long nowMicros)
     {
-        var (units, replyUnits) = (request.Connection.Units, RequestUnits.OfReply(request.Reply.Length));
+        var (units, replyUnits) = (request.Connection.Units, UnitsOfAnswer(request));
         var micros = nowMicros - request.Connection.ReceivedMicros;
         _usedUnits += replyUnits;
         Grant.Units -= replyUnits;
@@ -89,11 +106,32 @@ internal sealed class ConnectionAdmission(RespConnection connection, LoopAdmissi
             if (request.Connection.ReceivedMicros < connection.Loop.RoundStartMicros && !request.IsError)
                 _scheduler.Window.Sample(units, micros, request.IsWrite);
         }
+        if (request.Connection.IsOpenEnded)
+            EndOpenEnded(units + replyUnits);
         if (_meter is null || units + replyUnits == 0)
             return;
         _meter.AddServed(request.ShardId, units + replyUnits);
         if (_session.Blocked is null)
             _meter.Latency.Record(micros);
+    }
+
+    /// <summary>A request that completes after its client has left is still paid for.</summary>
+    public void OnDiscarded(ClientRequest request)
+    {
+        if (_meter is null)
+            return;
+        Lane.Budget.Spend(request.CausedUnits, isReserved: false);
+        _meter.AddServed(request.ShardId, (long)request.Connection.Units + request.CausedUnits);
+    }
+
+    /// <summary>Is called while <see cref="IsRefusing"/>, when all that has arrived is answered. Returns false if the
+    /// replies must not be sent yet.</summary>
+    public bool TryEndRefusal()
+    {
+        if (_hasPipelined && _refused!.TryAwaitRest())
+            return false;
+        EndRefusal();
+        return true;
     }
 
     /// <summary>The scheduler has ended the wait with a grant.</summary>
@@ -117,6 +155,7 @@ internal sealed class ConnectionAdmission(RespConnection connection, LoopAdmissi
 
     public void Close()
     {
+        EndRefusal();
         _scheduler.Remove(this);
         loop.Schedule();
     }
@@ -125,10 +164,13 @@ internal sealed class ConnectionAdmission(RespConnection connection, LoopAdmissi
     private static bool IsControl(CommandSpec? command) =>
         command is (ServerCommand or { Subcommands: [_, ..] }) and { Group: "connection" or "server" or "cluster" };
 
+    private static long UnitsOfAnswer(ClientRequest request) =>
+        request.Connection.IsFree ? 0 : (long)RequestUnits.OfReply(request.Reply.Length) + request.CausedUnits;
+
     private bool Ask(CommandSpec? command)
     {
         var tenants = loop.FollowTenants();
-        if (IsWaiting)
+        if (IsWaiting || _openEnded >= _openEndedMax)
             return false;
         Settle();
         if (tenants != _tenants || _session.Account != _account)
@@ -140,10 +182,7 @@ internal sealed class ConnectionAdmission(RespConnection connection, LoopAdmissi
         _isFree = IsControl(command) && _freeCommands > 0;
         Grant = new Grant { Units = _isFree ? 1 : 0 };
         if (_isFree)
-        {
-            _freeCommands--;
             return true;
-        }
         _waitStartMicros = _scheduler.NowMicros;
         _scheduler.Enqueue(this);
         return false;
@@ -152,10 +191,48 @@ internal sealed class ConnectionAdmission(RespConnection connection, LoopAdmissi
     private void JoinTenant(TenantDirectory tenants)
     {
         (_tenants, _account, _refusal) = (tenants, _session.Account, null);
-        _tenant = _account is null ? tenants.Default : tenants.OfUser(_account.Name);
+        var tenant = _account is null ? tenants.Default : tenants.OfUser(_account.Name);
+        if (tenant != _tenant)
+            EndRefusal();
+        _tenant = tenant;
         _meter = tenants.HasTenants ? _tenant.MeterOf(connection.Loop.Index) : null;
         if (loop.LaneOf(_tenant) is var lane && lane != Lane)
-            (Lane, Tag) = (lane, 0);
+            (Lane, Tag, IsNew) = (lane, 0, true);
+    }
+
+    /// <summary>Returns the error if the request is refused.</summary>
+    private string? ApplyQuota(ClientRequest request, CommandSpec? command, ref int units)
+    {
+        if (_isFree || (IsControl(command) && _freeCommands > 0 && units <= RequestUnits.Write))
+        {
+            (request.Connection.IsFree, units) = (true, 0);
+            _freeCommands--;
+            return null;
+        }
+        if (Lane.Budget.BurstUnits == 0)
+            return null;
+        _hasPipelined |= IsRefusing || InFlight + _startedUnits > _endedUnits;
+        if ((Grant.IsExcess || IsRefusing) && Waive(command, ref units) is { } refusal)
+            return refusal;
+        request.Connection.IsOpenEnded = command is not null
+            && (!_session.Transaction.IsOpen || command.Has(CommandFlags.NotQueued))
+            && RequestUnits.IsOpenEnded(command, request.Arguments.List);
+        if (request.Connection.IsOpenEnded && ++_openEnded >= _openEndedMax)
+            Grant.Units = 0;
+        return null;
+    }
+
+    private void EndOpenEnded(long units)
+    {
+        var wasFull = _openEnded-- >= _openEndedMax;
+        var affordable = Lane.Budget.BurstUnits / Math.Max(1, units);
+        _openEndedMax = (int)Math.Clamp(affordable, 1, wasFull ? 2 * _openEndedMax : _openEndedMax);
+    }
+
+    private void EndRefusal()
+    {
+        _refused?.End();
+        _refused = null;
     }
 
     /// <summary>Decides about a request that the tenant's rate does not cover, and returns its error if it is refused.
@@ -163,12 +240,14 @@ internal sealed class ConnectionAdmission(RespConnection connection, LoopAdmissi
     /// is refused only at its first command, or else a large one could never succeed.</summary>
     private string? Waive(CommandSpec? command, ref int units)
     {
-        if (!_isFree && _session.Transaction.Queue.Count > 0)
+        if (_session.Transaction.Queue.Count > 0)
             return null;
-        var isRefused = !_isFree && (command is not (null or ServerCommand)
-            || command is { Group: "generic" } or { Name: "publish" or "spublish" });
+        var publishes = command is { Name: "publish" or "spublish" };
+        var isRefused = command is not (null or ServerCommand) || command is { Group: "generic" } || publishes;
         if (isRefused)
             _meter?.AddRefused(units);
+        if (isRefused && (command!.IsWrite || command.IsScript || publishes || _session.Transaction.IsOpen))
+            _refused ??= new RefusedPipeline(connection, _scheduler.NowMicros);
         units = 0;
         _unpaidUnits++;
         return !isRefused ? null : _refusal ??= FormattableString.Invariant(

@@ -1,3 +1,4 @@
+using ShardStore.Engine;
 using ShardStore.Storage;
 
 namespace ShardStore.Node.Interfaces.Server.Admission;
@@ -78,8 +79,8 @@ internal sealed class FairScheduler(AdmissionWindow window)
         if (_lastAsker is not null && _lastAsker != flow)
             _sharedUntilMicros = NowMicros + MemoryMicros;
         _lastAsker = flow;
-        var (lane, allowance) = (flow.Lane, flow.Lane.Budget.AllowanceAt(NowMicros));
-        if (allowance.Units == 0 || IsStalled(flow))
+        var (lane, allowance) = (flow.Lane, flow.Lane.Budget.AllowanceAt(NowMicros, flow));
+        if (allowance.Units == 0 || IsStalled(flow) || WouldTakeAwaitedTokens(flow))
             return false;
         var hasTime = NowMicros - roundStartMicros < SliceMicros;
         if (!hasTime)
@@ -112,10 +113,10 @@ internal sealed class FairScheduler(AdmissionWindow window)
             return;
         var lane = flow.Lane;
         ForgetIdleTime(flow);
-        if (lane.Waiting.Count == 0)
-            (TryLimit(lane, lane.Budget.AllowanceAt(NowMicros)) ? _limited : _ready).Add(lane);
         lane.Waiting.Enqueue(flow, flow.Tag);
         flow.IsWaiting = true;
+        if (lane.Waiting.Count == 1)
+            (TryLimit(lane, lane.Budget.AllowanceAt(NowMicros, flow)) ? _limited : _ready).Add(lane);
     }
 
     /// <summary>Ends the wait of the flow whose turn it is, and gives it a grant.</summary>
@@ -143,6 +144,10 @@ internal sealed class FairScheduler(AdmissionWindow window)
     {
         ForgetIdleTime(flow);
         flow.Tag += units;
+        // New flows start at the virtual time, so a stream of them would stop it, and starve the flows that are ahead.
+        if (flow.IsNew)
+            flow.Lane.VirtualTime += (double)units / (flow.Lane.Waiting.Count + 1);
+        flow.IsNew = false;
         if (!flow.Grant.IsReserved)
             flow.Lane.Tag += units / flow.Lane.Budget.Weight;
         if (flow.InFlight == 0)
@@ -192,6 +197,9 @@ internal sealed class FairScheduler(AdmissionWindow window)
         to.Add(lane);
     }
 
+    private static bool WouldTakeAwaitedTokens(Flow flow) =>
+        flow.Lane.Waiting.TryPeek(out _, out var first) && flow.Lane.Budget.BurstUnits > 0 && flow.StartTag >= first;
+
     private bool HasRoom() => !IsShared || window.HasRoom();
 
     /// <summary>More requests would only wait behind the overdue ones, and take the room of other flows.</summary>
@@ -208,18 +216,17 @@ internal sealed class FairScheduler(AdmissionWindow window)
             _virtualTime = Math.Max(_virtualTime, flow.Lane.Tag);
     }
 
-    /// <summary>A client keeps a bounded claim to what it has not used, because it pauses between its pipelines.
-    /// </summary>
     private void ForgetIdleTime(Flow flow)
     {
         var lane = flow.Lane;
-        flow.Tag = Math.Max(flow.Tag, lane.VirtualTime - TurnUnits);
+        flow.Tag = flow.StartTag;
         lane.Tag = Math.Max(lane.Tag, _virtualTime - (2 * AdmissionWindow.UnitsUsual / lane.Budget.Weight));
     }
 
     private bool TryLimit(Lane lane, Allowance allowance)
     {
-        lane.ResumeMicros = NowMicros + allowance.WaitMicros;
+        if (allowance.Units == 0)
+            lane.ResumeMicros = NowMicros + allowance.WaitMicros;
         return allowance.Units == 0;
     }
 
@@ -228,7 +235,7 @@ internal sealed class FairScheduler(AdmissionWindow window)
         (Lane? best, chosen) = (null, default);
         for (var i = _ready.Count - 1; i >= 0; i--)
         {
-            var (lane, allowance) = (_ready[i], _ready[i].Budget.AllowanceAt(NowMicros));
+            var (lane, allowance) = (_ready[i], _ready[i].Budget.AllowanceAt(NowMicros, _ready[i].Waiting.Peek()));
             if (TryLimit(lane, allowance))
                 Move(lane, _ready, _limited);
             else if (best is null

@@ -31,6 +31,13 @@ internal class Flow
     /// <summary>The service that it has received, in the virtual time of its lane.</summary>
     public double Tag { get; set; }
 
+    /// <summary>It has not been charged in its lane yet.</summary>
+    public bool IsNew { get; set; } = true;
+
+    /// <summary>The tag of its next request. A client keeps a bounded claim to what it has not used, because it pauses
+    /// between its pipelines. A new connection has none, or it would pay to open one for each request.</summary>
+    public double StartTag => IsWaiting ? Tag : Math.Max(Tag, Lane.VirtualTime - (IsNew ? 0 : Lane.Budget.SlackUnits));
+
     public long InFlight { get; set; }
 
     /// <summary>When it last had a reply, or nothing in flight.</summary>
@@ -54,6 +61,6 @@ internal sealed class Lane(TenantBudget budget)
 
     public PriorityQueue<Flow, double> Waiting { get; } = new();
 
-    /// <summary>While it waits for its maximum rate, when it is worth looking again.</summary>
+    /// <summary>When its current or last wait for the maximum rate ends.</summary>
     public long ResumeMicros { get; set; }
 }

@@ -34,6 +34,7 @@ internal sealed class NodeAdmission(RespServerOptions options, IClusterView clus
     public TenantBudget Refresh(Tenant tenant)
     {
         var (budget, rules) = (_budgets.GetOrCreateValue(tenant), tenant.Rules);
+        tenant.ReadDebt ??= () => budget.DebtAt(options.Clock.MonotonicMicros);
         budget.Set(rules, RateShare.Of(rules, tenant.Totals, cluster.Map.Nodes.Length));
         if (!Tenants.HasTenants)
             budget.RelativeWeight = 1;

@@ -12,8 +12,8 @@ internal readonly record struct RateShare(double ReservedUnits, double UnitsMax)
     private const double KeptPart = 0.95;
 
     /// <summary>The reservation follows the demand. The maximum follows the use, and what is left of it goes to the
-    /// nodes where clients wait or get errors. No node gets less than an equal part, so that load which arrives there
-    /// is served without the controller.</summary>
+    /// nodes where clients wait or get errors, or else to those that they have used recently. No node gets less than an
+    /// equal part, so that load which arrives there is served without the controller.</summary>
     /// <param name="rules">The rates for the whole cluster.</param>
     /// <param name="totals">The tenant's recent use.</param>
     /// <param name="nodes">The number of nodes, for as long as the totals do not have it.</param>
@@ -27,9 +27,11 @@ internal readonly record struct RateShare(double ReservedUnits, double UnitsMax)
         var (ownExcess, allExcess) = rules.Excess == ExcessMode.Error
             ? (own.Refused, all.Refused)
             : (own.DelaySeconds, all.DelaySeconds);
+        var recent = totals.RecentDemand;
+        var recentPart = allExcess == 0 && recent.Cluster > 0 ? recent.Own / recent.Cluster : 0;
         var share = ownExcess > 0
             ? (KeptPart * ownUsed) + ((max - (KeptPart * allUsed)) * ownExcess / allExcess)
-            : ownUsed + ((max - allUsed) * equalPart);
+            : ownUsed + ((max - allUsed) * Math.Clamp(recentPart, equalPart, 1));
         return new(reserved, Math.Max(share, max * equalPart));
     }
 }

@@ -74,6 +74,7 @@ internal abstract class FanOut(ConnectionSession session, ClientRequest parent) 
             // Outside the dispatch of a command, an exception would stop the node.
             (parent.Failure, parent.Outcome) = (failure, CommandExecutor.ErrorFor(failure));
         }
+        parent.CausedUnits = (int)Math.Min(_created.Sum(static part => (long)part.CausedUnits), int.MaxValue);
         _created.ForEach(static part => part.Reply.Clear());
         parent.Complete();
     }
