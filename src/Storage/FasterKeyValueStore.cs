@@ -187,6 +187,11 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         _records.Counters.RecordCount == 0
             ? default : _keys.Scan(cursor, Math.Max(1, keysMax), Translate(visitor));
 
+    public KeyCursor ScanSpace(KeySpace space, KeyCursor cursor, int keysMax, IRecordVisitor visitor) =>
+        _keys.ScanSpace(
+            Stored(space), (CountOf(space.Database).Keys, _records.Counters.RecordCount), cursor, Math.Max(1, keysMax),
+            Translate(visitor));
+
     public void FindKeys(KeySpace space, int keysMax, IRecordVisitor visitor) =>
         _keys.Find(Stored(space), Math.Max(1, keysMax), Translate(visitor));
 

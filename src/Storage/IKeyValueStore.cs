@@ -136,6 +136,11 @@ public interface IKeyValueStore : IRecordReader, IRecordWriter, IDisposable
     /// <see cref="IRecordVisitor.VisitKey"/> instead of reading a value.</summary>
     KeyCursor ScanKeys(KeyCursor cursor, int keysMax, IRecordVisitor visitor);
 
+    /// <summary>Like <see cref="ScanKeys"/>, but with cursors of its own, and it may skip everything but the keys of
+    /// one database.</summary>
+    KeyCursor ScanSpace(KeySpace space, KeyCursor cursor, int keysMax, IRecordVisitor visitor) =>
+        ScanKeys(cursor, keysMax, visitor);
+
     /// <summary>Visits about <paramref name="keysMax"/> records of one space, or all if it has no more, possibly with
     /// empty values. A record is found again until it is deleted. The cost does not depend on the other spaces.
     /// </summary>

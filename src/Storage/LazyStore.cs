@@ -77,6 +77,9 @@ internal sealed class LazyStore(Func<FasterKeyValueStore> open, DeletionHistory 
     public KeyCursor ScanKeys(KeyCursor cursor, int keysMax, IRecordVisitor visitor) =>
         _store?.ScanKeys(cursor, keysMax, visitor) ?? default;
 
+    public KeyCursor ScanSpace(KeySpace space, KeyCursor cursor, int keysMax, IRecordVisitor visitor) =>
+        _store?.ScanSpace(space, cursor, keysMax, visitor) ?? default;
+
     public void FindKeys(KeySpace space, int keysMax, IRecordVisitor visitor) =>
         _store?.FindKeys(space, keysMax, visitor);
 

@@ -177,7 +177,7 @@ public sealed class ShardStateMachineTests
     }
 
     [Fact]
-    public void A_cursor_of_another_replica_starts_again()
+    public void A_cursor_starts_again_on_another_replica_and_is_forgotten_at_most_once()
     {
         var cursors = new ScanCursors(1);
         var cursor = new KeyCursor(ulong.MaxValue, long.MaxValue);
@@ -185,9 +185,14 @@ public sealed class ShardStateMachineTests
         Assert.Equal(cursor, cursors.Recall(token));
         Assert.Equal(default, new ScanCursors(2).Recall(token));
         Assert.Equal(0UL, cursors.Remember(default));
+        var compact = new KeyCursor((1 << KeyCursor.CompactBits) - 1);
+        var compactToken = cursors.Remember(compact);
         for (var i = 0; i < ScanCursors.KeptMax; i++)
-            cursors.Remember(new KeyCursor(5));
-        Assert.Equal(default, cursors.Recall(token));
+            cursors.Remember(cursor);
+        Assert.Equal(KeyCursor.CompactStart, cursors.Recall(token));
+        Assert.Equal(compact, cursors.Recall(compactToken));
+        Assert.Equal(default, new ScanCursors(2).Recall(compactToken));
+        Assert.Equal(0UL, compactToken & ScanCursors.UnusedBit);
         Assert.True(token < 1UL << ScanCursors.TokenBits);
     }
 }

@@ -38,15 +38,15 @@ internal sealed class KeyCollector : IRecordVisitor
 
     /// <summary>Takes one step through the store. The last step adds the keys that are still in the write buffer.
     /// </summary>
-    public ulong Scan(ulong cursor, int recordsMax)
+    public KeyCursor Scan(KeyCursor cursor, int recordsMax)
     {
         if (_keys.Buffer.IsBuffering)
             _keys.Budget.Charge((long)recordsMax * WorkBudget.Element);
         if (_source != DatabaseChange.None)
             _keys.Transaction?.Records.VisitKeys(_source, _pattern ?? [(byte)'*'], this);
         var isStored = _keys.Transaction is null && _keys.CountStored() > 0;
-        cursor = isStored ? _keys.Store.Scan(cursor, recordsMax, this) : 0;
-        if (cursor == 0)
+        cursor = isStored ? _keys.Store.ScanSpace(Databases.KeysOf(_source), cursor, recordsMax, this) : default;
+        if (cursor == default)
             _keys.Buffer.VisitPending(_keys.Space, Add);
         return cursor;
     }

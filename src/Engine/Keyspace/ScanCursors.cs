@@ -2,9 +2,10 @@ using ShardStore.Storage;
 
 namespace ShardStore.Engine;
 
-/// <summary>Turns a store's cursors, which are too large and mean nothing to another replica, into numbers small
-/// enough to travel inside a client's cursor. Remembers the newest <see cref="KeptMax"/>; an older or a foreign one is
-/// answered by "start again": keys may then be seen twice, but none is missed.</summary>
+/// <summary>Turns a store's cursors, which mean nothing to another replica, into tokens that travel inside a client's
+/// cursor. A compact cursor is part of its token. Of the others, the newest <see cref="KeptMax"/> are remembered, and a
+/// scan whose cursor was forgotten starts again with compact ones, so it ends whatever other scans do. A token of
+/// another replica also starts again: keys may then be seen twice, but none is missed.</summary>
 public sealed class ScanCursors
 {
     public const int KeptMax = 4096;
@@ -16,7 +17,8 @@ public sealed class ScanCursors
     public const ulong UnusedBit = 1UL << (TokenBits - TagBits - 1);
 
     private const int TagBits = 16;
-    private const ulong NumberMask = UnusedBit - 1;
+    private const ulong CompactBit = 1UL << KeyCursor.CompactBits;
+    private const ulong NumberMask = CompactBit - 1;
 
     // Grows with use, because most shards are never scanned.
     private readonly Dictionary<ulong, (ulong Number, KeyCursor Cursor)> _kept = [];
@@ -31,6 +33,8 @@ public sealed class ScanCursors
     {
         if (storeCursor == default)
             return 0;
+        if (storeCursor.IsCompact)
+            return (_tag << (TokenBits - TagBits)) | CompactBit | storeCursor.Position;
         var number = _next++ & NumberMask;
         if (number == 0)
             number = _next++ & NumberMask;
@@ -42,9 +46,12 @@ public sealed class ScanCursors
     public KeyCursor Recall(ulong token)
     {
         var number = token & NumberMask;
-        var isOurs = token >> (TokenBits - TagBits) == _tag;
-        return isOurs && _kept.TryGetValue(number % KeptMax, out var kept) && kept.Number == number
+        if (token == 0 || token >> (TokenBits - TagBits) != _tag)
+            return default;
+        if ((token & CompactBit) != 0)
+            return new KeyCursor(number);
+        return _kept.TryGetValue(number % KeptMax, out var kept) && kept.Number == number
             ? kept.Cursor
-            : default;
+            : KeyCursor.CompactStart;
     }
 }

@@ -17,7 +17,7 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
 
     // These two differ between replicas, so only reads may use them.
     internal ScanCursors Cursors { get; } = new(seed);
-    internal ulong RandomCursor { get; set; }
+    internal KeyCursor RandomCursor { get; set; }
 
     /// <summary>Null unless the keys are those of a replica on this node.</summary>
     internal IKeyEvents? NodeEvents { get; set; }

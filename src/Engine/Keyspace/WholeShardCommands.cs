@@ -11,7 +11,6 @@ public static class WholeShardCommands
 
     private const int RandomRecords = 32;
     private const int ScanSliceRecords = 1024;
-    private const int SparseScanRecordsMax = 8192;
     private const CommandFlags Read = CommandFlags.ReadOnly | CommandFlags.AllShards;
     private const CommandFlags Write =
         CommandFlags.Write | CommandFlags.Metered | CommandFlags.AllShards | CommandFlags.ArbitraryKeys;
@@ -84,13 +83,7 @@ public static class WholeShardCommands
         ScanOptions.TryParse(arguments, out var options);
         Token.TryInteger(arguments[1], out var token);
         var collector = new KeyCollector(context.Keys, arguments, options);
-        var (store, keys) = (context.Keys.Store, context.Keys.CountStored());
-        // The databases share the store, so a small one beside a large one would return mostly empty pages.
-        var records = (int)Math.Min(SparseScanRecordsMax, options.Count * (store.KeyCount / Math.Max(1.0, keys)));
-        var next = keys == 0 ? default
-            : store.ScanKeys(context.Cursors.Recall((ulong)token), Math.Max(options.Count, records), collector);
-        if (next == default)
-            context.Keys.Buffer.VisitPending(context.Keys.Space, collector.Add);
+        var next = collector.Scan(context.Cursors.Recall((ulong)token), options.Count);
         context.Reply.WriteInteger((long)context.Cursors.Remember(next));
         collector.WriteTo(context.Reply);
     }
@@ -112,16 +105,16 @@ public static class WholeShardCommands
     {
         context.IsReplyLocal = true;
         var collector = new KeyCollector(context.Keys, arguments, options);
-        ulong cursor = 0;
+        KeyCursor cursor = default;
         do
         {
             cursor = Collect(context, collector, cursor);
         }
-        while (cursor != 0);
+        while (cursor != default);
         collector.WriteTo(context.Reply);
     }
 
-    private static ulong Collect(ShardContext context, KeyCollector collector, ulong cursor)
+    private static KeyCursor Collect(ShardContext context, KeyCollector collector, KeyCursor cursor)
     {
         var before = collector.Bytes;
         cursor = collector.Scan(cursor, ScanSliceRecords);
@@ -138,7 +131,7 @@ public static class WholeShardCommands
         while (collector.Count == 0 && wraps < 2)
         {
             context.RandomCursor = collector.Scan(context.RandomCursor, RandomRecords);
-            wraps += context.RandomCursor == 0 ? 1 : 0;
+            wraps += context.RandomCursor == default ? 1 : 0;
         }
         collector.WriteOne(context.Reply, context.Random);
     }
@@ -148,12 +141,12 @@ public static class WholeShardCommands
         Token.TryInteger(arguments[1], out var slot);
         Token.TryInteger(arguments[2], out var countMax);
         var collector = new KeyCollector(context.Keys, arguments, new ScanOptions()) { Slot = (int)slot };
-        ulong cursor = 0;
+        KeyCursor cursor = default;
         do
         {
             cursor = Collect(context, collector, cursor);
         }
-        while (cursor != 0 && collector.Count < countMax);
+        while (cursor != default && collector.Count < countMax);
         collector.WriteTo(context.Reply, (int)Math.Min(countMax, int.MaxValue));
     }
 }

@@ -23,7 +23,8 @@ internal sealed class KeyListing(ShardContext context, byte[] pattern, RespWrite
         if (isCount || count == 0)
             return count;
         context.Keys.Database = database;
-        for (ulong cursor = 0; (cursor = context.Keys.Store.Scan(cursor, SliceRecords, listing)) != 0;)
+        var (store, space) = (context.Keys.Store, context.Keys.Space);
+        for (KeyCursor cursor = default; (cursor = store.ScanSpace(space, cursor, SliceRecords, listing)) != default;)
         {
         }
         return listing._digest;

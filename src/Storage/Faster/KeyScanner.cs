@@ -17,17 +17,26 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
     private const int ExaminedPerKey = 16;
     private const int ExaminedMin = 16_384;
 
+    private const long CompactStep = HashPositions >> KeyCursor.CompactBits;
+
+    /// <summary>Unmarked buckets that one call skips, which takes a few milliseconds.</summary>
+    private const int SkippedMax = 1 << 20;
+
+    /// <summary>With more records or bytes of log per key of a space, reading only its keys is cheaper.</summary>
+    private const int SequentialRecordsPerKey = 16;
+    private const int SequentialBytesPerKey = 32 << 10;
+
     private readonly List<long> _heads = [];
     private readonly List<byte[]> _newerKeys = [];
     private long _keysLeft;
     private long _examinedLeft;
 
-    /// <summary>The buckets and records that <see cref="Find"/> has looked at so far.</summary>
+    /// <summary>The buckets and records that the searches for one space have looked at so far.</summary>
     public long Examined { get; private set; }
 
     private bool IsExhausted => _keysLeft <= 0 || _examinedLeft <= 0;
 
-    public KeyCursor Scan(KeyCursor cursor, int keysMax, IRecordVisitor visitor)
+    public KeyCursor Scan(KeyCursor cursor, int keysMax, IRecordVisitor visitor, KeySpace? only = null)
     {
         ulong generation = log.Generation << GenerationShift;
         long boundary = cursor.Boundary;
@@ -42,11 +51,28 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
         while (position < InIndex && !IsExhausted)
         {
             position = Math.Max(position, log.BeginAddress);
-            position = position < boundary ? VisitPage(raw.WalkPage(position), boundary, visitor) : InIndex;
+            position = position >= boundary ? InIndex : VisitPage(raw.WalkPage(position), boundary, visitor, only);
         }
         for (; position < InIndex + HashPositions && !IsExhausted; position += HashPositions / log.Index.Buckets)
-            VisitBucket(raw, log.Index.BucketOf(Reversed((uint)position)), boundary, visitor);
+            VisitBucket(raw, log.Index.BucketOf(Reversed((uint)position)), boundary, visitor, only);
         return position >= InIndex + HashPositions ? default : new KeyCursor(generation | (ulong)position, boundary);
+    }
+
+    /// <inheritdoc cref="IKeyValueStore.ScanSpace"/>
+    public KeyCursor ScanSpace(
+        KeySpace space, (long Own, long All) records, KeyCursor cursor, int keysMax, IRecordVisitor visitor)
+    {
+        if (log.Index.BucketsOf(space) is not { } marked)
+            return default;
+        long diskBytes = log.HeadAddress - log.BeginAddress;
+        if (cursor.Boundary > 0 || (cursor == default && diskBytes > randomReadBytesMax
+            && diskBytes <= records.Own * SequentialBytesPerKey
+            && records.All <= records.Own * SequentialRecordsPerKey))
+            return Scan(cursor, keysMax, visitor, space);
+        if (cursor.Position != 0 || records.Own > keysMax || !marked.HasAtMost(ExaminedMin))
+            return ScanMarked(space, marked, (long)cursor.Position * CompactStep, keysMax, visitor);
+        Find(space, int.MaxValue, visitor);
+        return default;
     }
 
     /// <inheritdoc cref="IKeyValueStore.FindKeys"/>
@@ -58,12 +84,7 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
         _newerKeys.Clear();
         using RawLog raw = new(log);
         for (long bucket = -1; _keysLeft > 0 && (bucket = marked.NextFrom(bucket + 1)) >= 0;)
-        {
-            long before = _keysLeft;
-            VisitBucket(raw, bucket, marked.LowestAddress, visitor, space);
-            if (_keysLeft == before)
-                marked.Unmark(bucket);
-        }
+            VisitMarked(raw, space, marked, bucket, visitor);
         Examined -= _examinedLeft;
         if (_keysLeft == keysMax)
             marked.LowestAddress = log.TailAddress;
@@ -77,12 +98,41 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
         return System.Buffers.Binary.BinaryPrimitives.ReverseEndianness(bits);
     }
 
-    private long VisitPage(PageWalk walk, long boundary, IRecordVisitor visitor)
+    private KeyCursor ScanMarked(KeySpace space, SpaceBuckets marked, long position, int keys, IRecordVisitor visitor)
+    {
+        long examinedMax = Math.Max(ExaminedMin, (long)keys * ExaminedPerKey);
+        (_keysLeft, _examinedLeft) = (keys, examinedMax);
+        _newerKeys.Clear();
+        using RawLog raw = new(log);
+        long step = HashPositions / log.Index.Buckets;
+        for (int skipped = 0; position < HashPositions; position += step)
+        {
+            if ((IsExhausted || skipped >= SkippedMax) && position % CompactStep == 0)
+                break;
+            long bucket = log.Index.BucketOf(Reversed((uint)position));
+            if (marked.IsMarked(bucket))
+                VisitMarked(raw, space, marked, bucket, visitor);
+            else
+                skipped++;
+        }
+        Examined += examinedMax - _examinedLeft;
+        return position >= HashPositions ? default : new KeyCursor((ulong)(position / CompactStep));
+    }
+
+    private void VisitMarked(RawLog raw, KeySpace space, SpaceBuckets marked, long bucket, IRecordVisitor visitor)
+    {
+        long before = _keysLeft;
+        VisitBucket(raw, bucket, marked.LowestAddress, visitor, space);
+        if (_keysLeft == before)
+            marked.Unmark(bucket);
+    }
+
+    private long VisitPage(PageWalk walk, long boundary, IRecordVisitor visitor, KeySpace? only)
     {
         while (!IsExhausted && walk.TryNext(out RawRecord record) && record.Address < boundary)
         {
             _examinedLeft--;
-            if (record.IsKey && log.IsNewest(record))
+            if (record.IsKey && (only is null || record.Key[0] == (byte)only) && log.IsNewest(record))
                 Visit(record, visitor);
         }
         return walk.Next;

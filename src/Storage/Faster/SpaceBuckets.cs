@@ -17,6 +17,15 @@ internal sealed class SpaceBuckets(long buckets)
 
     public void Unmark(long bucket) => _words[bucket >> WordShift] &= ~(1UL << (int)bucket);
 
+    public bool IsMarked(long bucket) => ((_words[bucket >> WordShift] >> (int)bucket) & 1) != 0;
+
+    public bool HasAtMost(long marks)
+    {
+        for (long bucket = -1; marks >= 0 && (bucket = NextFrom(bucket + 1)) >= 0;)
+            marks--;
+        return marks >= 0;
+    }
+
     /// <summary>Returns the first marked bucket from the given one on, or -1.</summary>
     public long NextFrom(long bucket)
     {

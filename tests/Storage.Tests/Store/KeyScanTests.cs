@@ -57,6 +57,51 @@ public sealed class KeyScanTests : StoreTestBase
         Assert.Equal(default, store.ScanKeys(cursor, 10, nobody));
     }
 
+    [Theory]
+    [InlineData(long.MaxValue, false, true)]
+    [InlineData(0, false, false)]
+    [InlineData(0, true, true)]
+    public void A_scan_of_a_database_misses_no_key_while_the_index_grows(
+        long randomReadBytesMax, bool startsCompact, bool isCompact)
+    {
+        FasterStoreEngine engine = new(Small with { ScanRandomReadBytesMax = randomReadBytesMax });
+        using FasterKeyValueStore store = (FasterKeyValueStore)engine.Create(PathOf("a"));
+        Fill(store, ..Keys, 1000);
+        Delete(store, ..100);
+        store.Put(Databases.KeysOf(1), Key(0), [], 0, 1);
+        (List<int> seen, long indexBytes) = ([], store.IndexBytes);
+        CollectingVisitor visitor = new(key => seen.Add(NumberOf(key)));
+        KeyCursor cursor = startsCompact ? KeyCursor.CompactStart : default;
+        for (int page = 1; (cursor = store.ScanSpace(KeySpace.User, cursor, 100, visitor)) != default; page++)
+        {
+            Assert.Equal(isCompact, cursor.IsCompact);
+            if (page <= 8)
+                Fill(store, (page * Keys)..((page + 1) * Keys), 8);
+        }
+        Assert.True(store.IndexBytes > indexBytes);
+        Assert.Equal(Enumerable.Range(100, Keys - 100), seen.Where(key => key < Keys).Order());
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(1000)]
+    public void A_scan_of_a_small_database_does_not_read_the_others(int keysMax)
+    {
+        FasterStoreEngine engine = new(Small with { ScanRandomReadBytesMax = 0 });
+        using FasterKeyValueStore store = (FasterKeyValueStore)engine.Create(PathOf("a"));
+        for (int key = 0; key < 10; key++)
+            store.Put(Databases.KeysOf(1), Key(key), [], 0, 1);
+        Fill(store, ..20_000, 100);
+        store.Swap(1, 2, version: 1);
+        List<int> seen = [];
+        CollectingVisitor visitor = new(key => seen.Add(NumberOf(key)));
+        KeyCursor cursor = default;
+        for (int page = 1; (cursor = store.ScanSpace(Databases.KeysOf(2), cursor, keysMax, visitor)) != default; page++)
+            Assert.InRange(seen.Count, page * keysMax, 10);
+        Assert.Equal(Enumerable.Range(0, 10), seen.Order());
+        Assert.InRange(store.ExaminedRecords, 10, 400);
+    }
+
     private static Dictionary<int, int> Scan(IKeyValueStore store, Action<List<int>> afterPage)
     {
         Dictionary<int, int> visits = [];
