@@ -63,6 +63,12 @@ public static class Features
     public static Feature DisasterRecovery { get; } = new(
         CommandLevel.Release13, "Backups can run continuously, and a restore never lowers key versions.");
 
+    public static Feature AuditEvents { get; } = new(
+        CommandLevel.Release15, "The event log shows who has changed the cluster or flushed its data.");
+
+    public static Feature ProxyDrains { get; } = new(
+        CommandLevel.Release15, "Agent checks no longer cancel a drain that an operator has set in HAProxy.");
+
     public static Feature Autoscaling { get; } = new(
         CommandLevel.Release13, "The policy's scaling rules can be changed, and the cluster can resize itself.");
 

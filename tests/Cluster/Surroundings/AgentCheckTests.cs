@@ -42,7 +42,7 @@ public sealed class AgentCheckTests
         await ForeseeOverloadAsync(cluster);
         await proxy.WaitAsync(cluster.Ports[0], seen => seen.Weight is > 0 and < 75);
         await Ctl.RunAsync(cluster.AdminPorts[1], "drain", "n3");
-        await proxy.WaitAsync(cluster.Ports[2], seen => seen.Status == "DRAIN (agent)");
+        await proxy.WaitAsync(cluster.Ports[2], seen => seen.Weight == 0);
         var counts = await CountAsync(cluster, proxy);
         Assert.Equal(0, counts[2]);
         // A weight of 1 to 75 beside one of 100.

@@ -28,11 +28,10 @@ public sealed class AgentAnswerTests
         Assert.Equal(80, AgentWeight.PercentOf(Outlook(0.1, [1, 2], stepSeconds: 3600)));
 
     [Fact]
-    public void Each_line_undoes_what_another_may_have_set()
+    public void An_answer_is_one_line_without_an_administrative_state()
     {
-        Assert.Equal("ready up 66%\n", new AgentAnswer(null, IsDraining: false, 66).Line);
-        Assert.Equal("drain up\n", new AgentAnswer(null, IsDraining: true, 66).Line);
-        Assert.Equal("down #two lines\n", new AgentAnswer("two\nlines", IsDraining: true, 66).Line);
+        Assert.Equal("up 66%\n", new AgentAnswer(null, 66).Line);
+        Assert.Equal("down #two lines\n", new AgentAnswer("two\nlines").Line);
     }
 
     private static NodeForecastView Outlook(double current, double[] median, double stepSeconds) => new()

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Interfaces.Integrations;
@@ -42,12 +43,23 @@ public sealed class AgentListenerTests : IAsyncLifetime
     {
         await WaitAsync("ready up 100%\n");
         _cluster.Apply(new SetDraining(2, true));
-        await WaitAsync("drain up\n");
+        await WaitAsync("ready up 0%\n");
         _source.IsStuck = true;
         await WaitAsync("down #the node's event loop is not responding\n");
         _source.IsStuck = false;
         _cluster.Apply(new SetDraining(2, false));
         await WaitAsync("ready up 100%\n");
+    }
+
+    [Fact]
+    public async Task A_drain_in_the_proxy_is_cancelled_only_until_shortly_after_the_upgrade()
+    {
+        var reading = new AgentReading(_source, new OwnOutlook(_source, _relay));
+        Assert.True((await reading.ReadAsync(default)).CancelsDrain);
+        Assert.True(_cluster.Apply(new FinalizeUpgrade(CommandLevel.Current, [1, 2, 3, 4])).Ok);
+        Assert.True((await reading.ReadAsync(default)).CancelsDrain);
+        _cluster.Pass(61, heard: [1, 2, 3, 4]);
+        Assert.Equal("up 100%\n", (await reading.ReadAsync(default)).Line);
     }
 
     [Fact]

@@ -21,8 +21,7 @@ internal sealed class AgentListener : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _work;
-    private volatile byte[] _line = Encode(new AgentAnswer(
-        "the node is starting", IsDraining: false, WeightPercent: 0));
+    private volatile byte[] _line = Encode(new AgentAnswer("the node is starting"));
 
     /// <summary>Takes the address; throws <see cref="SocketException"/> when it cannot be had.</summary>
     public AgentListener(IPEndPoint listen, AgentReading reading, ILogger logger)

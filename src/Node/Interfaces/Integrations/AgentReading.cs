@@ -1,3 +1,4 @@
+using ShardStore.Engine;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Interfaces.Admin.Contracts;
@@ -10,7 +11,11 @@ internal sealed class AgentReading(IAdminSource source, OwnOutlook outlook)
     /// <summary>Requests wait for an election; only who is without a leader for longer is cut off.</summary>
     private const int ElectionsMax = 3;
 
+    /// <summary>Every proxy is assumed to ask at least this often.</summary>
+    private const long CheckIntervalMsMax = 60_000;
+
     private long? _ledMs;
+    private long? _cancelsDrainUntilMs;
 
     public async Task<AgentAnswer> ReadAsync(CancellationToken stop)
     {
@@ -19,19 +24,19 @@ internal sealed class AgentReading(IAdminSource source, OwnOutlook outlook)
             var figures = await source.FiguresAsync(stop);
             var reading = new ClusterReading(source, await source.ViewAsync(stop));
             if (WhyDown(reading, figures) is { } reason)
-                return new AgentAnswer(reason, IsDraining: false, AgentWeight.FullPercent);
-            if (source.Departure != DepartureStage.None || (reading.Find(reading.SelfNode) is { } self
-                && (self.Draining || self.IsInMaintenance(reading.UnixMs))))
-                return new AgentAnswer(WhyDown: null, IsDraining: true, AgentWeight.FullPercent);
-            var ahead = await outlook.ReadAsync(reading, stop);
-            return new AgentAnswer(
-                WhyDown: null, IsDraining: false,
-                ahead is null ? AgentWeight.FullPercent : AgentWeight.PercentOf(ahead));
+                return new AgentAnswer(reason);
+            var isDraining = source.Departure != DepartureStage.None || (reading.Find(reading.SelfNode) is { } self
+                && (self.Draining || self.IsInMaintenance(reading.UnixMs)));
+            var weight = isDraining ? 0
+                : await outlook.ReadAsync(reading, stop) is { } ahead ? AgentWeight.PercentOf(ahead)
+                : AgentWeight.FullPercent;
+            if (!Features.ProxyDrains.IsEnabledAt(reading.View.FinalizedLevel))
+                _cancelsDrainUntilMs = reading.NowMs + CheckIntervalMsMax;
+            return new AgentAnswer(WhyDown: null, weight) { CancelsDrain = reading.NowMs < _cancelsDrainUntilMs };
         }
         catch (TimeoutException)
         {
-            return new AgentAnswer(
-                "the node's event loop is not responding", IsDraining: false, AgentWeight.FullPercent);
+            return new AgentAnswer("the node's event loop is not responding");
         }
     }
 
@@ -53,19 +58,19 @@ internal sealed class AgentReading(IAdminSource source, OwnOutlook outlook)
     }
 }
 
-/// <summary>The line that HAProxy's agent check reads. HAProxy keeps what a line does not name, so each names all that
-/// an earlier one may have changed.</summary>
+/// <summary>The line that HAProxy's agent check reads. A node drains through a weight of 0, because the words "drain"
+/// and "ready" would overwrite the state that an operator has set in HAProxy.</summary>
 /// <param name="WhyDown">Why the node cannot serve; null: it can.</param>
-/// <param name="IsDraining">Whether it is being taken out of use.</param>
 /// <param name="WeightPercent">Part of its configured weight that it should get.</param>
-internal readonly record struct AgentAnswer(string? WhyDown, bool IsDraining, int WeightPercent)
+internal readonly record struct AgentAnswer(string? WhyDown, int WeightPercent = 0)
 {
-    public string Line => this switch
-    {
-        { WhyDown: { } reason } => $"down #{reason.ReplaceLineEndings(" ")}\n",
-        { IsDraining: true } => "drain up\n",
-        _ => $"ready up {WeightPercent}%\n",
-    };
+    /// <summary>Releases before 1.5.0 send "drain" when they stop, and HAProxy keeps that until it reads "ready".
+    /// </summary>
+    public bool CancelsDrain { get; init; }
+
+    public string Line => WhyDown is { } reason
+        ? $"down #{reason.ReplaceLineEndings(" ")}\n"
+        : $"{(CancelsDrain ? "ready " : "")}up {WeightPercent}%\n";
 }
 
 /// <summary>How much of its usual part of new connections a node should get.</summary>
