@@ -78,6 +78,9 @@ public sealed record NodeOptions
     public string? Region { get; init; }
     public required double CapacityCores { get; init; }
 
+    /// <summary>How far the capacity follows a container's CPU limit upward; null if it is configured.</summary>
+    public double? CapacityCoresMax { get; init; }
+
     /// <summary>What its disk can write and its network carry. Unit: MiB/s; 0: no limit.</summary>
     public double CapacityDiskMb { get; init; }
 

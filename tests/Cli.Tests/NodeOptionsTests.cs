@@ -26,6 +26,16 @@ public sealed class NodeOptionsTests : IDisposable
         Assert.Empty(options.Join);
     }
 
+    [Fact]
+    public async Task Cores_without_an_event_loop_count_only_if_the_capacity_is_configured()
+    {
+        var limited = await NodeAsync([], "--event-loops", "1");
+        Assert.InRange(limited.CapacityCores, 0.05, 1);
+        Assert.Equal(1, limited.CapacityCoresMax);
+        var configured = await NodeAsync([], "--event-loops", "1", "--capacity-cores", "3");
+        Assert.Equal((3, null), (configured.CapacityCores, configured.CapacityCoresMax));
+    }
+
     [Theory]
     [InlineData("join-existing", "event-loops", "initial-cluster-size")]
     [InlineData("enter", "loops", "founding-nodes")]

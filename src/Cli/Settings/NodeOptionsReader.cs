@@ -37,7 +37,7 @@ public static class NodeOptionsReader
             ("TLS and a login", "set --tls-admin and --password-file"));
         CheckApart(values, listen, peerListen, adminListen);
         var capacityCores = values.TryGet(NodeSettings.CapacityCores, out var cores) ? cores : DefaultCores(values);
-        return new NodeOptions
+        return WithinLoops(values, new NodeOptions
         {
             Id = values.Get(NodeSettings.Id),
             Dir = Path.GetFullPath(values.Get(NodeSettings.Dir)),
@@ -86,8 +86,16 @@ public static class NodeOptionsReader
             LogLevel = ServerSettings.ReadLogLevel(values),
             Parameters = ServerSettings.ReadParameters(values),
             Demands = Demands(values),
-        };
+        });
     }
+
+    /// <summary>Cores without an event loop serve no requests, so counting them would hide an overload.</summary>
+    private static NodeOptions WithinLoops(SettingValues values, NodeOptions options) =>
+        values.TryGet(NodeSettings.CapacityCores, out _) ? options : options with
+        {
+            CapacityCores = Math.Min(options.CapacityCores, options.Loops),
+            CapacityCoresMax = Math.Min(Environment.ProcessorCount, options.Loops),
+        };
 
     internal static SettingDemands Demands(SettingValues values) => new()
     {

@@ -87,7 +87,7 @@ public static class NodeSettings
     public static readonly Setting<string> Zone = Name("zone",
         "Failure zone of this node. The replicas of a shard are spread across zones.")
         with
-    { Default = new Parsed<string>("default") };
+    { Default = new Parsed<string>(ZoneNames.Default) };
 
     public static readonly Setting<string> Region = Name("region",
         "Region of this node's zone. Replicas are spread across regions first. Zone names must be unique across "

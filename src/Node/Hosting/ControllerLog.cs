@@ -97,10 +97,6 @@ internal static partial class ControllerLog
         "The cluster already exists, but {Directory} has none of its data; rejoining as a new node")]
     public static partial void RejoiningEmpty(ILogger logger, string directory);
 
-    [LoggerMessage(4057, LogLevel.Warning,
-        "The kernel limits this node to {Quota} cores, so that is its capacity instead of {Declared}")]
-    public static partial void CpuQuotaIsLower(ILogger logger, double quota, double declared);
-
     [LoggerMessage(4042, LogLevel.Information, "Could not ask {Member} whether this node was removed: {Reason}")]
     public static partial void RemovalUnknown(ILogger logger, string member, string reason);
 }

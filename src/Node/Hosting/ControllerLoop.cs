@@ -120,7 +120,7 @@ internal sealed class ControllerLoop(
 internal sealed record ControllerParts(
     NodeCore Core, NodeLoops Loops, UtilizationFeed Feed, ClusterTelemetry Telemetry, StallWatch Stalls)
 {
-    public required CpuQuotaWatch Quota { get; init; }
+    public required ContainerWatch Quota { get; init; }
 }
 
 /// <summary>Divides what a node may send of checkpoints among its loops, by how many each of them sends.</summary>

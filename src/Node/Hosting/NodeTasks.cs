@@ -73,7 +73,9 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
         };
         var parts = new ControllerParts(node.Core, node.Loops, node.Feed, node.Telemetry, node.Stalls.Watch)
         {
-            Quota = new CpuQuotaWatch(capacity.Cores, static () => CgroupLimits.Read().CpuCores, SetCores, node.Logger),
+            Quota = new ContainerWatch(
+                node.Options, static () => CgroupLimits.Read(), SetCores,
+                () => sampler.SetMemory(NodeCapacity.OfThisProcess(capacity.Node).MemoryBytes), node.Logger),
         };
         return new ControllerLoop(parts, sampler, node.Resp.State.KeyTraffic, node.Clock, node.Logger).RunAsync(stop);
 

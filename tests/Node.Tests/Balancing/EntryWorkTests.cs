@@ -1,7 +1,5 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Balancer;
 using ShardStore.Node.Control.Balancing;
-using ShardStore.Node.Hosting;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Interfaces.Admin.Views;
 using ShardStore.Node.Interfaces.Integrations;
@@ -67,19 +65,5 @@ public sealed class EntryWorkTests
 
         Assert.Equal([2, 1, 2, 2], cluster.Round!.Snapshot.Nodes.Select(node => Math.Round(node.CapacityCores, 2)));
         Assert.Null(SpeedHistory.Read(cluster.Loads, new NodeId(1)));
-    }
-
-    [Fact]
-    public void The_capacity_follows_a_lower_quota_and_returns()
-    {
-        var (quota, capacities) = ((double?)null, new List<double>());
-        var watch = new CpuQuotaWatch(2, () => quota, capacities.Add, NullLogger.Instance);
-        foreach (var each in new double?[] { null, 4, 1.999, 1, 1, 0.5, null })
-        {
-            quota = each;
-            for (var second = 0; second < 10; second++)
-                watch.NoteSecond();
-        }
-        Assert.Equal([1, 0.5, 2], capacities);
     }
 }

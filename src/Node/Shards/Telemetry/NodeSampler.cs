@@ -55,6 +55,8 @@ public sealed class NodeSampler
     /// <summary>Changes what the CPU shares are shares of. On the sampling thread.</summary>
     public void SetCores(double cores) => _capacity = _capacity with { Cores = cores };
 
+    public void SetMemory(long bytes) => _capacity = _capacity with { MemoryBytes = bytes };
+
     /// <summary>Any thread. A shard that comes back brings a new meter.</summary>
     public void AddMeter(ShardMeter meter)
     {
