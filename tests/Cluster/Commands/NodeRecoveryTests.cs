@@ -9,7 +9,7 @@ namespace ShardStore.Cluster.Tests.Commands;
 [Trait("Category", Categories.Processes)]
 public sealed class NodeRecoveryTests
 {
-    private const string Prlimit = "/usr/bin/prlimit";
+    private const string Prlimit = OutsidePrograms.Prlimit;
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(60);
 
     [ToolFact(Prlimit)]

@@ -182,7 +182,7 @@ public sealed class HelmTests : IAsyncLifetime
     }
 
     private async Task<string> RedisAsync(int pod, params string[] command) => (await ToolProcess.RunAsync(
-        "redis-cli",
+        OutsidePrograms.RedisCli,
         [
             "--tls", "--cacert", $"{Kubelet!.SecretsOf(pod)}/ca.crt", "-h", LocalKubelet.HostOf(pod), "-p", "6380",
             "--user", "app", "--pass", "for-the-app", .. command,

@@ -12,8 +12,8 @@ namespace ShardStore.Cluster.Tests.Deploy;
 [Trait("Category", Categories.Processes)]
 public sealed partial class SystemdTests
 {
-    private const string Strace = "/usr/bin/strace";
-    private const string Analyze = "/usr/bin/systemd-analyze";
+    private const string Strace = OutsidePrograms.Strace;
+    private const string Analyze = OutsidePrograms.SystemdAnalyze;
 
     [ToolFact(Analyze)]
     public async Task Systemd_takes_the_unit_and_finds_it_well_shut_in()

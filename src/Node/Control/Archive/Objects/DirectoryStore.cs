@@ -10,6 +10,8 @@ internal sealed class DirectoryStore(string root) : IObjectStore
     /// limit.</summary>
     private const long ReserveBytesMax = 2L << 30;
 
+    private const int ReadOnlyFileSystem = 30; // Linux: EROFS
+
     public Task<byte[]?> ReadAsync(string name, CancellationToken stop) => RunAsync("read", name, Read, stop);
 
     public Task WriteAsync(string name, ArraySegment<byte> bytes, CancellationToken stop) => RunAsync(
@@ -82,7 +84,9 @@ internal sealed class DirectoryStore(string root) : IObjectStore
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or FatalStorageException)
         {
-            throw new RepositoryException($"cannot {verb} {path}: {failure.Message}", failure);
+            var advice = failure.GetBaseException().HResult == ReadOnlyFileSystem
+                ? "; under systemd, add the directory to the unit's ReadWritePaths" : "";
+            throw new RepositoryException($"cannot {verb} {path}: {failure.Message}{advice}", failure);
         }
     }
 }
