@@ -6,6 +6,7 @@ using ShardStore.Node;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Interfaces.Integrations;
 using ShardStore.Node.Interfaces.Server;
+using ShardStore.Node.Interfaces.Users;
 using ShardStore.Storage;
 
 namespace ShardStore.Cli;
@@ -84,6 +85,8 @@ public sealed class Hosts : IHosts
         // Functions, because they are asked for each message and so follow the switch.
         LoggerFactory.Create(logging => addOutput(logging.SetMinimumLevel(LogLevel.Debug)
             .AddFilter(logged => logged >= level.Level)
+            // A client must not be able to turn off the record of what it does next.
+            .AddFilter(AuditLog.Category, logged => logged >= level.Level || logged >= level.InitialLevel)
             .AddFilter("Microsoft", logged => logged >= LogLevel.Warning && logged >= level.Level)));
 
     internal static async Task WaitAsync(CancellationToken stop)

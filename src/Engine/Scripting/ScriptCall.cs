@@ -87,6 +87,12 @@ public abstract class ScriptCall
     {
     }
 
+    /// <summary>Receives the reply of each command that changes whole databases.</summary>
+    protected internal virtual void OnDatabaseWrite(
+        int database, CommandSpec spec, ArgumentList arguments, ReadOnlySpan<byte> reply)
+    {
+    }
+
     /// <summary>Whatever an earlier run has done no longer counts.</summary>
     protected virtual void OnRunBegun()
     {

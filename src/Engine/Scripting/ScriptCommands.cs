@@ -135,6 +135,8 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
             return refusal;
         ExecuteOnShard(spec, arguments);
         context.Keys.Budget.Caused.AddCall(spec, _arguments, _reply.Length);
+        if (spec is { IsWrite: true, Scope: CommandScope.Node })
+            run.Call.OnDatabaseWrite(context.Keys.Database, spec, arguments, _reply.Written);
         return null;
     }
 

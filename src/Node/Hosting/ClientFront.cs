@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Coordination.Transactions;
 using ShardStore.Node.Interfaces.Server;
@@ -14,6 +16,8 @@ namespace ShardStore.Node.Hosting;
 /// <summary>Connects a node's server for Redis clients to its core.</summary>
 internal sealed class ClientFront(NodeCore core, ILogger logger)
 {
+    public ILogger AuditLogger { get; init; } = NullLogger.Instance;
+
     public ServerState Create(RespServerOptions clients, AccessOptions access)
     {
         clients = clients with
@@ -22,7 +26,7 @@ internal sealed class ClientFront(NodeCore core, ILogger logger)
             Crossings = core.Crossings,
             Inventory = new KeyInventoryScanner(core.Hosts).GetAsync,
             ClusterParameters = new ClusterParameters(core.Metadata, logger),
-            Users = new UserDirectory(core.Metadata, access, AllCommands.Table, logger),
+            Users = new UserDirectory(core.Metadata, access, AllCommands.Table, logger) { Audit = NewAuditLog() },
             Scripts = new ScriptDirectory(core.Metadata, logger),
             Gateway = core.Gateway,
             Tenants = core.Hosts.Tenants,
@@ -40,6 +44,22 @@ internal sealed class ClientFront(NodeCore core, ILogger logger)
         core.Hosts.First.Ticked += new PeerWatch(
             core.Metadata, () => server.KeyChanges.Tracking.Clients.Any(client => client.IsStandalone)).Tick;
         return server;
+    }
+
+    private AuditLog NewAuditLog()
+    {
+        var log = new AuditLog(AuditLogger);
+        core.Hosts.First.Ticked += nowMicros =>
+        {
+            log.Tick(nowMicros);
+            while (log.TakeEvent() is { } audit)
+            {
+                var node = core.Routing.Map.Node(core.Routing.SelfNode)?.Name;
+                if (Features.AuditEvents.IsEnabledAt(core.Meta.State.FinalizedLevel))
+                    core.Teller.Tell(new EventFields(EventTypes.UserAction) { Node = node, Audit = audit });
+            }
+        };
+        return log;
     }
 
     private PublishRelay NewRelay(ChannelBoard channels)

@@ -12,6 +12,7 @@ using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Interfaces.Integrations;
 using ShardStore.Node.Interfaces.Server;
+using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Network.Sockets;
 using ShardStore.Node.Network.Tls;
@@ -95,7 +96,8 @@ public sealed class NodeRuntime : IAsyncDisposable
             Time = () => Clock.WallMicros,
             Tls = options.Tls.Listen is { } listen ? new TlsClients(tls!, listen) : null,
         };
-        var server = new ClientFront(Core, Logger).Create(clients, options.Access);
+        var audit = environment.Loggers.CreateLogger($"{AuditLog.Category}.{options.Id}");
+        var server = new ClientFront(Core, Logger) { AuditLogger = audit }.Create(clients, options.Access);
         Resp = new RespServer(server, events, environment.Loggers.CreateLogger<RespServer>());
         inbox.Relay = Resp.State.Options.Relay;
         LoadRecoveredState();

@@ -164,9 +164,22 @@ public sealed class EventTests
         var types = typeof(EventTypes).GetFields().Select(field => (string?)field.GetRawConstantValue())
             .Where(type => EventTypes.KindOf(type!)
                 is not (EventKinds.Reshard or EventKinds.Reads or EventKinds.Upgrade or EventKinds.Backup
-                    or EventKinds.Recovery or EventKinds.Scaling));
+                    or EventKinds.Recovery or EventKinds.Scaling or EventKinds.Audit));
         var read = Stored.Select(row => LegacyEventReader.Parse((string)row[0], (string)row[1])?.Type);
         Assert.Equal(types.Order(), read.Distinct().Order());
+    }
+
+    [Fact]
+    public void Audit_events_do_not_displace_the_others()
+    {
+        Upgrade(TestCluster.Nodes);
+        var audit = new EventAudit("alice", "10.0.0.7:51234", "FLUSHDB", "2", "ok");
+        for (var i = 0; i < MetaState.EventsKept; i++)
+            _cluster.Apply(RecordEvent.Of(new EventFields(EventTypes.UserAction) { Node = "n1", Audit = audit }));
+        Assert.Equal("User \"alice\" at 10.0.0.7:51234 ran FLUSHDB for \"2\" on n1: ok", Views()[^1].Text);
+        var stored = MetaState.Load(_cluster.Store).Events.Values;
+        Assert.Equal(EventKinds.Bootstrap, stored.First().Kind);
+        Assert.Equal(MetaState.AuditEventsKept, stored.Count(each => each.Data?.Audit == audit));
     }
 
     [Fact]

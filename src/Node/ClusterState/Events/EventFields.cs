@@ -82,6 +82,9 @@ public sealed record EventFields(string Type)
     [JsonIgnore(Condition = WhenWritingNull)]
     public EventReplica? Replica { get; init; }
 
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public EventAudit? Audit { get; init; }
+
     /// <summary>A reason, an error, a file or the phase of an event loop, for people only.</summary>
     [JsonIgnore(Condition = WhenWritingNull)]
     public string? Detail { get; init; }
@@ -101,6 +104,12 @@ public sealed record EventAlert(string Kind, string Severity, int? Shard)
 {
     [JsonIgnore(Condition = WhenWritingNull)]
     public string? Tenant { get; init; }
+}
+
+/// <summary>The fields of a line of the audit log. All of them are printable ASCII.</summary>
+public sealed record EventAudit(string User, string Address, string Action, string Target, string Outcome)
+{
+    public string Error { get; init; } = "";
 }
 
 /// <summary>Number 0 is the model that the nodes were started with.</summary>

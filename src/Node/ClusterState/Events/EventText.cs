@@ -54,6 +54,7 @@ internal static class EventText
             + Count(data.Cluster.Shards, "shard"),
         PolicyChanged => $"Changed the policy to version {data.Version}",
         UsersChanged => $"Changed the users to version {data.Version}, which has {Count(data.Count, "user")}",
+        UserAction => Action(data.Audit!, data.Node),
         ReplicaCountChanged => $"Changed the replica count from {data.PreviousCount} to {data.Count}",
         MaintenanceStarted => $"Started maintenance of {data.Node} for {data.Minutes} min",
         MaintenanceEnded => $"Ended the maintenance of {data.Node}",
@@ -112,6 +113,11 @@ internal static class EventText
     public static string Totals(OverloadCounts counts) => $"Overloads since {Time(counts.SinceMs)}: "
         + $"{counts.Avoided} avoided, {counts.Foreseen} occurred as forecast, {counts.Missed} missed, "
         + $"{counts.InVain} false alarm{(counts.InVain == 1 ? "" : "s")}";
+
+    private static string Action(EventAudit audit, string? node) =>
+        $"User \"{audit.User}\" at {audit.Address} ran {audit.Action}"
+        + (audit.Target.Length > 0 ? $" for \"{audit.Target}\"" : "")
+        + $" on {node}: {audit.Outcome} {audit.Error}".TrimEnd();
 
     private static string To(EventMove? move, NodeNames names) => move is null ? "" : " to " + move.Kind switch
     {

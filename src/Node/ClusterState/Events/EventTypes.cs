@@ -39,6 +39,7 @@ public static class EventTypes
     public const string ClusterBootstrapped = "clusterBootstrapped";
     public const string PolicyChanged = "policyChanged";
     public const string UsersChanged = "usersChanged";
+    public const string UserAction = "userAction";
     public const string ReplicaCountChanged = "replicaCountChanged";
     public const string MaintenanceStarted = "maintenanceStarted";
     public const string MaintenanceEnded = "maintenanceEnded";
@@ -81,6 +82,7 @@ public static class EventTypes
         ClusterBootstrapped => EventKinds.Bootstrap,
         PolicyChanged => EventKinds.Policy,
         UsersChanged => EventKinds.Users,
+        UserAction => EventKinds.Audit,
         ReplicaCountChanged => EventKinds.Replicas,
         MaintenanceStarted or MaintenanceEnded => EventKinds.Maintenance,
         NodeRestarted => EventKinds.Restart,
@@ -111,6 +113,7 @@ public static class EventKinds
     public const string Bootstrap = "founded";
     public const string Policy = "policy";
     public const string Users = "users";
+    public const string Audit = "audit";
     public const string Replicas = "replicas";
     public const string Maintenance = "maintenance";
     public const string Restart = "restart";

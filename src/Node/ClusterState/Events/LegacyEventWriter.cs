@@ -21,7 +21,7 @@ internal static class LegacyEventWriter
         EventKinds.Migration => Migration(data),
         // These occur only after the upgrade, when their fields are stored too.
         EventKinds.Reshard or EventKinds.Reads or EventKinds.Upgrade or EventKinds.Backup or EventKinds.Recovery
-            or EventKinds.Scaling => data.Type,
+            or EventKinds.Scaling or EventKinds.Audit => data.Type,
         EventKinds.Recommendation => Recommendation(data),
         EventKinds.Overload => Overload(data, data.Overloads!),
         EventKinds.Notice => Notice(data, data.Alert!),

@@ -19,6 +19,10 @@ public sealed class MetaState
     public const int MigrationsKept = 500;
     public const int PoliciesKept = 50;
 
+    /// <summary>Clients cause these events, and must not displace those on which alerts and the controller rely.
+    /// </summary>
+    public const int AuditEventsKept = 200;
+
     /// <summary>Recommendations that are over. Those that are not are as many as the planner proposes, at most the
     /// policy's rows.</summary>
     public const int EndedRecommendationsKept = 300;
@@ -155,9 +159,15 @@ public sealed class MetaState
     {
         Events[record.Id] = record;
         Put(store, index, $"event/{record.Id:d10}", record, MetaJson.Default.EventRecord);
+        if (IsAudit(record) && Events.Values.Count(IsAudit) > AuditEventsKept)
+            Discard(Events.Values.First(IsAudit).Id);
         while (Events.Count > EventsKept)
+            Discard(Events.First().Key);
+
+        static bool IsAudit(EventRecord each) => each.Kind == EventKinds.Audit;
+
+        void Discard(long oldest)
         {
-            var oldest = Events.First().Key;
             Events.Remove(oldest);
             store.Delete(KeySpace.User, Encoding.ASCII.GetBytes($"event/{oldest:d10}"), index);
         }

@@ -16,12 +16,12 @@ internal sealed class AdminRoutes
     /// <summary>Whoever may read may ask for the head alone; the server leaves the body out.</summary>
     public static readonly string[] Reading = ["GET", "HEAD"];
 
-    private readonly AccessGate _gate;
+    private readonly RequestAudit _audit;
     private readonly List<AdminRoute> _routes;
 
     public AdminRoutes(AdminContext context)
     {
-        _gate = context.Gate;
+        _audit = new RequestAudit(context.Source.Users.Audit, context.Gate);
         _routes =
         [
             .. OfCluster(context), .. OfRecovery(context), .. OfKeys(context), .. OfPlacement(context),
@@ -34,7 +34,7 @@ internal sealed class AdminRoutes
         foreach (var route in _routes)
         {
             routes.MapMethods(
-                route.Path, route.Method == "GET" ? Reading : [route.Method], http => _gate.RunAsync(http, route));
+                route.Path, route.Method == "GET" ? Reading : [route.Method], http => _audit.RunAsync(http, route));
         }
         var index = IndexPage.Of(_routes);
         routes.MapMethods("/api", Reading, http => IndexPage.WriteAsync(http, index));

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
@@ -86,6 +87,7 @@ public sealed class UserDirectory
 
     internal PasswordDesk Desk { get; } = new(TimeProvider.System);
     internal AccessLog Log { get; } = new();
+    internal AuditLog Audit { get; init; } = new(NullLogger.Instance);
 
     /// <summary>For a server that belongs to no cluster and keeps its users in memory. The password is that of the
     /// default user, who needs none if it is null.</summary>

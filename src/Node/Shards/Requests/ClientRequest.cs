@@ -93,6 +93,7 @@ public sealed class ClientRequest : Invocation
         }
         if (tryDelay?.Invoke(this) == true)
             return;
+        Connection.OnCompleting?.Invoke(this);
         var replyBytes = Reply.Length;
         Invariant.Check(Interlocked.Exchange(ref _state, Done) == Pending, "a request completes exactly once");
         _owner.OnCompleted(this, replyBytes);

@@ -27,10 +27,10 @@ internal sealed class AccessGate(IAdminSource source) : IDisposable
         {
             var caller = await FindAsync(http, route.WorksWithoutMajority)
                 ?? throw AdminProblem.NoLogin(http.Request.Method, http.Request.Path);
+            http.Features.Set(caller);
             if (caller.Session is { } session)
                 CheckToken(http, session);
             CheckRole(http, caller, route.Needs);
-            http.Features.Set(caller);
             StrangerBound.Release(http);
             if (route.Needs == AdminRoles.Backup)
             {

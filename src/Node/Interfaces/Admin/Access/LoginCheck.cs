@@ -35,6 +35,7 @@ internal sealed class LoginCheck(UserDirectory users)
         if (error is null && user!.IsOn)
             return (account!, user);
         Interlocked.Increment(ref _refused);
+        users.Audit.RecordFailedLogin(users.Accounts.Find(given.Name), RequestAudit.AddressOf(http), "admin port");
         Note(http, RefusalKind.Login, "auth", given.Name);
         throw error switch
         {

@@ -37,4 +37,9 @@ public sealed record EventView
 
     /// <summary>The duration of a stall, a maintenance or a veto.</summary>
     public long? DurationMs { get; init; }
+
+    public AuditView? Audit { get; init; }
 }
+
+/// <summary>Who asked for a change, as in the audit log.</summary>
+public sealed record AuditView(string User, string Address, string Action, string Target, string Outcome);

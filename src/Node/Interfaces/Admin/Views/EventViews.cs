@@ -44,6 +44,8 @@ internal static class EventViews
         From = data?.Move is { From: > 0 } source ? names.Of(source.From) : null,
         To = data?.Move is { To: > 0 } target ? names.Of(target.To) : null,
         RecommendationIds = data?.Recommendations,
+        Audit = data?.Audit is { } audit
+            ? new AuditView(audit.User, audit.Address, audit.Action, audit.Target, audit.Outcome) : null,
         Version = data?.Version,
         ReplicaCount = data?.Type == EventTypes.ReplicaCountChanged ? data.Count : null,
         DurationMs = data?.DurationMs ?? (data?.Minutes * 60_000L),

@@ -43,8 +43,12 @@ internal static class AccessCheck
             };
     }
 
-    public static void NoteLogin(ConnectionSession session, string command, string user) =>
+    public static void NoteLogin(ConnectionSession session, string command, string user)
+    {
+        var users = session.Server.Users;
+        users.Audit.RecordFailedLogin(users.Accounts.Find(user), session.Remote, "client port");
         Note(session, RefusalKind.Login, command, user);
+    }
 
     /// <summary>A nested command is part of a transaction or a script.</summary>
     public static Refusal Check(

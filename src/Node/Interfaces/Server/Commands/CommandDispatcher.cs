@@ -46,6 +46,9 @@ internal static class CommandDispatcher
             error = request.SizeRefusal;
         else if (error is null && IsSizable(session, request, spec) && session.Server.Memory.HasTooManyRequests)
             error = session.Server.Memory.RequestRefusal;
+        var isQueued = error is null && session.Transaction.IsOpen && !spec.Has(CommandFlags.NotQueued);
+        if (!isQueued)
+            CommandAudit.Watch(session, request, spec);
         if (error != null)
         {
             session.Server.Calls.CountRefused(session.LoopIndex, spec);
@@ -58,7 +61,7 @@ internal static class CommandDispatcher
         session.LastCommand = spec.Name;
         if (session.Server.Monitors.IsWatched)
             session.Server.Monitors.Report(session, spec, arguments);
-        if (session.Transaction.IsOpen && !spec.Has(CommandFlags.NotQueued))
+        if (isQueued)
             TransactionCommands.Queue(session, request);
         else
             ExecuteGuarded(session, request);

@@ -67,7 +67,7 @@ internal sealed class DeferredCommands(ConnectionSession session, ClientRequest 
     private static bool IsAboutTracking(QueuedCommand command) =>
         command.Spec.Name is "client|tracking" or "client|caching";
 
-    private static void Skip(ReadOnlySpan<byte> replies, ref int at, long count)
+    internal static void Skip(ReadOnlySpan<byte> replies, ref int at, long count)
     {
         for (; count > 0; count--)
         {

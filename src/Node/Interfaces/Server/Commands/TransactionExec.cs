@@ -181,6 +181,7 @@ internal static class TransactionExec
         request.Prepare(protocol);
         request.Spec = command.Spec;
         request.Arguments.AddAll(command.Arguments.List);
+        CommandAudit.Watch(session, request, command.Spec);
         if (command.WriteReply is { } write)
             write(request.Reply);
         else

@@ -136,6 +136,14 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
             _monitored.Add(monitors.LineOf(database, "lua", spec, new ArgumentList("(truncated)"u8, [11]))!);
     }
 
+    protected override void OnDatabaseWrite(
+        int database, CommandSpec spec, ArgumentList arguments, ReadOnlySpan<byte> reply)
+    {
+        var audit = new CommandAudit(session, _account, spec, arguments, database);
+        var error = CommandAudit.ErrorOf(reply);
+        Defer(() => audit.Record(error), bytes: 0);
+    }
+
     protected override string? Authorize(CommandSpec spec, ArgumentList arguments, int database, bool isDryRun)
     {
         var rights = _account?.Rights ?? UserRights.None;

@@ -10,6 +10,7 @@ const FILTERS = {
   Nodes: ({ kind }) => ['node', 'restart', 'election', 'drain', 'maintenance', 'stall'].includes(kind),
   Balancing: ({ kind }) => ['migration', 'reshard', 'reads', 'recommendation', 'overload'].includes(kind),
   Configuration: ({ kind }) => ['policy', 'users', 'replicas', 'model', 'upgrade'].includes(kind),
+  Audit: ({ kind }) => kind === 'audit',
 };
 
 const search = searchBox('Search events');
