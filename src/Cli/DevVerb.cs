@@ -75,7 +75,7 @@ internal static class DevVerb
         var nodes = values.Get(Nodes);
         var capacityCores = values.TryGet(NodeSettings.CapacityCores, out var cores)
             ? cores
-            : NodeOptionsReader.DefaultCores(values) / nodes;
+            : NodeOptionsReader.DefaultCores() / nodes;
         var options = new DevOptions
         {
             Nodes = nodes,

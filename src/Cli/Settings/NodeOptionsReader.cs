@@ -36,7 +36,7 @@ public static class NodeOptionsReader
             values, NodeSettings.AdminListen, isGuarded: tls.Admin && AccessSettings.IsClosed(values),
             ("TLS and a login", "set --tls-admin and --password-file"));
         CheckApart(values, listen, peerListen, adminListen);
-        var capacityCores = values.TryGet(NodeSettings.CapacityCores, out var cores) ? cores : DefaultCores(values);
+        var capacityCores = values.TryGet(NodeSettings.CapacityCores, out var cores) ? cores : DefaultCores();
         return WithinLoops(values, new NodeOptions
         {
             Id = values.Get(NodeSettings.Id),
@@ -138,9 +138,7 @@ public static class NodeOptionsReader
     internal static int Loops(SettingValues values, double capacityCores) =>
         Given(values, NodeSettings.Loops) ?? (int)Math.Clamp(Math.Ceiling(capacityCores), 1, DefaultLoopsMax());
 
-    /// <summary>Cores that no loop can use would hide an overload from the balancer.</summary>
-    internal static double DefaultCores(SettingValues values) => Math.Min(
-        NodeCapacity.CoresOf(CgroupLimits.Read()), Math.Max(Given(values, NodeSettings.Loops) ?? 0, DefaultLoopsMax()));
+    public static double DefaultCores() => NodeCapacity.CoresOf(CgroupLimits.Read());
 
     private static int DefaultLoopsMax() => DefaultCounts.LoopsMax(NodeCapacity.OfThisProcess(0).MemoryBytes);
 

@@ -73,7 +73,8 @@ internal sealed class ClusterReading
         field ??= View.Policy is { } set ? PolicyDocument.Parse(set.Json) : _source.DefaultPolicy;
 
     /// <summary>How far the placement is from the desired one; null while the initial nodes are starting.</summary>
-    public PlacementHealth? Placement => field ??= PlacementAlerts.Measure(this, BytesOf, _source.LatestRound?.Snapshot);
+    public PlacementHealth? Placement =>
+        field ??= PlacementAlerts.Measure(this, BytesOf, _source.LatestRound?.Snapshot);
 
     /// <summary>The initial nodes that have been assigned replicas, but have never joined.</summary>
     public IReadOnlyList<int> Unregistered => field ??=
