@@ -31,6 +31,15 @@ public static class WholeShardCommands
         new("shardstore.slotkeys", 3, Internal) { OnShard = SlotKeys },
     ];
 
+    public static bool IsFlushMode(ArgumentList arguments) =>
+        arguments.Count == 1 || (arguments.Count == 2
+            && (Token.Is(arguments[1], "SYNC"u8) || Token.Is(arguments[1], "ASYNC"u8)));
+
+    /// <summary>Returns the error for a malformed flush. It must not reach a log, where its arguments are ignored.
+    /// </summary>
+    public static string? CheckFlush(CommandSpec spec, ArgumentList arguments) =>
+        spec.Name is "flushall" or "flushdb" && !IsFlushMode(arguments) ? RespErrorText.Syntax : null;
+
     private static CommandSpec Flush(string name, Action<ShardContext, ArgumentList> handler, string summary) =>
         new(name, -1, Write, summary)
         {

@@ -118,6 +118,8 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
         // A script may compare the whole text with that of Redis.
         if (DatabaseCommands.CheckRange(spec, arguments, run.Call.DatabaseCount) is not null)
             return RespErrorText.DbIndexOutOfRange;
+        if (WholeShardCommands.CheckFlush(spec, arguments) is { } malformed)
+            return malformed;
         if (spec.Name == "select")
             return Select(arguments);
         if (spec.Name == "scan")

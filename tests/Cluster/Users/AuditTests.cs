@@ -37,6 +37,7 @@ public sealed partial class AuditTests : IAsyncLifetime
         await ExpectAsync("alice|FLUSHDB|2|ok|", "alice|FLUSHALL||failed|ERR", "alice|SLOWLOG RESET||ok|");
         _client.Pipeline("multi", "flushall", "discard", "watch k", "set k w", "multi", "flushall", "exec");
         await ExpectAsync("alice|FLUSHALL||failed|EXECABORT");
+        Assert.StartsWith("-ERR syntax error", _client.Call("eval \"redis.call('flushdb', 3)\" 0"));
         _client.Call("eval \"redis.call('flushdb')\" 0");
         await ExpectAsync("alice|FLUSHDB|2|ok|");
         using (var leaving = await _cluster.ConnectAsync())

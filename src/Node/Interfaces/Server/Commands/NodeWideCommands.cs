@@ -24,9 +24,9 @@ internal static class NodeWideCommands
             Swap(session, request);
             return;
         }
-        if (request.Spec.IsWrite && !IsFlushMode(request.Arguments.List))
+        if (WholeShardCommands.CheckFlush(request.Spec, request.Arguments.List) is { } malformed)
         {
-            request.Fail(RespErrorText.Syntax);
+            request.Fail(malformed);
             return;
         }
         Action<ShardFanOut, RespWriter> merge = request.Spec.Name switch
@@ -40,10 +40,6 @@ internal static class NodeWideCommands
         new ShardFanOut(session, request, request.Arguments, merge).Start(ShardFanOut.OwnShards(session, ledWithin));
         session.Hold();
     }
-
-    public static bool IsFlushMode(ArgumentList arguments) =>
-        arguments.Count == 1 || (arguments.Count == 2
-            && (Token.Is(arguments[1], "SYNC"u8) || Token.Is(arguments[1], "ASYNC"u8)));
 
     /// <summary>Returns the error if the connection cannot run SWAPDB, which needs a transaction across all shards.
     /// </summary>

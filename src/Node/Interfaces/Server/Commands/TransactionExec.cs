@@ -125,6 +125,7 @@ internal static class TransactionExec
     {
         var arguments = request.Arguments;
         var refusal = AccessCheck.RefuseQueued(session, command, database)
+            ?? WholeShardCommands.CheckFlush(command.Spec, command.Arguments.List)
             ?? DatabaseCommands.CheckRange(command.Spec, command.Arguments.List, session.Server.Live.DatabaseCount);
         if (refusal is null && command.Spec.Name == "select" && TryAddSelect(session, request, command, ref database))
             return true;

@@ -91,7 +91,7 @@ internal static class FunctionCommands
     private static void Flush(ConnectionSession session, ClientRequest request)
     {
         CheckCount(request.Arguments, countMax: 3);
-        if (!NodeWideCommands.IsFlushMode(request.Arguments.List.Slice(1)))
+        if (!WholeShardCommands.IsFlushMode(request.Arguments.List.Slice(1)))
             request.Fail("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
         else if (request.IsDetached && session.Server.Scripts.State.Libraries.IsEmpty)
             ConnectionCommands.Ok(request);

@@ -77,7 +77,7 @@ internal static class ScriptCacheCommands
 
     private static void Flush(ConnectionSession session, ClientRequest request)
     {
-        if (NodeWideCommands.IsFlushMode(request.Arguments.List.Slice(1)))
+        if (WholeShardCommands.IsFlushMode(request.Arguments.List.Slice(1)))
             Change(session, request, new FlushScripts());
         else
             request.Fail("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
