@@ -10,12 +10,9 @@ internal sealed class ReadyBuilder(Replica replica, MembershipDriver membership)
     /// <summary>An installed checkpoint that the log has yet to be restarted from.</summary>
     public bool IsBaseDue { get; set; }
 
-    public bool HasAny => IsBaseDue || replica.Outbox.HasAny || replica.Log.HasNewEntries(UnsyncedBytesMax)
+    public bool HasAny => IsBaseDue || replica.Outbox.HasAny || replica.Log.HasNewEntries(replica.UnsyncedBytesMax)
         || HasCommitted || IsHardStateNew || replica.ReadResults.Count > 0 || replica.Events.Count > 0
         || replica.SnapshotsWanted.Count > 0;
-
-    // A follower's acknowledgements are sent after the next Ready, which must therefore hold all of its entries.
-    private long UnsyncedBytesMax => replica.Leading is null ? long.MaxValue : replica.Options.MaxUnsyncedBytes;
 
     private bool HasCommitted => replica.Log.HasCommitted && !replica.HoldsCommitted;
 
@@ -54,7 +51,7 @@ internal sealed class ReadyBuilder(Replica replica, MembershipDriver membership)
             IsBaseDue = false;
         }
 
-        log.HandOutEntries(ready.Entries, UnsyncedBytesMax);
+        log.HandOutEntries(ready.Entries, replica.UnsyncedBytesMax);
 
         if (IsHardStateNew || (ready.Entries.Count > 0 && IsCommitDue(log)) || ready.SnapshotBase is not null)
         {

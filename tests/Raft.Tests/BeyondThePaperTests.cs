@@ -169,6 +169,23 @@ public sealed class BeyondThePaperTests
     }
 
     [Fact]
+    public void Leader_sends_its_whole_backlog_for_a_transfer_without_waiting_for_its_disk()
+    {
+        var replica = new SoloReplica(options: new RaftOptions { MaxUnsyncedBytes = 20 });
+        replica.Lead();
+        for (int i = 0; i < 5; i++)
+        {
+            replica.Node.Propose(new byte[10], out _);
+        }
+
+        var sent = new List<Message>();
+        replica.Disk.TakeReady(sent.Add);
+        replica.Node.TransferLeadership(new ReplicaId(2), replica.NowMicros);
+        replica.Disk.TakeReady(sent.Add);
+        Assert.Equal(5, sent.Where(it => it.To.Value == 2).Sum(it => it.Entries?.Length ?? 0));
+    }
+
+    [Fact]
     public void Leader_writes_and_sends_a_backlog_in_portions()
     {
         var replica = new SoloReplica(options: new RaftOptions { MaxUnsyncedBytes = 20 });

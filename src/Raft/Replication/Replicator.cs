@@ -16,7 +16,7 @@ internal sealed class Replicator(Replica replica)
     public void SendAppends(LeaderState leading)
     {
         leading.AppendsDue = false;
-        _last = _log.LastWithin(replica.Options.MaxUnsyncedBytes);
+        _last = _log.LastWithin(replica.UnsyncedBytesMax);
         foreach (FollowerProgress member in leading.Members.Members)
         {
             if (member.Peer != replica.Self)

@@ -170,7 +170,7 @@ internal sealed class Leader(
     {
         LeaderState leading = replica.Leading!;
         reads.Flush(leading);
-        if (leading.AppendsDue || _log.HasNewEntries(replica.Options.MaxUnsyncedBytes))
+        if (leading.AppendsDue || _log.HasNewEntries(replica.UnsyncedBytesMax))
         {
             replicator.SendAppends(leading);
         }

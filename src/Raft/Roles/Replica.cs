@@ -61,6 +61,10 @@ internal sealed class Replica
     /// <summary>Not null exactly while <see cref="Role"/> is leader.</summary>
     public LeaderState? Leading { get; private set; }
 
+    /// <summary>A follower's acknowledgements are sent after the next Ready, which must therefore hold all of its
+    /// entries. A transfer needs all entries too, and must not wait for a disk that hangs.</summary>
+    public long UnsyncedBytesMax => Leading is { IsTransferring: false } ? Options.MaxUnsyncedBytes : long.MaxValue;
+
     /// <summary>Monotonic clock of the caller in microseconds; never runs backwards here.</summary>
     public long Now { get; private set; }
 
