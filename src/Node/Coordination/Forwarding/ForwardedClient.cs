@@ -148,6 +148,11 @@ public sealed class ForwardedClient : IReadWaiter
         && _forwarder.Map.Successors(attempt.Request.ShardId).Any(shard => shard.LeaderNode != node
             && (shard.Id, shard.LeaderTerm) != (attempt.Request.ShardId, attempt.Shard!.LeaderTerm)));
 
+    /// <summary>A follower that hangs causes no election, and the leader can serve its reads instead.</summary>
+    internal bool IsFollowerLate(int node, long lateMicros) => _batch.TrueForAll(attempt => attempt.Node != node
+        || (attempt.Request.Forwarding.IsForFollower
+            && lateMicros > 2 * _forwarder.Gateway.Messenger.RoundTripMicros(attempt.Shard!.LeaderNode)));
+
     private void Enqueue(ClientRequest request)
     {
         if (_submission is { } running && running.OfferCount == _queued.Count && BatchRules.MayFollow(running, request))

@@ -161,7 +161,8 @@ internal sealed class Forwarder
             var age = nowMicros - call.SentMicros;
             if (call.Epoch != _gateway.Messenger.EpochOf(call.Node) || age > CallMicrosMax
                 || (age > GraceMicros && age > GraceMicros + (2 * _gateway.Messenger.RoundTripMicros(call.Node))
-                    && (_gateway.Cluster.IsDown(call.Node) || call.Client.HasLeaderLeft(call.Node))))
+                    && (_gateway.Cluster.IsDown(call.Node) || call.Client.HasLeaderLeft(call.Node)
+                        || call.Client.IsFollowerLate(call.Node, age - GraceMicros))))
                 End(id, call);
         }
     }
