@@ -13,12 +13,14 @@ internal sealed class NodeTraits
     private readonly int[] _zones;
     private readonly bool[] _isUsable;
     private readonly bool[] _hasSlowDisk;
+    private readonly bool[] _isImpaired;
 
     public NodeTraits(NodeLoad[] nodes, ZoneTable zones)
     {
         _states = Array.ConvertAll(nodes, node => node.State);
         _zones = Array.ConvertAll(nodes, node => zones.NumberOf(node.Zone));
         _hasSlowDisk = Array.ConvertAll(nodes, node => node.HasSlowDisk);
+        _isImpaired = Array.ConvertAll(nodes, node => node.HasSlowDisk || node.IsUnstable);
         _isResponsive = Array.ConvertAll(
             nodes, node => node is { State: not NodeState.Down, SilentSeconds: < ResponsiveSeconds });
         _isUsable = Array.ConvertAll(nodes, node => zones.MayHoldReplicas(zones.NumberOf(node.Zone))
@@ -31,6 +33,9 @@ internal sealed class NodeTraits
     public bool IsResponsive(int node) => _isResponsive[node];
 
     public bool HasSlowDisk(int node) => _hasSlowDisk[node];
+
+    /// <summary>Whether the node should lead nothing, and receive only the moves that are required.</summary>
+    public bool IsImpaired(int node) => _isImpaired[node];
 
     public NodeState State(int node) => _states[node];
 

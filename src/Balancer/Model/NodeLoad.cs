@@ -63,7 +63,7 @@ public sealed record NodeLoad
 
     public EntryLoad Entry { get; init; }
 
-    /// <summary>Time since the controller last heard from it.</summary>
+    /// <summary>Time since the controller last knew it to work.</summary>
     public double SilentSeconds { get; init; }
 
     /// <summary>What explanations call it. If it is empty, they use the id.</summary>
@@ -86,6 +86,9 @@ public sealed record NodeLoad
 
     /// <summary>See <see cref="SlowDisks"/>.</summary>
     public bool HasSlowDisk { get; init; }
+
+    /// <summary>It has failed repeatedly, and has not worked for long enough since.</summary>
+    public bool IsUnstable { get; init; }
 
     /// <summary>What its used memory and disk space have grown by each second in the last minute.</summary>
     public ResourceAmounts Growth { get; init; }

@@ -97,7 +97,7 @@ internal sealed class DistanceHarm
         var (traits, there) = (_layout.Traits, SitesOf(shard, node));
         foreach (var (other, isVoter) in _layout.Placement.Replicas(shard))
         {
-            if (isVoter && traits.IsUsable(other) && !traits.HasSlowDisk(other) && ZoneOf(other) != ZoneOf(node)
+            if (isVoter && traits.IsUsable(other) && !traits.IsImpaired(other) && ZoneOf(other) != ZoneOf(node)
                 && _zones.LeaderRank(ZoneOf(other)) == _zones.LeaderRank(ZoneOf(node))
                 && Compare(there, SitesOf(shard, other)).IsNoticeable)
             {

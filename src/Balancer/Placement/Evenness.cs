@@ -50,7 +50,7 @@ internal sealed class Evenness
         double[] declared = [.. capacities.Select((capacity, node) => capacity / nodes[node].Speed)];
         var weights = FairShares.WithinStorage(declared, Array.ConvertAll(nodes, StorageNeeds.RoomOf), _bytes.Sum());
         var shares = FairShares.OfReplicas(weights, layout, Math.Max(1, perShard));
-        double[] leading = [.. capacities.Select((capacity, node) => traits.HasSlowDisk(node) ? 0 : capacity)];
+        double[] leading = [.. capacities.Select((capacity, node) => traits.IsImpaired(node) ? 0 : capacity)];
         var away = MovedAway(traits);
         Leaders = new ShareTally(_leaders, away.Leaders, FairShares.OfLeaders(leading, shares, layout), _ => 0);
         Replicas = new ShareTally(_replicas, away.Replicas, shares, _ => 0);

@@ -48,8 +48,8 @@ internal readonly struct PlacementCheck
             return RejectionReason.OutsideReplicaRegions;
         if (!state.Traits.IsUsable(target))
             return RejectionReason.TargetNotActive;
-        if (state.Traits.HasSlowDisk(target) && !IsRequired)
-            return RejectionReason.TargetDiskSlow;
+        if (state.Traits.IsImpaired(target) && !IsRequired)
+            return state.Traits.HasSlowDisk(target) ? RejectionReason.TargetDiskSlow : RejectionReason.TargetNotActive;
         if (state.LeavesLeaderZones(_move with { To = target }) && !MayLeaveLeaderZones)
             return RejectionReason.OutsideLeaderZones;
         if (_move.Kind == MoveKind.LeaderTransfer)

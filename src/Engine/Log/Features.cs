@@ -149,6 +149,15 @@ public static class Features
     public static Feature SurplusArguments { get; } = new(
         CommandLevel.Release14, "JSON and Bloom filter commands that write reject surplus arguments.");
 
+    public static Feature RelayedLinks { get; } = new(
+        CommandLevel.Release15, "Two nodes that cannot reach each other communicate through a third one.");
+
+    public static Feature HealthReports { get; } = new(
+        CommandLevel.Release15, "A node whose disk hangs, or that cannot apply the metadata, counts as down.");
+
+    public static Feature AbsentNodes { get; } = new(
+        CommandLevel.Release15, "An initial node that has never started counts as down, and can be removed.");
+
     public static Feature QuietConnections { get; } = new(
         CommandLevel.Release14, "Nodes that do not work together send each other no frames.");
 

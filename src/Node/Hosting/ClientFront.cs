@@ -14,7 +14,7 @@ using ShardStore.Node.Shards.Replication;
 namespace ShardStore.Node.Hosting;
 
 /// <summary>Connects a node's server for Redis clients to its core.</summary>
-internal sealed class ClientFront(NodeCore core, ILogger logger)
+internal sealed partial class ClientFront(NodeCore core, ILogger logger)
 {
     public ILogger AuditLogger { get; init; } = NullLogger.Instance;
 
@@ -34,6 +34,7 @@ internal sealed class ClientFront(NodeCore core, ILogger logger)
         };
         var server = new ServerState(clients, core.Router, core.Routing);
         clients.Live.Events.Gate = core.Gateway.HeldMessages;
+        core.Health?.Changed += failure => OnHealthChanged(server, failure);
         server.Questions.Connect(core.Metadata);
         server.Admission.Connect(core.Metadata);
         JointUseQuery.Serve(core.Questions, () => core.Transactions.JointUses.Read(core.Hosts.First.NowMicros));
@@ -62,6 +63,15 @@ internal sealed class ClientFront(NodeCore core, ILogger logger)
         return log;
     }
 
+    private void OnHealthChanged(ServerState server, string? failure)
+    {
+        server.Users.SetStale(failure);
+        if (failure is null)
+            ServingAgain(logger);
+        else
+            NotServing(logger, failure);
+    }
+
     private PublishRelay NewRelay(ChannelBoard channels)
     {
         var relay = new PublishRelay(core.Hosts.First.Transport, channels, core.Hosts.First.Mailbox.Post)
@@ -73,4 +83,10 @@ internal sealed class ClientFront(NodeCore core, ILogger logger)
         core.Hosts.First.Ticked += relay.Tick;
         return relay;
     }
+
+    [LoggerMessage(5290, LogLevel.Error, "This node rejects clients, because it {Problem}")]
+    private static partial void NotServing(ILogger logger, string problem);
+
+    [LoggerMessage(5291, LogLevel.Information, "This node has caught up, and serves clients again")]
+    private static partial void ServingAgain(ILogger logger);
 }

@@ -34,13 +34,13 @@ internal sealed class ControllerLoop(
         {
             // Both questions are asked at once, so that they wake the first loop only once.
             var role = parts.Loops.AskFirstAsync(
-                () => (parts.Core.Meta.IsLeader, parts.Core.Meta.State.Level), AskTimeout);
+                () => (parts.Core.Meta.IsLeader, parts.Core.Meta.State.Level, parts.Core.Health!.Report), AskTimeout);
             var looks = await parts.Loops.AskEachAsync(LookAt, AskTimeout);
             NoteMeters([.. looks.SelectMany(loop => loop.Meters)]);
             _shares.Note([.. looks.Select(loop => loop.Sending)]);
-            (parts.Feed.Relays, var level) = await role;
+            (parts.Feed.Relays, var level, var health) = await role;
             parts.Quota.NoteSecond();
-            PublishSample(level, looks.Aggregate(0UL, (sum, loop) => sum + loop.AppliedSum));
+            PublishSample(level, health, looks.Aggregate(0UL, (sum, loop) => sum + loop.AppliedSum));
             parts.Core.SlotHistory.Add(clock.WallMs, traffic.TakeRequests());
             // A round of forecasts takes many seconds on a node that is short of CPU, and just then the others have to
             // hear of it: who is not heard counts as down.
@@ -94,7 +94,7 @@ internal sealed class ControllerLoop(
         }
     }
 
-    private void PublishSample(int level, ulong appliedSum)
+    private void PublishSample(int level, HealthReport health, ulong appliedSum)
     {
         if (sampler.Sample() is not { } sample)
             return;
@@ -109,6 +109,8 @@ internal sealed class ControllerLoop(
         own = Features.LoadDetails.IsEnabledAt(level)
             ? own with { Entry = entry }
             : own with { Storage = default, LogEntriesPerSecond = 0 };
+        if (Features.HealthReports.IsEnabledAt(level))
+            own = own with { Health = health };
         parts.Telemetry.AcceptOwn(own, demands, nowMs);
         parts.Feed.Publish(new UtilizationBlock(own, 0, _deltas.Choose(demands, nowMs)), nowMs);
     }

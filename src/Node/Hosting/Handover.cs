@@ -6,7 +6,7 @@ using ShardStore.Raft;
 namespace ShardStore.Node.Hosting;
 
 /// <summary>Gives leaderships of one loop to followers on other nodes. Owned by the loop.</summary>
-public sealed class Handover(ReplicaHost host, MetaLink meta, LeaderTally tally)
+public sealed class Handover(ReplicaHost host, MetaLink meta, LeaderTally tally, PeerObservations peers)
 {
     /// <summary>Followers that are this close to the furthest one take over about as quickly.</summary>
     private const ulong NearEntries = 32;
@@ -55,9 +55,12 @@ public sealed class Handover(ReplicaHost host, MetaLink meta, LeaderTally tally)
         var staying = Array.FindAll(near, replica => meta.Record.Nodes.GetValueOrDefault(ReplicaHost.NodeOf(replica))
             is not { } node || !(node.Draining || node.IsInMaintenance(nowMs)));
         var preferred = (staying.Length > 0 ? staying : near)
+            .GroupBy(replica => IsImpaired(ReplicaHost.NodeOf(replica))).MinBy(health => health.Key)!
             .GroupBy(replica => meta.Record.Places.LeaderRank(ReplicaHost.NodeOf(replica))).MinBy(rank => rank.Key)!;
         return tally.Assign(shard, [.. preferred], meta.Record.Shards);
     }
+
+    private bool IsImpaired(int node) => peers.IsDown(node) || peers.IsUnstable(node);
 
     private void Give(ReplicaGroup group, ReplicaId successor)
     {

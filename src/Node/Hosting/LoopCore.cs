@@ -32,7 +32,7 @@ public sealed class LoopCore
         host.GroupRemoved += host.Reads.Close;
         var replicas = new ReplicaFactory(host);
         replicas.RecoverShards();
-        Handover = new Handover(host, meta, tally);
+        Handover = new Handover(host, meta, tally, node.Peers);
         CatchUp = new ReplicaCatchUp(host, meta);
         Scrub = new ScrubPart(host, meta, Handover.Give, log);
         _reconciler = new ReplicaReconciler(host, meta, replicas);
@@ -54,13 +54,15 @@ public sealed class LoopCore
 
     internal BackupCuts Cuts { get; init; } = null!;
 
+    internal HealthMonitor? Health { get; init; }
+
     public Handover Handover { get; }
     public ReplicaCatchUp CatchUp { get; }
     public ScrubPart Scrub { get; }
 
     public void Tick(long nowMicros)
     {
-        _relief.Tick(nowMicros);
+        _relief.Tick(nowMicros, isDown: Health?.Failure is not null);
         if (_reconciler.Tick(nowMicros))
             _routing.Publish(Host);
         _children.Tick(nowMicros);
@@ -82,7 +84,9 @@ internal sealed class DiskRelief(ReplicaHost host, Handover handover, PeerObserv
     private const long PeriodMicros = 250_000;
     private long _nextMicros;
 
-    public void Tick(long nowMicros)
+    /// <param name="nowMicros">The loop's time.</param>
+    /// <param name="isDown">The other nodes count this one as down, and send it no requests.</param>
+    public void Tick(long nowMicros, bool isDown)
     {
         if (nowMicros < _nextMicros)
             return;
@@ -93,7 +97,7 @@ internal sealed class DiskRelief(ReplicaHost host, Handover handover, PeerObserv
         var isStalled = host.Pump.BusyMicros(nowMicros) > StallMicros;
         if (isStalled)
             ReleaseCallers();
-        if (isStalled || host.Space.IsLow)
+        if (isStalled || isDown || host.Space.IsLow)
             handover.GiveAll(replica => !low.Contains(ReplicaHost.NodeOf(replica)));
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Control.Consensus;
@@ -32,6 +33,8 @@ public sealed class NodeCore
     private readonly MetaMembersKeeper _metaMembers;
     private readonly LinkExchange _links;
     private readonly ScrubRounds _scrubs;
+    private readonly PeerRouter? _routes;
+    private readonly Func<int[]> _readRelays;
 
     /// <param name="options">Of the node as a whole.</param>
     /// <param name="seams">One for each loop. They share clock, transport, log, stores and disk.</param>
@@ -61,9 +64,11 @@ public sealed class NodeCore
         MetadataAnswers.Serve(Questions, Meta);
         SlotLoadQuery.Serve(Questions, SlotHistory);
         _levels.Serve();
-        Migrations = new MigrationRunner(Hosts, Meta, Questions, founding.Pace) { Clients = founding.Clients };
+        Migrations = new MigrationRunner(Hosts, Meta, Questions, founding.Pace, IsDown) { Clients = founding.Clients };
         _records = new RecordPublisher(first, Meta);
-        _metaMembers = new MetaMembersKeeper(options.Node, first.Clock, first.Transport, Meta);
+        Health = founding.Health is { } health ? new HealthMonitor(Meta, founding.Routes, health) : null;
+        _metaMembers = new MetaMembersKeeper(options.Node, first.Clock, first.Transport, Meta, IsDown);
+        (_routes, _readRelays) = (founding.Routes, ReadRelays);
         var command = new FoundCluster(founding.ClusterId, founding.NodeCount, founding.Shards, founding.Replicas);
         Teller = new Teller(new MetaLink(first, _records, Questions));
         Bootstrap = new ClusterBootstrap(first, Meta, Questions, founding.Self, command)
@@ -117,6 +122,9 @@ public sealed class NodeCore
     internal BalancingLoop? Balancing { get; }
     internal Autoscaler? Scaling { get; }
 
+    /// <summary>Null without <see cref="NodeFounding.Health"/>.</summary>
+    internal HealthMonitor? Health { get; }
+
     internal ContinuousBackup Backup { get; }
     internal MajorityRecovery Recovery { get; }
 
@@ -145,13 +153,21 @@ public sealed class NodeCore
         {
             Requests = requests,
             Intents = recovery,
+            Health = Health,
             Cuts = new BackupCuts(requests, Routing),
         };
     }
 
+    private bool IsDown(int node) => node == Routing.SelfNode ? Health?.Failure is not null : Routing.IsDown(node);
+
+    private int[] ReadRelays() => Features.RelayedLinks.IsEnabledAt(Meta.State.FinalizedLevel)
+        ? [.. Routing.Map.Nodes.Select(node => node.Number)] : [];
+
     /// <summary>What a node has once.</summary>
     private void Tick(long nowMicros)
     {
+        _routes?.Tick(nowMicros, _readRelays);
+        Health?.Tick();
         Questions.Tick(nowMicros);
         Eviction.Tick(nowMicros);
         Tenants.Tick(nowMicros);
@@ -201,6 +217,12 @@ public sealed record NodeFounding
 
     /// <summary>Null in a simulation that plans its own moves.</summary>
     internal ControllerSeams? Controller { get; init; }
+
+    /// <summary>Null in a simulation without load samples.</summary>
+    internal HealthSeams? Health { get; init; }
+
+    /// <summary>The router behind the transports of the loops.</summary>
+    internal PeerRouter? Routes { get; init; }
 
     internal BackupSeams Backup { get; init; } = new();
 

@@ -30,11 +30,9 @@ namespace ShardStore.Node.Hosting;
 /// runs its background work, and <see cref="NodeShutdown"/> stops it.</summary>
 public sealed class NodeRuntime : IAsyncDisposable
 {
-    /// <summary>A node takes a sample every second, and the controller relays it with its own next one.</summary>
-    private const long RelayedAgeMicrosMax = 3_500_000;
-
     private readonly PartOptions _parts;
     private readonly Members _members;
+    private readonly PeerRouter _routes;
     private readonly RecoveredMembers _recovered = new();
     private readonly long _startedMs;
     private int _fatal;
@@ -62,7 +60,9 @@ public sealed class NodeRuntime : IAsyncDisposable
             Tls = options.Tls.Peers == TlsDemand.No ? null : new TlsPeers(tls!),
             FinalizedLevel = () => directory.Identity?.FinalizedLevel ?? 0,
         };
-        Transport = new TcpPeerTransport(peers, inbox, Feed, Logger, events);
+        _routes = NewRouter(peers, inbox);
+        Transport = new TcpPeerTransport(peers, _routes, Feed, Logger, events);
+        _routes.Attach(Transport.ForLoop());
         Transport.Guard = Guard = new ClusterGuard(options.Dir, identity, Transport, _recovered);
         Fence = new LostNodeFence(this);
         Search = new MemberSearch(options, identity, Transport, Guard, Fence.OnRejected) { TryRejoin = TryRejoin };
@@ -73,7 +73,7 @@ public sealed class NodeRuntime : IAsyncDisposable
             Log, new LogCommitterWorld(Counters.FsyncLatency, Space, Logger), options.Id, OnFatal);
         var stores = _parts.OpenStores();
         var seams = mailboxes.Select(mailbox => new HostSeams(
-            mailbox, Clock, Transport.ForLoop(), Log, Committer, stores, new PoolBackground(mailbox))
+            mailbox, Clock, NewLoopTransport(), Log, Committer, stores, new PoolBackground(mailbox))
         {
             Space = Space,
             Reads = reads,
@@ -102,7 +102,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         inbox.Relay = Resp.State.Options.Relay;
         LoadRecoveredState();
         Departure = new NodeDeparture(Core, server, identity.Number);
-        _startedMs = Clock.MonotonicMicros / 1000;
+        _startedMs = NowMs;
         new NodeWiring(this, Logger, () => Stalls.IsWarm).Connect();
         Core.Hosts.First.Ticked += new MembershipReports(Core, _members, options, Logger).Tick;
         Core.Meta.Machine.Changed += OnMetadataChanged;
@@ -148,6 +148,8 @@ public sealed class NodeRuntime : IAsyncDisposable
     internal IAdminSource? AdminSource { get; set; }
     internal bool HasStarted { get; private set; }
     internal bool HasFailed => Volatile.Read(ref _fatal) != 0;
+
+    private long NowMs => Clock.MonotonicMicros / 1000;
 
     /// <summary>Opens the directory, recovers, and serves. Throws with one clear line when it cannot.</summary>
     /// <param name="options">Its settings.</param>
@@ -197,7 +199,19 @@ public sealed class NodeRuntime : IAsyncDisposable
 
     /// <summary>Null where the cluster's control plane needs none.</summary>
     private PeerStreams? NewStreams() => Identity.ControlPlane == ControlPlaneKind.DotNext
-        ? new PeerStreams((node, bytes) => Transport.SendStream(node, bytes)) : null;
+        ? new PeerStreams(SendStream) : null;
+
+    private bool SendStream(int node, ReadOnlySpan<byte> bytes) =>
+        _routes.TunnelTo(node)?.TrySend(TunnelPacket.Bulk, PeerStreams.Channel, bytes)
+        ?? Transport.SendStream(node, bytes);
+
+    private PeerRouter NewRouter(TransportOptions peers, PeerInbox inbox)
+    {
+        var options = new RouterOptions(peers.Node, peers.DiskId, Options.ElectionMs, Random.Shared.Next());
+        return new PeerRouter(options with { RecordOf = node => Transport.RecordOf(node) }, inbox, Feed);
+    }
+
+    private RoutedTransport NewLoopTransport() => new(_routes, Transport.ForLoop());
 
     private NodeFounding Founding(PeerStreams? streams) => _parts.Founding with
     {
@@ -209,12 +223,14 @@ public sealed class NodeRuntime : IAsyncDisposable
         Backup = new BackupSeams { OnLost = Fence.OnRejected, Logger = Logger },
         Recovery = new RecoverySeams(() => Peers.Select(peer => peer.Node), RestartWith),
         Directory = new DirectoryLevel(Directory.Identity!.FinalizedLevel, Directory.RaiseLevel),
+        Routes = _routes,
+        Health = new HealthSeams(Telemetry, Clock, () => Committer.CommittingSinceMicros),
         Peers = new PeerObservations
         {
-            IsSilent = node =>
-                Telemetry.SilentMs(node, Clock.MonotonicMicros / 1000, _startedMs) > SnapshotBuilder.DownAfterMs,
+            IsDown = node => Telemetry.Health.IsDown(node, NowMs, _startedMs),
+            IsUnstable = node => Telemetry.Health.ProbationOf(node, NowMs) is not null,
             IsHeardByOthers = (node, receivedMicros) => Telemetry.Node(node) is { } known
-                && known.SampledMs > Math.Max(receivedMicros, Clock.MonotonicMicros - RelayedAgeMicrosMax) / 1000,
+                && known.SampledMs > Math.Max(receivedMicros / 1000, NowMs - NodeHealth.FreshMs),
             Messages = () => (Transport.Counters.FramesSent, Transport.Counters.FramesReceived),
             LowDiskNodes = () => Telemetry.Nodes().Select(node => node.Utilization)
                 .Where(load => load.IsDiskLow && load.Node != Identity.Number).Select(load => load.Node).ToHashSet(),

@@ -34,8 +34,8 @@ internal sealed class RecoveredMembers
         }
     }
 
-    public IEnumerable<NodeRecord> NodesOf(MetaState state) => state.Nodes.Values.Concat(
-        _nodes.Values.Where(node => !state.Nodes.ContainsKey(node.Number) && !state.Removed.ContainsKey(node.Number)));
+    public IEnumerable<NodeRecord> NodesOf(MetaState state) => state.Nodes.Values.Where(node => !node.IsAbsent)
+        .Concat(_nodes.Values.Where(node => !IsSettled(state, node.Number)));
 
     public ClusterClaim ClaimOf(MetaState state)
     {
@@ -46,6 +46,10 @@ internal sealed class RecoveredMembers
             : ClusterClaim.None;
 
         bool HaveJoined(int count) => Enumerable.Range(1, count)
-            .All(node => state.Nodes.ContainsKey(node) || state.Removed.ContainsKey(node) || _nodes.ContainsKey(node));
+            .All(node => IsSettled(state, node) || _nodes.ContainsKey(node));
     }
+
+    /// <summary>An absent node may still turn out to belong to an older cluster.</summary>
+    private static bool IsSettled(MetaState state, int node) =>
+        state.Nodes.GetValueOrDefault(node) is { IsAbsent: false } || state.Removed.ContainsKey(node);
 }

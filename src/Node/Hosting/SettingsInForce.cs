@@ -35,7 +35,7 @@ internal static class SettingsInForce
         CheckReplicas(options.Demands, known);
         if (options.Demands.ElectionMs is null)
             return;
-        var others = known.Nodes.Values.Where(node => node.Name != options.Id)
+        var others = known.Nodes.Values.Where(node => node.Name != options.Id && !node.IsAbsent)
             .Select(node => AskAsync(node.AdminOfNode(), stop)).ToArray();
         foreach (var answer in await Task.WhenAll(others))
         {

@@ -22,6 +22,25 @@ internal static class MemberLedger
         return MetaResult.Success;
     }
 
+    public static MetaResult RegisterAbsent(MetaChange change, string zone)
+    {
+        var state = change.State;
+        var cores = state.Nodes.Values.Select(node => node.CapacityCores).DefaultIfEmpty(1).Min();
+        foreach (var number in state.UnregisteredNodes.ToArray())
+        {
+            var name = $"node-{number}";
+            while (state.Nodes.Values.Any(node => node.Name == name))
+                name += "-absent";
+            var hexId = BootstrapLayout.HexIdOf(state.Cluster!.ClusterId, name, number);
+            change.Set(new NodeRecord(number, name, hexId, Host: "", 0, 0, 0, zone, cores, Draining: false)
+            {
+                IsAbsent = true,
+                Level = state.FinalizedLevel,
+            });
+        }
+        return MetaResult.Success;
+    }
+
     /// <summary>What a node reports about itself, with the fields that only the cluster knows.</summary>
     public static NodeRecord Merge(MetaState state, NodeRecord reported, NodeRecord? known) => reported with
     {

@@ -21,6 +21,7 @@ namespace ShardStore.Node.ClusterState.Metadata;
 [JsonDerivedType(typeof(ReportNode), "node")]
 [JsonDerivedType(typeof(AdmitNode), "admit")]
 [JsonDerivedType(typeof(ReplaceNode), "replace")]
+[JsonDerivedType(typeof(RegisterAbsentNodes), "absent")]
 [JsonDerivedType(typeof(RemoveNode), "remove")]
 [JsonDerivedType(typeof(LoadModel), "load-model")]
 [JsonDerivedType(typeof(MoveModel), "move-model")]
@@ -152,6 +153,13 @@ public sealed record AdmitNode(NodeRecord Node, string Nonce) : MetaCommand;
 public sealed record ReplaceNode(NodeRecord Node, string Nonce, int Lost) : MetaCommand
 {
     public override Feature RequiredFeature() => Features.NodeReplacement;
+}
+
+/// <summary>Creates a record in <paramref name="Zone"/> for each initial node that has not registered, so that it is
+/// repaired, drained and removed like any member that is down.</summary>
+public sealed record RegisterAbsentNodes(string Zone) : MetaCommand
+{
+    public override Feature RequiredFeature() => Features.AbsentNodes;
 }
 
 /// <summary>Ends the membership of a node that holds nothing any more. Its number is never used again.</summary>

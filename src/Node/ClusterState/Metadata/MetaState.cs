@@ -99,8 +99,11 @@ public sealed class MetaState
     /// upgraded from release 1.2.0 or older and has not been finalized since.</summary>
     public int FinalizedLevel => Cluster?.FinalizedLevel ?? 0;
 
-    public bool HasAllInitialNodes => Cluster is { } cluster && Nodes.Count > 0
-        && Enumerable.Range(1, cluster.FoundingNodes).All(node => Nodes.ContainsKey(node) || Removed.ContainsKey(node));
+    public bool HasAllInitialNodes => Cluster is not null && Nodes.Count > 0 && !UnregisteredNodes.Any();
+
+    /// <summary>The initial nodes that have no record yet.</summary>
+    public IEnumerable<int> UnregisteredNodes => Enumerable.Range(1, Cluster?.FoundingNodes ?? 0)
+        .Where(node => !Nodes.ContainsKey(node) && !Removed.ContainsKey(node));
 
     /// <summary>A snapshot. It is cached because the controller reads it at every tick.</summary>
     public IReadOnlyList<MigrationRecord> ActiveMigrations =>
@@ -263,7 +266,7 @@ public sealed class MetaState
     /// <summary>The routing view of this state.</summary>
     public ShardMap ToShardMap(ShardMap? previous = null)
     {
-        var nodes = Nodes.Values.Select(node => new NodeEntry(
+        var nodes = Nodes.Values.Where(node => !node.IsAbsent).Select(node => new NodeEntry(
             node.Number, node.Name, node.HexId, node.Host, node.Port, node.PeerPort, node.AdminPort, node.Zone,
             node.CapacityCores)
         { Level = node.Level });

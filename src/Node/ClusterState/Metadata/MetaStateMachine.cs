@@ -110,6 +110,7 @@ public sealed class MetaStateMachine : IGroupMachine
             ReportNode report => MemberLedger.Report(Change, report.Node),
             AdmitNode admit => MemberLedger.Admit(Change, admit.Node, admit.Nonce),
             ReplaceNode replace => MemberLedger.Admit(Change, replace.Node, replace.Nonce, replace.Lost),
+            RegisterAbsentNodes absent => MemberLedger.RegisterAbsent(Change, absent.Zone),
             RemoveNode remove => MemberLedger.Remove(Change, remove.Node),
             FinalizeUpgrade upgrade => UpgradeLedger.Finalize(Change, upgrade),
             RecoverCluster recover => RecoveryLedger.Apply(Change, recover),

@@ -51,6 +51,11 @@ public sealed record NodeRecord(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsReplaced { get; init; }
 
+    /// <summary>The record stands in for an initial node that has never registered, so it has no address, and its name,
+    /// zone and capacity are made up. Clients do not see it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsAbsent { get; init; }
+
     public bool IsInMaintenance(long unixMs) => unixMs < MaintenanceUntilMs;
 
     /// <summary>Where other nodes reach the admin API.</summary>

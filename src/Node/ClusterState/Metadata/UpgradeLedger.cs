@@ -20,7 +20,9 @@ internal static class UpgradeLedger
         var state = change.State;
         if (upgrade.Level <= state.FinalizedLevel)
             return MetaResult.Success;
-        if (!state.HasAllInitialNodes || !state.Nodes.Keys.SequenceEqual(upgrade.Members))
+        // An initial node that starts later with an older release is rejected when it connects.
+        var awaitsNodes = !state.HasAllInitialNodes && !Features.AbsentNodes.IsEnabledAt(upgrade.Level);
+        if (awaitsNodes || !state.Nodes.Keys.SequenceEqual(upgrade.Members))
             return MetaResult.Refused("the members of the cluster have changed; run ctl upgrade finalize again");
         change.Set(state.Cluster! with { FinalizedLevel = upgrade.Level });
         foreach (var node in state.Nodes.Values.ToArray())

@@ -8,9 +8,6 @@ namespace ShardStore.Node.Control.Balancing;
 /// <summary>Puts together what one planning round may know, in the balancer's own words.</summary>
 public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads)
 {
-    /// <summary>A node unheard of for that long counts as down. Unit: ms.</summary>
-    public const long DownAfterMs = 10_000;
-
     /// <summary>Demand is the mean of so small a part of a forecast step: it is to be fresh, and no mere moment. Where
     /// steps are short, a longer mean would be the demand of the step before.</summary>
     private const int StepParts = 10;
@@ -72,6 +69,7 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
                     Region = regions.Of(node.Zone),
                     InMaintenance = node.IsInMaintenance(unixMs),
                     SilentSeconds = SilentMs(node.Number, nowMonotonicMs) / 1000.0,
+                    IsUnstable = telemetry.Health.ProbationOf(node.Number, nowMonotonicMs) is not null,
                 },
                 node.Limits, policy.Limits.TargetFillMax)).Select(_storage.Complete)],
             Shards = [.. view.Map.Shards.Select(shard => view.IsLeader ? SmoothedOf(shard) : ShardOf(shard))
@@ -107,15 +105,15 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
     /// until the others have had time to reach it.</summary>
     private long SilentMs(int node, long nowMs)
     {
-        var (silentMs, leadingMs) = (
-            telemetry.SilentMs(node, nowMs, _knownSinceMs.GetValueOrDefault(node, nowMs)), nowMs - _leadingSinceMs);
-        return silentMs > DownAfterMs && leadingMs < DownAfterMs ? leadingMs : silentMs;
+        var silentMs = telemetry.Health.OutageMs(node, nowMs, _knownSinceMs.GetValueOrDefault(node, nowMs));
+        var leadingMs = nowMs - _leadingSinceMs;
+        return silentMs > NodeHealth.DownAfterMs && leadingMs < NodeHealth.DownAfterMs ? leadingMs : silentMs;
     }
 
     private void NoteTime(MetaView view, long nowMs)
     {
         // After a pause of its own, what this node has heard is as old as after an election.
-        if (!view.IsLeader || _lastSecondMs is not { } lastMs || nowMs - lastMs > DownAfterMs)
+        if (!view.IsLeader || _lastSecondMs is not { } lastMs || nowMs - lastMs > NodeHealth.DownAfterMs)
             _leadingSinceMs = nowMs;
         _lastSecondMs = nowMs;
         _knownSinceMs = view.Nodes.ToDictionary(
@@ -144,7 +142,7 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
     private NodeLoad MeasuredOf(NodeRecord node, long nowMs)
     {
         var known = telemetry.Node(node.Number);
-        var down = known is null || known.AgeMs(nowMs) > DownAfterMs;
+        var down = known is null || known.IsDown(nowMs);
         var used = known?.Utilization ?? default;
         var entry = used.Entry.GetValueOrDefault();
         return new NodeLoad

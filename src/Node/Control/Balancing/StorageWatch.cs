@@ -34,7 +34,7 @@ internal sealed class StorageWatch(ClusterTelemetry telemetry)
         var (copying, samples, nodes) = (Copying(view), new List<DiskSample>(), new Dictionary<int, NodeTrack>());
         foreach (var node in view.Nodes.Select(node => node.Number))
         {
-            if (telemetry.Node(node) is not { } known || known.AgeMs(nowMs) > SnapshotBuilder.DownAfterMs)
+            if (telemetry.Node(node) is not { } known || known.IsDown(nowMs))
                 continue;
             var (used, last) = (known.Utilization, _nodes.GetValueOrDefault(node));
             samples.Add(new DiskSample(

@@ -36,6 +36,9 @@ public sealed class MigrationDriver(
     /// <summary>What clients ask and feel, as far as this node has heard.</summary>
     public required ClientLoad Clients { get; init; }
 
+    /// <summary>A node whose disk hangs is still connected, but never completes a step.</summary>
+    public required Func<int, bool> IsDown { get; init; }
+
     private MigrationRecord Migration => meta.State.Migrations[id];
 
     private int LeaderNode => meta.State.Shards[Migration.Shard].LeaderNode;
@@ -265,7 +268,8 @@ public sealed class MigrationDriver(
     private void LeaveRetiringToSource() =>
         Advance(MigrationStage.Done, $"{NameOf(Migration.From)} deletes its replica when it is back");
 
-    private bool IsConnected(int node) => node == host.Options.Node || host.Transport.Link(node) is { Connected: true };
+    private bool IsConnected(int node) =>
+        node == host.Options.Node || (host.Transport.Link(node) is { Connected: true } && !IsDown(node));
 
     private string NameOf(int node) => meta.State.Nodes.GetValueOrDefault(node)?.Name ?? $"node {node}";
 

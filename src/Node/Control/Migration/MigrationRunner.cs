@@ -10,7 +10,7 @@ namespace ShardStore.Node.Control.Migration;
 /// that matters: a successor reads the stage from the metadata, asks the replicas how things stand, and continues.
 /// </summary>
 public sealed class MigrationRunner(
-    ReplicaHosts hosts, MetaGroup meta, QuestionExchange questions, MigrationTiming pace)
+    ReplicaHosts hosts, MetaGroup meta, QuestionExchange questions, MigrationTiming pace, Func<int, bool> isDown)
 {
     private readonly Dictionary<long, MigrationDriver> _running = [];
     private PolicyRecord? _policy;
@@ -29,7 +29,7 @@ public sealed class MigrationRunner(
             return;
         }
         if (meta.State.Reshards.Active?.Id is var active && active != _reshard?.Id)
-            _reshard = active is null ? null : new ReshardDriver(hosts.First, meta, questions, pace, active.Value);
+            _reshard = active is null ? null : NewReshard(active.Value);
         _reshard?.Tick(nowMicros);
         if (meta.State.ActiveMigrations.Count == 0 && _running.Count == 0)
             return;
@@ -78,7 +78,10 @@ public sealed class MigrationRunner(
         }
     }
 
-    private MigrationDriver New(long id) => new(hosts.First, meta, questions, pace, id) { Clients = Clients };
+    private MigrationDriver New(long id) =>
+        new(hosts.First, meta, questions, pace, id) { Clients = Clients, IsDown = isDown };
+
+    private ReshardDriver NewReshard(long id) => new(hosts.First, meta, questions, pace, id) { IsDown = isDown };
 }
 
 /// <summary>What is known of clients on other nodes, too; null = nothing.</summary>

@@ -30,6 +30,9 @@ internal sealed class ReshardDriver(
 
     private IEnumerable<ShardRecord> Children => Record.Children.Select(range => ShardOf(range.Id));
 
+    /// <inheritdoc cref="MigrationDriver.IsDown"/>
+    public required Func<int, bool> IsDown { get; init; }
+
     public void Tick(long nowMicros)
     {
         if (_isProposing || nowMicros < _nextLookMicros)
@@ -196,7 +199,7 @@ internal sealed class ReshardDriver(
         meta.State.Shards.GetValueOrDefault(shard) ?? meta.State.Reshards.Unmapped[shard];
 
     private bool IsConnected(int node) =>
-        node == host.Options.Node || host.Transport.Link(node) is { Connected: true };
+        node == host.Options.Node || (host.Transport.Link(node) is { Connected: true } && !IsDown(node));
 
     private string NameOf(int node) => meta.State.Nodes.GetValueOrDefault(node)?.Name ?? $"node {node}";
 

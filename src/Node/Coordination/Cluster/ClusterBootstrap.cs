@@ -2,11 +2,12 @@ using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Coordination.Cluster;
 
 /// <summary>Creates the cluster when this node leads an empty metadata group, and then records the replica count that
-/// the initial nodes were started with. It runs on the first loop.</summary>
+/// the initial nodes were started with, and those of them that do not start. It runs on the first loop.</summary>
 public sealed class ClusterBootstrap(
     ReplicaHost host, MetaGroup meta, QuestionExchange questions, NodeRecord self, FoundCluster command)
 {
@@ -23,12 +24,17 @@ public sealed class ClusterBootstrap(
     /// <summary>How long to wait for the releases of the connected nodes.</summary>
     private const long ReleasePatienceMicros = 2_000_000;
 
+    /// <summary>How many election timeouts an initial node gets to register, unless it is down sooner.</summary>
+    private const int RegistrationTimeouts = 10;
+
     private readonly Dictionary<int, string?> _zones = new() { [self.Number] = self.Zone };
     private readonly HashSet<int> _asking = [];
     private long? _leadingSinceMicros;
+    private long? _createdMicros;
     private long _nextMicros;
     private bool _isProposing;
     private bool _hasOlderNode;
+    private bool _hasAllNodes;
 
     /// <summary>Nobody chose the number of shards, so a cluster that this node creates may change it. That can be
     /// recorded only once all nodes have registered, so the command must have the same id after a restart.</summary>
@@ -51,10 +57,23 @@ public sealed class ClusterBootstrap(
         if (SplitsByDefault && meta.State.Cluster is { SplitsByDefault: false } created
             && created.ClusterId == command.ClusterId && meta.State.Level >= CommandLevel.Release12)
             Propose(new EnableSplits());
+        else if (AreNodesOverdue(nowMicros))
+            Propose(new RegisterAbsentNodes(DefaultZone));
         else if (meta.State.Cluster is { } cluster)
             RecordReplicaCount(cluster);
         else if (meta.IsLeader && MayCreate())
             Create(nowMicros);
+    }
+
+    private bool AreNodesOverdue(long nowMicros)
+    {
+        if (_hasAllNodes || !Features.AbsentNodes.IsEnabledAt(meta.State.FinalizedLevel))
+            return false;
+        _createdMicros ??= nowMicros;
+        _hasAllNodes = meta.State.HasAllInitialNodes;
+        var patienceMs = Math.Min(RegistrationTimeouts * host.Options.Raft.ElectionTimeoutMs, NodeHealth.DownAfterMs);
+        return !_hasAllNodes && nowMicros - _createdMicros > 1000 * patienceMs && meta.IsLeader
+            && meta.State.Nodes.ContainsKey(self.Number);
     }
 
     private void Create(long nowMicros)

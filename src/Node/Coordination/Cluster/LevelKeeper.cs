@@ -78,6 +78,7 @@ public sealed class LevelKeeper(ReplicaHost host, MetaGroup meta, QuestionExchan
     }
 
     /// <summary>They were lost in the same way. A node that finds itself reported without them reports anew.</summary>
-    private bool LacksLimits(NodeRecord node) => node.Limits is null && !_reminded.Contains(node.Number)
+    private bool LacksLimits(NodeRecord node) =>
+        node is { Limits: null, IsAbsent: false } && !_reminded.Contains(node.Number)
         && meta.State.Nodes.GetValueOrDefault(self.Number)?.Limits is not null;
 }

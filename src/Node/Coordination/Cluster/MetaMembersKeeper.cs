@@ -10,7 +10,8 @@ namespace ShardStore.Node.Coordination.Cluster;
 /// node loses its vote once its shards have been rebuilt elsewhere, so that the metadata survives the next failure as
 /// they do. The votes are spread over regions and zones. One change at a time, from what is on record, so a new leader
 /// goes on where the old one stopped.</summary>
-public sealed class MetaMembersKeeper(int self, IClock clock, IPeerTransport transport, MetaGroup meta)
+public sealed class MetaMembersKeeper(
+    int self, IClock clock, IPeerTransport transport, MetaGroup meta, Func<int, bool> isDown)
 {
     private const long LookMicros = 250_000;
 
@@ -46,7 +47,7 @@ public sealed class MetaMembersKeeper(int self, IClock clock, IPeerTransport tra
     {
         foreach (var node in meta.State.Nodes.Keys)
         {
-            if (node == self || transport.Link(node) is { Connected: true })
+            if (node == self || (transport.Link(node) is { Connected: true } && !isDown(node)))
                 _awaySinceMicros.Remove(node);
             else
                 _awaySinceMicros.TryAdd(node, nowMicros);
@@ -86,7 +87,7 @@ public sealed class MetaMembersKeeper(int self, IClock clock, IPeerTransport tra
         _awaySinceMicros.TryGetValue(node, out var sinceMicros) && nowMicros - sinceMicros > DeadAfterMicros
         && !IsInMaintenance(node) && IsEmpty(node);
 
-    private bool IsLeaving(int node) => IsRemoved(node) || IsInMaintenance(node) || IsDrained(node);
+    private bool IsLeaving(int node) => IsRemoved(node) || IsInMaintenance(node) || IsDrained(node) || isDown(node);
 
     private bool IsDrained(int node) => meta.State.Nodes.GetValueOrDefault(node) is { Draining: true } && IsEmpty(node);
 
@@ -97,7 +98,7 @@ public sealed class MetaMembersKeeper(int self, IClock clock, IPeerTransport tra
         ranks.Select(Furthest).FirstOrDefault(node => node != 0);
 
     private int Furthest(IEnumerable<int> nodes) =>
-        meta.Consensus.FindFurthest(nodes.Where(node => !IsRemoved(node)).ToHashSet());
+        meta.Consensus.FindFurthest(nodes.Where(node => !IsRemoved(node) && !isDown(node)).ToHashSet());
 
     private bool IsRemoved(int member) => meta.State.Removed.ContainsKey(member);
 

@@ -24,7 +24,7 @@ public sealed class NodeReporter(IClock clock, MetaGroup meta, NodeRecord self)
         if (_verified == (recorded, meta.State.FinalizedLevel))
             return;
         // Clients know the node by the id that it was first given.
-        var now = recorded is null ? _self : _self with { HexId = recorded.HexId };
+        var now = recorded is null or { IsAbsent: true } ? _self : _self with { HexId = recorded.HexId };
         if (!Features.Topology.IsEnabledAt(meta.State.FinalizedLevel))
             now = now with { Region = null };
         if (MemberLedger.Merge(meta.State, now, recorded) == recorded)

@@ -38,14 +38,14 @@ public sealed class RoutingPublisher : IClusterView
 
     public (long Sent, long Received) PeerMessages => _peers.Messages();
 
-    public bool IsDown(int node) => node != SelfNode && _peers.IsSilent(node);
+    public bool IsDown(int node) => node != SelfNode && _peers.IsDown(node);
 
     public bool IsReachable(int node)
     {
         // A node that redirects clients to another one may have no other traffic with it.
         _transport.Watch(node);
         return node == SelfNode || (_transport.Link(node) is { } link
-            && (link.Connected ? !_peers.IsSilent(node)
+            && (link.Connected ? !_peers.IsDown(node)
                 : _peers.IsHeardByOthers(node, link.LastReceivedMicros) && !Map.HasLostAddress(node)));
     }
 
@@ -167,8 +167,11 @@ internal sealed class ShardsLeft
 /// describe healthy, idle nodes. Thread-safe.</summary>
 public sealed record PeerObservations
 {
-    /// <summary>Whether a node has sent no sample for so long that it counts as down.</summary>
-    public Func<int, bool> IsSilent { get; init; } = _ => false;
+    /// <summary>Whether a node has been silent or stalled for so long that it counts as down.</summary>
+    public Func<int, bool> IsDown { get; init; } = _ => false;
+
+    /// <summary>Whether a node has failed repeatedly, and should not lead yet.</summary>
+    public Func<int, bool> IsUnstable { get; init; } = _ => false;
 
     /// <summary>Whether the controller still relays samples of a node whose last frame arrived here at the given time.
     /// Then only the connection between the two nodes has failed.</summary>

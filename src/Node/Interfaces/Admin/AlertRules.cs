@@ -6,6 +6,7 @@ using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Interfaces.Admin.Views;
 using ShardStore.Node.Shards.Routing;
+using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Interfaces.Admin;
 
@@ -46,6 +47,8 @@ internal static class AlertRules
             if (OfShard(reading, shard) is { } alert)
                 yield return alert;
         }
+        foreach (var alert in HealthAlerts.Of(reading))
+            yield return alert;
         foreach (var alert in SlowDiskAlerts.Of(reading).Concat(PlacementAlerts.Of(reading)))
             yield return alert;
         if (TopologyViews.ElectionAlert(reading) is { } election)
@@ -78,13 +81,13 @@ internal static class AlertRules
     {
         if (reading.IsDown(node.Number))
         {
-            var silentMs = reading.SilentMs(node.Number);
-            yield return New("nodeDown", Error, $"{node.Name} has not responded for {silentMs / 1000} s") with
+            var silentMs = reading.OutageMs(node.Number);
+            yield return New("nodeDown", Error, $"{node.Name} {HealthAlerts.WhyDown(reading, node)}") with
             {
                 Node = node.Name,
                 SinceUnixMs = reading.UnixMs - silentMs,
                 Value = silentMs / 1000.0,
-                Limit = SnapshotBuilder.DownAfterMs / 1000.0,
+                Limit = NodeHealth.DownAfterMs / 1000.0,
             };
         }
         else if (reading.Known(node.Number)?.Utilization is { } used && used.FsyncMicrosP99 / 1000.0 > FsyncMsP99Max)

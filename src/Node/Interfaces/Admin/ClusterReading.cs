@@ -83,6 +83,11 @@ internal sealed class ClusterReading
             .Where(node => Find(node) is null).Order(),
     ];
 
+    /// <summary>What happens next while there are <see cref="Unregistered"/> nodes.</summary>
+    public string InitialNodesAdvice => Features.AbsentNodes.IsEnabledAt(View.FinalizedLevel)
+        ? "An initial node has not joined, and the cluster waits up to 10 s before it continues without it."
+        : "An initial node has not joined: start it, or run ctl upgrade finalize to continue without it.";
+
     /// <summary>The nodes that a recovery has removed, as far as the replica count still needs replacements.</summary>
     public IEnumerable<int> Unreplaced => View.Removed.Values.Where(node => node.IsLost).Select(node => node.Number)
         .Take(View.ReplicaCount - View.Nodes.Count(node => !node.Draining));
@@ -111,16 +116,28 @@ internal sealed class ClusterReading
         if (level > Math.Max(CommandLevel.Automatic, View.FinalizedLevel))
             throw AdminProblem.Refused($"{feature} {CommandLevel.Requirement(level)}.");
         var behind = string.Join(", ", View.Nodes.Where(node => node.Level < level).Select(node => node.Name));
-        throw AdminProblem.Later($"{feature} requires that all nodes run this release. "
-            + (behind.Length > 0 ? $"Upgrade or start {behind} first." : "Start all initial nodes first."));
+        throw AdminProblem.Later(behind.Length > 0
+            ? $"{feature} requires that all nodes run this release. Upgrade or start {behind} first."
+            : $"{feature} is not possible yet. {InitialNodesAdvice}");
     }
 
     /// <summary>A founding member is known by its number before it has reported its name.</summary>
     public string NameOf(int number) => Find(number)?.Name ?? Names.Of(number);
 
-    /// <summary>No sample for too long. A node that has just started itself gives the others time to be heard.
+    /// <summary>No progress for too long. A node that has just started itself gives the others time to be heard.
     /// </summary>
-    public bool IsDown(int node) => node != SelfNode && SilentMs(node) > SnapshotBuilder.DownAfterMs;
+    public bool IsDown(int node) => node != SelfNode && (OutageMs(node) > NodeHealth.DownAfterMs
+        || (Known(node) is null && Find(node) is { IsAbsent: true }));
+
+    /// <inheritdoc cref="KnownNode.OutageMs"/>
+    public long OutageMs(int node) => Known(node)?.OutageMs(NowMs) ?? SilentMs(node);
+
+    /// <summary>It is empty for a node that has fallen silent since its last report.</summary>
+    public HealthReport HealthOf(int node) =>
+        SilentMs(node) > NodeHealth.DownAfterMs ? default : Known(node)?.Utilization.Health ?? default;
+
+    /// <inheritdoc cref="NodeHealth.ProbationOf"/>
+    public Probation? ProbationOf(int node) => _source.Telemetry.Health.ProbationOf(node, NowMs);
 
     /// <inheritdoc cref="Shards.Routing.IClusterView.IsReachable"/>
     public bool IsReachable(int node) => !IsDown(node) && _source.IsReachable(node);

@@ -90,6 +90,7 @@ internal static class PlacementAlerts
                 State = reading.IsDown(node.Number) ? NodeState.Down
                     : node.Draining ? NodeState.Draining : NodeState.Active,
                 IsLeaving = node.Draining,
+                IsUnstable = reading.ProbationOf(node.Number) is not null,
                 InMaintenance = node.IsInMaintenance(reading.UnixMs),
                 Zone = node.Zone,
                 Region = reading.Regions.Of(node.Zone),
@@ -132,8 +133,6 @@ internal static class PlacementAlerts
         if (WhyNothingStarts(reading) is { } reason)
             return reason;
         var up = view.Nodes.Count(node => !node.Draining && !reading.IsDown(node.Number));
-        if (reading.Unregistered.Count > 0)
-            return "Nothing is repaired until all initial nodes have joined: start the missing ones.";
         if (up >= wanted && new PlacementObstacles(reading).OfMissingReplicas() is { } obstacle)
             return obstacle;
         if (down.Length == 0 && up >= wanted)
@@ -150,6 +149,7 @@ internal static class PlacementAlerts
     public static string? WhyNothingStarts(ClusterReading reading) => reading.Policy switch
     {
         { Mode: BalancerMode.Off } => "No move starts automatically, because the policy's mode is off.",
+        _ when reading.Unregistered.Count > 0 => reading.InitialNodesAdvice,
         _ when reading.View.Level < CommandLevel.Release12 => "No move starts until all nodes run this release.",
         { Execution: ExecutionMode.Approve } => "The moves are waiting for approval: see ctl recommendations.",
         { Execution: ExecutionMode.Advise } => "The policy only advises: see ctl recommendations.",

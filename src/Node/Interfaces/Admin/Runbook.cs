@@ -26,9 +26,10 @@ internal static class Runbook
         Entry("diskFull", "A disk is full", "The node is rejecting writes.",
             "Free disk space or move shards off the node. It resumes automatically."),
         Entry("nodeDown", "A node is down",
-            "The node has not responded for 10 s. Its shards continue to serve if they still have a majority.",
+            "For 10 s, the node has not responded, or has been unable to write to its disk or to apply the cluster "
+            + "metadata. Its shards continue to serve if they still have a majority.",
             "Start the node with its existing data directory, or replace it if its disk is lost.",
-            "If its process is running, check its log and the network between the nodes' peer ports.",
+            "If its process is running, check its log, its disk and the network between the nodes' peer ports.",
             "To replace it, start a node with a different `--id` and with `--join-existing`. Then run "
             + "`ctl drain NAME --watch` and `ctl remove NAME` for the old node.",
             "Run `ctl can-stop NAME` before you stop any other node."),
@@ -67,6 +68,15 @@ internal static class Runbook
             + "prevents it.",
             "Follow the repair with `ctl migrations`, and do not stop a node until it has finished.",
             "If the cluster has too few nodes, as after `ctl recover`, add nodes with `--join-existing`."),
+        Entry("linkDown", "Two nodes cannot reach each other",
+            "A third node relays their traffic, which adds latency and load. All keys are served.",
+            "Check the firewalls and routes between the peer ports of the two nodes, in both directions.",
+            "Repair the link before you stop another node, which may be the only one that reaches both."),
+        Entry("nodeUnstable", "A node keeps failing",
+            "The node has failed again within five minutes. The balancer gives it no leaders for 30 s, and doubles "
+            + "that time after each further failure, up to four minutes.",
+            "Check `ctl events` and the node's log for restarts and stalls, and its machine for a lack of memory.",
+            "If the failures continue, add a node and run `ctl drain NAME`."),
         Entry("addCapacity", "The cluster needs more capacity",
             "No other node has room for the load that a node must shed. The alert says how much capacity is missing.",
             "Add a node with `--join-existing`. `ctl scale` shows how many nodes are needed."),

@@ -90,12 +90,17 @@ internal sealed class StopCheck(IAdminSource source, ClusterReading reading, Nod
     private string? Shortfall(string group, IReadOnlyList<int> voters, Func<int, string?> faultOf)
     {
         var others = voters.Where(voter => voter != node.Number).ToArray();
-        var faults = others.Where(other => faultOf(other) is not null)
-            .Select(other => $"{reading.NameOf(other)} {faultOf(other)}").ToArray();
+        var faults = others.Where(other => FaultOf(other) is not null)
+            .Select(other => $"{reading.NameOf(other)} {FaultOf(other)}").ToArray();
         var (left, majority) = (others.Length - faults.Length, (voters.Count / 2) + 1);
         return left >= majority ? null
             : $"{group} would have {left} of {voters.Count} voters and needs {majority}"
                 + (faults.Length > 0 ? $": {string.Join(", ", faults)}" : "");
+
+        // The node that stops may be the only relay between two voters, so only one of them counts.
+        string? FaultOf(int other) => faultOf(other)
+            ?? (reading.HealthOf(other).RelayedPeer is var peer && peer < other && others.Contains(peer)
+                ? $"has no direct connection to {reading.NameOf(peer)}" : null);
     }
 
     private static int NodeOf(ulong replica) => ReplicaHost.NodeOf(new(replica));

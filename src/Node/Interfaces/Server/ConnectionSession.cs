@@ -235,7 +235,8 @@ public sealed class ConnectionSession
         // A node that has just caught up with the users may have logged the client out since it was authorized.
         if (!Server.Users.IsCurrent || _account is null || request.PayloadBytes > ClientRequest.BytesMax)
         {
-            request.Fail(request.PayloadBytes > ClientRequest.BytesMax ? request.SizeRefusal : UsersUnknown);
+            request.Fail(request.PayloadBytes > ClientRequest.BytesMax ? request.SizeRefusal
+                : Server.Users.StaleError ?? UsersUnknown);
             return;
         }
         // A blocked client can wait only on the leader. A request for a whole shard cannot be redirected.

@@ -29,6 +29,7 @@ public sealed class UserDirectory
     private long _nextFoundingMicros;
     private bool _isSettled;
     private volatile bool _isCurrent;
+    private volatile string? _staleReason;
 
     /// <exception cref="UsageException">A file with users cannot be used.</exception>
     public UserDirectory(MetadataAccess access, AccessOptions options, CommandTable commands, ILogger log)
@@ -75,15 +76,22 @@ public sealed class UserDirectory
         };
     }
 
-    /// <summary>A starting node has heard of changes that it missed: who came before may be nobody any more, or needs a
+    /// <summary>The node has missed changes, or is missing them now: who came before may be nobody any more, or needs a
     /// password by now. On the first loop.</summary>
     public event Action? Outdated;
 
     public Accounts Accounts { get; }
 
-    /// <summary>False while a starting node may not have heard of the last changes, or of the first users. Any thread.
-    /// </summary>
-    public bool IsCurrent => _isCurrent;
+    /// <summary>False while a starting node may not have heard of the last changes, or of the first users, and
+    /// while there is a <see cref="StaleReason"/>. Any thread.</summary>
+    public bool IsCurrent => _isCurrent && _staleReason is null;
+
+    /// <summary>Why a running node cannot rely on its users and its slot map any more, or null. Any thread.</summary>
+    public string? StaleReason => _staleReason;
+
+    /// <summary>The same as an error reply.</summary>
+    internal string? StaleError =>
+        _staleReason is { } reason ? $"CLUSTERDOWN Connect to another node, because {reason}" : null;
 
     internal PasswordDesk Desk { get; } = new(TimeProvider.System);
     internal AccessLog Log { get; } = new();
@@ -95,6 +103,14 @@ public sealed class UserDirectory
     {
         string[] rules = password is null ? [] : [">" + Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(password))];
         return new(UserTable.Founding.With(UserRules.Apply(User.Everybody, rules, commands, out _)!), commands);
+    }
+
+    /// <summary>Takes what keeps the node from following the metadata, or null once it follows again.</summary>
+    internal void SetStale(string? problem)
+    {
+        _staleReason = problem is null ? null : $"this node {problem}";
+        if (problem is not null)
+            Outdated?.Invoke();
     }
 
     /// <summary>Changes users everywhere. Null once all reachable nodes act by it; else the error to answer.

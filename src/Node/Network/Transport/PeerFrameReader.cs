@@ -82,7 +82,7 @@ internal sealed class PeerFrameReader(int fromNode, IPeerReceiver receiver)
         {
             var bytes = parts.TakeBulk(out var channel);
             receiver.OnBulk(fromNode, channel, bytes);
-            BulkBytesTaken += channel == PeerMessenger.Channel ? 0 : bytes.Length;
+            BulkBytesTaken += PeerMessenger.IsChannel(channel) ? 0 : bytes.Length;
         }
         parts.RequireEnd();
     }

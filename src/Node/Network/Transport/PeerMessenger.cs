@@ -6,6 +6,7 @@ namespace ShardStore.Node.Network.Transport;
 /// <summary>What a message of the <see cref="PeerMessenger"/> is about. The values are sent to other nodes.</summary>
 public enum MessageTopic : byte
 {
+    Tunnel = 0,
     ForwardedCalls = 1,
     ForwardedReplies = 2,
     KeyChanged = 3,
@@ -32,10 +33,15 @@ public enum MessageTopic : byte
 /// <param name="self">This node.</param>
 /// <param name="transport">Must allow SendBulk from any thread.</param>
 /// <param name="post">Runs an action soon on a loop.</param>
-public sealed class PeerMessenger(int self, IPeerTransport transport, Action<Action> post)
+/// <param name="channel">The bulk channel of the chunks.</param>
+public sealed class PeerMessenger(
+    int self, IPeerTransport transport, Action<Action> post, ulong channel = PeerMessenger.Channel)
 {
     /// <summary>The transport sends this channel after Raft's messages, but ahead of other bulk data.</summary>
     public const ulong Channel = 17;
+
+    /// <summary>The same for the messenger of the <see cref="PeerRouter"/>.</summary>
+    public const ulong TunnelChannel = 18;
 
     private const int PartBytesMax = 256 << 10;
     private const int BacklogBytesMax = 32 << 20;
@@ -47,6 +53,8 @@ public sealed class PeerMessenger(int self, IPeerTransport transport, Action<Act
     public event Action<int>? Disconnected;
 
     public int Self => self;
+
+    internal static bool IsChannel(ulong number) => number is Channel or TunnelChannel;
 
     /// <summary>The handler receives the sender and the message, on the thread of that sender's connection.</summary>
     public void Handle(MessageTopic topic, Action<int, ReadOnlySpan<byte>> handler) => _handlers[(int)topic] = handler;
@@ -149,11 +157,11 @@ public sealed class PeerMessenger(int self, IPeerTransport transport, Action<Act
 
     private void Flush(Link link)
     {
-        while (link.Backlog.TryPeek(out var chunk) && transport.SendBulk(link.Node, Channel, chunk))
+        while (link.Backlog.TryPeek(out var chunk) && transport.SendBulk(link.Node, channel, chunk))
             link.BacklogBytes -= link.Backlog.Dequeue().Length;
         if (link.Open.Length == 0)
             return;
-        if (link.Backlog.Count > 0 || !transport.SendBulk(link.Node, Channel, link.Open.Memory))
+        if (link.Backlog.Count > 0 || !transport.SendBulk(link.Node, channel, link.Open.Memory))
         {
             link.Backlog.Enqueue(link.Open.Memory.ToArray());
             link.BacklogBytes += link.Open.Length;

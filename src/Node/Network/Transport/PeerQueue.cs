@@ -91,7 +91,7 @@ internal sealed class PeerQueue(TransportCounters counters)
         if (bytes.Length > TransportLimits.BulkChunkBytesMax)
             throw new ArgumentException($"a bulk chunk has {bytes.Length} bytes; the limit is "
                 + $"{TransportLimits.BulkChunkBytesMax}", nameof(bytes));
-        if (channel != PeerMessenger.Channel)
+        if (!PeerMessenger.IsChannel(channel))
             return TryAdd(_bulk, channel, bytes);
         // A forwarded request is sent elsewhere when its connection breaks.
         Watch(SystemClock.NowMicros);
@@ -172,7 +172,7 @@ internal readonly record struct BulkChunk(ulong Channel, byte[] Bytes, int Lengt
 {
     /// <summary>Forwarded requests are bounded by their senders. Acknowledging them would cost a frame each, and would
     /// distort the measured bandwidth.</summary>
-    public bool NeedsCredit => Channel != PeerMessenger.Channel;
+    public bool NeedsCredit => !PeerMessenger.IsChannel(Channel);
 
     public static BulkChunk Copy(ulong channel, ReadOnlySpan<byte> bytes)
     {

@@ -17,6 +17,10 @@ public sealed class ClusterTelemetry
     private readonly SortedDictionary<int, KnownNode> _nodes = [];
     private readonly SortedDictionary<int, KnownDemand> _demands = [];
 
+    public ClusterTelemetry() => Health = new NodeHealth(this);
+
+    public NodeHealth Health { get; }
+
     /// <summary>What the balancer on this node has concluded from the samples.</summary>
     public IReadOnlyList<Balancer.SlowDisk> SlowDisks { get; set; } = [];
 
@@ -64,10 +68,6 @@ public sealed class ClusterTelemetry
         lock (_lock)
             return _nodes.GetValueOrDefault(number);
     }
-
-    /// <summary>How long nothing was heard of a node. One that never was heard counts from
-    /// <paramref name="sinceMs"/>, when this node began to listen.</summary>
-    public long SilentMs(int node, long nowMs, long sinceMs) => Node(node)?.AgeMs(nowMs) ?? nowMs - sinceMs;
 
     /// <summary>Sorted by shard id.</summary>
     public IReadOnlyList<KnownDemand> Demands()
@@ -138,6 +138,11 @@ public sealed class ClusterTelemetry
 public sealed record KnownNode(NodeUtilization Utilization, long SampledMs, long InConsensusFrames)
 {
     public long AgeMs(long nowMs) => Math.Max(0, nowMs - SampledMs);
+
+    /// <summary>The time since the node was last known to make progress.</summary>
+    public long OutageMs(long nowMs) => AgeMs(nowMs) + (Utilization.Health?.StalledMs ?? 0);
+
+    public bool IsDown(long nowMs) => OutageMs(nowMs) > NodeHealth.DownAfterMs;
 }
 
 /// <summary>The latest demand of a shard, as the node that led it said.</summary>

@@ -56,5 +56,8 @@ public readonly record struct NodeUtilization(int Node, uint Sequence)
 
     public StorageUse Storage { get; init; }
 
+    /// <summary>A node reports it only once the upgrade to 1.5.0 is finalized.</summary>
+    public HealthReport? Health { get; init; }
+
     public float OpsPerSecond => ReadsPerSecond + WritesPerSecond;
 }

@@ -10,7 +10,10 @@ namespace ShardStore.Node.Shards.Telemetry;
 /// </summary>
 public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDemand[] Demands)
 {
-    public const byte Version = 5;
+    public const byte Version = 6;
+
+    /// <summary>The newest version that 1.4.0 reads. It lacks the health report after the node's details.</summary>
+    private const byte VersionBeforeHealth = 5;
 
     /// <summary>The newest version that 1.3.0 reads. It is written for a sample without entry work.</summary>
     private const byte VersionBeforeDetails = 4;
@@ -37,6 +40,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     private const int LoopsShift = 2;
 
     private const int NodeDetailBytes = 1 + (10 * sizeof(float));
+    private const int HealthBytes = 1 + sizeof(uint) + sizeof(ulong) + (2 * sizeof(ushort));
     private const int DemandDetailBytes = 2 + (2 * sizeof(float));
 
     public const int NodePartBytes = 64;
@@ -48,8 +52,8 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
 
     private const int DemandsMaxBefore = 64;
 
-    public const int BlockBytesMax =
-        NodePartBytes + sizeof(float) + NodeDetailBytes + (DemandsMax * (DemandBytes + DemandDetailBytes));
+    public const int BlockBytesMax = NodePartBytes + sizeof(float) + NodeDetailBytes + HealthBytes
+        + (DemandsMax * (DemandBytes + DemandDetailBytes));
 
     /// <summary>Memory and size are sent in KiB: 32 bits hold 4 TiB.</summary>
     private const int KiB = 1024;
@@ -57,7 +61,8 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     public int EncodedBytes => BytesOf(EncodedVersion, Demands.Length);
 
     private byte EncodedVersion =>
-        Node.ErrorsPerSecond is null ? VersionBeforeErrors : Node.Entry is null ? VersionBeforeDetails : Version;
+        Node.ErrorsPerSecond is null ? VersionBeforeErrors : Node.Entry is null ? VersionBeforeDetails
+        : Node.Health is null ? VersionBeforeHealth : Version;
 
     /// <summary>Writes the block to the start of <paramref name="into"/> and returns its length.</summary>
     public int Encode(Span<byte> into)
@@ -88,6 +93,8 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
             writer.Single(errors);
         if (EncodedVersion > VersionBeforeDetails)
             EncodeDetails(ref writer, Node);
+        if (EncodedVersion > VersionBeforeHealth)
+            EncodeHealth(ref writer, Node.Health.GetValueOrDefault());
         foreach (var demand in Demands)
             EncodeDemand(ref writer, demand, EncodedVersion);
         return writer.Written;
@@ -116,6 +123,8 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         };
         if (bytes[0] > VersionBeforeDetails)
             node = DecodeDetails(ref reader, node);
+        if (bytes[0] > VersionBeforeHealth)
+            node = node with { Health = DecodeHealth(ref reader) };
         for (var i = 0; i < demands.Length; i++)
             demands[i] = DecodeDemand(ref reader, bytes[0]);
         if (reader.HasBadNumber)
@@ -144,7 +153,8 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
 
     private static int BytesOf(byte version, int demands) =>
         NodePartBytes + (version > VersionBeforeErrors ? sizeof(float) : 0) + (demands * DemandBytes)
-        + (version > VersionBeforeDetails ? NodeDetailBytes + (demands * DemandDetailBytes) : 0);
+        + (version > VersionBeforeDetails ? NodeDetailBytes + (demands * DemandDetailBytes) : 0)
+        + (version > VersionBeforeHealth ? HealthBytes : 0);
 
     private static int DemandsIn(ReadOnlySpan<byte> bytes) =>
         bytes[1] & ~DiskLowFlag & (bytes[0] > VersionBeforeDamage ? ~DamagedFlag : ~0);
@@ -204,6 +214,22 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         };
     }
 
+    private static void EncodeHealth(ref FieldWriter writer, in HealthReport health)
+    {
+        writer.Byte((byte)health.Stall);
+        writer.UInt32(health.StalledMs);
+        writer.UInt64(health.ControllerPosition);
+        writer.UInt16((ushort)health.RelayedCount);
+        writer.UInt16((ushort)health.RelayedPeer);
+    }
+
+    private static HealthReport DecodeHealth(ref FieldReader reader) => new((StallCause)reader.Byte(), reader.UInt32())
+    {
+        ControllerPosition = reader.UInt64(),
+        RelayedCount = reader.UInt16(),
+        RelayedPeer = reader.UInt16(),
+    };
+
     private static void EncodeDemand(ref FieldWriter writer, in ShardDemand demand, byte version)
     {
         writer.UInt32((uint)demand.ShardId);
@@ -245,6 +271,8 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         public void Byte(byte value) => Take(1)[0] = value;
         public void UInt16(ushort value) => BinaryPrimitives.WriteUInt16LittleEndian(Take(2), value);
         public void UInt32(uint value) => BinaryPrimitives.WriteUInt32LittleEndian(Take(4), value);
+        public void UInt64(ulong value) => BinaryPrimitives.WriteUInt64LittleEndian(Take(8), value);
+
         public void Half(float value) => BinaryPrimitives.WriteHalfLittleEndian(Take(2), (Half)value);
         public void Single(float value) => BinaryPrimitives.WriteSingleLittleEndian(Take(4), value);
 
@@ -266,6 +294,8 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         public byte Byte() => Take(1)[0];
         public ushort UInt16() => BinaryPrimitives.ReadUInt16LittleEndian(Take(2));
         public uint UInt32() => BinaryPrimitives.ReadUInt32LittleEndian(Take(4));
+
+        public ulong UInt64() => BinaryPrimitives.ReadUInt64LittleEndian(Take(8));
 
         public int Int32()
         {

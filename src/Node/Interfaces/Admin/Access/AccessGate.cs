@@ -47,6 +47,8 @@ internal sealed class AccessGate(IAdminSource source) : IDisposable
         var began = Stopwatch.GetTimestamp();
         while (!source.Users.IsCurrent)
         {
+            if (source.Users.StaleReason is { } reason)
+                throw AdminProblem.Later($"{reason}, so its users may be out of date; ask another node");
             if (worksWithoutMajority && (source.Clock.MonotonicMicros / 1000) - source.StartedMs > ElectionWaitMs
                 && (await source.ViewAsync(cancellation)).LeaderNode == 0)
                 return;

@@ -81,7 +81,7 @@ internal sealed class HealthEndpoints(AdminContext context)
             var figures = await context.Source.FiguresAsync(cancellation);
             var reasons = Reasons(await context.ReadAsync(cancellation), figures, allowsLeaderless);
             if (!context.Source.Users.IsCurrent)
-                reasons.Add("this node has not loaded the cluster's users yet");
+                reasons.Add(context.Source.Users.StaleReason ?? "this node has not loaded the cluster's users yet");
             return reasons;
         }
         catch (TimeoutException)

@@ -39,7 +39,7 @@ internal sealed class MemberEndpoints(AdminContext context)
         {
             ClusterId = context.Source.PeerClusterId,
             Number = number,
-            Members = [.. changed.View.Nodes.Select(node =>
+            Members = [.. changed.View.Nodes.Where(node => !node.IsAbsent).Select(node =>
                 new MemberAddress(node.Number, node.Name, node.PeerHost, node.PeerPort))],
         };
         await AdminContext.WriteAsync(http, view, AdminJson.Default.EntryView);

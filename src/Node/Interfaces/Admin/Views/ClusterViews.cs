@@ -81,7 +81,9 @@ internal static class ClusterViews
             reasons.Add("the metadata group has no leader");
         reasons.AddRange(reading.View.Nodes
             .Where(node => reading.IsDown(node.Number))
-            .Select(node => $"{node.Name} is down"));
+            .Select(node => node.IsAbsent || reading.HealthOf(node.Number).Problem is not null
+                ? $"{node.Name} {HealthAlerts.WhyDown(reading, node)}" : $"{node.Name} is down"));
+        reasons.AddRange(HealthAlerts.OfLinks(reading).Select(alert => alert.Text));
         reasons.AddRange(reading.Unregistered.Where(reading.IsDown)
             .Select(node => $"{reading.NameOf(node)} is an initial node and has not joined the cluster"));
         reasons.AddRange(unserved.Select(shard => $"shard {shard.Id} has no reachable leader"));

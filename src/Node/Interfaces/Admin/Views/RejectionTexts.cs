@@ -9,7 +9,7 @@ internal static class RejectionTexts
     {
         RejectionReason.AlreadyMoving => "the shard is already moving",
         RejectionReason.ShardPinned => "the policy pins the shard",
-        RejectionReason.TargetNotActive => "the destination is down, in maintenance or being drained",
+        RejectionReason.TargetNotActive => "the destination is down, unstable, in maintenance or being drained",
         RejectionReason.TargetHoldsReplica => "the destination already has a replica",
         RejectionReason.TargetIsNoVoter => "the replica on the destination is not a voter",
         RejectionReason.QuorumAtRisk => "the shard could lose its quorum during the move",

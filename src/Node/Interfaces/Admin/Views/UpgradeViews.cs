@@ -38,7 +38,9 @@ internal static class UpgradeViews
     private static IEnumerable<string> Obstacles(
         ClusterReading reading, (NodeRecord Node, NodeRelease? Release)[] members)
     {
-        if (!reading.View.HasAllInitialNodes)
+        var unregistered = Enumerable.Range(1, reading.View.InitialNodes)
+            .Where(node => reading.Find(node) is null && !reading.View.Removed.ContainsKey(node));
+        if (!reading.View.HasAllInitialNodes && (members.Length == 0 || !unregistered.All(reading.IsDown)))
             yield return "Not all initial nodes have joined the cluster; start them first.";
         if (reading.View.LeaderNode == 0)
             yield return "The metadata group has no leader.";

@@ -112,6 +112,8 @@ internal static class CommandDispatcher
         }
         if (!spec.TakesCount(arguments.Count))
             return RespErrorText.WrongArity(spec.Name);
+        if (session.Server.Users.StaleError is { } stale && ReliesOnMetadata(found, spec))
+            return stale;
         if (session.Account is not { } account)
             return spec.Has(CommandFlags.NoAuthentication) ? null : RespErrorText.NoAuthentication;
         if (session.Server.IsSuspended && UsesData(spec))
@@ -127,6 +129,10 @@ internal static class CommandDispatcher
                 + "allowed in this context";
         return session.Server.Scripts.Running.Refuse(session, spec, arguments);
     }
+
+    /// <summary>PING is included, because load balancers and clients use it to choose a node.</summary>
+    private static bool ReliesOnMetadata(CommandSpec command, CommandSpec subcommand) =>
+        command.Name is "cluster" or "ping" || (subcommand.Categories & NeedsUsers) != 0;
 
     /// <summary>The other commands let an operator log in and inspect the node.</summary>
     private static bool UsesData(CommandSpec command) =>

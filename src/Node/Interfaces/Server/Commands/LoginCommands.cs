@@ -111,6 +111,11 @@ internal static class LoginCommands
     private static void LogIn(ConnectionSession session, ClientRequest request, Login login, Action finish)
     {
         var users = session.Server.Users;
+        if (users.StaleError is { } stale)
+        {
+            request.Fail(stale);
+            return;
+        }
         var account = users.Accounts.Find(login.User) is { IsOn: true } found ? found : null;
         if (account is not null && IsProven(session, account.User, login))
         {
