@@ -21,11 +21,13 @@ public sealed class MembershipPlan(SimulatedCluster cluster)
     /// <summary>Null once every node has joined.</summary>
     public string? Missing => _waitingToJoin is [var node, ..] ? $"node {node.Number} has not joined" : null;
 
-    public void Start()
+    public void Start(bool lacksInitialNode)
     {
         // Three replicas are the least that survive the loss of a node, and its replicas need somewhere to go.
-        var losesNode = cluster.Shape.Nodes > 3 && _world.Chance(0.3);
-        if (losesNode)
+        var losesNode = cluster.Shape.Nodes > 3 && (lacksInitialNode || _world.Chance(0.3));
+        if (losesNode && lacksInitialNode)
+            _lost = cluster.LoseInitialNode();
+        else if (losesNode)
             _world.Events.After(_world.Between(1_500_000, 8_000_000), LoseNode);
         // A single replica could not be repaired when its store is damaged.
         var (least, most) = losesNode ? (3, cluster.Shape.Nodes - 1) : (2, cluster.Shape.Nodes);
@@ -40,8 +42,7 @@ public sealed class MembershipPlan(SimulatedCluster cluster)
 
     private void LoseNode()
     {
-        // Replicas can only be moved away from a node that has registered.
-        if (_isOver || !cluster.Alive.Any(node => node.Core!.Meta.State.Level > 0))
+        if (_isOver)
             return;
         _lost = cluster.Node(_world.Random.Next(1, cluster.Shape.InitialNodes + 1));
         _lost.Retire("lost for good");

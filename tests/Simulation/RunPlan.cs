@@ -13,6 +13,15 @@ public sealed record RunPlan(int Seed)
     /// <summary>Whether the controller runs its jobs. They replace the random moves and changes of members.</summary>
     public bool WithJobs { get; init; }
 
+    /// <summary>Whether one link after the other is cut, so that the other faults meet relayed connections.</summary>
+    public bool CutsLinks => Seed % 20 is 7 or 16 or 17;
+
+    /// <summary>Whether one of the initial nodes never starts.</summary>
+    public bool LacksInitialNode => Seed % 20 is 10 or 19;
+
+    /// <inheritdoc cref="Jobs.JobPlan.JudgesHealth"/>
+    public bool JudgesHealth => Seed % 4 == 3;
+
     /// <summary>How long clients and faults go on. Unit: virtual microseconds.</summary>
     public long SafetyMicros { get => field > 0 ? field : WithJobs ? 14_000_000 : 10_000_000; init; }
 

@@ -53,8 +53,7 @@ public sealed class Simulator
         _cluster = new SimulatedCluster(
             world, plan.WithJobs ? JobPlan.ShapeOf(shape) : shape with { Joining = joins ? 1 : 0 });
         _membership = plan.WithJobs ? null : new MembershipPlan(_cluster);
-        if (plan.WithJobs)
-            _jobs = new JobPlan(_cluster, world.Chance(0.25) ? 4 : 3, Math.Max(shape.Nodes, world.Random.Next(4, 6)));
+        _jobs = plan.WithJobs ? NewJobs(plan, shape.Nodes) : null;
         _archive = plan.WithJobs ? new ArchivePlan(_cluster) : null;
         _draw = new OperationDraw(world, registers: 6, counters: 3);
         _clients = [.. Enumerable.Range(1, Clients).Select(number =>
@@ -86,13 +85,15 @@ public sealed class Simulator
         if (plan.WithFaults)
         {
             _faults.Start();
-            _membership?.Start();
+            _membership?.Start(plan.LacksInitialNode);
+            if (plan.CutsLinks)
+                _faults.CutLinks();
         }
         // Eviction removes keys before their TTL, so it is limited to the runs that cannot check that time anyway.
         _cluster.Evicts = _cluster.WallClocksJump;
         if (_jobs is null)
             _moves.Start();
-        _jobs?.Start(plan.WithFaults);
+        _jobs?.Start(plan.WithFaults, plan.LacksInitialNode);
         _archive?.Start(plan.WithFaults);
         if (plan.WithReshards)
             _reshards.Start();
@@ -135,6 +136,12 @@ public sealed class Simulator
         disk.Moment = cut.Moment;
         disk.CutAfter(cut.Operation);
     }
+
+    private JobPlan NewJobs(RunPlan plan, int nodes) =>
+        new(_cluster, _world.Chance(0.25) ? 4 : 3, Math.Max(nodes, _world.Random.Next(4, 6)))
+        {
+            JudgesHealth = plan.JudgesHealth,
+        };
 
     private SimulatedClient NewProbe(int number)
     {
@@ -224,6 +231,14 @@ public sealed class Simulator
         _archive?.Check(restMs);
         if (_archive is not null && _withFaults)
             new DisasterPlan(_cluster, _archive).Run(_withReshards);
+        else if (_withFaults)
+            OutlastFault();
+    }
+
+    private void OutlastFault()
+    {
+        new LastingFault(_cluster).Run();
+        ComeToRest();
     }
 
     private void ComeToRest()

@@ -55,6 +55,20 @@ public sealed class FaultPlan
             _world.Events.After(_world.Between(0, 2 * _everyMicros), Strike);
     }
 
+    /// <summary>Keeps one link after the other cut until the faults end.</summary>
+    public void CutLinks()
+    {
+        if (_healed)
+            return;
+        SimulatedNode[] nodes = [.. _cluster.Present];
+        _world.Random.Shuffle(nodes);
+        _world.Note($"the link between nodes {nodes[0].Number} and {nodes[1].Number} is cut");
+        _world.Counters.Count("fault: cut link");
+        _cluster.Network.RepairCuts();
+        _cluster.Network.Cut(nodes[0].Number, nodes[1].Number, isOneWay: _world.Chance(0.5));
+        _world.Events.After(_world.Between(2_500_000, 8_000_000), CutLinks);
+    }
+
     /// <summary>None of it ever happens; a death that is planned in a disk stays.</summary>
     public void BeCalm()
     {

@@ -4,6 +4,7 @@ using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Scaling;
+using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Shards.Routing;
@@ -62,6 +63,10 @@ internal sealed class JobPlan
 
     public SimulatedProvider Provider { get; }
 
+    /// <summary>Whether nodes report their progress, and route by the health of the others. The samples' clock is fast,
+    /// so a short fault then takes a node out of service.</summary>
+    public bool JudgesHealth { get; init; }
+
     /// <summary>The load of the whole cluster.</summary>
     public double Cores { get; set; } = s_loads[0];
 
@@ -96,7 +101,7 @@ internal sealed class JobPlan
         drawn with { Nodes = NodeNumbers, Joining = NodeNumbers - drawn.Nodes, Shards = 4, IsElastic = true };
 
     /// <summary>The load changes from now on.</summary>
-    public void Start(bool withFaults)
+    public void Start(bool withFaults, bool lacksInitialNode)
     {
         ChangeLoad();
         if (!withFaults)
@@ -105,7 +110,9 @@ internal sealed class JobPlan
         var failures = _world.Chance(0.2) ? 0 : 0.5;
         Provider.FateOf = _ => Fails() ? (CallFate)(1 + ((_world.Seed + _providerFaultsLeft) % 4)) : CallFate.Succeeds;
         Provider.BootMicros = () => Fails() ? _world.Random.Next(2_000_000, 6_000_000) : _world.Between(0, 500_000);
-        if (_world.Chance(0.35))
+        if (lacksInitialNode)
+            _cluster.LoseInitialNode();
+        else if (_world.Chance(0.35))
             _world.Events.After(_world.Between(1_500_000, 8_000_000), LoseNode);
 
         bool Fails() => _world.Chance(failures) && _providerFaultsLeft-- > 0;
@@ -150,13 +157,29 @@ internal sealed class JobPlan
     private NodeFounding Equip(SimulatedNode node, NodeFounding founding)
     {
         var sampler = _samplers[node.Number] = new SimulatedSampler(node, _policy);
-        return founding with
+        return (JudgesHealth ? WithHealth(node, sampler, founding) : founding) with
         {
             Controller = new ControllerSeams(sampler.Balancer, sampler.Loads, sampler, new FailingLogger())
             {
                 Decider = new ScaleDecider(sampler.Telemetry, Provider, s_timing),
             },
         };
+    }
+
+    private NodeFounding WithHealth(SimulatedNode node, SimulatedSampler sampler, NodeFounding founding)
+    {
+        var (health, startedMs) = (sampler.Telemetry.Health, NowMs());
+        return founding with
+        {
+            Health = new HealthSeams(sampler.Telemetry, sampler, () => node.SyncingSinceMicros),
+            Peers = founding.Peers with
+            {
+                IsDown = other => !_hasEnded && health.IsDown(other, NowMs(), startedMs),
+                IsUnstable = other => health.ProbationOf(other, NowMs()) is not null,
+            },
+        };
+
+        long NowMs() => sampler.MonotonicMicros / 1000;
     }
 
     private void OnStarted(SimulatedNode node)
@@ -181,8 +204,9 @@ internal sealed class JobPlan
         var block = _samplers[node.Number].Sample(CoresOf);
         foreach (var other in _cluster.Alive)
         {
+            var lastHop = node.Routes!.TunnelTo(other.Number)?.Via ?? node.Number;
             _cluster.Network.Send(
-                node.Number, other.Number, mayGetLost: true, lateMicros: 0, () => _samplers[other.Number].Hear(block));
+                lastHop, other.Number, mayGetLost: true, lateMicros: 0, () => _samplers[other.Number].Hear(block));
         }
         node.OnLoop(core => core.Balancing!.NoteSecond());
         Sample(node);
@@ -221,13 +245,12 @@ internal sealed class JobPlan
         }
     }
 
-    /// <summary>A node that leaves keeps its vote for a moment, and the metadata may not survive losing both. The
-    /// bootstrap cannot be completed without all initial nodes.</summary>
+    /// <summary>A node that leaves keeps its vote for a moment, and the metadata may not survive losing both.
+    /// </summary>
     private void LoseNode()
     {
         if (_isSteady || !_cluster.Present.All(node => node.Core?.Meta.State is
             { FinalizedLevel: CommandLevel.Current, Removed.IsEmpty: true } state
-            && state.Shards.Values.All(shard => shard.Replicas.All(replica => state.Nodes.ContainsKey(replica.Node)))
             && !state.Nodes.Values.Any(member => member.Draining)))
             return;
         _cluster.Node(_world.Random.Next(1, 4)).Retire("lost for good");

@@ -67,7 +67,7 @@ internal sealed class SimulatedProvider(SimulatedCluster cluster, int nodesMax) 
     /// <summary>Follows the members as any node applies them. Returns the nodes that have just been removed.</summary>
     public int[] Follow(MetaState state)
     {
-        foreach (var member in state.Nodes.Values.Where(member => !_admitted.ContainsKey(member.Name)))
+        foreach (var member in state.Nodes.Values.Where(each => !each.IsAbsent && !_admitted.ContainsKey(each.Name)))
         {
             var node = _admitted[member.Name] = cluster.Node(member.Number);
             // The request to join may have been delayed until after the machine was stopped.

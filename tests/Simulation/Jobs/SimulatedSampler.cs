@@ -66,6 +66,7 @@ internal sealed class SimulatedSampler : IClock
             CpuShare = IdleCores + (CoresPerOp * reads),
             CpuAttributedShare = CoresPerOp * reads,
             ReadsPerSecond = reads,
+            Health = _node.Core.Health?.Report,
         };
         Telemetry.AcceptOwn(own, demands, MonotonicMicros / 1000);
         return new UtilizationBlock(own, 0, demands);

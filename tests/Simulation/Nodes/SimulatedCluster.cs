@@ -35,6 +35,15 @@ public sealed class SimulatedCluster
 
     public SimulatedNode Node(int number) => _nodes[number - 1];
 
+    /// <summary>Must be called before any time has passed, so that no other node ever hears of it.</summary>
+    public SimulatedNode LoseInitialNode()
+    {
+        var node = Node(World.Random.Next(1, 4));
+        node.Retire("it never starts");
+        World.Counters.Count("fault: initial node never starts");
+        return node;
+    }
+
     public int RandomNode() => Shape.IsElastic
         ? Present.ElementAt(World.Random.Next(Present.Count())).Number
         : World.Random.Next(1, Shape.Nodes + 1);

@@ -9,6 +9,8 @@ namespace ShardStore.Simulation.Nodes;
 /// middle of, or after it.</summary>
 public sealed class SimulatedCommitter(SimulatedWorld world, SimulatedNode node, AppendLog log) : ILogCommitter
 {
+    private const long HungPollMicros = 20_000;
+
     private readonly Queue<(LogBatch Batch, Action Done)> _waiting = new();
     private LogBatch? _underWay;
     private long _underWaySinceMicros;
@@ -19,6 +21,9 @@ public sealed class SimulatedCommitter(SimulatedWorld world, SimulatedNode node,
 
     /// <summary>A batch may have got to the disk, or not, when the process dies now.</summary>
     public bool IsCommitting => _underWay is { Count: > 0 };
+
+    /// <summary>When the current commit began, or 0.</summary>
+    public long SinceMicros => _underWay is null ? 0 : _underWaySinceMicros;
 
     public void Begin(LogBatch batch, Action done)
     {
@@ -62,6 +67,11 @@ public sealed class SimulatedCommitter(SimulatedWorld world, SimulatedNode node,
 
     private void Commit(LogBatch batch, Action done)
     {
+        if (node.IsDiskHung)
+        {
+            node.Later(HungPollMicros, () => Commit(batch, done));
+            return;
+        }
         try
         {
             if (batch.Count > 0 && !node.Survives(() => log.Commit(batch)))

@@ -95,6 +95,13 @@ public sealed class SimulatedNode
     /// <summary>Extra time a sync takes now. Unit: microseconds.</summary>
     public long SlowDiskMicros { get; set; }
 
+    /// <summary>No sync of the log returns while this is set.</summary>
+    public bool IsDiskHung { get; set; }
+
+    public long SyncingSinceMicros => _committer?.SinceMicros ?? 0;
+
+    internal PeerRouter? Routes { get; private set; }
+
     /// <summary>The inbox of another node, if its process runs.</summary>
     public Func<int, IPeerReceiver?> InboxOf { get; set; } = _ => null;
 
@@ -294,6 +301,10 @@ public sealed class SimulatedNode
         var time = Time = new ClusterClock(Clock);
         var inbox = new PeerInbox([.. _loops.Select(loop => loop.Mailbox)], new ClusterTelemetry(), time);
         var transport = Transport = new SimulatedTransport(_world, _network, this, _shape.Nodes) { Inbox = InboxOf };
+        var routes = Routes = new PeerRouter(
+            new RouterOptions(Number, DiskId: "", ClusterShape.ElectionMs, Seed: (int)salt), inbox,
+            new UtilizationFeed(new ClusterTelemetry(), time));
+        routes.Attach(transport);
         Stores = new FragileStores(new MemoryStoreEngine(Disk))
         {
             OnContent = OnContent,
@@ -310,7 +321,8 @@ public sealed class SimulatedNode
         var heapBytes = _world.Seed % 7 == 0 && Number % 2 == 0 ? 1 << 20 : 1 << 30;
         var reads = new ReadBoard(loops, time) { Budget = new ReaderBudget(heapBytes) };
         var seams = _loops.Select(loop => new HostSeams(
-            loop.Mailbox, time, transport, log, loop, Stores, new SimulatedBackground(_world, this, loop))
+            loop.Mailbox, time, new RoutedTransport(routes, transport), log, loop, Stores,
+            new SimulatedBackground(_world, this, loop))
         {
             Post = loop.Tell,
             Reads = reads,
@@ -326,7 +338,7 @@ public sealed class SimulatedNode
         Server = new ClientFront(Core, NullLogger.Instance).Create(ServerOptions(live), new AccessOptions());
         inbox.Relay = Server.Options.Relay;
         inbox.Attach(Core);
-        Inbox = inbox;
+        Inbox = routes;
     }
 
     private RespServerOptions ServerOptions(LiveSettings live) => new()
@@ -362,6 +374,7 @@ public sealed class SimulatedNode
         Replicas = _shape.Replicas,
         Self = ClusterShape.RecordOf(Number, _moves) with { Name = Name, Zone = _shape.ZoneOf(Number) },
         Pace = ClusterShape.Pace,
+        Routes = Routes,
     };
 
     private bool IsRefusal(Exception failure) =>

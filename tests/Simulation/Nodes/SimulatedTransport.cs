@@ -34,13 +34,18 @@ public sealed class SimulatedTransport(SimulatedWorld world, SimulatedNetwork ne
         var from = self.Number;
         // Bulk bytes are only for the process that the connection led to.
         var receiver = Inbox(toNode);
-        network.Send(from, toNode, mayGetLost: false, self.Clock.StallMicros, () =>
+        if (channel == PeerMessenger.TunnelChannel)
+            network.SendTunneled(from, toNode, self.Clock.StallMicros, Arrive);
+        else
+            network.Send(from, toNode, mayGetLost: false, self.Clock.StallMicros, Arrive);
+        return true;
+
+        void Arrive()
         {
             world.Trace.Add((ulong)copy.Length);
             if (receiver is not null && receiver == Inbox(toNode))
                 receiver.OnBulk(from, channel, copy);
-        });
-        return true;
+        }
     }
 
     public void Flush()
@@ -52,7 +57,7 @@ public sealed class SimulatedTransport(SimulatedWorld world, SimulatedNetwork ne
         }
     }
 
-    public PeerLink? Link(int node) => new PeerLink(network.IsConnected(self.Number, node), 500, 0, 0)
+    public PeerLink? Link(int node) => node == 0 ? null : new PeerLink(network.IsConnected(self.Number, node), 500, 0, 0)
     {
         MinRttMicros = 500,
         RttSampledMicros = long.MaxValue,

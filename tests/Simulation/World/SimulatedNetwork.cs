@@ -7,9 +7,16 @@ namespace ShardStore.Simulation.World;
 public sealed class SimulatedNetwork(SimulatedWorld world, int nodes)
 {
     private const long DelayMicrosMin = 150;
+    private const long TcpTimeoutMicros = 200_000;
     private readonly Route[,] _routes = Build(nodes);
     private readonly long[,] _upAtMicros = new long[nodes + 1, nodes + 1];
     private readonly long[,] _connection = new long[nodes + 1, nodes + 1];
+
+    private readonly HashSet<(int From, int To)> _cut = [];
+    private readonly HashSet<(int From, int To)> _timedOut = [];
+
+    // Nodes look for a relay whenever a peer is down. With its own randomness, that changes nothing else in a run.
+    private readonly Random _tunnelRandom = new(world.Seed);
 
     /// <summary>Share of frames with messages that get lost.</summary>
     public double Loss { get; set; }
@@ -33,7 +40,8 @@ public sealed class SimulatedNetwork(SimulatedWorld world, int nodes)
     public Action<int, int> Broken { get; set; } = (_, _) => { };
 
     public bool IsConnected(int from, int to) =>
-        from != to && IsAlive(from) && IsAlive(to) && world.NowMicros >= _upAtMicros[from, to];
+        from != to && IsAlive(from) && IsAlive(to) && world.NowMicros >= _upAtMicros[from, to]
+        && !_timedOut.Contains((from, to));
 
     /// <summary>Carries a frame; the sender may be late itself, by a stall in the middle of its turn.</summary>
     public void Send(int from, int to, bool mayGetLost, long lateMicros, Action deliver)
@@ -45,6 +53,41 @@ public sealed class SimulatedNetwork(SimulatedWorld world, int nodes)
         var arrival = world.NowMicros + lateMicros + DelayMicrosMin + world.Between(0, 700) + route.ClogMicros;
         arrival = route.LastArrivalMicros = Math.Max(route.LastArrivalMicros, arrival);
         world.Events.After(arrival - world.NowMicros, () => Arrive(from, to, connection, mayGetLost, deliver));
+    }
+
+    /// <summary>Carries a frame of a tunnel, in order with the others of that kind.</summary>
+    public void SendTunneled(int from, int to, long lateMicros, Action deliver)
+    {
+        var (route, connection) = (_routes[from, to], _connection[from, to]);
+        var arrival = world.NowMicros + lateMicros + DelayMicrosMin + _tunnelRandom.Next(700) + route.ClogMicros;
+        route.LastTunneledMicros = Math.Max(route.LastTunneledMicros, arrival);
+        world.Events.After(route.LastTunneledMicros - world.NowMicros, () =>
+        {
+            if (connection == _connection[from, to] && !Drops(from, to))
+                deliver();
+        });
+    }
+
+    /// <summary>Packets are lost until <see cref="RepairCuts"/>. TCP needs both directions, so the connection times
+    /// out in either case, and no new one can be made.</summary>
+    public void Cut(int from, int to, bool isOneWay)
+    {
+        _cut.UnionWith(isOneWay ? [(from, to)] : [(from, to), (to, from)]);
+        world.Events.After(TcpTimeoutMicros, () =>
+        {
+            if (!_cut.Contains((from, to)))
+                return;
+            _timedOut.UnionWith([(from, to), (to, from)]);
+            Break(from, to);
+        });
+    }
+
+    public void RepairCuts()
+    {
+        foreach (var (from, to) in _cut.Except(_timedOut).Order())
+            Break(from, to);
+        _cut.Clear();
+        _timedOut.Clear();
     }
 
     /// <summary>Nothing arrives in this direction until <see cref="Unblock"/>; nobody is told.</summary>
@@ -85,6 +128,7 @@ public sealed class SimulatedNetwork(SimulatedWorld world, int nodes)
     {
         Loss = 0;
         Duplication = 0;
+        RepairCuts();
         for (var from = 1; from < _routes.GetLength(0); from++)
         {
             for (var to = 1; to < _routes.GetLength(0); to++)
@@ -99,7 +143,7 @@ public sealed class SimulatedNetwork(SimulatedWorld world, int nodes)
 
     private void Arrive(int from, int to, long connection, bool isMessages, Action deliver)
     {
-        if (!IsAlive(to) || _routes[from, to].Blocks > 0)
+        if (!IsAlive(to) || Drops(from, to))
             return;
         if (connection != _connection[from, to])
         {
@@ -111,6 +155,8 @@ public sealed class SimulatedNetwork(SimulatedWorld world, int nodes)
         if (isMessages && world.Chance(Duplication))
             DeliverLate("fault: frame twice", deliver);
     }
+
+    private bool Drops(int from, int to) => _routes[from, to].Blocks > 0 || _cut.Contains((from, to));
 
     private void DeliverLate(string what, Action deliver)
     {
@@ -134,5 +180,6 @@ public sealed class SimulatedNetwork(SimulatedWorld world, int nodes)
         public int Blocks { get; set; }
         public long ClogMicros { get; set; }
         public long LastArrivalMicros { get; set; }
+        public long LastTunneledMicros { get; set; }
     }
 }
