@@ -57,7 +57,7 @@ public sealed class SimulatedTransport(SimulatedWorld world, SimulatedNetwork ne
         }
     }
 
-    public PeerLink? Link(int node) => node == 0 ? null : new PeerLink(network.IsConnected(self.Number, node), 500, 0, 0)
+    public PeerLink? Link(int node) => node == 0 ? null : new(network.IsConnected(self.Number, node), 500, 0, 0)
     {
         MinRttMicros = 500,
         RttSampledMicros = long.MaxValue,
