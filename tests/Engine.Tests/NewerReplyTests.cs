@@ -84,6 +84,13 @@ public sealed class NewerReplyTests
         Assert.Contains("entries-read\r\n:2", _shard.Read("xinfo groups s"));
     }
 
+    [Theory]
+    [InlineData("0.2", "0.2")]
+    [InlineData("1e100", "1e+100")]
+    [InlineData("0/0", "nan")]
+    public void A_double_from_a_script_has_the_text_of_redis_88(string number, string text) =>
+        Assert.EndsWith($"\n{text}", new ScriptedShard().Eval($"return {{double = {number}}}"));
+
     private string Older(string line) => _shard.WriteAt(CommandLevel.Release13, line);
 
     private void AssertConsumer(long idle, long inactive)

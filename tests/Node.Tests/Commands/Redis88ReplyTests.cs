@@ -4,7 +4,6 @@ namespace ShardStore.Node.Tests.Commands;
 public sealed class Redis88ReplyTests
 {
     [Theory]
-    [InlineData("eval return{{double=0.2},{double=1e100},{double=0/0}} 0", """["0.2", "1e+100", "nan"]""")]
     [InlineData("geopos g a", """["13.361389338970184", "38.1155563954963"]""")]
     [InlineData("georadius g 0 0 1 km withcoord", """["2.682209014892578e-6", "1.2673605809254695e-6"]""")]
     [InlineData("xinfo groups s", "\"entries-read\", :1, \"lag\", :0")]
