@@ -37,6 +37,8 @@ public sealed class PipelineOrderTests
     [InlineData("SET b ready", "EVAL return(redis.call('get',KEYS[1])) 1 b", "ready")]
     [InlineData("EVAL redis.call('set','b','ready') 1 {b}other", "GET b", "ready")]
     [InlineData("SET b ready", "MGET b {a}missing", "ready")]
+    [InlineData("SET b ready", "KEYS b", "b")]
+    [InlineData("SET b ready", "SCAN 0 COUNT 1000", "0")]
     public void No_client_sees_the_signal_before_the_result(string signal, string poll, string expected)
     {
         foreach (var (writer, reader) in Cluster.Nodes.SelectMany(one => Cluster.Nodes.Select(other => (one, other))))
