@@ -12,6 +12,10 @@ public sealed record RaftStart
     /// <summary>Membership as of <see cref="Applied"/>. Empty for a replica that waits to be added.</summary>
     public required Configuration Configuration { get; init; }
 
+    /// <summary>The checkpoint that held the membership is unreadable, and <see cref="Configuration"/> is empty. The
+    /// replica votes and stores entries, but neither campaigns nor applies until it is offered a checkpoint.</summary>
+    public bool IsConfigurationLost { get; init; }
+
     /// <summary>True for the replica that should lead a group just created: it campaigns at once.</summary>
     public bool CampaignAtOnce { get; init; }
 

@@ -14,7 +14,7 @@ internal sealed class ReadyBuilder(Replica replica, MembershipDriver membership)
         || HasCommitted || IsHardStateNew || replica.ReadResults.Count > 0 || replica.Events.Count > 0
         || replica.SnapshotsWanted.Count > 0;
 
-    private bool HasCommitted => replica.Log.HasCommitted && !replica.HoldsCommitted;
+    private bool HasCommitted => replica.Log.HasCommitted && !replica.HoldsCommitted && !replica.IsConfigurationLost;
 
     private bool IsHardStateNew =>
         replica.Ledger.HandedOut.Term != replica.Term || replica.Ledger.HandedOut.Vote != replica.Vote;

@@ -31,6 +31,9 @@ public static class Features
     public static Feature MissingKeyWatches { get; } = new(
         CommandLevel.Release14, "EXEC fails if a watched key that was missing has been created and deleted again.");
 
+    public static Feature CorruptionRepair { get; } = new(
+        CommandLevel.Release15, "A node repairs any part of its metadata log, and a shard whose copy was rejected.");
+
     public static Feature RecoveryAccounting { get; } = new(
         CommandLevel.Release14, "A recovery lists incomplete transactions, and never reuses a sequence number.");
 

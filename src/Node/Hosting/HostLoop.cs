@@ -95,5 +95,10 @@ internal static class NodeFailure
             or StorageVersionException or FatalStorageException;
 
     public static IOException Explained(Exception failure, NodeOptions options) =>
-        new($"node {options.Id}: {failure.Message}", failure);
+        new($"node {options.Id}: {MessageOf(failure)}", failure);
+
+    /// <summary>Corruption stops a node only if it cannot be repaired in place.</summary>
+    public static string MessageOf(Exception failure) => failure is not StorageCorruptException ? failure.Message
+        : $"{failure.Message}; this node cannot repair that: replace the node if its shards have other replicas, and "
+            + "otherwise restore a backup";
 }

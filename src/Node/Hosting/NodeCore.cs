@@ -138,7 +138,11 @@ public sealed class NodeCore
 
     /// <summary>Applies what the meta group's log is known to have committed, before this node talks to anyone: whom it
     /// may talk to is part of it.</summary>
-    public void ApplyRecovered() => Meta.Consensus.ApplyRecovered();
+    public void ApplyRecovered()
+    {
+        Meta.Consensus.ApplyRecovered();
+        ReplicaFactory.RequireRepairable(Hosts.Groups, Meta.State);
+    }
 
     private LoopCore NewLoop(ReplicaHost host, NodeFounding founding, LeaderTally tally, LegacyCalls legacy)
     {

@@ -309,7 +309,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         // What the world did is told in one line by whoever ends the process; the rest is our bug, with all we know.
         if (!NodeFailure.IsOfTheWorld(failure))
             ControllerLog.Fatal(Logger, failure.Message, failure);
-        Environment.OnFatal($"node {Options.Id}: {failure.Message}", failure);
+        Environment.OnFatal($"node {Options.Id}: {NodeFailure.MessageOf(failure)}", failure);
     }
 
     private void RestartWith(RecoveryOrder order)

@@ -9,6 +9,9 @@ internal sealed class MembershipDriver(
     // Handed out for apply and not reported applied yet.
     private readonly Queue<(LogIndex Index, MembershipChange Change)> _pending = [];
 
+    // The changes up to here came with a checkpoint.
+    private LogIndex _restored;
+
     public ProposeResult Propose(MembershipChange change, out LogIndex index)
     {
         index = default;
@@ -41,7 +44,7 @@ internal sealed class MembershipDriver(
     {
         foreach (LogEntry entry in committed)
         {
-            if (entry.Kind == EntryKind.Membership)
+            if (entry.Kind == EntryKind.Membership && entry.Index > _restored)
             {
                 string? fault = MembershipChangeCodec.TryDecode(entry.Payload.Span, out MembershipChange change);
                 Invariant.Check(fault is null, "a committed membership change can be read");
@@ -63,10 +66,12 @@ internal sealed class MembershipDriver(
     }
 
     /// <summary>An installed checkpoint brings its own membership.</summary>
-    public void Restore(Configuration configuration)
+    public void Restore(SnapshotPoint point)
     {
         _pending.Clear();
-        replica.Configuration = configuration;
+        _restored = point.Index;
+        replica.Configuration = point.Configuration;
+        replica.IsConfigurationLost = false;
     }
 
     /// <summary>Whoever leads a joint configuration ends it, also when it inherited it.</summary>

@@ -28,6 +28,11 @@ internal sealed class SnapshotReceiver(Replica replica, MembershipDriver members
             replica.Log.TryCommitTo(point.Index);
         }
 
+        if (replica.IsConfigurationLost && point.Index >= replica.Log.Applied)
+        {
+            membership.Restore(point);
+        }
+
         Acknowledge();
         return isRestore;
     }
@@ -41,7 +46,7 @@ internal sealed class SnapshotReceiver(Replica replica, MembershipDriver members
 
         replica.Ledger.ForgetFrom(new LogIndex(1));
         replica.Log.Restore(point);
-        membership.Restore(point.Configuration);
+        membership.Restore(point);
         readies.IsBaseDue = true;
         replica.Note("restored-checkpoint", replica.Leader, point.Index);
     }

@@ -14,6 +14,7 @@ internal sealed class Replica
         Options = options;
         Self = start.Self;
         Configuration = start.Configuration;
+        IsConfigurationLost = start.IsConfigurationLost;
         Term = start.HardState.Term;
         Vote = start.HardState.Vote;
         Now = nowMicros;
@@ -49,6 +50,9 @@ internal sealed class Replica
 
     /// <summary>Membership as of the applied index: a change takes effect when it is applied.</summary>
     public Configuration Configuration { get; set; }
+
+    /// <inheritdoc cref="RaftStart.IsConfigurationLost"/>
+    public bool IsConfigurationLost { get; set; }
 
     public Term Term { get; private set; }
 

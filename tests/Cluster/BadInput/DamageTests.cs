@@ -71,7 +71,7 @@ public sealed class DamageTests(UsedDirectory used) : IClassFixture<UsedDirector
     {
         using var trial = used.Damage();
         DamageTrial.Flip(trial.Pages, 4_096);
-        await trial.AssertRefusedAsync(trial.Pages, "corrupt data at offset");
+        await trial.AssertRefusedAsync(trial.Pages, "corrupt data at offset", "restore a backup");
     }
 
     [Fact]

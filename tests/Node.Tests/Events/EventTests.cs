@@ -115,7 +115,7 @@ public sealed class EventTests
         },
         {
             "damage", "n1: the log: f: damaged at offset 0: batch 4; what is live is moved away from it",
-            "n1: the log: f: damaged at offset 0: batch 4; moving its live records to another segment"
+            "n1: the log: f: damaged at offset 0: batch 4; repairing it"
         },
         {
             "repair", "n1: shard 3: replaced by a copy from a peer, at index 40",

@@ -10,16 +10,16 @@ public sealed class OrderLogTests : IAsyncLifetime, IOrderedState
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("shardstore-order-log-");
     private readonly Disk _disk = new();
-    private readonly OrderMembers _members;
+    private readonly OrderDirectory _files;
     private readonly OrderMachine _machine;
     private readonly OrderLog _log;
 
     public OrderLogTests()
     {
-        _members = new OrderMembers(Path.Combine(_folder.FullName, "members"));
-        _machine = new OrderMachine(_folder.CreateSubdirectory("snapshots"), this, _members);
+        _files = new OrderDirectory(_folder.FullName);
+        _machine = new OrderMachine(_files.Snapshots, this, _files.Members);
         var options = new WriteAheadLog.Options { Location = Path.Combine(_folder.FullName, "log") };
-        _log = new OrderLog(options, _machine, _disk);
+        _log = new OrderLog(options, _files, _machine, _disk);
     }
 
     ulong IOrderedState.Position => 0;
@@ -32,7 +32,7 @@ public sealed class OrderLogTests : IAsyncLifetime, IOrderedState
     {
         await _log.DisposeAsync();
         await _machine.DisposeAsync();
-        _members.Dispose();
+        _files.Dispose();
         _folder.Delete(recursive: true);
     }
 

@@ -41,12 +41,14 @@ internal sealed class OrderTrial : IAsyncDisposable
 
     public IEnumerable<int> Nodes => _members.Keys.Order();
 
+    public string DirectoryOf(int node) => Path.Combine(_folder, $"{node}");
+
     public void Start(int node)
     {
         var streams = new PeerStreams((to, bytes) => Send(node, to, bytes));
         _members[node] = new Member(node, streams, new OrderSettings
         {
-            Directory = Path.Combine(_folder, $"{node}"),
+            Directory = DirectoryOf(node),
             Streams = streams,
             FoundingNodes = node <= _founders ? _founders : 0,
             ElectionMs = _electionMs,
@@ -159,6 +161,7 @@ internal sealed class OrderTrial : IAsyncDisposable
         {
             (Node, Streams) = (node, streams);
             Group = new OrderGroup(node, settings, AmpleSpace.Instance, this);
+            Group.EnableMirrors();
             Group.Start(_ => Task.CompletedTask);
         }
 

@@ -137,6 +137,10 @@ public sealed class FormatGateTests
         ["tag TunnelPacket 5"] = Features.RelayedLinks,
         ["tag TunnelPacket 6"] = Features.RelayedLinks,
         ["tag TunnelPacket 7"] = Features.RelayedLinks,
+        // Earlier releases send the first two as plain numbers.
+        ["tag SnapshotOutcome 0"] = Features.CorruptionRepair,
+        ["tag SnapshotOutcome 1"] = Features.CorruptionRepair,
+        ["tag SnapshotOutcome 2"] = Features.CorruptionRepair,
         ["version CheckpointManifest 3"] = Features.Databases,
         ["version CheckpointManifest 4"] = Features.MissingKeyWatches,
         ["version NodeDirectory 3"] = Features.ReleaseCheck,

@@ -59,7 +59,9 @@ public sealed class StateChecker(SimulatedCluster cluster)
             // What a checkpoint brought is not in the log, where older, lost entries may lie for another moment.
             if (seen.Generation == group.Identity.Generation)
                 CheckEntries(node, host, group, seen.Applied);
-            CheckMembers(node, group, applied);
+            // Without its manifest, a replica has no members at first, and then those of the copy that it receives.
+            if (group.Machine.Store.OpenFailure is not { Checkpoint: null })
+                CheckMembers(node, group, applied);
             // What a broken store holds is of no index, and one that is being written to may be ahead.
             // A closed shard holds whatever part of its parents this replica has copied so far.
             if (group.IsBroken || group.Applier.IsBusy || group.IsClosed)

@@ -24,6 +24,9 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
     /// <summary>The next write of any store meets damage.</summary>
     public bool IsArmed { get; set; }
 
+    /// <summary>The next check of a received store finds a record that its content hash does not cover.</summary>
+    public bool HasStrayRecord { get; set; }
+
     public Action OnMet { get; set; } = () => { };
 
     public Func<bool> IsOnDisk { get; set; } = () => false;
@@ -166,6 +169,14 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
 
         public ulong Scan(ulong cursor, int recordsMax, IRecordVisitor visitor) =>
             store.Scan(cursor, recordsMax, visitor);
+
+        public ulong ScanStored(ulong cursor, int recordsMax, IRecordVisitor visitor)
+        {
+            if (owner.HasStrayRecord)
+                visitor.Visit(KeySpace.User, "stray"u8, [], 0, 1);
+            owner.HasStrayRecord = false;
+            return Scan(cursor, recordsMax, visitor);
+        }
 
         public KeyCursor ScanKeys(KeyCursor cursor, int keysMax, IRecordVisitor visitor) =>
             store.ScanKeys(cursor, keysMax, visitor);

@@ -109,6 +109,22 @@ public sealed class StoreRepairTests
         _calm.WaitUntil(() => IsSound(corrupt) && leaving.Group(CalmCluster.Shard) is null);
     }
 
+    [Fact]
+    public void A_copy_that_does_not_match_its_content_hash_gets_its_sender_repaired()
+    {
+        var sender = _calm.NodeOf(_calm.Leader!);
+        var receiver = _calm.Cluster.Nodes.First(node => node != sender);
+        var generation = _calm.Leader!.Identity.Generation;
+        receiver.Stores!.HasStrayRecord = true;
+
+        receiver.OnLoopOf(CalmCluster.Shard, host => host.Damage.Report(
+            host.Group(CalmCluster.Shard)!, new StorageCorruptException("store", 0, "another byte")));
+        _calm.WaitUntil(() => !IsSound(sender));
+        _calm.WaitUntil(() => IsSound(sender) && IsSound(receiver));
+
+        Assert.NotEqual(generation, sender.Group(CalmCluster.Shard)!.Identity.Generation);
+    }
+
     private void Commit(MetaCommand command)
     {
         string? outcome = null;

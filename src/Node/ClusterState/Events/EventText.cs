@@ -105,7 +105,7 @@ internal static class EventText
                         + "corrupt",
                     null => "",
                 },
-            LogCorrupt => $"the log: {data.Detail}; moving its live records to another segment",
+            LogCorrupt => $"the log: {data.Detail}; repairing it",
             _ => $"the log: {data.Detail} was discarded; no live data was lost",
         };
     }

@@ -38,8 +38,14 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
         (_host, _group, _machine, _settings) = (host, group, machine.Inner, settings);
         _recovered = group.Raft.LastIndex.Value;
         _commands = new DecidedCommands(group, machine, new MetaLogReader(host.Log, group).ReadPending());
+        // Without a position, a copy could be older than the metadata that this node has already acted on.
+        if (group.Machine.Store.OpenFailure is { } corruption && _commands.NewestLogged == 0)
+            throw corruption;
         _replacement = new StateReplacement(host, group, _commands);
-        _order = new OrderGroup(host.Options.Node, settings, host.Space, this);
+        _order = new OrderGroup(host.Options.Node, settings, host.Space, this)
+        {
+            RecoveredPosition = _commands.NewestLogged,
+        };
         _follower = new DecisionFollower(host, _commands, _replacement, settings.Streams)
         {
             IsNeeded = () => _isDamaged || DirectLeader == 0 || Volatile.Read(ref _wanted) > _commands.Position,
@@ -47,6 +53,7 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
             Others = settings.Others,
         };
         _feed = new DecisionFeed(host, group, _commands, () => DirectLeader);
+        _isDamaged = group.IsBroken;
         host.Ticked += Tick;
         host.Damage.Found += (damaged, _) => _isDamaged |= damaged == group;
         host.Damage.Repaired += (repaired, _, _) => _isDamaged &= repaired != group;
@@ -57,7 +64,8 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
     {
         OrderedMachine? ordered = null;
         var alone = new Configuration { Voters = [BootstrapLayout.MetaReplica(host.Options.Node)] };
-        var (group, machine) = new ReplicaFactory(host).OpenMeta(alone, inner => ordered = new OrderedMachine(inner));
+        var (group, machine) = new ReplicaFactory(host).OpenMeta(
+            alone, settings.FoundingNodes, inner => ordered = new OrderedMachine(inner));
         var consensus = new DotNextConsensus(host, group, ordered!, settings);
         var meta = new MetaGroup(host.Options.Node, consensus, machine, questions);
         consensus._follower.RecentVoters = () => meta.ReadLinks().Voters;
@@ -70,7 +78,8 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
 
     public ulong Applied => _commands.Position;
 
-    public bool HasRecovered => _group.Raft.AppliedIndex.Value >= _recovered;
+    public bool HasRecovered =>
+        _group.Raft.AppliedIndex.Value >= _recovered && _group.Machine.Store.OpenFailure is null;
 
     public bool IsCurrent => HasRecovered && !_group.IsBroken;
 
@@ -142,6 +151,7 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
         _commands.GoOn();
         _replacement.Tick();
         WatchSilentNodes();
+        WatchFiles();
         // As for shards: whoever can write should lead.
         if (_host.Space.IsLow && IsLeader && _order.Voters.Any(CanTakeOver))
             _order.StepAside();
@@ -155,6 +165,15 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
             _host.Transport.Watch(source);
         foreach (var voter in _order.IsLeaderOverdue ? _order.Voters : [])
             _host.Transport.Watch(voter);
+    }
+
+    private void WatchFiles()
+    {
+        if (Features.CorruptionRepair.IsEnabledAt(_machine.State.Level) && !_host.Space.IsLow)
+            _order.EnableMirrors();
+        // No leader sends its log to a node without a vote, which does not need one.
+        if (_order.Files is { Corruption: { } corruption } files)
+            _host.Damage.ReportMetadataLog(corruption, isRepaired: !files.IsRefetching || Members.Voters.Count == 0);
     }
 
     private bool CanTakeOver(int voter) => voter != _host.Options.Node

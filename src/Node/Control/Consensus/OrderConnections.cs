@@ -26,9 +26,15 @@ internal sealed class OrderConnections(PeerStreams streams, int self)
     /// <summary>Raised when a response arrives, before DotNext reads it.</summary>
     public event Action? Answered;
 
+    /// <summary>While this is false, the node only answers. It then gets no pre-votes and never becomes a candidate.
+    /// </summary>
+    public Func<bool> MayConnect { get; set; } = () => true;
+
     public ValueTask<ConnectionContext> ConnectAsync(
         EndPoint endpoint, CancellationToken cancellationToken = default)
     {
+        if (!MayConnect())
+            throw new ConnectionAbortedException("this node's metadata log is being repaired");
         var node = OrderMembers.NodeOf(endpoint);
         var stream = streams.Open(node, PeerService.Order);
         stream.Heard += () =>

@@ -41,6 +41,8 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentDictionary<int, long> _failedAtMs = new();
     private readonly OrderConnections _connections = new(settings.Streams, self);
+    private readonly TaskCompletionSource _mirrorsEnabled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile OrderDirectory? _files;
     private RaftCluster? _cluster;
     private int[]? _recovered;
     private Task _running = Task.CompletedTask;
@@ -65,6 +67,12 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
     /// half of an election timeout.</summary>
     public bool IsLeaderOverdue => Leader is var leader && leader != self
         && (leader == 0 || _connections.UnaskedMs(leader) > OverdueShare * settings.ElectionMs);
+
+    /// <summary>The newest command that the metadata on this node's disk had when the node started.</summary>
+    public ulong RecoveredPosition { get; init; }
+
+    /// <summary>Null until they have been verified.</summary>
+    public OrderDirectory? Files => _files;
 
     public bool IsChanging => !_changing.IsCompleted;
 
@@ -98,6 +106,9 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
         await cluster.ReplicateAsync(entry, context: null, token);
         await AnnounceCommitAsync(cluster, token);
     }
+
+    /// <inheritdoc cref="MirroredFile.AddMirrorAsync"/>
+    public void EnableMirrors() => _mirrorsEnabled.TrySetResult();
 
     public void Add(int node) => Change(node, async (cluster, token) =>
     {
@@ -182,12 +193,15 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
         var besides = BackgroundLoop.StopNodeOnFailureAsync(beside(_stop.Token), settings.OnFatal, _stop.Token);
         try
         {
-            var directory = Directory.CreateDirectory(settings.Directory);
-            using var members = new OrderMembers(Path.Combine(directory.FullName, "members"));
+            using var files = new OrderDirectory(settings.Directory);
+            var members = files.Members;
             await FoundAsync(members);
-            await using var machine = new OrderMachine(directory.CreateSubdirectory("snapshots"), state, members);
+            files.RepairLog((long)RecoveredPosition);
+            _connections.MayConnect = () => !files.IsRefetching;
+            _files = files;
+            await using var machine = new OrderMachine(files.Snapshots, state, members);
             await machine.RestoreAsync(_stop.Token);
-            await using var log = new OrderLog(OrderLog.OptionsFor(directory.FullName), machine, space);
+            await using var log = new OrderLog(OrderLog.OptionsFor(settings.Directory), files, machine, space);
             // The replay may change the configuration, which DotNext reads when it starts.
             await log.InitializeAsync(_stop.Token);
             await using var cluster = new RaftCluster(ConfigurationOf(members)) { AuditTrail = log };
@@ -228,14 +242,13 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
     /// <summary>The first of the founding nodes vote from the beginning; all work out the same ones.</summary>
     private async Task FoundAsync(OrderMembers members)
     {
-        IClusterConfigurationStorage<EndPoint> storage = members;
         var founders = Math.Min(InitialVotersMax, settings.FoundingNodes);
-        var configuration = await storage.LoadConfigurationAsync(_stop.Token);
+        var configuration = await members.LoadConfigurationAsync(_stop.Token);
         if (self <= founders && configuration.Members.Count == 0)
         {
             for (var node = 1; node <= founders; node++)
                 configuration = configuration.Add(OrderMembers.EndPointOf(node));
-            await storage.SaveConfigurationAsync(configuration, 0, _stop.Token);
+            await members.SaveConfigurationAsync(configuration, 0, _stop.Token);
         }
         Volatile.Write(ref _recovered, NodesOf(configuration.Members));
     }
@@ -265,7 +278,10 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
         try
         {
             var electing = elections.RunAsync(() => Leader == self, () => IsLeaderOverdue && IsVoter, _stop.Token);
-            await await Task.WhenAny(FollowLeadershipAsync(cluster), WatchAsync(log), electing);
+            var running = Task.WhenAny(FollowLeadershipAsync(cluster), WatchAsync(log), electing);
+            if (await Task.WhenAny(running, _mirrorsEnabled.Task) != running)
+                await _files!.AddMirrorsAsync();
+            await await running;
         }
         catch (Exception failed) when (failed.GetBaseException() is IOException reason)
         {

@@ -1,5 +1,6 @@
 using DotNext.IO;
 using DotNext.IO.Log;
+using DotNext.Net.Cluster;
 using DotNext.Net.Cluster.Consensus.Raft;
 using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 using ShardStore.Node.Shards.Replication;
@@ -9,9 +10,12 @@ namespace ShardStore.Node.Control.Consensus;
 /// <summary>DotNext's log, made to keep what the cluster promises: a follower answers only when it has on disk what it
 /// was sent, an entry is committed only when a majority has it, and nothing is written that a nearly full disk has no
 /// room for.</summary>
-internal sealed class OrderLog(WriteAheadLog.Options options, OrderMachine machine, IDiskSpace space)
-    : WriteAheadLog(options, machine), IAuditTrail<IRaftLogEntry>
+internal sealed class OrderLog(
+    WriteAheadLog.Options options, OrderDirectory files, OrderMachine machine, IDiskSpace space)
+    : WriteAheadLog(options, machine), IPersistentState
 {
+    public const int DataFileBytes = 4 << 20;
+
     private const int RoomPauseMs = 50;
     private const int EntryBytesLeast = 256;
 
@@ -19,24 +23,38 @@ internal sealed class OrderLog(WriteAheadLog.Options options, OrderMachine machi
     private readonly SemaphoreSlim _flushing = new(1, 1);
     private long _ledTerm;
 
+    long IPersistentState.Term => files.Vote.Term;
+
     public static Options OptionsFor(string directory) => new()
     {
         Location = Path.Combine(directory, "log"),
-        ChunkSize = 4 << 20,
+        ChunkSize = DataFileBytes,
         HashAlgorithm = IntegrityHashAlgorithm.XxHash3,
         MemoryManagement = MemoryManagementStrategy.PrivateMemory,
     };
 
     /// <summary>A node that starts as the only voter leads in its stored term, without an election or an empty
     /// entry.</summary>
-    public void LeadAlone() => Volatile.Write(ref _ledTerm, ((IPersistentState)this).Term);
+    public void LeadAlone() => Volatile.Write(ref _ledTerm, files.Vote.Term);
+
+    /// <summary>DotNext asks this to find out whether it may vote for a candidate.</summary>
+    bool IPersistentState.IsVotedFor(in ClusterMemberId id) => !files.IsRefetching && files.Vote.Allows(id);
+
+    ValueTask<long> IPersistentState.IncrementTermAsync(ClusterMemberId member, CancellationToken token) =>
+        new(files.Vote.CampaignAsync(member));
+
+    ValueTask IPersistentState.UpdateTermAsync(long term, bool resetLastVote, CancellationToken token) =>
+        new(files.Vote.SetTermAsync(term, resetLastVote));
+
+    ValueTask IPersistentState.UpdateVotedForAsync(ClusterMemberId member, CancellationToken token) =>
+        new(files.Vote.VoteAsync(member));
 
     ValueTask<TResult> IAuditTrail<IRaftLogEntry>.ReadAsync<TResult>(
         ILogEntryConsumer<IRaftLogEntry, TResult> reader, long startIndex, long endIndex, CancellationToken token)
     {
         if (reader is ILogEntryConsumer<IRaftLogEntry, Result<ReplicationStatus>> sender)
         {
-            var request = new ReplicationRequest(sender, ((IPersistentState)this).Term);
+            var request = new ReplicationRequest(sender, files.Vote.Term);
             reader = (ILogEntryConsumer<IRaftLogEntry, TResult>)(object)request;
         }
         return ReadAsync(reader, startIndex, endIndex, token);
@@ -59,7 +77,7 @@ internal sealed class OrderLog(WriteAheadLog.Options options, OrderMachine machi
         ILogEntryProducer<TEntry> entries, long startIndex, bool skipCommitted, CancellationToken token)
     {
         // A sign of life: nothing to write.
-        if (entries.RemainingCount == 0)
+        if (entries.RemainingCount == 0 && !files.IsRefetching)
             return;
         var received = await WholeEntry.ReadAllAsync(entries, token).ConfigureAwait(false);
         var known = await CountKnownAsync(received, startIndex, token).ConfigureAwait(false);
@@ -78,6 +96,9 @@ internal sealed class OrderLog(WriteAheadLog.Options options, OrderMachine machi
         {
             _flushing.Release();
         }
+        // The leader has nothing more to send, and DotNext has checked that both logs end with the same entry.
+        if (received.Length == 0)
+            files.OnCaughtUp();
     }
 
     /// <summary>On the leader, which begins its term with an empty entry. DotNext gives each entry the log's current

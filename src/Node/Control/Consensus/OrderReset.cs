@@ -1,6 +1,3 @@
-using System.Net;
-using DotNext.Net.Cluster.Consensus.Raft;
-using DotNext.Net.Cluster.Consensus.Raft.Membership;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Storage.Files;
 
@@ -18,18 +15,15 @@ internal sealed class OrderReset(ulong position) : IOrderedState
     {
         if (Directory.Exists(path))
             Directory.Delete(path, recursive: true);
-        DurableFile.CreateDirectory(path);
-        using (var members = new OrderMembers(Path.Combine(path, "members")))
+        using (var files = new OrderDirectory(path))
         {
-            IClusterConfigurationStorage<EndPoint> storage = members;
-            var alone = (await storage.LoadConfigurationAsync()).Add(OrderMembers.EndPointOf(self));
-            await storage.SaveConfigurationAsync(alone, 0);
-            var snapshots = Directory.CreateDirectory(Path.Combine(path, "snapshots"));
-            await using var machine = new OrderMachine(snapshots, this, members);
+            var alone = (await files.Members.LoadConfigurationAsync()).Add(OrderMembers.EndPointOf(self));
+            await files.Members.SaveConfigurationAsync(alone, 0);
+            await using var machine = new OrderMachine(files.Snapshots, this, files.Members);
             await machine.RestoreAsync();
-            await using var log = new OrderLog(OrderLog.OptionsFor(path), machine, AmpleSpace.Instance);
+            await using var log = new OrderLog(OrderLog.OptionsFor(path), files, machine, AmpleSpace.Instance);
             await log.InitializeAsync();
-            await ((IPersistentState)log).UpdateTermAsync(nowMs, resetLastVote: true);
+            await files.Vote.SetTermAsync(nowMs, clearsVote: true);
             var snapshot = new WholeEntry(new byte[1], nowMs, null, IsConfiguration: false) { IsSnapshot = true };
             await log.AppendAsync(snapshot, (long)position);
         }

@@ -1,7 +1,7 @@
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Shards.Replication;
-using ShardStore.Storage.Log;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Control.Scrubbing;
 
@@ -14,6 +14,9 @@ public sealed class ScrubPart
     private readonly StoreRepair _stores;
     private readonly LogRepair? _log;
     private readonly Teller _teller;
+
+    /// <summary>They were found to be corrupt before anything could report that.</summary>
+    private readonly Queue<(ReplicaGroup Group, StorageCorruptException Failure)> _unopened = new();
     private long _found;
     private long _repaired;
 
@@ -29,13 +32,20 @@ public sealed class ScrubPart
         _stores = new StoreRepair(host, meta, handOver);
         _log = log;
         _teller = new Teller(meta);
-        host.Damage.Found += OnFound;
+        foreach (var group in host.Groups)
+        {
+            if (group.Machine.Store.OpenFailure is { } failure)
+                _unopened.Enqueue((group, failure));
+        }
+        host.Damage.Found += (group, damage) => OnFound(group, damage.Failure);
+        host.Damage.MetadataLogFound += OnFoundInLog;
+        host.Damage.MetadataLogRepaired += failure => OnLogRepaired($"the corrupt part of {failure.File}");
         host.Damage.Repaired += OnRepaired;
         _stores.Hopeless += OnHopeless;
         if (log is null)
             return;
-        log.Found += OnFound;
-        log.Repaired += OnRepaired;
+        log.Found += damage => OnFoundInLog(damage.Failure);
+        log.Repaired += damage => OnLogRepaired(damage.Failure.File);
     }
 
     public Scrubber Scrubber { get; }
@@ -58,6 +68,8 @@ public sealed class ScrubPart
 
     public void Tick(long nowMicros)
     {
+        while (_unopened.TryDequeue(out var unopened))
+            OnFound(unopened.Group, unopened.Failure);
         Scrubber.Tick(nowMicros);
         for (var i = 0; i < _host.InspectedGroups.Count; i++)
         {
@@ -70,17 +82,17 @@ public sealed class ScrubPart
         _teller.Tick(nowMicros);
     }
 
-    private void OnFound(ReplicaGroup group, StoreCorruption damage)
+    private void OnFound(ReplicaGroup group, StorageCorruptException failure)
     {
         _found++;
         var found = new EventFields(EventTypes.ReplicaCorrupt) { Replica = new((int)group.Id) };
-        Report(found with { Detail = damage.Failure.Message }, FoundDamage);
+        Report(found with { Detail = failure.Message }, FoundDamage);
     }
 
-    private void OnFound(LogDamage damage)
+    private void OnFoundInLog(StorageCorruptException failure)
     {
         _found++;
-        Report(new EventFields(EventTypes.LogCorrupt) { Detail = damage.Failure.Message }, FoundDamage);
+        Report(new EventFields(EventTypes.LogCorrupt) { Detail = failure.Message }, FoundDamage);
     }
 
     private void OnHopeless(ReplicaGroup group) =>
@@ -93,10 +105,10 @@ public sealed class ScrubPart
         Report(new EventFields(EventTypes.ReplicaRepaired) { Replica = replica }, RepairedDamage);
     }
 
-    private void OnRepaired(LogDamage damage)
+    private void OnLogRepaired(string discarded)
     {
         _repaired++;
-        Report(new EventFields(EventTypes.LogRepaired) { Detail = damage.Failure.File }, RepairedDamage);
+        Report(new EventFields(EventTypes.LogRepaired) { Detail = discarded }, RepairedDamage);
     }
 
     private void Report(EventFields data, Action<string>? log)

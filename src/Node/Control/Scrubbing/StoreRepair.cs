@@ -44,7 +44,7 @@ public sealed class StoreRepair(ReplicaHost host, MetaLink nodes, Action<Replica
     {
         if (!_attempts.TryGetValue(group.Id, out var attempt))
             _attempts.Add(group.Id, attempt = new Attempt());
-        if (HasOtherVoter(group))
+        if (HasOtherVoter(group) || group.Machine.Store.OpenFailure is not null)
             attempt.WasHopeless = false;
         else if (!attempt.WasHopeless)
         {

@@ -28,11 +28,11 @@ public sealed class BuiltinConsensus : IMetaConsensus
 
     public int LeaderNode => _group.Raft.Leader.IsNone ? 0 : ReplicaHost.NodeOf(_group.Raft.Leader);
 
-    public ulong Applied => _group.Raft.AppliedIndex.Value;
+    public ulong Applied => _group.Machine.Store.OpenFailure is null ? _group.Raft.AppliedIndex.Value : 0;
 
     /// <summary>A later leader may have replaced the end of the log by fewer entries. Once one of its entries is
     /// applied, so is everything that was ever committed before.</summary>
-    public bool HasRecovered => _group.Raft.AppliedIndex >= _recoveredLast
+    public bool HasRecovered => Applied >= _recoveredLast.Value
         || (_host.Log.TryGetTag(_group.Id, Applied, out var appliedTerm) && appliedTerm > _recoveredTerm.Value);
 
     public int VotersMax => BootstrapLayout.MetaVotersMax;
@@ -54,7 +54,7 @@ public sealed class BuiltinConsensus : IMetaConsensus
     /// <param name="control">Takes proposals to the leader.</param>
     public static MetaGroup Open(ReplicaHost host, int nodes, QuestionExchange questions)
     {
-        var (group, machine) = new ReplicaFactory(host).OpenMeta(BootstrapLayout.MetaConfiguration(nodes));
+        var (group, machine) = new ReplicaFactory(host).OpenMeta(BootstrapLayout.MetaConfiguration(nodes), nodes);
         return new MetaGroup(host.Options.Node, new BuiltinConsensus(host, group), machine, questions);
     }
 

@@ -30,15 +30,19 @@ public sealed class ReplicaFactory(ReplicaHost host)
 
     /// <summary>The meta group's replica, new or recovered.</summary>
     /// <param name="founding">Members of a new one.</param>
+    /// <param name="initialNodes">A node that started alone knows its peers only from the metadata, so it cannot ask
+    /// them for a copy of it.</param>
     /// <param name="over">Stands between log and machine where the group only has this node, for good.</param>
     public (ReplicaGroup Group, MetaStateMachine Machine) OpenMeta(
-        Configuration founding, Func<MetaStateMachine, IGroupMachine>? over = null)
+        Configuration founding, int initialNodes, Func<MetaStateMachine, IGroupMachine>? over = null)
     {
         var state = host.Log.State(BootstrapLayout.MetaGroup);
         if (!state.IsEmpty)
         {
             var identity = ReplicaIdentity.Of(BootstrapLayout.MetaGroup, ReplicaState.Decode(0, state));
-            var (store, start, term, clockMs) = Recover(identity);
+            var (store, start, term, clockMs) = Recover(identity, isCopied: over is not null);
+            if (store.OpenFailure is { } corruption && initialNodes == 1)
+                throw corruption;
             var recovered = new MetaStateMachine(store, clockMs);
             // Without others there is no promise to keep, and nobody to wait for.
             start = over is null ? start : start with { Restarted = false, CampaignAtOnce = true };
@@ -65,7 +69,7 @@ public sealed class ReplicaFactory(ReplicaHost host)
         var identities = host.Log.Streams()
             .Where(group => group != BootstrapLayout.MetaGroup && host.IsFor(group) && !host.Log.State(group).IsEmpty)
             .Select(group => ReplicaIdentity.Of(group, ReplicaState.Decode(group, host.Log.State(group)))).ToArray();
-        var recovered = new (IKeyValueStore, RaftStart, Term, long)[identities.Length];
+        var recovered = new Recovered[identities.Length];
         try
         {
             var threads = new ParallelOptions { MaxDegreeOfParallelism = host.Options.RecoveryThreads };
@@ -79,14 +83,35 @@ public sealed class ReplicaFactory(ReplicaHost host)
             Attach(identity, MachineOf(identity, store, clockMs), start, term);
     }
 
+    /// <summary>Ends the start if a shard's only replica is corrupt. A replica that has lost its manifest does not know
+    /// whether there are others, so this needs the recovered metadata.</summary>
+    public static void RequireRepairable(IEnumerable<ReplicaGroup> groups, MetaState metadata)
+    {
+        foreach (var group in groups)
+        {
+            if (group is { Machine.Store.OpenFailure: { } corruption, Raft.Configuration.Voters.IsEmpty: true }
+                && IsOnlyReplica(group.Identity, metadata))
+                throw corruption;
+        }
+    }
+
     /// <summary>A founder that the bootstrap did not create comes from a split or merge. Any other replica of such a
     /// shard starts from a checkpoint, which is open.</summary>
     internal static bool StartsClosed(ReplicaIdentity identity) =>
         BootstrapLayout.IncarnationOf(identity.Replica) != BootstrapLayout.FirstIncarnation
         && !CheckedConfiguration.Decode(identity.Directory, identity.FoundingConfiguration.Span).Voters.IsEmpty;
 
+    /// <summary>The metadata may lack a recent shard until its group has a leader again.</summary>
+    private static bool IsOnlyReplica(ReplicaIdentity identity, MetaState metadata) =>
+        metadata.Shards.TryGetValue((int)identity.Group, out var shard)
+            ? shard.Replicas is [var only] && only.ReplicaId == identity.Replica.Value
+            : CheckedConfiguration.Decode(identity.Directory, identity.FoundingConfiguration.Span).Voters.Length == 1;
+
     private ShardReplica MachineOf(ReplicaIdentity identity, IKeyValueStore store, long clockMs) =>
-        new((int)identity.Group, store, clockMs, host.Events, StartsClosed(identity)) { Holds = host.Reads.Holds };
+        new((int)identity.Group, store, clockMs, host.Events, store.OpenFailure is null && StartsClosed(identity))
+        {
+            Holds = host.Reads.Holds,
+        };
 
     private ReplicaGroup Attach(
         ReplicaIdentity identity, IGroupMachine machine, RaftStart start, Term appliedTerm, bool isCopied = false)
@@ -97,6 +122,8 @@ public sealed class ReplicaFactory(ReplicaHost host)
             Leased = machine is ShardReplica { Meter: var meter } ? host.Reads.Open(meter) : null,
         };
         host.Add(group);
+        if (machine.Store.OpenFailure is { } corruption)
+            group.Break(corruption, waiting: null);
         return group;
     }
 
@@ -111,7 +138,38 @@ public sealed class ReplicaFactory(ReplicaHost host)
             : host.Stores.CreateLazily(identity.Directory);
     }
 
-    private (IKeyValueStore Store, RaftStart Start, Term Term, long ClockMs) Recover(ReplicaIdentity identity)
+    private Recovered Recover(ReplicaIdentity identity, bool isCopied = false)
+    {
+        try
+        {
+            return Open(identity);
+        }
+        catch (StorageCorruptException corruption)
+        {
+            var recovered = WithoutStore(identity, corruption, isCopied);
+            if (!isCopied && recovered.Start.Configuration is { Voters: [var only], IsJoint: false }
+                && only == identity.Replica)
+                throw;
+            return recovered;
+        }
+    }
+
+    /// <summary>The votes and the entries are in the log, so the replica remains a full member of its group while it
+    /// waits for a copy. Only the membership is part of the checkpoint.</summary>
+    private Recovered WithoutStore(ReplicaIdentity identity, StorageCorruptException corruption, bool isCopied)
+    {
+        var empty = UnreadableStore.For(corruption);
+        var (position, term) = host.Log.Base(identity.Group);
+        if (!isCopied && corruption.Checkpoint is { } known && known.AppliedIndex >= position)
+            return At(identity, empty, known);
+        var atBase = At(identity, empty, new(position, term, identity.FoundingConfiguration.ToArray(), 0));
+        return isCopied ? atBase : atBase with
+        {
+            Start = atBase.Start with { Configuration = Configuration.Empty, IsConfigurationLost = true },
+        };
+    }
+
+    private Recovered Open(ReplicaIdentity identity)
     {
         CheckpointState? checkpoint = null;
         // The state record may be durable while the directory, made at the same time, was lost with the power: then
@@ -119,14 +177,20 @@ public sealed class ReplicaFactory(ReplicaHost host)
         var store = host.Stores.Exists(identity.Directory)
             ? host.Stores.Open(identity.Directory, out checkpoint)
             : host.Stores.Create(identity.Directory);
-        var recorded = ReplicaState.Decode(identity.Group, host.Log.State(identity.Group));
         var basePosition = host.Log.Base(identity.Group).Position;
         if ((checkpoint?.AppliedIndex ?? 0) < basePosition)
         {
+            store.Dispose();
             throw new StorageCorruptException(
                 identity.Directory, 0, $"a checkpoint at index {basePosition} or later, where the log begins; "
                 + $"found {checkpoint?.AppliedIndex.ToString() ?? "none"}");
         }
+        return At(identity, store, checkpoint);
+    }
+
+    private Recovered At(ReplicaIdentity identity, IKeyValueStore store, CheckpointState? checkpoint)
+    {
+        var recorded = ReplicaState.Decode(identity.Group, host.Log.State(identity.Group));
         var start = new RaftStart
         {
             Self = identity.Replica,
@@ -137,6 +201,8 @@ public sealed class ReplicaFactory(ReplicaHost host)
                 identity.Directory, checkpoint?.Configuration ?? identity.FoundingConfiguration.Span),
             Restarted = true,
         };
-        return (store, start, new Term(checkpoint?.AppliedTerm ?? 0), checkpoint?.ClockMs ?? 0);
+        return new(store, start, new Term(checkpoint?.AppliedTerm ?? 0), checkpoint?.ClockMs ?? 0);
     }
+
+    private sealed record Recovered(IKeyValueStore Store, RaftStart Start, Term Term, long ClockMs);
 }

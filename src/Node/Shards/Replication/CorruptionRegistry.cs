@@ -9,7 +9,10 @@ public sealed class CorruptionRegistry
     private readonly SortedDictionary<ulong, StoreCorruption?> _stores = [];
     private int _storesNow;
 
-    /// <summary>Stores that are damaged now.</summary>
+    /// <summary>Null if it was never corrupt.</summary>
+    private bool? _isMetadataLogRepaired;
+
+    /// <summary>Stores that are damaged now. DotNext's log counts as one.</summary>
     public int StoresNow => Volatile.Read(ref _storesNow);
 
     /// <summary>Groups whose store here is damaged, by id.</summary>
@@ -21,6 +24,10 @@ public sealed class CorruptionRegistry
     /// up in memory; false: with another, so reads may have been wrong; null: of another index, which tells nothing.
     /// </summary>
     public event Action<ReplicaGroup, StoreCorruption, bool?>? Repaired;
+
+    public event Action<StorageCorruptException>? MetadataLogFound;
+
+    public event Action<StorageCorruptException>? MetadataLogRepaired;
 
     /// <summary>True unless the store's files are known to be damaged: then nobody may be served from it who could be
     /// served elsewhere, and nobody gets a copy of it.</summary>
@@ -39,6 +46,19 @@ public sealed class CorruptionRegistry
     /// </summary>
     public void ReportUnfilled(ReplicaGroup group) => _stores.TryAdd(group.Id, null);
 
+    /// <summary>DotNext's log is verified once, when the node starts. The report may be repeated.</summary>
+    public void ReportMetadataLog(StorageCorruptException failure, bool isRepaired)
+    {
+        if (_isMetadataLogRepaired == true || _isMetadataLogRepaired == isRepaired)
+            return;
+        if (_isMetadataLogRepaired is null)
+            MetadataLogFound?.Invoke(failure);
+        _isMetadataLogRepaired = isRepaired;
+        Count();
+        if (isRepaired)
+            MetadataLogRepaired?.Invoke(failure);
+    }
+
     public void OnReplaced(ReplicaGroup group, bool? hasEqualContent)
     {
         if (!_stores.Remove(group.Id, out var damage) || damage is null)
@@ -53,7 +73,9 @@ public sealed class CorruptionRegistry
         Count();
     }
 
-    private void Count() => Volatile.Write(ref _storesNow, _stores.Values.Count(damage => damage is not null));
+    private void Count() => Volatile.Write(
+        ref _storesNow,
+        _stores.Values.Count(damage => damage is not null) + (_isMetadataLogRepaired == false ? 1 : 0));
 }
 
 /// <summary>Something on the disk of a replica's store is damaged.</summary>

@@ -5,22 +5,29 @@ namespace ShardStore.Node.Shards.Replication;
 /// <summary>The checkpoints of a node that is stopping, after its loops and its log thread have ended.</summary>
 internal static class FinalCheckpoints
 {
+    private const int DiskBlockBytes = 4096;
+
     public static void Begin(IEnumerable<ReplicaGroup> groups, AppendLog log)
     {
-        var due = groups.Where(group => group.Checkpoints.NeedsFinal()).ToList();
-        if (due.Count > 0 && TryRewriteState(due[0], log))
+        var logged = groups.Where(group => !log.State(group.Id).IsEmpty).ToList();
+        var due = logged.FindAll(group => group.Checkpoints.NeedsFinal());
+        if (logged.Count > 0 && TrySeal(log, logged[0].Id))
             due.ForEach(group => group.Checkpoints.BeginFinal());
     }
 
-    /// <summary>Recovery discards a corrupt last batch of the log as torn, so that batch must not hold a checkpoint's
-    /// last entry. This one only repeats what the log already says. False if the disk is full.</summary>
-    private static bool TryRewriteState(ReplicaGroup group, AppendLog log)
+    /// <summary>Recovery discards corrupt batches as torn unless an intact one follows. This appends one at a distance
+    /// that a corrupt block cannot span, and only repeats what the log already says. False if the disk is full.
+    /// </summary>
+    internal static bool TrySeal(AppendLog log, ulong group)
     {
-        var batch = new LogBatch();
-        batch.SetState(group.Id, log.State(group.Id).Span);
+        var (gap, last) = (new LogBatch(), new LogBatch());
+        while (gap.Bytes < DiskBlockBytes)
+            gap.SetState(group, log.State(group).Span);
+        last.SetState(group, log.State(group).Span);
         try
         {
-            log.Commit(batch);
+            log.Commit(gap);
+            log.Commit(last);
             return true;
         }
         catch (LogSpaceException)

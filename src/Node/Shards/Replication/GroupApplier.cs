@@ -212,6 +212,9 @@ public sealed class GroupApplier
 
     private ReadOnlyMemory<byte>[]? AddPart(in LogEntry entry)
     {
+        // A replica without its checkpoint starts where its log begins, which may be in the middle of a large entry.
+        if (_parts.IsEmpty && _group.Machine.Store.OpenFailure is not null && !EntryParts.IsFirst(entry.Payload.Span))
+            return null;
         // Ticks could always miss the short gap between two large writes, and the log would grow without limit.
         if (_parts.IsEmpty && EntryParts.IsInterleaved(entry.Payload.Span))
             _group.Checkpoints.BeginIfDue(_host.NowMicros);

@@ -9,6 +9,9 @@ namespace ShardStore.Node.Shards.Replication;
 /// <summary>The values are on the wire: never renumber.</summary>
 public enum SnapshotMessageType : byte { Offer = 1, Chunk = 2, Progress = 3, Done = 4, Order = 5, Report = 6 }
 
+/// <summary>The values are on the wire: never renumber.</summary>
+public enum SnapshotOutcome : byte { Failed = 0, Installed = 1, SourceCorrupt = 2 }
+
 /// <summary>Who a snapshot message is about: the same in each of them.</summary>
 public readonly record struct SnapshotKey(ulong Group, ReplicaId To, ulong Transfer);
 
@@ -50,8 +53,8 @@ public static class SnapshotMessages
     public static byte[] Progress(SnapshotKey key, int nextChunk, long verifiedBytes) =>
         Numbers(SnapshotMessageType.Progress, key, (ulong)nextChunk, (ulong)verifiedBytes);
 
-    public static byte[] Done(SnapshotKey key, bool installed) =>
-        Numbers(SnapshotMessageType.Done, key, installed ? 1UL : 0UL);
+    public static byte[] Done(SnapshotKey key, SnapshotOutcome outcome) =>
+        Numbers(SnapshotMessageType.Done, key, (ulong)outcome);
 
     public static byte[] Order(SnapshotKey key, CopyOrder order) =>
         Numbers(SnapshotMessageType.Order, key, order.Source.Value, order.AtLeast.Value, order.IsFirst ? 1UL : 0UL);

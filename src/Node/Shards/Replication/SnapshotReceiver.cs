@@ -31,6 +31,7 @@ public sealed class SnapshotReceiver
     private IKeyValueStore? _opened;
     private ContentCheck? _check;
     private StoreCatchUp? _catchUp;
+    private SnapshotOutcome _failure = SnapshotOutcome.Failed;
     private bool _busy;
     private bool _closed;
     private bool _cleaned;
@@ -164,6 +165,9 @@ public sealed class SnapshotReceiver
             return;
         if (_check.Hash != _offer.ContentHash)
         {
+            // Every page matched the sender's checksums, so every further copy of its store would fail too.
+            if (_opened!.ContentHash == _offer.ContentHash && _host.Snapshots.MayBlameSource)
+                _failure = SnapshotOutcome.SourceCorrupt;
             throw new StorageCorruptException(
                 _directory, 0, $"content hash {_offer.ContentHash:x} at index {Index}, found {_check.Hash:x}");
         }
@@ -230,7 +234,7 @@ public sealed class SnapshotReceiver
     private void End(bool installed)
     {
         _catchUp = null;
-        Reply(SnapshotMessages.Done(Key, installed));
+        Reply(SnapshotMessages.Done(Key, installed ? SnapshotOutcome.Installed : _failure));
         _host.Snapshots.Forget(this);
     }
 

@@ -21,6 +21,7 @@ public sealed class SnapshotSender(ReplicaHost host, ReplicaGroup group, Snapsho
     private readonly CopyAllowance _allowance = new(host, group, key.To);
     private ISnapshotSource? _source;
     private ChunkReadAhead? _chunks;
+    private uint _generation;
     private int _acknowledged;
     private long _verifiedBytes;
     private CopyLimit _limit = CopyLimit.Source;
@@ -109,6 +110,16 @@ public sealed class SnapshotSender(ReplicaHost host, ReplicaGroup group, Snapsho
         Pump();
     }
 
+    public void OnDone(SnapshotOutcome outcome)
+    {
+        if (outcome == SnapshotOutcome.SourceCorrupt && _generation == group.Identity.Generation)
+        {
+            host.Damage.Report(group, new StorageCorruptException(
+                group.Identity.Directory, 0, "records that match the checkpoint's content hash"));
+        }
+        host.Snapshots.Finish(this, installed: outcome == SnapshotOutcome.Installed);
+    }
+
     public void Close() => _chunks?.Close();
 
     /// <summary>Offers the checkpoint, and again after a silence: the same transfer goes on where its receiver
@@ -141,7 +152,7 @@ public sealed class SnapshotSender(ReplicaHost host, ReplicaGroup group, Snapsho
             var least = host.NowMicros - _beganMicros < NewerMicrosMax && _wished > AtLeast ? _wished : AtLeast;
             if (newest?.State.AppliedIndex >= least.Value)
             {
-                _source = newest;
+                (_source, _generation) = (newest, group.Identity.Generation);
                 _chunks = new ChunkReadAhead(_allowance.RunInBackground, key, newest) { OnRead = OnRead };
                 host.Snapshots.NoteCopy(key.To, newest.TotalBytes, addedWireBytes: 0);
                 return true;

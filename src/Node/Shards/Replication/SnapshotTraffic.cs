@@ -23,6 +23,9 @@ public sealed class SnapshotTraffic(ReplicaHost host)
     /// under way.</summary>
     public MoveLimits Limits { get; set; } = new();
 
+    /// <summary>Whether <see cref="SnapshotOutcome.SourceCorrupt"/> may be sent.</summary>
+    public bool MayBlameSource { get; set; }
+
     public IEnumerable<SnapshotSender> Sending => _sending.Values;
 
     /// <summary>How far apart two nodes are. While it is the same for all, leaders send every checkpoint.</summary>
@@ -172,7 +175,7 @@ public sealed class SnapshotTraffic(ReplicaHost host)
                     (int)SnapshotMessages.ReadNumber(body), SnapshotMessages.ReadOptional(body, field: 1));
                 break;
             case SnapshotMessageType.Done when _sending.TryGetValue(key, out var sender):
-                Finish(sender, SnapshotMessages.ReadNumber(body) == 1);
+                sender.OnDone((SnapshotOutcome)SnapshotMessages.ReadNumber(body));
                 break;
             case SnapshotMessageType.Order when SnapshotMessages.ReadOrder(body) is { } order:
                 OnOrder(fromNode, key, order);
@@ -297,7 +300,8 @@ public sealed class SnapshotTraffic(ReplicaHost host)
         }
         // The answer to a complete transfer may have been lost with its connection.
         if (group.Raft.AppliedIndex.Value >= offer!.State.AppliedIndex && host.Damage.IsSound(group))
-            host.Transport.SendBulk(fromNode, SnapshotMessages.Channel, SnapshotMessages.Done(key, installed: true));
+            host.Transport.SendBulk(
+                fromNode, SnapshotMessages.Channel, SnapshotMessages.Done(key, SnapshotOutcome.Installed));
         else
             _receiving[key.Group] = new SnapshotReceiver(host, group, fromNode, offer);
     }

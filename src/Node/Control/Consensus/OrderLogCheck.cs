@@ -1,0 +1,161 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using System.IO.Hashing;
+using ShardStore.Storage;
+using ShardStore.Storage.Files;
+
+namespace ShardStore.Node.Control.Consensus;
+
+/// <summary>Verifies the files of DotNext's log before DotNext opens them. DotNext itself reports only that some entry
+/// is corrupt, and trusts the file that says where the log ends.
+/// <para>"checkpoint" holds a version u32, the commit index and the last index. "metadata/N" has 64 bytes for each
+/// index: term, length and address as i64, flags u32, an id u32, and the big-endian XXH3 of the payload and those 32
+/// bytes. The payloads are in "data/N".</para></summary>
+internal sealed class OrderLogCheck
+{
+    private const int CheckpointBytes = 20;
+    private const uint CheckpointVersion = 1;
+    private const int MetadataFileBytes = 4096;
+    private const int SlotBytes = 64;
+    private const int HeaderBytes = 32;
+    private const byte ConfigurationFlag = 2;
+
+    private readonly string _directory;
+    private readonly Dictionary<string, byte[]> _files = [];
+    private readonly List<StoredEntry> _entries = [];
+    private long _commitIndex;
+    private long _lastIndex;
+    private bool _isEndKnown = true;
+
+    /// <param name="directory">The log's directory.</param>
+    /// <param name="snapshot">The entries up to the newest snapshot are not used any more.</param>
+    public OrderLogCheck(string directory, (long Index, long Term) snapshot)
+    {
+        _directory = directory;
+        ReadCheckpoint();
+        // Index 0 is no entry, but DotNext reads its term.
+        if (snapshot.Index == 0 && SlotOf(0).Bytes.AsSpan().ContainsAnyExcept((byte)0))
+            Corruption ??= new StorageCorruptException(SlotOf(0).Path, 0, "zeros before the first entry");
+        var last = new StoredEntry(snapshot.Index, snapshot.Term, 0, 0, IsConfiguration: false);
+        // An installed snapshot leaves any later entries in place, even those of older terms.
+        var intact = last with { Term = 0 };
+        while (last.Index < _lastIndex && _isEndKnown)
+        {
+            _entries.Add(last = Read(last.Index + 1, intact));
+            intact = last.Corruption is null ? last : intact;
+            Corruption ??= last.Corruption;
+            _isEndKnown = SlotOf(last.Index).Bytes.Length == SlotBytes;
+        }
+        while (last.Corruption is null && Read(last.Index + 1, last) is { Corruption: null } next)
+            _entries.Add(last = next);
+        if (_commitIndex > last.Index)
+            RejectCheckpoint($"a commit index of at most {last.Index}, found {_commitIndex}");
+    }
+
+    /// <summary>The first corruption that was found.</summary>
+    public StorageCorruptException? Corruption { get; private set; }
+
+    private string CheckpointPath => Path.Combine(_directory, "checkpoint");
+
+    /// <summary>Finds a command that follows all corrupt entries, and up to which the log is no longer needed.
+    /// </summary>
+    /// <param name="position">The metadata has all commands up to here.</param>
+    /// <param name="membersVersion">The stored voters include all changes up to here.</param>
+    public StoredEntry? FindCoveringEntry(long position, long membersVersion) => !_isEndKnown ? null : _entries
+        .TakeWhile(entry => entry.Index <= Math.Min(position, _commitIndex)
+            && (!entry.IsConfiguration || entry.Index <= membersVersion))
+        .Skip(_entries.FindLastIndex(entry => entry.Corruption is not null) + 1)
+        .FirstOrDefault(entry => entry is { Length: > 0, IsConfiguration: false });
+
+    /// <summary>The two indexes have no checksum, so each is moved in its safe direction. Intact entries beyond the
+    /// last index may have been acknowledged, and are kept. The commit index is lowered to what is known to be
+    /// committed, and the leader raises it again.</summary>
+    public void CorrectIndexes(long knownCommitted)
+    {
+        var last = _entries.Count > 0 ? _entries[^1].Index : _lastIndex;
+        if (last <= _lastIndex && _commitIndex <= knownCommitted)
+            return;
+        var bytes = new byte[CheckpointBytes];
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes, CheckpointVersion);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(4), Math.Min(_commitIndex, knownCommitted));
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(12), last);
+        if (last > _lastIndex)
+            DurableFile.SyncTree(_directory);
+        DurableFile.Overwrite(CheckpointPath, bytes);
+    }
+
+    private void ReadCheckpoint()
+    {
+        var bytes = Load(CheckpointPath).AsSpan();
+        if (bytes.Length == CheckpointBytes && BinaryPrimitives.ReadUInt32LittleEndian(bytes) == CheckpointVersion)
+        {
+            _commitIndex = BinaryPrimitives.ReadInt64LittleEndian(bytes[4..]);
+            _lastIndex = BinaryPrimitives.ReadInt64LittleEndian(bytes[12..]);
+        }
+        else if (!bytes.IsEmpty)
+        {
+            RejectCheckpoint($"{CheckpointBytes} bytes of version {CheckpointVersion}");
+        }
+    }
+
+    private void RejectCheckpoint(string expected)
+    {
+        Corruption ??= new StorageCorruptException(CheckpointPath, 0, expected);
+        _isEndKnown = false;
+    }
+
+    /// <summary>The hash does not cover the index, so the entry must also follow the last intact one. That rejects a
+    /// misplaced sector, and the entries that a leader has truncated, which lie before their replacements.</summary>
+    private StoredEntry Read(long index, StoredEntry earlier)
+    {
+        var (path, offset, slot) = SlotOf(index);
+        var bytes = slot.Length == SlotBytes ? slot.AsSpan() : new byte[SlotBytes];
+        var entry = new StoredEntry(
+            index, Term: BinaryPrimitives.ReadInt64LittleEndian(bytes),
+            Length: BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]),
+            Address: BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]), (bytes[24] & ConfigurationFlag) != 0);
+        if (entry.Term >= earlier.Term && entry.Address >= earlier.Address + earlier.Length
+            && HashOf(entry, bytes[..HeaderBytes]) == BinaryPrimitives.ReadUInt64BigEndian(bytes[HeaderBytes..]))
+            return entry;
+        var expected = $"the checksum of entry {index} in {PathOf("data", entry.Address / OrderLog.DataFileBytes)}";
+        return entry with { Corruption = new StorageCorruptException(path, offset, expected) };
+    }
+
+    /// <summary>Null if the payload is not in the files.</summary>
+    private ulong? HashOf(StoredEntry entry, ReadOnlySpan<byte> header)
+    {
+        var hash = new XxHash3();
+        for (var (address, left) = (entry.Address, entry.Length); left > 0;)
+        {
+            var (number, offset) = Math.DivRem(address, OrderLog.DataFileBytes);
+            var file = Load(PathOf("data", number));
+            var count = (int)Math.Min(left, file.Length - offset);
+            if (offset < 0 || count <= 0)
+                return null;
+            hash.Append(file.AsSpan((int)offset, count));
+            (address, left) = (address + count, left - count);
+        }
+        hash.Append(header);
+        return hash.GetCurrentHashAsUInt64();
+    }
+
+    /// <summary>The bytes are empty if the file is missing or too short.</summary>
+    private (string Path, int Offset, byte[] Bytes) SlotOf(long index)
+    {
+        var path = PathOf("metadata", index * SlotBytes / MetadataFileBytes);
+        var (file, offset) = (Load(path), (int)(index * SlotBytes % MetadataFileBytes));
+        return (path, offset, file.Length < offset + SlotBytes ? [] : file[offset..(offset + SlotBytes)]);
+    }
+
+    private string PathOf(string kind, long number) =>
+        Path.Combine(_directory, kind, number.ToString(CultureInfo.InvariantCulture));
+
+    private byte[] Load(string path) => _files.TryGetValue(path, out var bytes)
+        ? bytes : _files[path] = File.Exists(path) ? File.ReadAllBytes(path) : [];
+
+    internal sealed record StoredEntry(long Index, long Term, long Length, long Address, bool IsConfiguration)
+    {
+        /// <summary>If this is set, only the index is certain.</summary>
+        public StorageCorruptException? Corruption { get; init; }
+    }
+}
