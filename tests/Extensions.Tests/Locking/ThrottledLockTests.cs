@@ -22,7 +22,7 @@ public sealed class ThrottledLockTests
         using var admin = await cluster.ConnectAsync();
         Assert.Equal("+OK", admin.Call("acl setuser app on >secret ~* +@all"));
         using var http = new HttpClient();
-        using var policy = new StringContent(Policy, Encoding.UTF8, "application/json");
+        using var policy = new StringContent($$"""{"document": {{Policy}} }""", Encoding.UTF8, "application/json");
         (await http.PutAsync(new Uri($"http://127.0.0.1:{cluster.AdminPorts[0]}/api/v1/policy"), policy))
             .EnsureSuccessStatusCode().Dispose();
         var options = new ClientOptions
