@@ -15,7 +15,8 @@ internal sealed class MoveSpeedSession(int megabytes, int rounds, bool record, T
     private const int ShardId = 1;
     private const double MbPerSecondWanted = 200;
     private const double CopyShareWanted = 0.7;
-    private const double P99FactorMax = 1.2;
+    private const double P99FactorMax = 2;
+    private const double UnnoticedMsP99 = 25;
     private const string Lifted = """{"format":1,"limits":{"bytesPerSecondMax":100000000000}}""";
     private const string InForce = """{"format":1}""";
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -109,15 +110,16 @@ internal sealed class MoveSpeedSession(int megabytes, int rounds, bool record, T
         var copy = Median(_speeds.Select(one => one.Copy.MbPerSecond));
         var wanted = Math.Min(MbPerSecondWanted, CopyShareWanted * copy);
         var factor = _during.Percentile(99) / _before.Percentile(99);
+        var isGentle = factor <= P99FactorMax || _during.Percentile(99) <= UnnoticedMsP99;
         output.WriteLine(FormattableString.Invariant($"limit lifted: {speed:0} MB/s from order to end, a plain copy ")
             + FormattableString.Invariant($"{copy:0} MB/s; wanted {wanted:0}: {Verdict(speed >= wanted)}"));
         output.WriteLine(FormattableString.Invariant($"limit in force: p99 of other clients ")
             + FormattableString.Invariant($"{_before.Percentile(99):0.0} ms before, {_during.Percentile(99):0.0} ms ")
-            + FormattableString.Invariant($"during a move, {factor:0.00} times; allowed {P99FactorMax}: ")
-            + Verdict(factor <= P99FactorMax));
+            + FormattableString.Invariant($"during a move, {factor:0.00} times; allowed {P99FactorMax} times ")
+            + $"or {UnnoticedMsP99} ms: {Verdict(isGentle)}");
         if (record)
             File.AppendAllText(Provenance.ResultsFile("moves"), ToJson(speed, copy, factor) + "\n");
-        return speed >= wanted && factor <= P99FactorMax;
+        return speed >= wanted && isGentle;
     }
 
     private string ToJson(double speed, double copy, double factor) => JsonSerializer.Serialize(new

@@ -27,6 +27,16 @@ public class PlacementPlannerTests
     }
 
     [Fact]
+    public void A_shard_is_repaired_although_its_writes_are_faster_than_a_copy()
+    {
+        var cluster = new PlacedCluster("aaaa", 1, _ => [1, 2, 3]).Silence(3, 400)
+            .Shards(shard => shard with { Demand = new ShardDemand(0, 10, 2e6) })
+            .Policy(policy => policy with { Limits = new MoveLimits { BytesPerSecondMax = 1e6 } });
+
+        Assert.Equal(MoveCause.Repair, Assert.Single(cluster.Decide().Recommendations).Cause);
+    }
+
+    [Fact]
     public void Shards_with_the_fewest_live_replicas_are_repaired_first()
     {
         var cluster = new PlacedCluster("aaaaaaa", 6, shard => shard == 5 ? [1, 2, 3, 6, 7] : [1, 2, 3, 4, 7])

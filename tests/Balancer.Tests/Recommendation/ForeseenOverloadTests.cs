@@ -291,6 +291,25 @@ public class ForeseenOverloadTests
         Assert.True(row.Impact.RelativeTraffic < 0.5);
     }
 
+    [Theory]
+    [InlineData(null, 0, 105)]
+    [InlineData(25e6, 0, 405)]
+    [InlineData(25e6, 5e6, 505)]
+    public void A_move_starts_in_time_for_the_measured_speed_and_the_writes(double? speed, double written, int seconds)
+    {
+        static double Load(int step) => step >= 10 ? 0.6 : 0.2;
+        var snapshot = new TestCluster().AddNodes(2)
+            .AddShard(0.2, [1], TestCluster.Curve(Load)).AddShard(0.2, [1], TestCluster.Curve(Load))
+            .ChangeShard(1, Enlarge).ChangeShard(2, Enlarge).Snapshot();
+
+        var row = Planner.Decide(snapshot with { CopyBytesPerSecond = speed }, TestCluster.NowMs, 1).Recommendations[0];
+
+        Assert.Equal(seconds, row.Cost.Seconds);
+        Assert.True(row.ExecuteAtMs <= row.BreachMsAct - (1000 * seconds));
+
+        ShardLoad Enlarge(ShardLoad one) => one with { SizeBytes = 10_000_000_000, WrittenBytesPerSecond = written };
+    }
+
     [Fact]
     public void A_move_that_cannot_end_in_time_is_still_proposed_with_advice_to_throttle()
     {

@@ -7,6 +7,24 @@ namespace ShardStore.Node.Tests.Transport;
 public sealed class RaftMessageCodecTests
 {
     [Fact]
+    public void A_compressed_append_arrives_as_the_original_unless_its_length_is_wrong()
+    {
+        var entry = new LogEntry(new LogIndex(7), new Term(2), EntryKind.Command, new byte[5000]);
+        var append = new Message { Type = MessageType.Append, Index = new LogIndex(6), Entries = [entry, entry] };
+        var compressed = RaftMessageCodec.Compress(append);
+        Assert.InRange(RaftMessageCodec.BytesMax(compressed), 1, 500);
+        Assert.Equal(TestMessages.Describe(new GroupMessage(1, append)), TestMessages.Describe(Carry(compressed)));
+        foreach (var length in new[] { 0, compressed.Context - 1, compressed.Context + 1, ulong.MaxValue })
+            Assert.Throws<PeerProtocolException>(() => Carry(compressed with { Context = length }));
+
+        static GroupMessage Carry(Message message)
+        {
+            ReadOnlySpan<byte> bytes = Encode(new GroupMessage(1, message));
+            return RaftMessageCodec.Read(ref bytes);
+        }
+    }
+
+    [Fact]
     public void Every_message_comes_back_as_it_was_sent()
     {
         var random = TestSeed.NewRandom();

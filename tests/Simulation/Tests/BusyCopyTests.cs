@@ -103,6 +103,24 @@ public sealed class BusyCopyTests
         _calm.WaitUntil(() => _calm.IsAtRest);
     }
 
+    [Theory]
+    [InlineData(false, null, 8.4)]
+    [InlineData(false, 3600, 8.4)]
+    [InlineData(false, 60, 20)]
+    [InlineData(false, 5, 100)]
+    [InlineData(true, null, 100)]
+    public void A_copy_yields_to_clients_only_as_far_as_its_purpose_allows(bool repairs, int? seconds, double megabytes)
+    {
+        _calm = new CalmCluster();
+        for (var second = 0; second < 2; second++)
+            Host.Snapshots.Pace.Adapt([new(2, MicrosP99: 100_000)], TransferPace.BytesPerSecondMin);
+        Host.Snapshots.PurposeOf = _ => new(default, IsRepair: false, Host.Clock.WallMs + (1000 * seconds));
+        var replica = repairs ? _calm.Cluster.Node(3).Group(CalmCluster.Shard)!.Raft.Self : new(4);
+        var allowance = new CopyAllowance(Host, Leader.Group(CalmCluster.Shard)!, replica);
+        allowance.Update(bytesLeft: 1_000_000_000);
+        Assert.Equal(megabytes, allowance.BytesPerSecond / 1e6, precision: 1);
+    }
+
     private void Fill(string zones = "aaaa")
     {
         _calm = new CalmCluster(zones: zones);
