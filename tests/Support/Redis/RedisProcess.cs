@@ -7,7 +7,7 @@ namespace ShardStore.Tests.Redis;
 /// <summary>A real redis-server on a free port, to compare with.</summary>
 internal sealed class RedisProcess : IDisposable
 {
-    public const string Path = "/usr/bin/redis-server";
+    public const string Path = OutsidePrograms.RedisServer;
 
     private readonly Process _process;
 

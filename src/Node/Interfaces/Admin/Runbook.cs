@@ -107,7 +107,7 @@ internal static class Runbook
         Entry("fsyncSlow", "A disk is slow", "The 99th percentile of log sync time is over 500 ms.",
             "Check the disk, and whether another process is using it."),
         Entry("migrationStuck", "A move is stuck", "A stage of a move has taken more than 5 minutes.",
-            "`ctl migrations` shows the remaining time and what limits the copy. A move that cannot finish rolls back."),
+            "`ctl migrations` shows the time left and what limits the copy. A move that cannot finish rolls back."),
         Entry("stall", "A node stalled in the last ten minutes", "An internal operation took more than 2 s.",
             "If it happens again, check the node's machine for a lack of CPU or memory and for a slow disk."),
         Entry("electionTimeoutShort", "The election timeout is too short for the network",
