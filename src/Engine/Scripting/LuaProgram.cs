@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Text;
 using ShardStore.Lua;
 
 namespace ShardStore.Engine;
@@ -37,13 +39,25 @@ public abstract class LuaProgram
     private static readonly string[] s_flagNames =
         ["no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"];
 
+    private static readonly SearchValues<string> s_handOvers = SearchValues.Create(
+        ["push", "linsert", "lmove", "xadd", "zadd", "publish"], StringComparison.OrdinalIgnoreCase);
+
+    private bool? _mayHandOver;
+
     /// <summary>The SHA-1 digest of a script, or the name of a function.</summary>
     public abstract string Name { get; }
 
     public ScriptReach Reach { get; set; } = ScriptReach.Unknown;
 
-    /// <summary>This node knows of a run that pushed an element or published a message.</summary>
-    public bool HasHandedOver { get; set; }
+    /// <summary>The source mentions a command that hands work to another client, or a run has called one. What
+    /// readers see does not depend on this. It keeps a job from outliving its data if the client's node fails.
+    /// </summary>
+    public bool MayHandOver
+    {
+        get => _mayHandOver ??= Encoding.Latin1
+            .GetString(Library?.Source ?? ((EvalScript)this).Source).AsSpan().ContainsAny(s_handOvers);
+        set => _mayHandOver = value;
+    }
 
     /// <summary>Null for a script without a shebang line, which is checked only when it calls a command.</summary>
     internal abstract ScriptFlags? Flags { get; }

@@ -42,8 +42,8 @@ public abstract class ScriptCall
         }
     }
 
-    /// <inheritdoc cref="LuaProgram.HasHandedOver"/>
-    public bool HasHandedOver => Programs.Exists(static each => each.Program?.HasHandedOver == true);
+    /// <inheritdoc cref="LuaProgram.MayHandOver"/>
+    public bool MayHandOver => Programs.Exists(static each => each.Program?.MayHandOver == true);
 
     public bool HasWrites => !EffectsCommand.IsEmpty(Effects);
 

@@ -146,5 +146,5 @@ internal sealed class BatchRules(ContendedSlots contended)
     /// </summary>
     private static bool MayHandOver(ScriptCall script, int level, PipelineOrder order) =>
         order != PipelineOrder.Writes || !Features.OrderedReaders.IsEnabledAt(level)
-        || script.Reach == ScriptReach.Unknown || script.HasHandedOver;
+        || script.Reach == ScriptReach.Unknown || script.MayHandOver;
 }

@@ -42,7 +42,7 @@ internal static class CallCodec
         /// <summary>The client gets the reply after <see cref="MessageTopic.RepliesReleased"/>.</summary>
         Held = 3,
 
-        /// <summary>Precedes the outcome of a request with <see cref="ScriptCall.HasHandedOver"/>.</summary>
+        /// <summary>Precedes the outcome of a request with <see cref="ScriptCall.MayHandOver"/>.</summary>
         HandsOver = 4,
 
         /// <summary>Is followed by <see cref="Invocation.CausedUnits"/>, and then by the actual outcome.</summary>
@@ -124,7 +124,7 @@ internal static class CallCodec
             message.WriteNumber((int)Outcome.Charged);
             message.WriteNumber(request.CausedUnits);
         }
-        if (request.Script is { HasHandedOver: true } && Features.OrderedReaders.IsEnabledAt(request.Level))
+        if (request.Script is { MayHandOver: true } && Features.OrderedReaders.IsEnabledAt(request.Level))
             message.WriteNumber((int)Outcome.HandsOver);
         message.WriteNumber((int)(isHeld ? Outcome.Held : request.Outcome.IsFinal ? Outcome.Answered
             : request.Outcome == RequestOutcome.Unknown ? Outcome.Unknown : Outcome.NotExecuted));
@@ -145,7 +145,7 @@ internal static class CallCodec
         }
         if (outcome == Outcome.HandsOver)
         {
-            request?.Script?.Programs.ForEach(static each => each.Program?.HasHandedOver = true);
+            request?.Script?.Programs.ForEach(static each => each.Program?.MayHandOver = true);
             outcome = (Outcome)message.ReadInt((int)Outcome.Held);
         }
         var (found, missed) = (message.ReadInt(), message.ReadInt());

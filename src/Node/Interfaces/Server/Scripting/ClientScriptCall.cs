@@ -209,8 +209,8 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
 
     private void Trace(CommandSpec spec, ArgumentList arguments)
     {
-        if (!Current!.HasHandedOver && BatchRules.HandsOver(spec))
-            Current.HasHandedOver = true;
+        if (!Current!.MayHandOver && BatchRules.HandsOver(spec))
+            Current.MayHandOver = true;
         if (RevealedKeys.ReadsUnnamedKeys(spec, arguments))
             KeyHashes = null;
         for (var keys = spec.KeysOf(arguments); KeyHashes is { } hashes && keys.MoveNext();)
