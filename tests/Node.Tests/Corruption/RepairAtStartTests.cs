@@ -45,7 +45,7 @@ public sealed class RepairAtStartTests
         trial.Start(victim);
         trial.Start(behind);
         // Several election timeouts, in which the two would elect a leader without the entry.
-        await Task.Delay(TimeSpan.FromSeconds(2));
+        await Waiting.LastAsync(TimeSpan.FromSeconds(2));
         Safety.Check(trial.Nodes.All(node => trial[node].Group.Leader == 0), "a leader lacks an acknowledged entry");
 
         trial.Start(intact);

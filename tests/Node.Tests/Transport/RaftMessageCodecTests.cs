@@ -1,4 +1,5 @@
 using ShardStore.Node.Network.Transport;
+using ShardStore.Raft;
 using ShardStore.Tests;
 using Xunit;
 
@@ -14,7 +15,7 @@ public sealed class RaftMessageCodecTests
         var compressed = RaftMessageCodec.Compress(append);
         Assert.InRange(RaftMessageCodec.BytesMax(compressed), 1, 500);
         Assert.Equal(TestMessages.Describe(new GroupMessage(1, append)), TestMessages.Describe(Carry(compressed)));
-        foreach (var length in new[] { 0, compressed.Context - 1, compressed.Context + 1, ulong.MaxValue })
+        foreach (var length in new[] { 0UL, compressed.Context - 1, compressed.Context + 1, ulong.MaxValue })
             Assert.Throws<PeerProtocolException>(() => Carry(compressed with { Context = length }));
 
         static GroupMessage Carry(Message message)

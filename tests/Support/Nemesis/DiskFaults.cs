@@ -80,7 +80,8 @@ internal static class DiskFaults
         var (node, error) = (scene.Cluster[scene.Target], scene.Random.Next(2) == 0 ? "EIO" : "ENOSPC");
         node.ExpectExit();
         await using var strace = ToolProcess.Start(
-            "strace", "-p", node.ThreadNamed($"n{scene.Target + 1}-log"), "-qq", "-o", "/dev/null",
+            OutsidePrograms.Strace,
+            "-p", node.ThreadNamed($"n{scene.Target + 1}-log"), "-qq", "-o", "/dev/null",
             "-e", "trace=fdatasync", "-e", $"inject=fdatasync:error={error}:when={scene.Random.Next(3, 60)}");
         var (exitCode, errors) = await scene.Cluster.WaitEndAsync(scene.Target, EndTimeout);
         scene.HasBitten = exitCode == 1 && errors.Contains("fdatasync of ", StringComparison.Ordinal);
