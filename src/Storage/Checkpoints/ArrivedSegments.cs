@@ -6,7 +6,7 @@ using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Checkpoints;
 
-/// <summary>Checks and syncs the segments of a log that is being received, one after the other, while the next ones
+/// <summary>Syncs the segments of a log that is being received, one after the other, while the next ones
 /// are written: what is left to do behind the last chunk is the last segment. The work is done beside the thread that
 /// adds them; any thread may wait for them.</summary>
 internal sealed class ArrivedSegments : IDisposable
@@ -34,7 +34,6 @@ internal sealed class ArrivedSegments : IDisposable
     }
 
     /// <summary>All segments below one are written to their end.</summary>
-    /// <exception cref="StorageCorruptException">One of those before is damaged.</exception>
     public void AddBelow(int end)
     {
         lock (_gate)
@@ -45,8 +44,7 @@ internal sealed class ArrivedSegments : IDisposable
         WaitFor(end - UnsettledMax - 1);
     }
 
-    /// <summary>Waits until every segment of the log is checked and durable.</summary>
-    /// <exception cref="StorageCorruptException">One of them is damaged.</exception>
+    /// <summary>Waits until every segment of the log is durable.</summary>
     public void Complete()
     {
         AddBelow(_manifest.LastSegment + 1);
@@ -115,10 +113,8 @@ internal sealed class ArrivedSegments : IDisposable
         }
     }
 
-    /// <summary>The pages are compared as they lie in the file, not as they came.</summary>
     private void Settle(int segment)
     {
-        PageChecks.Verify(_directory, _manifest, segment);
         string path = LogDevice.PathOf(_directory, segment);
         using SafeFileHandle file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
         LibC.SyncFileInPieces(file, path);

@@ -1,9 +1,10 @@
+using System.Runtime.ExceptionServices;
 using ShardStore.Storage.Faster;
 
 namespace ShardStore.Storage.Checkpoints;
 
-/// <summary>Opens a log while it is still being received: it is read once from beginning to end to rebuild the
-/// indexes, and each segment is waited for until it has been verified.</summary>
+/// <summary>Opens a log while it is still being received: it is read once from beginning to end to verify it and to
+/// rebuild the indexes, and each segment is waited for until it is durable.</summary>
 internal sealed class ArrivingLog : IDisposable
 {
     private readonly ArrivedSegments _segments;
@@ -26,7 +27,12 @@ internal sealed class ArrivingLog : IDisposable
 
     /// <summary>All segments below one are written to their end.</summary>
     /// <exception cref="StorageCorruptException">One of those before is damaged.</exception>
-    public void AddBelow(int end) => _segments.AddBelow(end);
+    public void AddBelow(int end)
+    {
+        if (_opening.Exception is { InnerException: { } failure })
+            ExceptionDispatchInfo.Throw(failure);
+        _segments.AddBelow(end);
+    }
 
     /// <summary>The log is whole and durable, and open when this returns.</summary>
     /// <exception cref="StorageCorruptException">It is damaged.</exception>

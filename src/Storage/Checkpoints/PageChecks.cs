@@ -20,19 +20,6 @@ internal static class PageChecks
         ArrayPool<byte>.Shared.Return(page);
     }
 
-    /// <summary>The pages of one segment.</summary>
-    public static void Verify(string directory, CheckpointManifest manifest, int segment)
-    {
-        using SegmentFiles files = new(directory, manifest.SegmentBytes, [segment]);
-        byte[] page = ArrayPool<byte>.Shared.Rent(manifest.PageBytes);
-        long pages = manifest.SegmentBytes / manifest.PageBytes;
-        long first = Math.Max(0, segment * pages - manifest.FirstPage);
-        long end = Math.Min(manifest.PageCrcs.Length, (segment + 1) * pages - manifest.FirstPage);
-        for (long index = first; index < end; index++)
-            Verify(files, manifest, (int)index, page);
-        ArrayPool<byte>.Shared.Return(page);
-    }
-
     /// <summary>One page, by its place in the manifest.</summary>
     public static void Verify(SegmentFiles files, CheckpointManifest manifest, int index, Span<byte> buffer) =>
         Compare(files, manifest, index, CrcOf(files, manifest, index, buffer));
