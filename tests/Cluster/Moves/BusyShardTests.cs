@@ -21,8 +21,8 @@ public sealed class BusyShardTests(ITestOutputHelper output)
 
     [LongFact]
     public Task A_busy_shard_is_moved_to_a_node_that_restarts_and_is_split_and_repaired() => RunAsync(
-        new ClusterShape { Shards = 1 }, (Bytes: 80_000_000, PerSecond: 1e6),
-        """{"format":1,"mode":"off","splits":"off","limits":{"repairAfterSeconds":10,"bytesPerSecondMax":1e7}}""",
+        new ClusterShape { Shards = 1, Balancer = "predictive" }, (Bytes: 80_000_000, PerSecond: 1e6),
+        """{"format":1,"splits":"off","limits":{"repairAfterSeconds":10,"bytesPerSecondMax":1e7}}""",
         async (_, to) =>
         {
             await _cluster.KillAsync(to);
@@ -102,9 +102,10 @@ public sealed class BusyShardTests(ITestOutputHelper output)
     private async Task RepairAsync()
     {
         var lost = (await _api.ShardsAsync()).Single(shard => shard.FirstSlot == 0).Leader!;
+        var earlier = (await _api.MigrationsAsync()).Max(move => move.Id);
         await _cluster.KillAsync(IndexOf(lost));
         await Waiting.UntilAsync(
-            async () => (await _api.MigrationsAsync()).Any(move => move.From == lost && move.EndedUnixMs is null),
+            async () => (await _api.MigrationsAsync()).Any(move => move.From == lost && move.Id > earlier),
             s_patience, _cluster.Errors);
         // Requests may fail during the failover, which has ended long before a repair begins.
         _load.Failures.Clear();
