@@ -43,7 +43,8 @@ public sealed class EveryShardCommandTests
     public void Handlers_agree_with_the_flags_and_keys_of_their_rows() =>
         Assert.All(ShardCommands.Table.WithSubcommands.Where(spec => spec.RunsOnShard), spec =>
         {
-            Assert.NotEqual(spec.IsWrite || spec.IsScript, spec.Has(CommandFlags.ReadOnly));
+            var mayWrite = spec.IsWrite || (spec.IsScript && !spec.Name.EndsWith("_ro", StringComparison.Ordinal));
+            Assert.NotEqual(mayWrite, spec.Has(CommandFlags.ReadOnly));
             Assert.True(spec.OnKeys is null || spec is { IsWrite: false, Keys.Length: > 0, OnShard: null });
             Assert.True(spec.Keys.Length > 0 || spec.InnerAt > 0
                 || spec.Has(CommandFlags.AllShards | CommandFlags.Internal));

@@ -98,8 +98,7 @@ public sealed class BackupStreamTests : IDisposable
             file.Position = 300_000;
             file.WriteByte((byte)(before ^ 4));
         }
-        var stream = await SampleBackup.StreamAsync(source);
-        var damage = await Assert.ThrowsAsync<StorageCorruptException>(() => SampleBackup.CheckAsync(stream));
+        var damage = await Assert.ThrowsAsync<StorageCorruptException>(() => SampleBackup.StreamAsync(source));
         Assert.Contains("a log page with CRC32C", damage.Message);
     }
 

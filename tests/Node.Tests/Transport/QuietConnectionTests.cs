@@ -59,7 +59,8 @@ public sealed class QuietConnectionTests
 
     [Theory]
     [InlineData(PeerMessenger.Channel, true)]
-    [InlineData(PeerMessenger.Channel + 1, false)]
+    [InlineData(PeerMessenger.TunnelChannel, true)]
+    [InlineData(LinkTraffic.CopyChannel, false)]
     public void Only_forwarding_makes_a_node_watch_the_receiver(ulong channel, bool isWatched)
     {
         var queue = new PeerQueue(new TransportCounters());
