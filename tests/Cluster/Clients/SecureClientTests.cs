@@ -46,7 +46,12 @@ public sealed class SecureClientTests(ITestOutputHelper output)
             await ThreeNodes.Of(cluster.Nodes).MoveLeadersAsync(1, 5, 9);
             await RenewCertificatesAsync(cluster);
             foreach (var (name, load) in loads)
+            {
+                await Waiting.UntilAsync(
+                    async () => (await load.ReportAsync()).Operations >= OperationsMin, Patience,
+                    () => $"{name} has completed fewer than {OperationsMin} operations");
                 AssertFlawless(name, await load.ReportAsync());
+            }
 
             await KillLeaderAsync(cluster.Nodes);
             await Task.WhenAll(loads.Select(load => GoesOnAsync(load.Key, load.Value)));
