@@ -119,7 +119,7 @@ public sealed class UserDirectory
     /// somebody else was faster.</param>
     internal async Task<string?> ChangeAsync(Func<UserTable, (UserTable? Next, string? Error)> change)
     {
-        var began = Stopwatch.GetTimestamp();
+        var (began, isUncertain) = (Stopwatch.GetTimestamp(), false);
         while (true)
         {
             var before = Accounts.Table;
@@ -133,6 +133,9 @@ public sealed class UserDirectory
                 return await ConfirmAsync(result.Id).ConfigureAwait(false);
             // Somebody else was faster, or nobody decided: both times it is right to do it again on what is in force.
             var isOver = (result.IsFinal && result.Id == 0) || Stopwatch.GetElapsedTime(began) > s_patience;
+            isUncertain |= result is { IsFinal: false, WasNotProposed: false };
+            if (isOver && isUncertain)
+                return $"ERR the change of the users was not confirmed, but may still take effect: {result.Error}";
             if (isOver)
                 return $"ERR the users were not changed: {result.Error}";
             await Accounts.HasAsync(before.Version + 1, s_retryPeriod).ConfigureAwait(false);
