@@ -78,8 +78,9 @@ public sealed class SeedLedger : IDisposable
     // Sources that differ from the commit are another program: their seeds count for none.
     private static string CommitOf(string root)
     {
-        var (exit, head) = Command.Run(root, GitMost, "git", "rev-parse", "--short=12", "HEAD");
-        var (_, changes) = Command.Run(root, GitMost, "git", "status", "--porcelain", "--", "src", "tests/Simulation");
+        var (exit, head) = Command.Run(root, GitMost, OutsidePrograms.Git, "rev-parse", "--short=12", "HEAD");
+        var (_, changes) = Command.Run(
+            root, GitMost, OutsidePrograms.Git, "status", "--porcelain", "--", "src", "tests/Simulation");
         return exit != 0 ? "unknown" : head.Trim() + (changes.Trim().Length == 0 ? "" : "-changed");
     }
 }

@@ -7,7 +7,7 @@ internal static class OutsidePrograms
 {
     public const string Chromium = "/usr/bin/chromium";
     public const string FakeTime = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
-    public const string Git = "/usr/bin/git";
+    public const string Git = "git";
     public const string Haproxy = "/usr/sbin/haproxy";
     public const string Ip = "ip";
     public const string Kubectl = "/usr/bin/kubectl";

@@ -42,7 +42,8 @@ public sealed partial record PlantedBug(string Name, string Path, IReadOnlyList<
                 copy.Directory!.Create();
                 File.Copy($"{DocPages.Root}/{file}", copy.FullName);
             }
-            var (exit, output) = Command.Run(folder.FullName, TimeSpan.FromMinutes(10), "git", "apply", Path);
+            var (exit, output) = Command.Run(
+                folder.FullName, TimeSpan.FromMinutes(10), OutsidePrograms.Git, "apply", Path);
             return exit == 0
                 ? copies.ToDictionary(each => each.Key, each => File.ReadAllText(each.Value.FullName))
                 : throw new InvalidDataException($"{Name} no longer applies to the sources: {output.Trim()}");

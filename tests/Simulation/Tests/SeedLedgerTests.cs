@@ -1,4 +1,5 @@
 using ShardStore.Simulation.World;
+using ShardStore.Tests;
 using Xunit;
 
 namespace ShardStore.Simulation.Tests;
@@ -9,7 +10,7 @@ public sealed class SeedLedgerTests : IDisposable
 
     private string File => Path.Combine(_folder, "seeds.jsonl");
 
-    [Fact]
+    [ToolFact(OutsidePrograms.Git)]
     public void A_run_goes_on_behind_the_last_seed_of_its_commit()
     {
         using (var ledger = SeedLedger.Open(File)!)
@@ -24,7 +25,7 @@ public sealed class SeedLedgerTests : IDisposable
         Assert.Contains("\"failures\":1", System.IO.File.ReadLines(File).First());
     }
 
-    [Fact]
+    [ToolFact(OutsidePrograms.Git)]
     public void Seeds_of_another_commit_do_not_count()
     {
         System.IO.File.WriteAllText(
@@ -33,7 +34,7 @@ public sealed class SeedLedgerTests : IDisposable
         Assert.Equal(1, ledger.NextSeed(1));
     }
 
-    [Fact]
+    [ToolFact(OutsidePrograms.Git)]
     public void A_file_that_is_no_ledger_is_named()
     {
         System.IO.File.WriteAllText(File, "not json\n");
