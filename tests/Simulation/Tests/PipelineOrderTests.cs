@@ -2,6 +2,7 @@ using ShardStore.Node.Coordination.Forwarding;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Simulation.Clients;
 using ShardStore.Simulation.Nodes;
+using ShardStore.Storage;
 using Xunit;
 
 namespace ShardStore.Simulation.Tests;
@@ -164,6 +165,26 @@ public sealed class PipelineOrderTests
         Assert.Empty(seen);
         Cluster.Network.Deaf.Clear();
         _calm.WaitUntil(() => seen is ["ready"]);
+    }
+
+    [Fact]
+    public void A_replica_whose_store_is_replaced_meanwhile_waits_too()
+    {
+        StallResults();
+        var node = Cluster.Node((_calm.NodeOf(_calm.Leader!).Number % 3) + 1);
+        var replica = node.Group(_calm.Leader!.Id)!;
+        Send(Connect(4), $"SET {Result} new", "SET b ready");
+        node.OnLoopOf(replica.Id, _ => replica.Break(new StorageCorruptException("store", 0, "a bit"), waiting: null));
+        _calm.WaitUntil(() => replica.IsBroken);
+        _calm.WaitUntil(() => !replica.IsBroken);
+        var connection = new ClientConnection(node, isStandalone: false);
+        connection.Configure("READONLY");
+        var seen = Send(connection, "GET b");
+        _calm.Run(StallMicros / 4);
+        Assert.Empty(seen);
+        Cluster.Network.Deaf.Clear();
+        _calm.WaitUntil(() => seen is ["ready"]);
+        Assert.Equal(0, TimedOutCount);
     }
 
     [Fact]

@@ -176,7 +176,7 @@ public sealed class GroupApplier
         if (entry.Kind != EntryKind.Command || _group.IsBroken)
         {
             if (entry.Kind == EntryKind.Command)
-                waiting?.OnAbandoned();
+                Skip(entry, waiting, pieces);
             OnApplied(entry);
             return;
         }
@@ -208,6 +208,15 @@ public sealed class GroupApplier
             damage = caught;
         }
         End(entry, waiting, damage);
+    }
+
+    private void Skip(in LogEntry entry, IProposal? waiting, ReadOnlyMemory<byte>[]? pieces)
+    {
+        waiting?.OnAbandoned();
+        if (_group.Shard?.Holds is not { } holds)
+            return;
+        var payload = pieces is null ? entry.Payload.Span : EntryParts.Join(pieces);
+        SkippedEntry.HoldKeys(entry.Index.Value, payload, holds);
     }
 
     private ReadOnlyMemory<byte>[]? AddPart(in LogEntry entry)
