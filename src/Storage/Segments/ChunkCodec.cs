@@ -20,6 +20,9 @@ internal static class ChunkCodec
     private const int SnapshotOffset = 24;
     private const int SampleBytes = 64 * 1024;
 
+    /// <summary>Most data shows at once that it compresses, which saves compressing a quarter of it twice.</summary>
+    private const int FirstSampleBytes = 4 * 1024;
+
     /// <summary>Above this share of the raw size a sample is not worth the receiver's time to decode.</summary>
     private const double RatioMax = 0.9;
 
@@ -27,7 +30,8 @@ internal static class ChunkCodec
     {
         Span<byte> frame = into.GetSpan(HeaderBytes + Lz4Block.BytesMax(raw.Length));
         Span<byte> payload = frame[HeaderBytes..];
-        int payloadBytes = Pays(raw, payload) ? Lz4Block.Compress(raw, payload) : 0;
+        bool pays = Pays(raw, FirstSampleBytes, payload) || Pays(raw, SampleBytes, payload);
+        int payloadBytes = pays ? Lz4Block.Compress(raw, payload) : 0;
         bool compressed = payloadBytes > 0 && payloadBytes < raw.Length;
         if (!compressed)
         {
@@ -90,9 +94,9 @@ internal static class ChunkCodec
         return rawBytes;
     }
 
-    private static bool Pays(ReadOnlySpan<byte> raw, Span<byte> scratch)
+    private static bool Pays(ReadOnlySpan<byte> raw, int sampleBytes, Span<byte> scratch)
     {
-        ReadOnlySpan<byte> sample = raw[..Math.Min(raw.Length, SampleBytes)];
+        ReadOnlySpan<byte> sample = raw[..Math.Min(raw.Length, sampleBytes)];
         int compressed = Lz4Block.Compress(sample, scratch);
         return compressed > 0 && compressed <= sample.Length * RatioMax;
     }
