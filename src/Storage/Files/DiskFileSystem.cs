@@ -35,7 +35,14 @@ public sealed class DiskFileSystem : IFileSystem
         // File.Delete is silent about a missing file; a caller that deletes what is not there has lost its way.
         if (!File.Exists(path))
             throw new FileNotFoundException($"cannot delete {path}: it does not exist", path);
-        Unlink(path);
+        if (new FileInfo(path).Length <= DeletedFile.StepBytes || LibC.TryOpenForWriting(path) is not { } file)
+        {
+            Unlink(path);
+            return;
+        }
+        File.Delete(path);
+        SyncDirectory(DurableFile.ParentOf(path));
+        DeletedFile.Free(file);
     }
 
     /// <summary>Removes a file's name now and frees its blocks and cached pages in the background, which happens when
