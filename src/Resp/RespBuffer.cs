@@ -172,7 +172,7 @@ public class RespBuffer(int capacityBytes) : IBufferWriter<byte>
 
     /// <summary>If this is false, the bytes must be passed to <see cref="Advance"/> or <see cref="WriteRaw"/>, which
     /// count them.</summary>
-    protected bool HasRoom(int count) => (long)_length + count <= _room || (!IsDropped && TryGrow(count));
+    public bool HasRoom(int count) => (long)_length + count <= _room || (!IsDropped && TryGrow(count));
 
     private bool TryGrow(int count)
     {

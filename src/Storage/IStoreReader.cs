@@ -8,8 +8,8 @@ public enum StoreRead
     /// <summary>There was no such record at some moment of the read.</summary>
     Missing,
 
-    /// <summary>The record lies on disk or is longer than <see cref="StoreLimits.QuickValueBytesMax"/>, and the caller
-    /// may not wait.</summary>
+    /// <summary>The record lies on disk, or more than <see cref="StoreLimits.QuickValueBytesMax"/> of it is wanted, and
+    /// the caller may not wait.</summary>
     Slow,
 
     /// <summary>The record was written, moved or damaged meanwhile, or the store was cleared or disposed: only its own

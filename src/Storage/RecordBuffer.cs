@@ -17,7 +17,19 @@ public sealed class RecordBuffer
     private byte[] _own = [];
     private byte[] _bytes = [];
 
+    /// <summary>The length of <see cref="Value"/>.</summary>
     public int Length { get; private set; }
+
+    /// <summary>Where <see cref="Value"/> begins in the record's value.</summary>
+    public int Start { get; private set; }
+
+    /// <summary>The length of the record's value, including what has not been read.</summary>
+    public int WholeLength { get; private set; }
+
+    public bool IsWhole => Length == WholeLength;
+
+    /// <summary>What the current read needs. A store may leave out the rest, unless the record has a tag.</summary>
+    public ValueRange Wanted { get; private set; } = ValueRange.All;
 
     /// <summary>Unix milliseconds; 0 = never expires.</summary>
     public long ExpireAtMs { get; private set; }
@@ -27,12 +39,35 @@ public sealed class RecordBuffer
 
     public ReadOnlySpan<byte> Value => _bytes.AsSpan(0, Length);
 
+    /// <summary>Reads a record, with at least the wanted bytes of its value.</summary>
+    public bool TryRead(IRecordReader records, KeySpace space, ReadOnlySpan<byte> key, ValueRange wanted)
+    {
+        Wanted = wanted;
+        try
+        {
+            return records.TryRead(space, key, this);
+        }
+        finally
+        {
+            Wanted = ValueRange.All;
+        }
+    }
+
+    public bool Holds(ValueRange range) => range.Length == 0 || (range.Start >= Start && range.End <= Start + Length);
+
+    /// <summary>For stores only: copies what is wanted of a value that needs no verification.</summary>
+    public void Fill(ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
+    {
+        var range = (RecordTag.Of(sequence) == 0 ? Wanted : ValueRange.All).Within(value.Length);
+        value[range.Start..range.End].CopyTo(Reset(range, value.Length, expireAtMs, sequence));
+    }
+
     /// <summary>For stores only: makes room and tells where to put the value.</summary>
     public Span<byte> Reset(int length, long expireAtMs, ulong sequence)
     {
         if (_bytes.Length < length || (_bytes.Length > PooledBytesMax && length <= PooledBytesMax))
             Resize(length);
-        Length = length;
+        (Start, Length, WholeLength) = (0, length, length);
         ExpireAtMs = expireAtMs;
         Sequence = sequence;
         return _bytes.AsSpan(0, length);
@@ -47,6 +82,13 @@ public sealed class RecordBuffer
             return;
         Resize(0);
         Reset(0, expireAtMs: 0, sequence: 0);
+    }
+
+    internal Span<byte> Reset(ValueRange range, int wholeLength, long expireAtMs, ulong sequence)
+    {
+        var room = Reset(range.Length, expireAtMs, sequence);
+        (Start, WholeLength) = (range.Start, wholeLength);
+        return room;
     }
 
     private void Resize(int length)

@@ -46,6 +46,15 @@ internal static class RecordCodec
     public static long OwnedBytes(in RecordHeader header, ReadOnlySpan<byte> stored) =>
         header.Format == FormatWhole ? RecordTag.OwnedBytes(header.Stamp.Sequence, stored[HeaderBytes..]) : 0;
 
+    /// <summary>Widens a range of a long value to whole parts, because each part is verified as a unit.</summary>
+    public static ValueRange PartsAround(ValueRange wanted, int valueBytes)
+    {
+        var (start, end) = wanted.Within(valueBytes);
+        return start == end ? ValueRange.None
+            : new ValueRange(start - (start % PartBytesMax), ((end - 1) / PartBytesMax + 1) * PartBytesMax)
+                .Within(valueBytes);
+    }
+
     public static int PartsOf(int valueBytes) =>
         valueBytes <= PartBytesMax ? 0 : (valueBytes + PartBytesMax - 1) / PartBytesMax;
 }

@@ -8,6 +8,9 @@ internal record struct StoreCounters(
     /// <summary>The store has held a record that releases before 1.2.0 would misread.</summary>
     public bool HasCollections { get; set; }
 
+    /// <summary>The store has held a record with a tag from <see cref="RecordTag.LongValuesMin"/> on.</summary>
+    public bool HasLongValues { get; set; }
+
     /// <summary>The counts of the databases from 1 on, by their stored numbers. Null until one of them has a key.
     /// </summary>
     public KeyCounts[]? Numbered { get; set; }
@@ -29,6 +32,7 @@ internal record struct StoreCounters(
     {
         Count(stamp, 1, keyBytes + (long)valueBytes);
         HasCollections |= RecordTag.Of(stamp.Sequence) != 0 || stamp.Space > KeySpace.Session;
+        HasLongValues |= RecordTag.Of(stamp.Sequence) >= RecordTag.LongValuesMin;
         ContentHash += RecordHash.Share(stamp, crc, keyBytes, valueBytes);
     }
 

@@ -178,6 +178,23 @@ public sealed class IntentTests
     }
 
     [Theory]
+    [InlineData("setbit k 16000001 1", "getbit k 16000001", ":1")]
+    [InlineData("append k more", "strlen k", ":4000005")]
+    [InlineData("expire k 100", "ttl k", ":100")]
+    [InlineData("hincrby h views 1", "hstrlen h body", ":4000000")]
+    [InlineData("set plain v nx", "strlen plain", ":4000000")]
+    public void A_transaction_fetches_and_changes_only_the_pages_that_it_needs(string line, string read, string reply)
+    {
+        var value = new string('!', 4_000_000);
+        foreach (var write in (string[])[$"set k {value}", "append k x", $"set plain {value}", $"hset h body {value}"])
+            Call(write);
+
+        Assert.InRange(Execute(line).Sum() + Participant.ChangedBytes, 1, 20_000);
+        Assert.Equal((Yes, Yes), (Validate(StepKind.Prepare), Call($"shardstore.commit {Id} {_nowMs}")));
+        Assert.Equal(reply, Call(read));
+    }
+
+    [Theory]
     [InlineData("commit", ":5001")]
     [InlineData("abort", ":0")]
     public void An_intent_in_parts_survives_restarts_and_leaves_no_records(string end, string length)

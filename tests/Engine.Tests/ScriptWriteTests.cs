@@ -31,7 +31,8 @@ public class ScriptWriteTests
         Assert.Contains("2 GiB of rewritten values, which applies until", shard.Eval(SetBits));
         Assert.Equal(":300", shard.Eval(SetBits.Replace("3000", "300")));
         Assert.Contains("2 GiB of rewritten values, which applies when it changes more than 64 MiB",
-            new ScriptedShard().Eval("redis.call('setrange', '{b}large', 2^26, 'x') " + SetBits));
+            new ScriptedShard { Level = CommandLevel.Release14 }
+                .Eval("redis.call('setrange', '{b}large', 2^26, 'x') " + SetBits));
     }
 
     [Fact]

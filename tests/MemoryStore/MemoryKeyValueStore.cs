@@ -33,7 +33,7 @@ public sealed class MemoryKeyValueStore : IKeyValueStore
     {
         if (!_records.TryGet(space, key, out MemoryRecord? record))
             return false;
-        record.Value.CopyTo(into.Reset(record.Value.Length, record.Stamp.ExpireAtMs, record.Stamp.Sequence));
+        into.Fill(record.Value, record.Stamp.ExpireAtMs, record.Stamp.Sequence);
         return true;
     }
 

@@ -9,10 +9,13 @@ namespace ShardStore.Cli.Backup;
 /// page by page, because it may exceed both the memory and the largest request.</summary>
 internal static class RebuildCommands
 {
-    /// <summary>The empty parts of a Bloom filter are not stored, but they are in its dump.</summary>
-    public static bool IsSmall(StoredCollection source) => StoredCollection.PageBytes >= (
-        source.Type == KeyType.BloomFilter
-            ? source.Read("BF.INFO", source.Key, "SIZE").Items.Span[0].Integer : source.Bytes);
+    /// <summary>The zeros of a Bloom filter or a paged string are not stored, but they are in its dump.</summary>
+    public static bool IsSmall(StoredCollection source) => StoredCollection.PageBytes >= source.Type switch
+    {
+        KeyType.BloomFilter => source.Read("BF.INFO", source.Key, "SIZE").Items.Span[0].Integer,
+        KeyType.PagedString => source.Read("STRLEN", source.Key).Integer,
+        _ => source.Bytes,
+    };
 
     /// <summary>Creates the collection as <paramref name="key"/>. A large one always replaces that key.</summary>
     public static IEnumerable<KvBytes[]> Of(StoredCollection source, KvBytes key, bool replaces)
@@ -25,9 +28,22 @@ internal static class RebuildCommands
         }
         var commands = source.Type == KeyType.Stream
             ? new StreamRebuild(key, StreamState.Of(source)).Commands(Entries(source))
+            : source.Type == KeyType.PagedString ? BuildingString(source, key)
             : source.Pages().Where(page => page.Items.Length > 0)
                 .SelectMany(page => Adding(source, key, page.Items)).Prepend(["DEL", key]);
         return source.ExpireAtMs == 0 ? commands : commands.Append(["PEXPIREAT", key, $"{source.ExpireAtMs}"]);
+    }
+
+    /// <summary>SETBIT gives the string its length without storing the zeros.</summary>
+    private static IEnumerable<KvBytes[]> BuildingString(StoredCollection source, KvBytes key)
+    {
+        yield return ["DEL", key];
+        yield return ["SETBIT", key, $"{(8 * source.Read("STRLEN", source.Key).Integer) - 1}", "0"];
+        foreach (var (read, _, items) in source.Pages())
+        {
+            if (items is [var range])
+                yield return ["SETRANGE", key, read[2], range.Bytes];
+        }
     }
 
     private static IEnumerable<KvBytes[]> Adding(

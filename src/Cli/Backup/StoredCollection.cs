@@ -5,8 +5,8 @@ using ShardStore.Resp;
 
 namespace ShardStore.Cli.Backup;
 
-/// <summary>A collection in an unpacked shard, which is read with ordinary commands as of one moment. All collections
-/// of a shard share its machine, and take turns.</summary>
+/// <summary>A collection or a paged string in an unpacked shard, which is read with ordinary commands as of one moment.
+/// All collections of a shard share its machine, and take turns.</summary>
 internal sealed record StoredCollection(ShardStateMachine Shard, KvBytes Key, KeyType Type, long Bytes, long ExpireAtMs)
 {
     /// <summary>About the most that one command writes, unless a single element is larger.</summary>
@@ -14,6 +14,7 @@ internal sealed record StoredCollection(ShardStateMachine Shard, KvBytes Key, Ke
 
     private const int PageElementsMax = 2048;
     private const int PendingPerPage = 512;
+    private const int GapBytesMin = 4 << 10;
 
     /// <summary>A hash lists up to this many fields in the order of their creation.</summary>
     private const int OrderedFieldsMax = 512;
@@ -40,6 +41,7 @@ internal sealed record StoredCollection(ShardStateMachine Shard, KvBytes Key, Ke
     /// only their items.</summary>
     public IEnumerable<(KvBytes[] Command, RespReply Reply, RespReply[] Items)> Pages() => Type switch
     {
+        KeyType.PagedString => StringRanges(),
         KeyType.Json => Document(),
         KeyType.BloomFilter => FilterChunks(),
         KeyType.Hash when OrderedFields() is { } names => OrderedPages(names),
@@ -83,6 +85,23 @@ internal sealed record StoredCollection(ShardStateMachine Shard, KvBytes Key, Ke
             bytes += name.Bytes.Length + value.Bytes.Length;
         }
         yield return ([], default, [.. items]);
+    }
+
+    /// <summary>Reads a string in ranges, and between them counts the bits of each long gap, which must be 0. Such a
+    /// gap has no items.</summary>
+    private IEnumerable<(KvBytes[], RespReply, RespReply[])> StringRanges()
+    {
+        var length = Read("STRLEN", Key);
+        yield return (["STRLEN", Key], length, []);
+        for (long at = 0, end; at < length.Integer; at = end)
+        {
+            var next = Read("BITPOS", Key, "1", $"{at}").Integer is >= 0 and var bit ? bit / 8 : length.Integer;
+            var isGap = next - at >= GapBytesMin;
+            end = isGap ? next : at + PageBytes;
+            KvBytes[] command = [isGap ? "BITCOUNT" : "GETRANGE", Key, $"{at}", $"{end - 1}"];
+            var reply = Read(command);
+            yield return (command, reply, isGap ? [] : [reply]);
+        }
     }
 
     private IEnumerable<(KvBytes[], RespReply, RespReply[])> Document()

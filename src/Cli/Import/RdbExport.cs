@@ -1,5 +1,6 @@
 using System.Text;
 using ShardStore.Cli.Backup;
+using ShardStore.Client;
 using ShardStore.Engine;
 using ShardStore.Storage;
 
@@ -67,9 +68,19 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
             });
             return;
         }
+        Write(space.Database, RecordOf(key.ToArray(), value, expireAtMs));
+    }
+
+    /// <summary>The dump of the longest string would exceed the limit for a reply.</summary>
+    private static RdbRecord RecordOf(StoredCollection stored) => stored.Type == KeyType.PagedString
+        ? RecordOf(stored.Key, stored.Read("GET", stored.Key).Bytes.Span, stored.ExpireAtMs)
+        : RdbRecord.OfDump(stored.Key, stored.Read("DUMP", stored.Key), stored.ExpireAtMs);
+
+    private static RdbRecord RecordOf(KvBytes key, ReadOnlySpan<byte> value, long expireAtMs)
+    {
         var text = new RdbWriter(value.Length + DumpFormat.TailBytes);
         text.WriteString(value);
-        Write(space.Database, new RdbRecord(key.ToArray(), RdbType.String, text.Written.ToArray(), expireAtMs));
+        return new RdbRecord(key, RdbType.String, text.Written.ToArray(), expireAtMs);
     }
 
     private void WriteHeader()
@@ -87,7 +98,7 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
             stop.ThrowIfCancellationRequested();
             cursor = store.Scan(cursor, RecordsPerStep, this);
             foreach (var each in _collections.Where(CanExport))
-                Write(each.Database, RdbRecord.OfDump(each.Key, each.Read("DUMP", each.Key), each.ExpireAtMs));
+                Write(each.Database, RecordOf(each));
             _collections.Clear();
         }
         while (cursor != 0);

@@ -1,4 +1,5 @@
 using ShardStore.Resp;
+using ShardStore.Storage;
 
 namespace ShardStore.Engine;
 
@@ -52,7 +53,7 @@ public readonly record struct WriteSize(long ReplyBytes, long WorkBytes, long Gr
 
     public static WriteSize Of(Invocation write, ReadContext context)
     {
-        context.Keys.Database = write.Database;
+        (context.Keys.Database, context.Level) = (write.Database, write.Level);
         var size = Of(write.Spec, write.Arguments.List, context);
         context.Keys.Record.Release();
         return size;
@@ -76,10 +77,12 @@ public readonly record struct WriteSize(long ReplyBytes, long WorkBytes, long Gr
         "getset" or "getdel" or "getex" or "sort" or "georadius" or "georadiusbymember" => Rule.ReturnsAll,
         "json.arrpop" => Rule.ReturnsAll,
         "bf.exists" or "bf.mexists" or "digest" => Rule.None,
+        "getbit" or "bitfield_ro" or "bitcount" or "bitpos" => Rule.None,
+        "ttl" or "pttl" or "expiretime" or "pexpiretime" => Rule.None,
         "set" => Rule.Set,
         "keys" or "srandmember" or "hrandfield" or "zrandmember" => Rule.Unbounded,
-        "append" or "bitop" or "copy" or "move" or "rename" or "renamenx" => Rule.Copies,
-        "setrange" or "setbit" or "bitfield" => Rule.Extends,
+        "bitop" or "copy" or "move" or "rename" or "renamenx" => Rule.Copies,
+        "append" or "setrange" or "setbit" or "bitfield" => Rule.Extends,
         "restore" or "restore-asking" => Rule.Unpacks,
         ExecCommand.Name => Rule.Transaction,
         _ when spec.InnerAt > 0 => Rule.Wraps,
@@ -95,7 +98,8 @@ public readonly record struct WriteSize(long ReplyBytes, long WorkBytes, long Gr
             Rule.ReturnsCountArgument => new(Stored(spec, arguments, context, Number(arguments, 2) ?? 1), 0),
             Rule.ReturnsCountOption => new(Stored(spec, arguments, context, CountOption(spec, arguments)), 0),
             Rule.ReturnsOnePerArgument => new(Stored(spec, arguments, context, arguments.Count), 0),
-            Rule.ReturnsAll or Rule.Copies or Rule.Extends => OfWholeValues(spec, arguments, context),
+            Rule.ReturnsAll or Rule.Copies => OfWholeValues(spec, arguments, context),
+            Rule.Extends => OfEdit(spec, arguments, context),
             Rule.Set when ReturnsOldValue(arguments) => new(Stored(spec, arguments, context, All), 0),
             Rule.Unbounded => Unknown,
             Rule.Unpacks when (long)arguments.LengthOf(3) * RdbReader.ExpansionMax is var bytes =>
@@ -111,12 +115,24 @@ public readonly record struct WriteSize(long ReplyBytes, long WorkBytes, long Gr
         var stored = Stored(spec, arguments, context, All);
         return s_rules[spec.Ordinal] switch
         {
-            Rule.Extends when Extent(spec, arguments) is var end => new(0, stored + end, Math.Max(0, end - stored)),
             Rule.Copies => new(
                 0, stored + (arguments.Count * TreePage.RootBytesMax),
-                spec.Name is "append" or "rename" or "renamenx" ? 0 : stored),
+                spec.Name is "rename" or "renamenx" ? 0 : stored),
             _ => new(stored, 0, spec.IsWrite && HasStoreOption(arguments) ? stored : 0),
         };
+    }
+
+    private static WriteSize OfEdit(CommandSpec spec, ArgumentList arguments, ReadContext context)
+    {
+        // A field of a bitmap takes four arguments, and adds about one block.
+        var blockBytes = (long)arguments.Count * (PagedString.SmallBlockBytes / 4);
+        var (exists, record) = (context.Keys.TryRead(arguments[1]), context.Keys.Record);
+        if (exists && record.Type == KeyType.PagedString)
+            return new(0, blockBytes, blockBytes);
+        var (stored, end) = (exists ? record.StoredBytes : 0, spec.Name == "append" ? 0 : Extent(spec, arguments));
+        if (spec.Name != "setrange" && Features.LongValues.IsEnabledAt(context.Level))
+            end = Math.Min(end, Math.Max(stored, PagedString.PlainBytesMax) + blockBytes);
+        return new(0, stored + end, Math.Max(0, end - stored));
     }
 
     private static bool HasStoreOption(ArgumentList arguments) =>
@@ -152,11 +168,16 @@ public readonly record struct WriteSize(long ReplyBytes, long WorkBytes, long Gr
         {
             if (sum >= LargeBytes)
                 break;
-            if (!context.Keys.TryRead(arguments[index]))
+            if (!context.Keys.TryRead(arguments[index], ValueRange.All))
                 continue;
             var record = context.Keys.Record;
-            var bytes = KeyTypes.ValueBytes(record.Sequence, record.Value);
-            if (record.Type != KeyType.String && bytes > ReplyBudget.FreeBytes && elements != All)
+            var bytes = record.StoredBytes;
+            if (record.Type == KeyType.PagedString)
+            {
+                bytes = StringValue.OfLastRead(context, arguments[index]).Length;
+                context.EndCommand();
+            }
+            else if (record.Type != KeyType.String && bytes > ReplyBudget.FreeBytes && elements != All)
             {
                 var count = Math.Max(1, context.OpenLastRead(arguments[index]).Count);
                 bytes = (long)((double)bytes / count * Math.Clamp(elements, 0, count));

@@ -3,7 +3,7 @@ using ShardStore.Storage;
 
 namespace ShardStore.Engine;
 
-/// <summary>A value of any type other than string while one command uses it: a few counters and trees, whose meaning
+/// <summary>A value other than a plain string while one command uses it: a few counters and trees, whose meaning
 /// depends on the type. A command that has changed a collection must save it, and must not have it open twice.
 /// <para>The key's own record is the head. It consists of varints and pages: the size of the other pages and, unless
 /// that is 0, their id and last number; the time at which an element expires next; the number of counters and the
@@ -54,6 +54,9 @@ internal sealed class Collection
     public bool IsPaged => _pages.Bytes > 0;
 
     private Keyspace Writable => (Keyspace)Keys;
+
+    private KeyType Tag => Type == KeyType.Hash && _treeCount > HashFields.LongValuesTree
+        && _trees[HashFields.LongValuesTree].Count > 0 ? KeyType.HashWithLongValues : Type;
 
     /// <summary>Only for a head that has pages.</summary>
     public static (CollectionId Id, long LastNumber) PagesOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> head)
@@ -122,15 +125,22 @@ internal sealed class Collection
     /// If that one has no pages to release, its record is simply overwritten.</summary>
     public void Succeed(RecordBuffer head) => (ExpireAtMs, Exists) = (head.ExpireAtMs, PageBytesOf(head.Value) == 0);
 
-    /// <summary>Stores the changes and sends a keyspace notification, unless its name is empty. Only a stream can exist
-    /// without elements; any other collection is deleted.</summary>
+    /// <summary>Creates an empty paged string that will overwrite the record of a plain one.</summary>
+    public Collection Succeed(ReadOnlySpan<byte> key, RecordBuffer plain)
+    {
+        (Exists, ExpireAtMs, _storedBytes) = (true, plain.ExpireAtMs, plain.WholeLength);
+        return Create(key, KeyType.PagedString);
+    }
+
+    /// <summary>Stores the changes and sends a keyspace notification, unless its name is empty. Only a stream or a
+    /// string can exist without elements; any other collection is deleted.</summary>
     public void Save(ReadOnlySpan<byte> key, ReadOnlySpan<byte> eventName)
     {
-        var (existed, isKept) = (Exists, Count > 0 || Type == KeyType.Stream);
+        var (existed, isKept) = (Exists, Count > 0 || Type is KeyType.Stream or KeyType.PagedString);
         if (isKept && existed)
-            Writable.PutRecord(Keys.Space, key, EncodeHead(), ExpireAtMs, Type);
+            Writable.PutRecord(Keys.Space, key, EncodeHead(), ExpireAtMs, Tag);
         else if (isKept)
-            Writable.Put(key, EncodeHead(), ExpireAtMs, Type);
+            Writable.Put(key, EncodeHead(), ExpireAtMs, Tag);
         else if (existed)
             Writable.DeleteRecord(Keys.Space, key);
         SetDeadline(key, DueAtMs);

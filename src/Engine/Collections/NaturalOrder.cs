@@ -19,7 +19,7 @@ internal readonly ref struct NaturalOrder
         {
             room[rank] = rank;
             if (collection.Type == KeyType.Hash)
-                positions[rank] = new HashField(collection.Elements[rank].Value).Ordinal;
+                positions[rank] = new HashField(collection, collection.Elements[rank].Value).Ordinal;
             else if (collection.Type == KeyType.SortedSet)
                 positions[rank] = new ScoredMembers(collection).RankOf(collection.MemberAt(rank));
             else if (!Token.TryInteger(collection.MemberAt(rank), out positions[rank]))

@@ -29,7 +29,7 @@ internal sealed class TreePage
 
     private const int HeaderBytes = 3;
     private const int ChildBytes = 12;
-    private const int KeptBytesMax = 16 * BytesMax;
+    private const int KeptBytesMax = 64 * BytesMax;
 
     private byte[] _bytes = new byte[128];
 

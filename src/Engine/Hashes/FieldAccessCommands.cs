@@ -53,7 +53,7 @@ internal static class FieldAccessCommands
         {
             if (!hash.TryGet(names[i], out var field) || (persists && field.ExpireAtMs == 0))
                 continue;
-            hash.Set(names[i], field.Value, options.ExpireAtMs ?? 0);
+            hash.SetExpiry(names[i], field, options.ExpireAtMs ?? 0);
             isChanged = true;
         }
         if (isChanged)

@@ -66,7 +66,7 @@ internal static class FieldExpiryCommands
             if (result == Deleted)
                 hash.Remove(names[i]);
             else if (result == Changed)
-                hash.Set(names[i], field.Value, expireAtMs);
+                hash.SetExpiry(names[i], field, expireAtMs);
             anyChanged |= result > Unchanged;
             context.Reply.WriteInteger(result);
         }
@@ -82,7 +82,7 @@ internal static class FieldExpiryCommands
         {
             var result = !hash.TryGet(names[i], out var field) ? NoField : field.ExpireAtMs == 0 ? NoExpiry : Changed;
             if (result == Changed)
-                hash.Set(names[i], field.Value);
+                hash.SetExpiry(names[i], field, 0);
             anyChanged |= result == Changed;
             context.Reply.WriteInteger(result);
         }

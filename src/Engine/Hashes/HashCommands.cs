@@ -128,5 +128,5 @@ internal static class HashCommands
         context.Reply.WriteInteger(HashFields.Open(context, arguments[1]).TryGet(arguments[2], out _) ? 1 : 0);
 
     private static void Length(ReadContext context, ArgumentList arguments) => context.Reply.WriteInteger(
-        HashFields.Open(context, arguments[1]).TryGet(arguments[2], out var field) ? field.Value.Length : 0);
+        HashFields.Open(context, arguments[1]).TryGet(arguments[2], out var field) ? field.Length : 0);
 }

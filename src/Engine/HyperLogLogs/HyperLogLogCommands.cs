@@ -133,9 +133,10 @@ internal static class HyperLogLogCommands
     private static bool TryRead(ReadContext context, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
     {
         value = [];
-        if (!context.Keys.TryReadString(key))
+        var stored = StringValue.OpenWhole(context, key);
+        if (!stored.Exists)
             return false;
-        value = context.Keys.Record.Value;
+        value = stored.ReadAll();
         context.Keys.Budget.Charge(value.Length);
         CheckHeader(value);
         return true;

@@ -1,4 +1,3 @@
-using ShardStore.Resp;
 using ShardStore.Storage;
 
 namespace ShardStore.Engine;
@@ -34,18 +33,14 @@ public class KeyReader(IRecordReader records, WorkBudget? budget = null)
     /// <summary>Null if the records were fetched from several shards.</summary>
     public DeletionHistory? Deletions { get; init; }
 
-    /// <summary>Fails the command if the key holds a collection.</summary>
-    public bool TryReadString(ReadOnlySpan<byte> key)
-    {
-        var isFound = TryRead(key);
-        CommandException.ThrowIf(isFound && Record.Type != KeyType.String, RespErrorText.WrongType);
-        return isFound;
-    }
+    /// <inheritdoc cref="ReadContext.Level"/>
+    internal int Level { get; set; } = CommandLevel.Current;
 
-    /// <summary>Reads a key of any type.</summary>
-    public bool TryRead(ReadOnlySpan<byte> key)
+    /// <summary>Reads a key of any type. Of a string, the <see cref="Record"/> may hold only the wanted bytes, which by
+    /// default are none. <see cref="StringValue"/> reads the others.</summary>
+    public bool TryRead(ReadOnlySpan<byte> key, ValueRange wanted = default)
     {
-        var isFound = TryRead(Space, key);
+        var isFound = TryRead(Space, key, wanted);
         _found += isFound ? 1 : 0;
         _missed += isFound ? 0 : 1;
         if (!isFound)
@@ -53,8 +48,7 @@ public class KeyReader(IRecordReader records, WorkBudget? budget = null)
         return isFound;
     }
 
-    public bool TryRead(KeySpace space, ReadOnlySpan<byte> key) =>
-        records.TryRead(space, key, Record) && !IsExpired(Record.ExpireAtMs);
+    public bool TryRead(KeySpace space, ReadOnlySpan<byte> key) => TryRead(space, key, ValueRange.All);
 
     public bool IsExpired(long expireAtMs)
     {
@@ -67,7 +61,20 @@ public class KeyReader(IRecordReader records, WorkBudget? budget = null)
     /// <summary>Returns 0 if the key does not exist.</summary>
     public ulong VersionOf(ReadOnlySpan<byte> key) => TryRead(key) ? RecordTag.VersionOf(Record.Sequence) : 0;
 
-    internal bool TryReadIn(int database, ReadOnlySpan<byte> key) => TryRead(Databases.KeysOf(database), key);
+    internal bool TryReadIn(int database, ReadOnlySpan<byte> key) =>
+        TryRead(Databases.KeysOf(database), key, ValueRange.None);
+
+    /// <summary>Returns bytes of the key that was read last. They are valid until the next read.</summary>
+    internal ReadOnlySpan<byte> ReadRange(scoped ReadOnlySpan<byte> key, ValueRange range)
+    {
+        var sequence = Record.Sequence;
+        range = range.Within(Record.WholeLength);
+        // Only a reader on another thread can find the record changed, and its result is then discarded.
+        if (!Record.Holds(range)
+            && !(Record.TryRead(records, Space, key, range) && Record.Sequence == sequence && Record.Holds(range)))
+            throw new StorageCorruptException($"database {Database}", range.Start, "the string that was just read");
+        return range.Length == 0 ? [] : Record.Value.Slice(range.Start - Record.Start, range.Length);
+    }
 
     /// <summary>Selects a database until the result is disposed.</summary>
     internal Selection Select(int database)
@@ -92,6 +99,9 @@ public class KeyReader(IRecordReader records, WorkBudget? budget = null)
         (read.KeysFound, read.KeysMissed, _missedKeys) = (_found, _missed, null);
         return !_ranAhead;
     }
+
+    private bool TryRead(KeySpace space, ReadOnlySpan<byte> key, ValueRange wanted) =>
+        Record.TryRead(records, space, key, wanted) && !IsExpired(Record.ExpireAtMs);
 
     internal readonly ref struct Selection(KeyReader keys, KeySpace before)
     {

@@ -13,11 +13,19 @@ public enum KeyType : byte
     Stream = 5,
     Json = 6,
     BloomFilter = 7,
+
+    /// <summary>A string that is stored like a collection. Clients cannot tell it from any other.</summary>
+    PagedString = 8,
+
+    /// <summary>Is only stored, and is read as <see cref="Hash"/>. It marks a hash that older releases would misread.
+    /// </summary>
+    HashWithLongValues = 9,
 }
 
 public static class KeyTypes
 {
-    public static KeyType Of(ulong sequence) => (KeyType)RecordTag.Of(sequence);
+    public static KeyType Of(ulong sequence) =>
+        (KeyType)RecordTag.Of(sequence) is var type && type == KeyType.HashWithLongValues ? KeyType.Hash : type;
 
     /// <summary>The size of a value including its pages, from the key's record.</summary>
     public static long ValueBytes(ulong sequence, ReadOnlySpan<byte> stored) =>
@@ -26,6 +34,11 @@ public static class KeyTypes
     extension(RecordBuffer record)
     {
         public KeyType Type => Of(record.Sequence);
+
+        public bool IsString => record.Type is KeyType.String or KeyType.PagedString;
+
+        /// <summary>The size of the value including its pages, even if it has not been read.</summary>
+        public long StoredBytes => record.WholeLength + RecordTag.OwnedBytes(record.Sequence, record.Value);
     }
 
     extension(KeyType type)

@@ -7,7 +7,7 @@ namespace ShardStore.Engine;
 public sealed class Keyspace : KeyReader
 {
     private readonly RecordBuffer _before = new();
-    private Collection? _displaced;
+    private Collection? _spare;
     private int _collectionIds;
 
     /// <param name="records">A store, unless the writes stay in the buffer.</param>
@@ -57,8 +57,20 @@ public sealed class Keyspace : KeyReader
     }
 
     /// <summary>Changes the expiry time of the key that was read last, whatever its type.</summary>
-    public void SetExpiry(ReadOnlySpan<byte> key, long expireAtMs) =>
-        PutRecord(Space, key, Record.Value, expireAtMs, Record.Type);
+    public void SetExpiry(ReadOnlySpan<byte> key, long expireAtMs)
+    {
+        var value = ReadRange(key, ValueRange.All);
+        // The first TTL usually follows a SET. Pages pay off only for a key whose TTL keeps being renewed.
+        if (Record is { Type: KeyType.String, Length: > PagedString.LargeBlockBytes, ExpireAtMs: not 0 }
+            && Features.LongValues.IsEnabledAt(Level))
+        {
+            var paged = PagedString.Convert(Spare().Succeed(key, Record), value, PagedString.LargeBlockBytes);
+            paged.Collection.ExpireAtMs = expireAtMs;
+            paged.Collection.Save(key, []);
+            return;
+        }
+        PutRecord(Space, key, value, expireAtMs, (KeyType)RecordTag.Of(Record.Sequence));
+    }
 
     public void PutSession(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs) =>
         PutRecord(KeySpace.Session, key, value, expireAtMs);
@@ -66,7 +78,7 @@ public sealed class Keyspace : KeyReader
     /// <summary>Returns false if the key did not exist or had expired. Its record is removed in any case.</summary>
     public bool Delete(ReadOnlySpan<byte> key)
     {
-        if (!Buffer.TryRead(Space, key, Record))
+        if (!Buffer.TryReadHead(Space, key, Record))
             return false;
         var isExpired = IsExpired(Record.ExpireAtMs);
         if (isExpired)
@@ -140,11 +152,12 @@ public sealed class Keyspace : KeyReader
 
     internal CollectionId NewCollectionId(int slot) => new(slot, Version, _collectionIds++);
 
-    internal void Abandon(ReadOnlySpan<byte> key, RecordBuffer head)
+    internal void Abandon(ReadOnlySpan<byte> key, RecordBuffer head) => Spare().Load(key, head).Abandon(key);
+
+    private Collection Spare()
     {
-        _displaced ??= new Collection { Keys = this };
-        _displaced.Reset();
-        _displaced.Load(key, head).Abandon(key);
+        (_spare ??= new Collection { Keys = this }).Reset();
+        return _spare;
     }
 
     /// <summary>A key that has expired but still has its record would get no event once it is overwritten.</summary>

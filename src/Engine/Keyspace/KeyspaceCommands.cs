@@ -1,4 +1,5 @@
 using ShardStore.Resp;
+using ShardStore.Storage;
 using static ShardStore.Engine.KeySpec;
 
 namespace ShardStore.Engine;
@@ -129,11 +130,12 @@ internal static class KeyspaceCommands
 
     private static void CopyLastRead(ShardContext context, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, int target)
     {
+        var value = context.Keys.ReadRange(from, ValueRange.All);
         using var selection = context.Keys.Select(target);
         var record = context.Keys.Record;
         if (record.Type == KeyType.String)
         {
-            context.Keys.Replace(to, record.Value, record.ExpireAtMs);
+            context.Keys.Replace(to, value, record.ExpireAtMs);
             return;
         }
         var copy = context.Create(to, record.Type);
@@ -173,17 +175,19 @@ internal static class KeyspaceCommands
             context.Reply.WriteNull();
         else if (context.Keys.Record.Type != KeyType.String)
             context.Reply.WriteBulk(EncodingOf(context.OpenLastRead(arguments[2])));
-        else if (Token.TryInteger(context.Keys.Record.Value, out _))
+        else if (context.Keys.Record.WholeLength > EmbeddedBytesMax)
+            context.Reply.WriteBulk("raw"u8);
+        else if (Token.TryInteger(context.Keys.ReadRange(arguments[2], ValueRange.All), out _))
             context.Reply.WriteBulk("int"u8);
         else
-            context.Reply.WriteBulk(context.Keys.Record.Length <= EmbeddedBytesMax ? "embstr"u8 : "raw"u8);
+            context.Reply.WriteBulk("embstr"u8);
     }
 
     /// <summary>Tools know only the names of Redis, so its compact encoding stands for a single record.</summary>
     private static string EncodingOf(Collection collection) => collection switch
     {
         { Type: KeyType.Stream } => "stream",
-        { Type: KeyType.Json or KeyType.BloomFilter } => "raw",
+        { Type: KeyType.Json or KeyType.BloomFilter or KeyType.PagedString } => "raw",
         { IsPaged: false } => "listpack",
         { Type: KeyType.List } => "quicklist",
         { Type: KeyType.SortedSet } => "skiplist",
@@ -207,8 +211,7 @@ internal static class KeyspaceCommands
         else if (!context.Keys.TryRead(arguments[2]))
             context.Reply.WriteNull();
         else
-            context.Reply.WriteInteger(arguments[2].Length + RecordOverheadBytes
-                + KeyTypes.ValueBytes(context.Keys.Record.Sequence, context.Keys.Record.Value));
+            context.Reply.WriteInteger(arguments[2].Length + RecordOverheadBytes + context.Keys.Record.StoredBytes);
     }
 
     private static void Versions(ReadContext context, ArgumentList arguments)

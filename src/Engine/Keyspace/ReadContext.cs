@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ShardStore.Resp;
+using ShardStore.Storage;
 
 namespace ShardStore.Engine;
 
@@ -14,6 +15,8 @@ public class ReadContext(KeyReader keys, int seed = 0)
     private const int HeldStepBytes = 64 << 10;
 
     private CollectionPool? _collections;
+    private RecordBuffer? _stringRoom;
+    private int _stringBytes;
 
     // What the current command has counted against ElementsBytesMax, MemoryBytesMax and the reply's budget.
     private long _elementBytes;
@@ -28,7 +31,7 @@ public class ReadContext(KeyReader keys, int seed = 0)
     /// <summary>The <see cref="CommandLevel"/> at which the command was accepted. Entries of older releases must have
     /// the effect that they had there, which includes the replies of their reads, because sessions store those. A read
     /// outside the log always has the current level.</summary>
-    public int Level { get; internal set; } = CommandLevel.Current;
+    public int Level { get => Keys.Level; internal set => Keys.Level = value; }
 
     /// <summary>Without this, the options that came after Redis 7.0 must fail as they do in older releases.</summary>
     internal bool HasNewerOptions => Features.NewerCommands.IsEnabledAt(Level);
@@ -87,6 +90,14 @@ public class ReadContext(KeyReader keys, int seed = 0)
 
     /// <summary>An empty collection, which replaces whatever the key holds when it is saved.</summary>
     internal Collection Create(ReadOnlySpan<byte> key, KeyType type) => Collections.Take().Create(key, type);
+
+    /// <summary>Room in which to put a paged string together. It is valid until the next call.</summary>
+    internal Span<byte> StringRoom(int length)
+    {
+        HoldBuffer(Math.Max(0, length - _stringBytes));
+        _stringBytes = Math.Max(_stringBytes, length);
+        return (_stringRoom ??= new RecordBuffer()).Reset(length, expireAtMs: 0, sequence: 0);
+    }
 
     /// <summary>Returns the open collections, so that a command which visits many keys holds one at a time.</summary>
     internal void CloseCollections() => _collections?.ReturnAll();
@@ -156,7 +167,8 @@ public class ReadContext(KeyReader keys, int seed = 0)
     {
         if (_chargedBytes > 0)
             Reply.Budget!.Return(_chargedBytes);
-        (_elementBytes, _limitedBytes, _heldBytes, _chargedBytes) = (0, 0, 0, 0);
+        (_elementBytes, _limitedBytes, _heldBytes, _chargedBytes, _stringBytes) = (0, 0, 0, 0, 0);
+        _stringRoom?.Release();
         CloseCollections();
     }
 }

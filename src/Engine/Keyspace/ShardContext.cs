@@ -90,47 +90,4 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
 
     public void NotifyGeneric(ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) =>
         Notify(KeyEventKinds.Generic, name, key);
-
-    /// <summary>Returns a key's string for a change, which the caller must then store. It is extended with zeros to
-    /// <paramref name="bytesMin"/>, and then by <paramref name="addedBytes"/>. Writes the error and returns false if
-    /// that would be too long. A string that the same script or transaction has already written is not copied again.
-    /// </summary>
-    public bool TryCopyValue(ReadOnlySpan<byte> key, long bytesMin, out ValueCopy copy, int addedBytes = 0)
-    {
-        copy = default;
-        var isPending = Keys.Buffer.TryFindEditable(Keys.Space, key, out var pending)
-            && !Keys.IsExpired(pending.Change.ExpireAtMs);
-        var isStored = !isPending && Keys.TryReadString(key);
-        var old = isPending ? pending.Value : isStored ? Keys.Record.Value : [];
-        var length = Math.Max(old.Length, bytesMin) + addedBytes;
-        if (length > ValueBytesMax)
-        {
-            Reply.WriteError(RespErrorText.StringTooLong);
-            return false;
-        }
-        if (length > old.Length)
-            CheckMemory(length);
-        Keys.Budget.Caused.AddBytes(length - old.Length);
-        var isInPlace = isPending && length <= pending.Room.Length;
-        copy = new ValueCopy
-        {
-            Bytes = isInPlace ? pending.Room[..(int)length] : Scratch((int)length),
-            ExpireAtMs = isPending ? pending.Change.ExpireAtMs : isStored ? Keys.Record.ExpireAtMs : 0,
-            HasGrown = length > old.Length,
-        };
-        if (!isInPlace)
-            old.CopyTo(copy.Bytes);
-        copy.Bytes[old.Length..].Clear();
-        return true;
-    }
-}
-
-/// <summary>What a key holds, to be changed and put back.</summary>
-public readonly ref struct ValueCopy
-{
-    public Span<byte> Bytes { get; init; }
-    public long ExpireAtMs { get; init; }
-
-    /// <summary>It is longer than what the key holds.</summary>
-    public bool HasGrown { get; init; }
 }

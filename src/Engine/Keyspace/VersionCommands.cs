@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using ShardStore.Resp;
+using ShardStore.Storage;
 using static ShardStore.Engine.KeySpec;
 
 namespace ShardStore.Engine;
@@ -60,13 +61,10 @@ internal static class VersionCommands
     /// <summary>SHARDSTORE.GETV key: [value or null, version or 0].</summary>
     private static void GetVersioned(ReadContext context, ArgumentList arguments)
     {
-        var exists = context.Keys.TryReadString(arguments[1]);
+        var value = StringValue.OpenWhole(context, arguments[1]);
         context.Reply.WriteArrayHeader(2);
-        if (exists)
-            context.Reply.WriteBulk(context.Keys.Record.Value);
-        else
-            context.Reply.WriteNull();
-        context.Reply.WriteInteger(exists ? (long)context.Keys.Record.Sequence : 0);
+        value.Reply();
+        context.Reply.WriteInteger(value.Exists ? (long)RecordTag.VersionOf(context.Keys.Record.Sequence) : 0);
     }
 
     /// <summary>SHARDSTORE.HASH key: [content hash in hex, keys] of the key's shard as the asked replica holds it. On a

@@ -18,6 +18,10 @@ public sealed class WorkBudget
 
     public bool IsLimited { get; private set; }
 
+    /// <summary>The command runs on an event loop without a limit, because it is usually quick. It can still be
+    /// repeated in the background, but only as long as it has changed nothing.</summary>
+    internal bool IsUnguarded { get; set; }
+
     /// <summary>Without a limit, this is called after each budget's worth of work.</summary>
     internal Action? OnProgress { get; set; }
 

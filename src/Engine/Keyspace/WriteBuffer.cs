@@ -144,12 +144,29 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
         (t_free, _pending) = (_pending, s_none);
     }
 
-    public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into) =>
-        TryRead(space, key, into, needsString: true);
+    public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)
+    {
+        var (index, source, versionMin) = IsBuffering ? Locate(space, key) : (InStore, space, 0);
+        if (index == InStore)
+        {
+            AvoidDisk(source, key);
+            var isFound = records.TryRead(source, key, into);
+            if (versionMin > 0 && isFound)
+                into.RaiseVersion(versionMin);
+            return isFound;
+        }
+        if (index == Gone)
+            return false;
+        ref readonly var write = ref _pending[index];
+        var (_, isDeletion, expireAtMs, sequence) = write.Change;
+        if (!isDeletion)
+            into.Fill(write.Value, expireAtMs, RecordTag.Raise(sequence, versionMin));
+        return !isDeletion;
+    }
 
     /// <summary>Reads a client's key, but may leave out the value if it is a string.</summary>
     public bool TryReadHead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into) =>
-        TryRead(space, key, into, needsString: false);
+        into.TryRead(this, space, key, ValueRange.None);
 
     /// <summary>Finds a pending string that may be changed in place, because no savepoint needs its value.</summary>
     public bool TryFindEditable(KeySpace space, ReadOnlySpan<byte> key, out PendingWrites.Write write)
@@ -248,8 +265,8 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
         var (count, source) = (0L, SourceOf(database));
         foreach (var write in ChangedKeys(Databases.KeysOf(database)))
         {
-            var wasStored =
-                source != DatabaseChange.None && records.TryRead(Databases.KeysOf(source), write.Key, scratch);
+            var wasStored = source != DatabaseChange.None
+                && scratch.TryRead(records, Databases.KeysOf(source), write.Key, ValueRange.None);
             count += (write.Change.IsDeletion ? 0 : 1) - (wasStored ? 1 : 0);
         }
         return count;
@@ -266,8 +283,8 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
                 continue;
             var earlier = _pending.FindBefore(savepoint, write.Space, write.Key);
             var bytesBefore = earlier >= 0 ? BytesOf(_pending[earlier])
-                : !records.TryRead(write.Space, write.Key, scratch) ? 0
-                : write.KeyBytes + KeyTypes.ValueBytes(scratch.Sequence, scratch.Value);
+                : !scratch.TryRead(records, write.Space, write.Key, ValueRange.None) ? 0
+                : write.KeyBytes + scratch.StoredBytes;
             growth[write.Space.Database] += BytesOf(write) - bytesBefore;
         }
         return growth;
@@ -295,27 +312,6 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
             .Select(static write => write with { Change = write.Change with { IsDeletion = true } })
             .Concat(Enumerable.Range(_clearedAt + 1, _pending.Count - _clearedAt - 1)
                 .Where(i => _simulated.Count > 0 || _pending.IsNewest(i)).Select(i => _pending[i]));
-
-    private bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into, bool needsString)
-    {
-        var (index, source, versionMin) = IsBuffering ? Locate(space, key) : (InStore, space, 0);
-        if (index == InStore)
-        {
-            AvoidDisk(source, key);
-            var isFound = records.TryRead(source, key, into);
-            if (versionMin > 0 && isFound)
-                into.RaiseVersion(versionMin);
-            return isFound;
-        }
-        if (index == Gone)
-            return false;
-        ref readonly var write = ref _pending[index];
-        var (_, isDeletion, expireAtMs, sequence) = write.Change;
-        var value = needsString || KeyTypes.Of(sequence) != KeyType.String ? write.Value : [];
-        if (!isDeletion)
-            value.CopyTo(into.Reset(value.Length, expireAtMs, RecordTag.Raise(sequence, versionMin)));
-        return !isDeletion;
-    }
 
     /// <summary>Follows a record back through the simulated changes, to its last write or to the store.</summary>
     private (int Index, KeySpace Space, ulong VersionMin) Locate(KeySpace space, ReadOnlySpan<byte> key)

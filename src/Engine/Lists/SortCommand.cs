@@ -171,10 +171,10 @@ internal static class SortPattern
         var field = suffix.IndexOf("->"u8) is >= 0 and var arrow ? suffix[(arrow + 2)..] : [];
         byte[] key = [.. pattern[..star], .. element, .. field.IsEmpty ? suffix : suffix[..^(field.Length + 2)]];
         if (key.Length > ShardCommands.KeyBytesMax || !context.Keys.TryRead(key)
-            || context.Keys.Record.Type != (field.IsEmpty ? KeyType.String : KeyType.Hash))
+            || !(field.IsEmpty ? context.Keys.Record.IsString : context.Keys.Record.Type == KeyType.Hash))
             return null;
         if (field.IsEmpty)
-            return ScoredElement.Hold(context, 0, context.Keys.Record.Value).Bytes;
+            return ScoredElement.Hold(context, 0, StringValue.OfLastRead(context, key).ReadAll()).Bytes;
         context.CloseCollections();
         return HashFields.Open(context, key).TryGet(field, out var found)
             ? ScoredElement.Hold(context, 0, found.Value).Bytes : null;

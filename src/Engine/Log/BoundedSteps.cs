@@ -26,10 +26,27 @@ internal sealed class BoundedSteps(ShardContext context)
         var isLimited = isOnLoop && !_wasExceeded && step.MayTakeLong;
         if (!isLimited || context.Keys.Buffer.PendingBytes > BufferedBytesMax)
             context.Keys.Buffer.Commit();
-        if (!isLimited)
-            step.Run(context);
-        _wasExceeded = isLimited && !TryRunLimited(step);
+        _wasExceeded = !(isLimited ? TryRunLimited(step) : TryRunUnlimited(step, isOnLoop && !_wasExceeded));
         return !_wasExceeded;
+    }
+
+    private bool TryRunUnlimited<TStep>(scoped in TStep step, bool isOnLoop)
+        where TStep : IEntryStep, allows ref struct
+    {
+        context.Keys.Budget.IsUnguarded = isOnLoop;
+        try
+        {
+            step.Run(context);
+            return true;
+        }
+        catch (BudgetExceededException) when (isOnLoop)
+        {
+            return false;
+        }
+        finally
+        {
+            context.Keys.Budget.IsUnguarded = false;
+        }
     }
 
     private bool TryRunLimited<TStep>(scoped in TStep step) where TStep : IEntryStep, allows ref struct

@@ -19,7 +19,8 @@ internal readonly ref struct ExpiryStep(KeySpace space, ReadOnlySpan<byte> key, 
     public void Run(ShardContext context)
     {
         var keys = context.Keys;
-        if (!keys.Buffer.TryRead(space, _key, keys.Record) || !keys.IsExpired(keys.Record.ExpireAtMs))
+        var wanted = space.Kind == KeySpace.User ? ValueRange.None : ValueRange.All;
+        if (!keys.Record.TryRead(keys.Buffer, space, _key, wanted) || !keys.IsExpired(keys.Record.ExpireAtMs))
             return;
         // A transaction has validated the key, and will overwrite whatever happens to it now.
         var changedKey = space == KeySpace.Delivery ? Deliveries.KeyOfRecord(keys.Record.Value) : _key;

@@ -183,6 +183,9 @@ public static class Features
     public static Feature NumberSyntax { get; } = new(
         CommandLevel.Release13, "Writes, transactions and scripts accept every number that Redis 8 accepts.");
 
+    public static Feature LongValues { get; } = new(
+        CommandLevel.Release15, "Commands on long strings and on hashes with long values touch only what they need.");
+
     public static ImmutableArray<Feature> All { get; } =
     [
         .. typeof(Features).GetProperties(BindingFlags.Public | BindingFlags.Static)

@@ -1,4 +1,5 @@
 using ShardStore.Resp;
+using ShardStore.Storage;
 using static ShardStore.Engine.KeySpec;
 
 namespace ShardStore.Engine;
@@ -30,12 +31,21 @@ internal static class DumpCommands
 
     private static void Dump(ReadContext context, ArgumentList arguments)
     {
-        if (!context.Keys.TryRead(arguments[1]))
+        if (!context.Keys.TryRead(arguments[1], ValueRange.All))
             context.Reply.WriteNull();
-        else if (context.Keys.Record.Type == KeyType.String)
-            context.Reply.WriteBulk(DumpFormat.OfString(context.Keys.Record.Value));
         else
-            context.Reply.WriteBulk(new CollectionDump(context, context.OpenLastRead(arguments[1])).Write());
+            context.Reply.WriteBulk(DumpLastRead(context, arguments[1]));
+    }
+
+    private static ReadOnlySpan<byte> DumpLastRead(ReadContext context, ReadOnlySpan<byte> key)
+    {
+        if (!context.Keys.Record.IsString)
+            return new CollectionDump(context, context.OpenLastRead(key)).Write();
+        var value = StringValue.OfLastRead(context, key);
+        // The payload is a second copy of what has been put together from the pages.
+        if (value.Paged is not null)
+            context.HoldBuffer(value.Length);
+        return DumpFormat.OfString(value.ReadAll());
     }
 
     /// <summary>Replies with the part of an RDB file for each key, which is empty if the key does not exist. It leaves
@@ -46,14 +56,13 @@ internal static class DumpCommands
         while (count + 1 < arguments.Count && reply.Length - start < RecordsBytes)
         {
             var key = arguments[++count];
-            if (!context.Keys.TryRead(key))
+            if (!context.Keys.TryRead(key, ValueRange.All))
             {
                 reply.WriteBulk(""u8);
                 continue;
             }
             context.Hold(record.Length);
-            var dump = record.Type == KeyType.String
-                ? DumpFormat.OfString(record.Value) : new CollectionDump(context, context.OpenLastRead(key)).Write();
+            var dump = DumpLastRead(context, key);
             context.CloseCollections();
             var head = new RdbWriter();
             if (record.ExpireAtMs != 0)

@@ -10,6 +10,7 @@ internal static class BitCommands
 {
     private const CommandFlags Read = CommandFlags.ReadOnly;
     private const CommandFlags Write = CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Rewrites;
+    private const CommandFlags Edit = Write | CommandFlags.Metered;
     private const string BadOffset = "ERR bit offset is not an integer or out of range";
 
     /// <summary>Redis' limit, whatever values may grow to here.</summary>
@@ -17,7 +18,7 @@ internal static class BitCommands
 
     public static CommandSpec[] All =>
     [
-        new("setbit", 4, Write, "Set a bit of a value")
+        new("setbit", 4, Edit, "Set a bit of a value")
             { Keys = [Key(1, KeyPermissions.All)], OnShard = SetBit, Level = 1 },
         new("getbit", 3, Read | CommandFlags.Fast, "Get a bit of a value")
             { Keys = [Key(1, KeyPermissions.Read)], OnKeys = GetBit, Level = 1 },
@@ -27,7 +28,7 @@ internal static class BitCommands
             { Keys = [Key(1, KeyPermissions.Read)], OnKeys = BitPos, Level = 1 },
         new("bitop", -4, Write, "Perform a bitwise operation on values in one shard")
             { Keys = [Key(2, KeyPermissions.Write), KeysFrom(3, KeyPermissions.Read)], OnShard = BitOp, Level = 1 },
-        new("bitfield", -2, Write, "Get, set and increment integer fields within a value")
+        new("bitfield", -2, Edit, "Get, set and increment integer fields within a value")
         {
             Keys = [Key(1, KeyPermissions.All) with { NeedsOf = BitFields.Needs }],
             OnShard = BitFields.Run,
@@ -58,16 +59,18 @@ internal static class BitCommands
             context.Reply.WriteError("ERR bit is not an integer or out of range");
             return;
         }
-        if (!context.TryCopyValue(arguments[1], (offset >> 3) + 1, out var copy))
-            return;
+        var edit = new StringEdit(context, arguments[1]);
+        edit.Extend((offset >> 3) + 1, isBitmap: true);
         var mask = (byte)(0x80 >> (int)(offset & 7));
-        ref var target = ref copy.Bytes[(int)(offset >> 3)];
-        var old = (target & mask) != 0 ? 1 : 0;
+        Span<byte> target = stackalloc byte[1];
+        edit.CopyTo((int)(offset >> 3), target);
+        var old = (target[0] & mask) != 0 ? 1 : 0;
         context.Reply.WriteInteger(old);
-        if (old == bit && !copy.HasGrown)
+        if (old == bit && !edit.HasGrown)
             return;
-        target = (byte)(bit == 1 ? target | mask : target & ~mask);
-        context.Keys.Put(arguments[1], copy.Bytes, copy.ExpireAtMs);
+        target[0] = (byte)(bit == 1 ? target[0] | mask : target[0] & ~mask);
+        edit.Write((int)(offset >> 3), target);
+        edit.Save();
         context.NotifyString("setbit"u8, arguments[1]);
     }
 
@@ -75,19 +78,18 @@ internal static class BitCommands
     {
         if (!TryOffset(context.Reply, arguments[2], 0, out var offset))
             return;
-        var value = context.Keys.TryReadString(arguments[1]) ? context.Keys.Record.Value : [];
-        var isSet = offset >> 3 < value.Length && (value[(int)(offset >> 3)] & (0x80 >> (int)(offset & 7))) != 0;
-        context.Reply.WriteInteger(isSet ? 1 : 0);
+        var bits = StringValue.Open(context, arguments[1]).ByteAt((int)(offset >> 3));
+        context.Reply.WriteInteger((bits >> (7 - (int)(offset & 7))) & 1);
     }
 
     private static void BitCount(ReadContext context, ArgumentList arguments)
     {
-        if (!context.Keys.TryReadString(arguments[1]))
+        var value = StringValue.Open(context, arguments[1]);
+        if (!value.Exists)
         {
             context.Reply.WriteInteger(0);
             return;
         }
-        var value = context.Keys.Record.Value;
         if (!BitSpan.TryParse(context.Reply, arguments, 2, value.Length, out var span))
             return;
         if (span.IsEmpty)
@@ -95,10 +97,17 @@ internal static class BitCommands
             context.Reply.WriteInteger(0);
             return;
         }
-        var bytes = value[(int)(span.First >> 3)..(int)((span.Last >> 3) + 1)];
-        var count = Count(bytes);
-        count -= BitOperations.PopCount((uint)(bytes[0] >> (8 - (int)(span.First & 7))));
-        count -= BitOperations.PopCount((uint)(bytes[^1] & ((1 << (7 - (int)(span.Last & 7))) - 1)));
+        var (first, end, count) = ((int)(span.First >> 3), (int)(span.Last >> 3) + 1, 0L);
+        value.Expect(end - first);
+        for (var at = first; at < end;)
+        {
+            var run = value.RunAt(at, end);
+            count += Count(run.Bytes);
+            if (at == first && run.Bytes is [var head, ..])
+                count -= BitOperations.PopCount((uint)(head >> (8 - (int)(span.First & 7))));
+            if ((at += run.Length) == end && run.Bytes is [.., var tail])
+                count -= BitOperations.PopCount((uint)(tail & ((1 << (7 - (int)(span.Last & 7))) - 1)));
+        }
         context.Reply.WriteInteger(count);
     }
 
@@ -112,18 +121,35 @@ internal static class BitCommands
             context.Reply.WriteError("ERR The bit argument must be 1 or 0.");
             return;
         }
-        if (!context.Keys.TryReadString(arguments[1]))
+        var value = StringValue.Open(context, arguments[1]);
+        if (!value.Exists)
         {
             context.Reply.WriteInteger(-bit);
             return;
         }
-        var value = context.Keys.Record.Value;
         if (!BitSpan.TryParse(context.Reply, arguments, 3, value.Length, out var span))
             return;
         var position = span.IsEmpty ? -1 : Find(value, span, bit == 1);
         if (position < 0 && !span.IsEmpty && bit == 0 && arguments.Count < 5)
             position = value.Length * 8L;
         context.Reply.WriteInteger(position);
+    }
+
+    private static long Find(StringValue value, BitSpan span, bool isOne)
+    {
+        var (first, end) = ((int)(span.First >> 3), (int)(span.Last >> 3) + 1);
+        value.Expect(end - first);
+        for (var at = first; at < end;)
+        {
+            var run = value.RunAt(at, end);
+            var start = 8L * at;
+            var within = new BitSpan(Math.Max(span.First - start, 0), Math.Min(span.Last - start, 8L * run.Length - 1));
+            var found = !run.Bytes.IsEmpty ? Find(run.Bytes, within, isOne) : isOne ? -1 : within.First;
+            if (found >= 0)
+                return start + found;
+            at += run.Length;
+        }
+        return -1;
     }
 
     private static long Find(ReadOnlySpan<byte> value, BitSpan span, bool isOne)
@@ -163,7 +189,13 @@ internal static class BitCommands
         }
         var length = 0;
         for (var i = 3; i < arguments.Count; i++)
-            length = Math.Max(length, context.Keys.TryReadString(arguments[i]) ? context.Keys.Record.Length : 0);
+        {
+            var source = StringValue.Open(context, arguments[i]);
+            length = Math.Max(length, source.Length);
+            // The result is not sparse.
+            if (source.Paged is not null)
+                context.CheckMemory(source.Length);
+        }
         if (length == 0)
         {
             if (context.Keys.Delete(arguments[2]))
@@ -176,7 +208,7 @@ internal static class BitCommands
             result.Clear();
         for (var i = 3; i < arguments.Count && selection is null; i++)
         {
-            var source = context.Keys.TryReadString(arguments[i]) ? context.Keys.Record.Value : [];
+            var source = StringValue.OpenWhole(context, arguments[i]).ReadAll();
             Combine(isNot ? (byte)'n' : (byte)(operation[0] | 0x20), source, result, isFirst: i == 3);
         }
         context.Keys.Budget.Caused.AddBytes(result.Length);

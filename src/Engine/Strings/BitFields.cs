@@ -9,6 +9,8 @@ internal static class BitFields
     private const string BadType =
         "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.";
 
+    private const int FieldBytesMax = 9;
+
     private enum Overflow
     {
         Wrap,
@@ -26,6 +28,9 @@ internal static class BitFields
     private readonly record struct Operation(
         Verb Verb, bool IsSigned, int Bits, long Offset, long Number, Overflow Overflow)
     {
+        public int FirstByte => (int)(Offset >> 3);
+        public int FirstBit => (int)(Offset & 7);
+        public int Bytes => (FirstBit + Bits + 7) >> 3;
         public Int128 Min => IsSigned ? -(Int128.One << (Bits - 1)) : 0;
         public Int128 Max => (Int128.One << (IsSigned ? Bits - 1 : Bits)) - 1;
     }
@@ -38,32 +43,43 @@ internal static class BitFields
     {
         if (!TryParse(context.Reply, arguments, mayWrite: false, out var operations))
             return;
-        var value = context.Keys.TryReadString(arguments[1]) ? context.Keys.Record.Value : [];
+        var value = StringValue.Open(context, arguments[1]);
         context.Reply.WriteArrayHeader(operations.Count);
+        Span<byte> room = stackalloc byte[FieldBytesMax];
         foreach (var operation in operations)
-            context.Reply.WriteInteger((long)Read(value, operation));
+        {
+            value.CopyTo(operation.FirstByte, room[..operation.Bytes]);
+            context.Reply.WriteInteger((long)Read(room, operation));
+        }
     }
 
     public static void Run(ShardContext context, ArgumentList arguments)
     {
         if (!TryParse(context.Reply, arguments, mayWrite: true, out var operations))
             return;
-        var writes = operations.Where(operation => operation.Verb != Verb.Get).ToArray();
-        var bytesMin = writes.Select(operation => (operation.Offset + operation.Bits + 7) >> 3).DefaultIfEmpty().Max();
-        if (!context.TryCopyValue(arguments[1], bytesMin, out var copy))
-            return;
-        var value = copy.Bytes;
+        var (bytesMin, changes) = (0, false);
+        foreach (var operation in operations)
+            bytesMin = Math.Max(bytesMin, operation.Verb == Verb.Get ? 0 : operation.FirstByte + operation.Bytes);
+        var edit = new StringEdit(context, arguments[1]);
+        edit.Extend(bytesMin, isBitmap: true);
         context.Reply.WriteArrayHeader(operations.Count);
-        var changes = false;
+        Span<byte> room = stackalloc byte[FieldBytesMax];
         foreach (var operation in operations)
         {
+            var field = room[..operation.Bytes];
+            edit.CopyTo(operation.FirstByte, field);
             if (operation.Verb == Verb.Get)
-                context.Reply.WriteInteger((long)Read(value, operation));
-            else
-                changes |= Write(context.Reply, value, operation, copy.HasGrown);
+            {
+                context.Reply.WriteInteger((long)Read(field, operation));
+            }
+            else if (Write(context.Reply, field, operation, edit.HasGrown))
+            {
+                edit.Write(operation.FirstByte, field);
+                changes = true;
+            }
         }
-        if (changes || copy.HasGrown)
-            context.Keys.Put(arguments[1], value, copy.ExpireAtMs);
+        if (changes || edit.HasGrown)
+            edit.Save();
         if (changes)
             context.NotifyString("setbit"u8, arguments[1]);
     }
@@ -146,10 +162,10 @@ internal static class BitFields
             wanted = wanted < operation.Min ? operation.Min : operation.Max;
         for (var i = 0; i < operation.Bits; i++)
         {
-            var at = operation.Offset + i;
-            var mask = (byte)(0x80 >> (int)(at & 7));
+            var at = operation.FirstBit + i;
+            var mask = (byte)(0x80 >> (at & 7));
             var isSet = ((wanted >> (operation.Bits - 1 - i)) & 1) == 1;
-            ref var target = ref value[(int)(at >> 3)];
+            ref var target = ref value[at >> 3];
             target = (byte)(isSet ? target | mask : target & ~mask);
         }
         var now = Read(value, operation);
@@ -157,13 +173,13 @@ internal static class BitFields
         return hasGrown || now != old;
     }
 
-    /// <summary>Beyond the value there are zeros.</summary>
+    /// <summary>The value begins with the first byte of the field.</summary>
     private static Int128 Read(ReadOnlySpan<byte> value, Operation operation)
     {
         ulong bits = 0;
-        for (var at = operation.Offset; at < operation.Offset + operation.Bits; at++)
+        for (var at = operation.FirstBit; at < operation.FirstBit + operation.Bits; at++)
         {
-            var isSet = at >> 3 < value.Length && (value[(int)(at >> 3)] & (0x80 >> (int)(at & 7))) != 0;
+            var isSet = (value[at >> 3] & (0x80 >> (at & 7))) != 0;
             bits = (bits << 1) | (isSet ? 1UL : 0);
         }
         var unused = 64 - operation.Bits;

@@ -58,5 +58,5 @@ internal sealed record BitSelection(string Name, byte FirstMask = 0, byte Others
     }
 
     private static ReadOnlySpan<byte> ValueOf(ShardContext context, ReadOnlySpan<byte> key) =>
-        context.Keys.TryReadString(key) ? context.Keys.Record.Value : [];
+        StringValue.OpenWhole(context, key).ReadAll();
 }

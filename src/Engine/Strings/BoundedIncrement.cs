@@ -76,8 +76,8 @@ internal ref struct BoundedIncrement(ShardContext context, ArgumentList argument
     {
         var (low, high) = (Integer(_lowAt, "LBOUND") ?? long.MinValue, Integer(_highAt, "UBOUND") ?? long.MaxValue);
         ThrowIf(low > high, CrossedBounds);
-        var exists = ReadKey();
-        Int128 old = exists ? Token.Integer(context.Keys.Record.Value) : 0;
+        var exists = TryReadKey(out var text);
+        Int128 old = exists ? Token.Integer(text) : 0;
         var sum = old + (Integer(_integerAt, "Increment") ?? 1);
         var isApplied = _saturates || (sum >= low && sum <= high);
         sum = isApplied ? Int128.Clamp(sum, low, high) : old;
@@ -94,8 +94,8 @@ internal ref struct BoundedIncrement(ShardContext context, ArgumentList argument
     {
         var (low, high) = (Bound(_lowAt, isLower: true), Bound(_highAt, isLower: false));
         ThrowIf(!low.IsFinite || !high.IsFinite || high.IsBelow(low), CrossedBounds);
-        var (exists, old, increment) = (ReadKey(), ExtendedFloat.Zero, Float(_floatAt, "Increment"));
-        if (exists && !ExtendedFloat.TryParse(context.Keys.Record.Value, context.Level, out old))
+        var (exists, old, increment) = (TryReadKey(out var stored), ExtendedFloat.Zero, Float(_floatAt, "Increment"));
+        if (exists && !ExtendedFloat.TryParse(stored, context.Level, out old))
             throw new CommandException(RespErrorText.NotAFloat);
         ThrowIf(!old.IsFinite, "ERR value cannot be Infinity");
         var sum = old.Add(increment);
@@ -113,13 +113,15 @@ internal ref struct BoundedIncrement(ShardContext context, ArgumentList argument
     }
 
     /// <summary>Redis checks the expiry after the bounds and before the key.</summary>
-    private bool ReadKey()
+    private bool TryReadKey(out ReadOnlySpan<byte> number)
     {
         ThrowIf(_keepsExpiry && _timeAt == 0, "ERR ENX flag requires an expiration");
         if (_timeAt > 0 && !(Token.Integer(_arguments[_timeAt]) is > 0 and var time
             && ExpiryTime.TryAbsolute(time, _unit, context.NowMs, out _expireAtMs)))
             throw new CommandException(RespErrorText.InvalidExpire("increx"));
-        return context.Keys.TryReadString(Key);
+        var value = StringValue.Open(context, Key);
+        number = value.ReadNumber();
+        return value.Exists;
     }
 
     private readonly void Store(scoped ReadOnlySpan<byte> value, bool exists, ReadOnlySpan<byte> eventName)

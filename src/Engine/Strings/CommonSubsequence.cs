@@ -17,8 +17,8 @@ internal static class CommonSubsequence
 
     public static void Run(ReadContext context, ArgumentList arguments)
     {
-        var first = StringOf(context.Keys, arguments[1]).ToArray();
-        var second = StringOf(context.Keys, arguments[2]);
+        var first = StringOf(context, arguments[1]).ToArray();
+        var second = StringOf(context, arguments[2]);
         if (!TryParse(context.Reply, arguments, out var options))
             return;
         var width = second.Length + 1;
@@ -43,8 +43,9 @@ internal static class CommonSubsequence
             context.Reply.WriteBulk(common);
     }
 
-    private static ReadOnlySpan<byte> StringOf(KeyReader keys, ReadOnlySpan<byte> key) => !keys.TryRead(key) ? []
-        : keys.Record.Type == KeyType.String ? keys.Record.Value
+    private static ReadOnlySpan<byte> StringOf(ReadContext context, ReadOnlySpan<byte> key) =>
+        !context.Keys.TryRead(key) ? []
+        : context.Keys.Record.IsString ? StringValue.OfLastRead(context, key).ReadAll()
         : throw new CommandException("ERR The specified keys must contain string values");
 
     private static bool TryParse(RespWriter reply, ArgumentList arguments, out Options options)

@@ -18,7 +18,7 @@ internal static class ConditionalCommands
         new("delifeq", 3, Compares, "Delete a key if it has the given value")
         {
             Keys = [Key(1, KeyPermissions.Write)],
-            OnShard = (c, a) => Delete(c, a[1], c.Keys.TryReadString(a[1]) && c.Keys.Record.Value.SequenceEqual(a[2])),
+            OnShard = (c, a) => Delete(c, a[1], default(ValueCondition).HoldsForKey(c, a[1], a[2])),
         },
         new("digest", 2, CommandFlags.ReadOnly | CommandFlags.Fast, "Get the XXH3 hash of a value")
         {
@@ -38,9 +38,9 @@ internal static class ConditionalCommands
         var holds = context.Keys.TryRead(arguments[1]);
         if (holds && arguments.Count == 4)
         {
-            var record = context.Keys.Record;
-            ThrowIf(record.Type != KeyType.String, "ERR Key should be of string type if conditions are specified");
-            holds = ValueCondition.Parse(arguments[2])?.HoldsFor(record.Value, arguments[3])
+            ThrowIf(!context.Keys.Record.IsString, "ERR Key should be of string type if conditions are specified");
+            var value = StringValue.OfLastRead(context, arguments[1]);
+            holds = ValueCondition.Parse(arguments[2])?.HoldsFor(value, arguments[3])
                 ?? throw new CommandException("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
         }
         Delete(context, arguments[1], holds);
@@ -58,8 +58,8 @@ internal static class ConditionalCommands
     private static void Digest(ReadContext context, ArgumentList arguments)
     {
         Span<byte> digest = stackalloc byte[ValueCondition.DigestBytes];
-        if (context.Keys.TryReadString(arguments[1]))
-            context.Reply.WriteBulk(ValueCondition.DigestOf(context.Keys.Record.Value, digest));
+        if (StringValue.OpenWhole(context, arguments[1]) is { Exists: true } value)
+            context.Reply.WriteBulk(ValueCondition.DigestOf(value.ReadAll(), digest));
         else
             context.Reply.WriteNull();
     }

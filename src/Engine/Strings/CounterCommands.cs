@@ -43,13 +43,9 @@ internal static class CounterCommands
     private static void Add(ShardContext context, ReadOnlySpan<byte> key, long by)
     {
         long value = 0;
-        long expireAtMs = 0;
-        if (context.Keys.TryReadString(key))
-        {
-            if (!Token.TryInteger(context.Reply, context.Keys.Record.Value, out value))
-                return;
-            expireAtMs = context.Keys.Record.ExpireAtMs;
-        }
+        var stored = StringValue.Open(context, key);
+        if (stored.Exists && !Token.TryInteger(context.Reply, stored.ReadNumber(), out value))
+            return;
         if ((by > 0 && value > long.MaxValue - by) || (by < 0 && value < long.MinValue - by))
         {
             context.Reply.WriteError(RespErrorText.Overflow);
@@ -57,7 +53,7 @@ internal static class CounterCommands
         }
         Span<byte> digits = stackalloc byte[20];
         Utf8Formatter.TryFormat(value + by, digits, out var count);
-        context.Keys.Put(key, digits[..count], expireAtMs);
+        context.Keys.Put(key, digits[..count], stored.ExpireAtMs);
         context.NotifyString("incrby"u8, key);
         context.Reply.WriteInteger(value + by);
     }
@@ -65,17 +61,9 @@ internal static class CounterCommands
     private static void IncrByFloat(ShardContext context, ArgumentList arguments)
     {
         var old = ExtendedFloat.Zero;
-        long expireAtMs = 0;
-        if (context.Keys.TryReadString(arguments[1]))
-        {
-            expireAtMs = context.Keys.Record.ExpireAtMs;
-            if (!ExtendedFloat.TryParse(context.Keys.Record.Value, context.Level, out old))
-            {
-                context.Reply.WriteError(RespErrorText.NotAFloat);
-                return;
-            }
-        }
-        if (!ExtendedFloat.TryParse(arguments[2], context.Level, out var by))
+        var stored = StringValue.Open(context, arguments[1]);
+        if ((stored.Exists && !ExtendedFloat.TryParse(stored.ReadNumber(), context.Level, out old))
+            || !ExtendedFloat.TryParse(arguments[2], context.Level, out var by))
         {
             context.Reply.WriteError(RespErrorText.NotAFloat);
             return;
@@ -87,7 +75,7 @@ internal static class CounterCommands
             return;
         }
         var text = Encoding.ASCII.GetBytes(sum.ToString());
-        context.Keys.Put(arguments[1], text, expireAtMs);
+        context.Keys.Put(arguments[1], text, stored.ExpireAtMs);
         context.NotifyString("incrbyfloat"u8, arguments[1]);
         context.Reply.WriteBulk(text);
     }

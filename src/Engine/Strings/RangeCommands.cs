@@ -6,11 +6,12 @@ namespace ShardStore.Engine;
 /// <summary>Parts of values.</summary>
 internal static class RangeCommands
 {
-    private const CommandFlags Write = CommandFlags.Write | CommandFlags.DenyOutOfMemory;
+    private const CommandFlags Write =
+        CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Rewrites | CommandFlags.Metered;
 
     public static CommandSpec[] All =>
     [
-        new("append", 3, Write | CommandFlags.Fast | CommandFlags.Rewrites, "Append to a value")
+        new("append", 3, Write | CommandFlags.Fast, "Append to a value")
             { Keys = [Key(1, KeyPermissions.Write)], OnShard = Append },
         new("strlen", 2, CommandFlags.ReadOnly | CommandFlags.Fast, "Get the length of a value")
             { Keys = [Key(1, KeyPermissions.Any)], OnKeys = StrLen },
@@ -18,22 +19,18 @@ internal static class RangeCommands
             { Keys = [Key(1, KeyPermissions.Read)], OnKeys = GetRange },
         new("substr", 4, CommandFlags.ReadOnly, "Get a part of a value (old name of GETRANGE)")
             { Keys = [Key(1, KeyPermissions.Read)], OnKeys = GetRange },
-        new("setrange", 4, Write | CommandFlags.Rewrites, "Overwrite a part of a value")
+        new("setrange", 4, Write, "Overwrite a part of a value")
             { Keys = [Key(1, KeyPermissions.Write)], OnShard = SetRange },
     ];
 
     private static void StrLen(ReadContext context, ArgumentList arguments) =>
-        context.Reply.WriteInteger(context.Keys.TryReadString(arguments[1]) ? context.Keys.Record.Length : 0);
+        context.Reply.WriteInteger(StringValue.Open(context, arguments[1]).Length);
 
     private static void Append(ShardContext context, ArgumentList arguments)
     {
-        var part = arguments[2];
-        if (!context.TryCopyValue(arguments[1], bytesMin: 0, out var copy, addedBytes: part.Length))
-            return;
-        part.CopyTo(copy.Bytes[^part.Length..]);
-        context.Keys.Put(arguments[1], copy.Bytes, copy.ExpireAtMs);
+        var edit = new StringEdit(context, arguments[1]);
+        Overwrite(context, ref edit, edit.Length, arguments[2]);
         context.NotifyString("append"u8, arguments[1]);
-        context.Reply.WriteInteger(copy.Bytes.Length);
     }
 
     private static void SetRange(ShardContext context, ArgumentList arguments)
@@ -51,12 +48,17 @@ internal static class RangeCommands
             StrLen(context, arguments);
             return;
         }
-        if (!context.TryCopyValue(arguments[1], Math.Min(offset, int.MaxValue) + part.Length, out var copy))
-            return;
-        part.CopyTo(copy.Bytes[(int)offset..]);
-        context.Keys.Put(arguments[1], copy.Bytes, copy.ExpireAtMs);
+        var edit = new StringEdit(context, arguments[1]);
+        Overwrite(context, ref edit, (int)Math.Min(offset, int.MaxValue), part);
         context.NotifyString("setrange"u8, arguments[1]);
-        context.Reply.WriteInteger(copy.Bytes.Length);
+    }
+
+    private static void Overwrite(ShardContext context, ref StringEdit edit, int offset, scoped ReadOnlySpan<byte> part)
+    {
+        edit.Extend((long)offset + part.Length, isBitmap: false);
+        edit.Write(offset, part);
+        edit.Save();
+        context.Reply.WriteInteger(edit.Length);
     }
 
     private static void GetRange(ReadContext context, ArgumentList arguments)
@@ -64,13 +66,13 @@ internal static class RangeCommands
         if (!Token.TryInteger(context.Reply, arguments[2], out var start)
             || !Token.TryInteger(context.Reply, arguments[3], out var end))
             return;
-        var value = context.Keys.TryReadString(arguments[1]) ? context.Keys.Record.Value : [];
+        var value = StringValue.Open(context, arguments[1]);
         var isBackwards = start < 0 && end < 0 && start > end;
         start = Math.Max(start < 0 ? value.Length + start : start, 0);
         end = Math.Min(Math.Max(end < 0 ? value.Length + end : end, 0), value.Length - 1);
         if (isBackwards || start > end || value.Length == 0)
             context.Reply.WriteBulk([]);
         else
-            context.Reply.WriteBulk(value[(int)start..(int)(end + 1)]);
+            value.Reply((int)start, (int)(end + 1 - start));
     }
 }

@@ -1,4 +1,5 @@
 using ShardStore.Resp;
+using ShardStore.Storage;
 using static ShardStore.Engine.KeySpec;
 
 namespace ShardStore.Engine;
@@ -45,13 +46,9 @@ internal static class StringCommands
     /// <summary>Replies the value or null; true when the key exists.</summary>
     private static bool ReplyValue(ReadContext context, ReadOnlySpan<byte> key)
     {
-        if (!context.Keys.TryReadString(key))
-        {
-            context.Reply.WriteNull();
-            return false;
-        }
-        context.Reply.WriteBulk(context.Keys.Record.Value);
-        return true;
+        var value = StringValue.OpenWhole(context, key);
+        value.Reply();
+        return value.Exists;
     }
 
     private static KeyPermissions NeedsOfSet(ArgumentList arguments) =>
@@ -74,7 +71,7 @@ internal static class StringCommands
         if (options.RepliesOld)
             ReplyValue(context, arguments[1]);
         if ((options.OnlyNew && exists) || (options.OnlyExisting && !exists)
-            || options.Condition?.HoldsForKey(context.Keys, arguments[1], arguments[options.OperandIndex]) == false)
+            || options.Condition?.HoldsForKey(context, arguments[1], arguments[options.OperandIndex]) == false)
         {
             if (!options.RepliesOld)
                 context.Reply.WriteNull();
@@ -141,22 +138,24 @@ internal static class StringCommands
             context.Reply.WriteError(RespErrorText.Syntax);
             return;
         }
-        if (!context.Keys.TryReadString(arguments[1]))
+        var value = StringValue.OpenWhole(context, arguments[1]);
+        if (!value.Exists)
         {
             context.Reply.WriteNull();
             return;
         }
-        var record = context.Keys.Record;
-        var expireAtMs = options.Persists ? 0 : record.ExpireAtMs;
+        var expireAtMs = options.Persists ? 0 : value.ExpireAtMs;
         if (options.HasTime && !ExpiryTime.TryPositive(
             context, arguments[options.TimeIndex], options.Unit, "getex", out expireAtMs))
             return;
-        context.Reply.WriteBulk(record.Value);
+        value.Reply();
         var isExpired = context.Keys.IsExpired(expireAtMs);
-        if (options.HasTime || expireAtMs != record.ExpireAtMs)
+        if (options.HasTime || expireAtMs != value.ExpireAtMs)
             context.NotifyGeneric(isExpired ? "del"u8 : options.HasTime ? "expire"u8 : "persist"u8, arguments[1]);
-        if (expireAtMs != record.ExpireAtMs)
-            PutOrDelete(context, arguments[1], record.Value, expireAtMs);
+        if (isExpired)
+            context.Keys.Delete(arguments[1]);
+        else if (expireAtMs != value.ExpireAtMs)
+            context.Keys.SetExpiry(arguments[1], expireAtMs);
     }
 
     private static void MGet(ReadContext context, ArgumentList arguments)
@@ -164,8 +163,8 @@ internal static class StringCommands
         context.Reply.WriteArrayHeader(arguments.Count - 1);
         for (var i = 1; i < arguments.Count; i++)
         {
-            if (context.Keys.TryRead(arguments[i]) && context.Keys.Record.Type == KeyType.String)
-                context.Reply.WriteBulk(context.Keys.Record.Value);
+            if (context.Keys.TryRead(arguments[i], ValueRange.All) && context.Keys.Record.IsString)
+                StringValue.OfLastRead(context, arguments[i]).Reply();
             else
                 context.Reply.WriteNull();
             context.CheckReply();

@@ -21,14 +21,14 @@ internal readonly record struct ValueCondition(bool IsDigest, bool IsNegated)
     }
 
     /// <summary>A key that does not exist differs from every operand.</summary>
-    public bool HoldsForKey(KeyReader keys, ReadOnlySpan<byte> key, ReadOnlySpan<byte> operand) =>
-        keys.TryReadString(key) ? HoldsFor(keys.Record.Value, operand) : IsNegated;
+    public bool HoldsForKey(ReadContext context, ReadOnlySpan<byte> key, ReadOnlySpan<byte> operand) =>
+        StringValue.Open(context, key) is { Exists: true } value ? HoldsFor(value, operand) : IsNegated;
 
-    public bool HoldsFor(ReadOnlySpan<byte> value, ReadOnlySpan<byte> operand)
+    public bool HoldsFor(StringValue value, ReadOnlySpan<byte> operand)
     {
         if (!IsDigest)
-            return value.SequenceEqual(operand) != IsNegated;
+            return (value.Length == operand.Length && value.ReadAll().SequenceEqual(operand)) != IsNegated;
         CommandException.ThrowIf(operand.Length != DigestBytes, "ERR must be exactly 16 hexadecimal characters");
-        return Token.Is(operand, DigestOf(value, stackalloc byte[DigestBytes])) != IsNegated;
+        return Token.Is(operand, DigestOf(value.ReadAll(), stackalloc byte[DigestBytes])) != IsNegated;
     }
 }

@@ -32,14 +32,15 @@ internal static class FetchCommand
             var wants = details.Number();
             if ((wants & IsWatchedFlag) != 0)
                 FetchedWatch.Write(keys, step[i], reply);
-            var (needsValue, exists, record) = ((wants & 1) != 0, TryRead(keys, keys.Space, step[i]), keys.Record);
+            var (needsValue, record) = ((wants & 1) != 0, keys.Record);
+            var exists = TryRead(keys, keys.Space, step[i], needsValue ? ValueRange.All : ValueRange.None);
             reply.Number(exists ? (long)record.Sequence : 0);
             reply.Number(exists ? record.ExpireAtMs : context.DeletionsOf(step[i]));
             if (!exists)
                 continue;
-            needsValue |= record.Type != KeyType.String || record.Length <= UnaskedBytesMax;
+            needsValue |= record.Type != KeyType.String || record.WholeLength <= UnaskedBytesMax;
             reply.Flag(needsValue);
-            WriteValue(context, needsValue ? record.Value : []);
+            WriteValue(context, needsValue ? keys.ReadRange(step[i], ValueRange.All) : []);
         }
         WritePages(context, ref details);
         while (details.HasMore)
@@ -50,9 +51,9 @@ internal static class FetchCommand
         }
     }
 
-    public static bool TryRead(Keyspace keys, KeySpace space, ReadOnlySpan<byte> key)
+    public static bool TryRead(Keyspace keys, KeySpace space, ReadOnlySpan<byte> key, ValueRange wanted)
     {
-        var exists = keys.Buffer.TryRead(space, key, keys.Record);
+        var exists = keys.Record.TryRead(keys.Buffer, space, key, wanted);
         keys.Budget.Charge((4 * WorkBudget.Element) + (exists ? keys.Record.Length : 0));
         return exists;
     }
@@ -84,7 +85,7 @@ internal static class FetchCommand
 
     private static void WritePage(ShardContext context, ReadOnlySpan<byte> key)
     {
-        if (!TryRead(context.Keys, KeySpace.Page, key))
+        if (!TryRead(context.Keys, KeySpace.Page, key, ValueRange.All))
             return;
         context.Reply.Flag(true);
         context.Reply.Bytes(key);

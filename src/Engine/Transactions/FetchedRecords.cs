@@ -203,10 +203,11 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
     /// <summary>A large string is not fetched only to be replaced or deleted.</summary>
     private static bool NeedsValues(CommandSpec spec) => spec.Name is not ("del" or "unlink" or "exists" or "touch"
         or "type" or "ttl" or "pttl" or "mset" or "msetnx" or "setex" or "psetex" or "setnx" or "dbsize"
+        or "expiretime" or "pexpiretime" or "object|refcount"
         or WatchCommand.Name or WatchCommand.OlderName or ExecCommand.Name);
 
     private static bool OnlyReplaces(ArgumentList set) =>
-        set.Count == 3 || (set.Count == 5 && (Token.Is(set[3], "EX"u8) || Token.Is(set[3], "PX"u8)));
+        SetOptions.TryParse(set, 3, isGetEx: false, out var options) && !options.RepliesOld && options.Condition is null;
 
     private void Want(int database, CommandSpec command, ArgumentList arguments) =>
         ShardCommands.VisitKeys(command, arguments, (Records: this, Database: database), static (state, spec, key) =>

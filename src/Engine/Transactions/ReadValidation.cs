@@ -26,7 +26,7 @@ internal static class ReadValidation
                 continue;
             keys.Database = (int)details.Number();
             var (sequence, deletions) = ((ulong)details.Number(), details.Number());
-            var isUnchanged = FetchCommand.TryRead(keys, keys.Space, step[i])
+            var isUnchanged = FetchCommand.TryRead(keys, keys.Space, step[i], ValueRange.None)
                 ? keys.Record.Sequence == sequence
                     && (holder is not null || !ExpiredSince(context, step[i], claim.TimeMs))
                 : sequence == 0 && StayedMissing(context, step[i], locks, deletions);

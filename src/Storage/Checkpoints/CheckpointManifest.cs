@@ -23,6 +23,10 @@ internal sealed record CheckpointManifest
     /// databases if they are known.</summary>
     private const byte DeletionsVersion = 4;
 
+    /// <summary>The same layout. It keeps an older release from misreading paged strings and the long values of hashes
+    /// in a backup.</summary>
+    private const byte LongValuesVersion = 5;
+
     /// <summary>FASTER's addresses have 48 bits.</summary>
     private const long AddressMax = (1L << 48) - 1;
 
@@ -66,7 +70,7 @@ internal sealed record CheckpointManifest
         using BinaryWriter writer = new(bytes, Encoding.UTF8);
         writer.Write(Magic);
         bool hasDatabases = Counters.Numbered is not null || Map is not null;
-        byte version = Deletions.Length > 0 ? DeletionsVersion
+        byte version = Counters.HasLongValues ? LongValuesVersion : Deletions.Length > 0 ? DeletionsVersion
             : hasDatabases ? DatabasesVersion : Counters.HasCollections ? CollectionsVersion : Version;
         writer.Write(version);
         writer.Write(Number);
@@ -124,7 +128,11 @@ internal sealed record CheckpointManifest
             Generation = reader.ReadUInt64(),
             Token = ReadGuid(reader),
             State = ReadState(reader),
-            Counters = ReadCounters(reader) with { HasCollections = bytes[sizeof(uint)] >= CollectionsVersion },
+            Counters = ReadCounters(reader) with
+            {
+                HasCollections = bytes[sizeof(uint)] >= CollectionsVersion,
+                HasLongValues = bytes[sizeof(uint)] >= LongValuesVersion,
+            },
             PageBytes = reader.ReadInt32(),
             SegmentBytes = reader.ReadInt64(),
             IndexBytes = reader.ReadInt64(),
@@ -151,10 +159,10 @@ internal sealed record CheckpointManifest
         uint expected = Crc32C.Compute(bytes.AsSpan(0, bytes.Length - CrcBytes));
         if (found != expected)
             throw new StorageCorruptException(file, bytes.Length - CrcBytes, $"CRC32C {expected:x8}, found {found:x8}");
-        if (bytes[sizeof(uint)] is < Version or > DeletionsVersion)
+        if (bytes[sizeof(uint)] is < Version or > LongValuesVersion)
         {
             throw new IOException($"{file}: checkpoint manifest version {bytes[sizeof(uint)]}, this node reads "
-                + $"version {Version} to {DeletionsVersion}");
+                + $"version {Version} to {LongValuesVersion}");
         }
     }
 

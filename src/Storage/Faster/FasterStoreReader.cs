@@ -21,11 +21,7 @@ internal sealed class FasterStoreReader(ShardLog log, FasterKeyValueStore store)
         _copy.Begin(into);
         StoreRead read = Find(_key.Of(map is null ? space : map.Stored(space), key), mayWait, out RecordHeader header);
         if (read == StoreRead.Found && header.Format != RecordCodec.FormatWhole)
-        {
-            read = mayWait || header.ValueBytes <= StoreLimits.QuickValueBytesMax
-                ? ReadParts(key, header, into, mayWait)
-                : StoreRead.Slow;
-        }
+            read = ReadParts(key, header, into, mayWait);
         if (map is not null)
             into.RaiseVersion(map.VersionMin(space));
         // After a swap, the record may have been written for the other database.
@@ -97,19 +93,22 @@ internal sealed class FasterStoreReader(ShardLog log, FasterKeyValueStore store)
 
     private StoreRead ReadParts(ReadOnlySpan<byte> key, in RecordHeader head, RecordBuffer into, bool mayWait)
     {
-        into.Reset(head.ValueBytes, head.Stamp.ExpireAtMs, head.Stamp.Sequence);
-        int filled = 0;
-        for (int part = 0; part < head.Parts; part++)
+        if (!mayWait && into.Wanted.Within(head.ValueBytes).Length > StoreLimits.QuickValueBytesMax)
+            return StoreRead.Slow;
+        ValueRange range = RecordCodec.PartsAround(into.Wanted, head.ValueBytes);
+        into.Reset(range, head.ValueBytes, head.Stamp.ExpireAtMs, head.Stamp.Sequence);
+        for (int filled = 0, part = range.Start / RecordCodec.PartBytesMax; filled < range.Length; part++)
         {
             _copy.BeginPart(into, filled);
             StoreRead read = Find(_key.OfPart(head.Stamp.Space, key, part), mayWait, out RecordHeader header);
             if (read == StoreRead.Slow)
                 return read;
-            if (read != StoreRead.Found || header.Stamp.Sequence != head.Stamp.Sequence)
+            if (read != StoreRead.Found || header.Stamp.Sequence != head.Stamp.Sequence
+                || header.ValueBytes != Math.Min(RecordCodec.PartBytesMax, range.Length - filled))
                 return StoreRead.Unsure;
             filled += header.ValueBytes;
         }
-        bool isWhole = filled == head.ValueBytes && RecordHash.Crc(head.Stamp, key, into.Value) == head.Crc;
-        return isWhole ? StoreRead.Found : StoreRead.Unsure;
+        return !into.IsWhole || RecordHash.Crc(head.Stamp, key, into.Value) == head.Crc
+            ? StoreRead.Found : StoreRead.Unsure;
     }
 }

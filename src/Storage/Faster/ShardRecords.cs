@@ -93,21 +93,22 @@ internal sealed class ShardRecords(ShardLog log, in StoreCounters counters, long
 
     private void ReadParts(ReadOnlySpan<byte> key, RecordHeader head, RecordBuffer into)
     {
-        Span<byte> value = into.Reset(head.ValueBytes, head.Stamp.ExpireAtMs, head.Stamp.Sequence);
-        if (_part.Length == 0)
+        ValueRange range = RecordCodec.PartsAround(into.Wanted, head.ValueBytes);
+        Span<byte> value = into.Reset(range, head.ValueBytes, head.Stamp.ExpireAtMs, head.Stamp.Sequence);
+        if (_part.Length == 0 && !value.IsEmpty)
             _part = new byte[RecordCodec.PartBytesMax];
-        int filled = 0;
-        for (int part = 0; part < head.Parts; part++)
+        for (int filled = 0, part = range.Start / RecordCodec.PartBytesMax; filled < value.Length; part++)
         {
             _sink.BeginPart(_part);
             bool found = log.TryFind(PartKeyOf(head.Stamp.Space, key, part), _sink);
             int bytes = _sink.Header.ValueBytes;
-            if (!found || _sink.Header.Stamp.Sequence != head.Stamp.Sequence || bytes > value.Length - filled)
+            if (!found || _sink.Header.Stamp.Sequence != head.Stamp.Sequence
+                || bytes != Math.Min(RecordCodec.PartBytesMax, value.Length - filled))
                 throw new StorageCorruptException(log.Directory, _sink.Address, $"part {part} of {head.Parts}");
             _part.AsSpan(0, bytes).CopyTo(value[filled..]);
             filled += bytes;
         }
-        if (filled != value.Length || RecordHash.Crc(head.Stamp, key, value) != head.Crc)
+        if (into.IsWhole && RecordHash.Crc(head.Stamp, key, value) != head.Crc)
             throw new StorageCorruptException(log.Directory, _sink.Address, $"a value of {value.Length} bytes");
     }
 

@@ -152,10 +152,14 @@ public sealed class LargestWritesTests
     private void SendExpandingWrites()
     {
         Assert.Equal(":0", Send(["setbit", "{t}bits", $"{(8L * WriteBytesMax) - 1}", "1"]));
-        Assert.StartsWith(TooLarge, Send(["setbit", "{t}bits", $"{uint.MaxValue}", "1"]));
-        Assert.StartsWith(TooLarge, Send(["bitfield", "{t}new", "set", "i64", "#60000000", "1"]));
+        Assert.Equal(":0", Send(["setbit", "{t}bits", $"{uint.MaxValue}", "1"]));
+        Assert.Equal("[:0]", Send(["bitfield", "{t}bits", "set", "i64", "#60000000", "1"]));
+        foreach (var line in (string[])["getdel @", "bitop not {t}new @", "pfadd @ 1", "set @ v get"])
+            Assert.StartsWith(TooLarge, Send(line.Replace("@", "{t}bits", StringComparison.Ordinal).Split(' ')));
+        foreach (var read in (string[])["get", "dump", "digest"])
+            Assert.StartsWith("-", Send([read, "{t}bits"]));
         Assert.StartsWith(TooLarge, Send(["setrange", "{t}new", $"{500 * MiB}", "x"]));
-        Assert.StartsWith(TooLarge, Send(["append", "{t}bits", "x"]));
+        Assert.StartsWith("-ERR string exceeds", Send(["append", "{t}bits", "x"]));
         Assert.Equal("+OK", Send(["restore", "{t}unpacked", "0", Compressed(WriteBytesMax - 1)]));
         Assert.StartsWith(TooLarge, Send(["restore", "{t}new", "0", Compressed(500 * MiB)]));
         var keys = Enumerable.Repeat("{t}new", 1_000_000).ToArray();

@@ -70,11 +70,14 @@ public sealed class StorageQuotaTests
     {
         string[][] huge =
         [
-            ["SETBIT a 4000000 1"], ["SETRANGE a 500000 x"], ["BITFIELD a SET u8 #500000 1"],
-            ["EVAL redis.call('set','a',string.rep('x',500000)) 1 a"], ["MULTI", "SETBIT a 4000000 1", "EXEC"],
-            ["MULTI", "SET b 1", "SETBIT a 4000000 1", "EXEC"],
+            ["SETRANGE a 500000 x"], ["EVAL redis.call('set','a',string.rep('x',500000)) 1 a"],
+            ["MULTI", "SETRANGE a 500000 x", "EXEC"], ["MULTI", "SET b 1", "SETRANGE a 500000 x", "EXEC"],
         ];
         Assert.All(huge, lines => Assert.Contains("OOM tenant 'shop' has no room for 5000", Call(3, lines)));
+        // A bitmap is sparse, so only the pages with bits count.
+        var fields = Enumerable.Range(1, 125).Select(page => $" SET u8 #{(page * 4080) - 1} 1");
+        Assert.Contains("OOM tenant 'shop' has no room for 51", Call(3, "BITFIELD a" + string.Concat(fields)));
+        Assert.Equal("1", Call(3, "SETBIT a 4000000 1", "DEL a"));
         Assert.Equal("0", Call(3, "DBSIZE"));
 
         Call(3, $"SETRANGE a {BytesMax - KeyBytes} x");

@@ -63,6 +63,20 @@ public sealed class StoreCorruptionTests : IDisposable
     }
 
     [Fact]
+    public void A_store_that_has_held_a_paged_string_keeps_a_manifest_that_older_releases_refuse()
+    {
+        Assert.Equal(1, File.ReadAllBytes(_manifest)[4]);
+        for (ulong index = 2; index <= 3; index++)
+        {
+            using IKeyValueStore store = _engine.Open(_store, out _);
+            byte tag = index == 2 ? RecordTag.LongValuesMin : default;
+            store.Put(KeySpace.User, "k"u8, [0], 0, RecordTag.Add(tag, index));
+            store.Checkpoint(index);
+        }
+        Assert.All(Directory.GetFiles(_store, "manifest-*"), file => Assert.Equal(5, File.ReadAllBytes(file)[4]));
+    }
+
+    [Fact]
     public void A_flipped_bit_behind_the_stores_back_is_found_when_the_record_is_read()
     {
         FasterStoreEngine engine = new(new StoreOptions { MemoryBytes = 2 << 20 });
@@ -81,6 +95,23 @@ public sealed class StoreCorruptionTests : IDisposable
             store.TryRead(KeySpace.User, BitConverter.GetBytes(0), new RecordBuffer()));
         Assert.Equal((log, 0), (found.File, found.Offset));
         Assert.Throws<StorageCorruptException>(() => store.ComputeContentHash());
+    }
+
+    [Fact]
+    public void A_flipped_bit_in_a_long_value_is_found_when_only_its_range_is_read()
+    {
+        using IKeyValueStore store = _engine.Open(_store, out _);
+        byte[] value = new byte[200_000];
+        "needle"u8.CopyTo(value.AsSpan(100_000));
+        store.Put(KeySpace.User, "long"u8, value, 0, 2);
+        for (int key = 1000; key < 1200; key++)
+            store.Put(KeySpace.User, BitConverter.GetBytes(key), new byte[20_000], 0, 3);
+        store.Checkpoint(2);
+
+        FileDamage.FlipBit(_log, File.ReadAllBytes(_log).AsSpan().IndexOf("needle"u8), 0);
+
+        Assert.Throws<StorageCorruptException>(() =>
+            new RecordBuffer().TryRead(store, KeySpace.User, "long"u8, new ValueRange(100_000, 100_001)));
     }
 
     [Theory]

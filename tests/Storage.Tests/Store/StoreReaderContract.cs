@@ -50,6 +50,31 @@ public abstract class StoreReaderContract : IDisposable
         Assert.Equal(5, Buffer.ExpireAtMs);
     }
 
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(0, 1)]
+    [InlineData(61_439, 61_441)]
+    [InlineData(61_440, 122_880)]
+    [InlineData(999_999, 2_000_000)]
+    [InlineData(1_000_000, 2_000_000)]
+    public void A_range_of_a_long_value_is_read_without_the_rest(int start, int end)
+    {
+        using IKeyValueStore store = Engine.Create(Root + "/a");
+        using IStoreReader reader = store.OpenReader();
+        byte[] value = new byte[1_000_000];
+        new Random(start).NextBytes(value);
+        store.Put(KeySpace.User, "k"u8, value, 5, 1);
+        ValueRange wanted = new(start, end);
+        foreach (IRecordReader records in (IRecordReader[])[store, new WithoutWaiting(reader)])
+        {
+            Assert.True(Buffer.TryRead(records, KeySpace.User, "k"u8, wanted));
+            Assert.Equal((value.Length, 5, 1UL), (Buffer.WholeLength, Buffer.ExpireAtMs, Buffer.Sequence));
+            Assert.True(Buffer.Holds(wanted.Within(value.Length)));
+            Assert.True(Buffer.Value.SequenceEqual(value.AsSpan(Buffer.Start, Buffer.Length)));
+            Assert.InRange(Buffer.Length, 0, start == end ? 0 : 120 << 10);
+        }
+    }
+
     [Fact]
     public void A_reader_goes_on_through_checkpoints_and_ends_with_a_clearing()
     {
@@ -102,5 +127,11 @@ public abstract class StoreReaderContract : IDisposable
         Assert.Equal(value, Encoding.UTF8.GetString(Buffer.Value));
         Assert.Equal(expireAtMs, Buffer.ExpireAtMs);
         Assert.Equal(sequence, Buffer.Sequence);
+    }
+
+    private sealed class WithoutWaiting(IStoreReader reader) : IRecordReader
+    {
+        public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into) =>
+            reader.TryRead(space, key, into, mayWait: false) == StoreRead.Found;
     }
 }

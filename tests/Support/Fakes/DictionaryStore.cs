@@ -5,6 +5,8 @@ namespace ShardStore.Tests.Fakes;
 /// <summary>The smallest store: records in a list whose places never change, found by a dictionary.</summary>
 internal sealed class DictionaryStore : IKeyValueStore
 {
+    private const int RecordBytes = 64;
+
     private readonly Dictionary<string, int> _places = new(StringComparer.Ordinal);
     private readonly List<Entry?> _records = [];
 
@@ -20,6 +22,9 @@ internal sealed class DictionaryStore : IKeyValueStore
     public bool IsInMemory => true;
     public IStoreMaintenance? Maintenance => null;
 
+    /// <summary>The bytes of values that were read or written, plus a fixed amount for each access.</summary>
+    public long TouchedBytes { get; private set; }
+
     private IEnumerable<Entry> Live => _records.Where(entry => entry != null)!;
 
     public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)
@@ -27,7 +32,8 @@ internal sealed class DictionaryStore : IKeyValueStore
         if (!_places.TryGetValue(Name(space, key), out var place))
             return false;
         var entry = _records[place]!;
-        entry.Value.CopyTo(into.Reset(entry.Value.Length, entry.ExpireAtMs, entry.Sequence));
+        into.Fill(entry.Value, entry.ExpireAtMs, entry.Sequence);
+        TouchedBytes += RecordBytes + into.Length;
         return true;
     }
 
@@ -38,6 +44,7 @@ internal sealed class DictionaryStore : IKeyValueStore
         var entry = new Entry(space, key.ToArray(), value.ToArray(), expireAtMs, sequence);
         var name = Name(space, key);
         LiveBytes += key.Length + value.Length;
+        TouchedBytes += RecordBytes + value.Length;
         if (_places.TryGetValue(name, out var place))
         {
             LiveBytes -= key.Length + _records[place]!.Value.Length;
@@ -54,6 +61,7 @@ internal sealed class DictionaryStore : IKeyValueStore
         if (!_places.Remove(Name(space, key), out var place))
             return false;
         LiveBytes -= key.Length + _records[place]!.Value.Length;
+        TouchedBytes += RecordBytes;
         _records[place] = null;
         return true;
     }

@@ -30,8 +30,8 @@ internal sealed class LeasedReader : IRecordReader
     /// <summary>After a read that does not count: a value is on disk or large.</summary>
     public bool IsSlow => _last == StoreRead.Slow;
 
-    /// <summary>The last read used pages of a collection, so it is consistent only if nothing was written meanwhile.
-    /// </summary>
+    /// <summary>The last read used pages of a collection or parts of a string, so it is consistent only if nothing was
+    /// written meanwhile.</summary>
     public bool UsedPages { get; private set; }
 
     private bool IsSure => _last is StoreRead.Found or StoreRead.Missing;
@@ -89,7 +89,7 @@ internal sealed class LeasedReader : IRecordReader
 
     bool IRecordReader.TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)
     {
-        UsedPages |= space == KeySpace.Page;
+        UsedPages |= space == KeySpace.Page || (into.Wanted != ValueRange.None && into.Wanted != ValueRange.All);
         // One record that cannot be read is enough.
         if (IsSure)
             _last = _store.TryRead(space, key, into, _mayWait);
