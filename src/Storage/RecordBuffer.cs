@@ -129,4 +129,7 @@ public sealed class RecordBuffer
 
     /// <summary>The value from a place on, to be filled in parts.</summary>
     internal Span<byte> From(int start) => _bytes.AsSpan(start, Length - start);
+
+    /// <inheritdoc cref="From"/>
+    internal Memory<byte> MemoryFrom(int start) => _bytes.AsMemory(start, Length - start);
 }

@@ -85,6 +85,10 @@ internal readonly record struct RecordHeader(byte Format, RecordStamp Stamp, uin
         return RecordHash.Crc(stamp, storedKey[1..], value) == crc;
     }
 
+    /// <summary>Whether this can be the next part of a long value, of which so many bytes remain to be read.</summary>
+    public bool IsPartOf(in RecordHeader head, int bytesLeft) => Format == RecordCodec.FormatPart
+        && Stamp.Sequence == head.Stamp.Sequence && ValueBytes == Math.Min(RecordCodec.PartBytesMax, bytesLeft);
+
     private static bool TryReadHead(ReadOnlySpan<byte> storedKey, ReadOnlySpan<byte> stored, RecordStamp stamp,
         uint crc, out RecordHeader header)
     {

@@ -22,6 +22,10 @@ internal static class RecordHash
         return Crc32C.Append(running, key);
     }
 
+    /// <summary>Continues the CRC of a long value with one of its parts, from the CRC of that part's record.</summary>
+    public static uint AppendPart(uint running, ReadOnlySpan<byte> storedKey, in RecordHeader part) =>
+        Crc32C.AppendSummed(running, part.ValueBytes, CrcOfKey(part.Stamp, storedKey[1..]), after: ~part.Crc);
+
     public static ulong Share(in RecordStamp stamp, uint crc, int keyBytes, int valueBytes)
     {
         ulong mixed = Mix(crc | ((ulong)(uint)keyBytes << 32));

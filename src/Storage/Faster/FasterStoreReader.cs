@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Faster;
 
@@ -7,6 +8,9 @@ namespace ShardStore.Storage.Faster;
 /// check made on a copy.</summary>
 internal sealed class FasterStoreReader(ShardLog log, FasterKeyValueStore store) : IStoreReader
 {
+    /// <summary>A page of a collection has about 1 KiB, so its bytes can be loaded together with its header.</summary>
+    private const int TreePageLines = 18;
+
     private readonly LogReader _reader = log.Readers.Open();
     private readonly RecordCopy _copy = new();
     private readonly KeyRoom _key = new(sharesLongKeys: true);
@@ -75,13 +79,15 @@ internal sealed class FasterStoreReader(ShardLog log, FasterKeyValueStore store)
     /// Copies the newest record of a hash chain without a FASTER session, which costs more than the copy. The head
     /// address passes a page before that page is reused, so checking it afterward makes the copy valid.
     /// </summary>
-    private bool TryCopyResident(ReadOnlySpan<byte> storedKey)
+    private unsafe bool TryCopyResident(ReadOnlySpan<byte> storedKey)
     {
         long address = log.Index.PeekHeadOf(HashIndex.HashOf(storedKey));
         if (address < log.HeadAddress)
             return false;
         Volatile.ReadBarrier();
         ReadOnlySpan<byte> page = log.Pages.PeekFrom(address);
+        if (storedKey[0] == (byte)KeySpace.Page)
+            CpuCache.Prefetch(Unsafe.AsPointer(ref MemoryMarshal.GetReference(page)), TreePageLines);
         if (RawRecord.TryParse(page, address, out RawRecord record) > page.Length
             || record.Info.Invalid || record.Info.Tombstone || !record.Key.SequenceEqual(storedKey))
             return false;
@@ -97,18 +103,19 @@ internal sealed class FasterStoreReader(ShardLog log, FasterKeyValueStore store)
             return StoreRead.Slow;
         ValueRange range = RecordCodec.PartsAround(into.Wanted, head.ValueBytes);
         into.Reset(range, head.ValueBytes, head.Stamp.ExpireAtMs, head.Stamp.Sequence);
+        uint running = RecordHash.CrcOfKey(head.Stamp, key);
         for (int filled = 0, part = range.Start / RecordCodec.PartBytesMax; filled < range.Length; part++)
         {
             _copy.BeginPart(into, filled);
-            StoreRead read = Find(_key.OfPart(head.Stamp.Space, key, part), mayWait, out RecordHeader header);
+            ReadOnlySpan<byte> storedKey = _key.OfPart(head.Stamp.Space, key, part);
+            StoreRead read = Find(storedKey, mayWait, out RecordHeader header);
             if (read == StoreRead.Slow)
                 return read;
-            if (read != StoreRead.Found || header.Stamp.Sequence != head.Stamp.Sequence
-                || header.ValueBytes != Math.Min(RecordCodec.PartBytesMax, range.Length - filled))
+            if (read != StoreRead.Found || !header.IsPartOf(head, bytesLeft: range.Length - filled))
                 return StoreRead.Unsure;
+            running = RecordHash.AppendPart(running, storedKey, header);
             filled += header.ValueBytes;
         }
-        return !into.IsWhole || RecordHash.Crc(head.Stamp, key, into.Value) == head.Crc
-            ? StoreRead.Found : StoreRead.Unsure;
+        return !into.IsWhole || Crc32C.Finish(running) == head.Crc ? StoreRead.Found : StoreRead.Unsure;
     }
 }

@@ -38,6 +38,8 @@ internal sealed class ReadSink
         Restart();
     }
 
+    public void EndPart() => PartInto = default;
+
     public void Take(ReadOnlySpan<byte> storedKey, ReadOnlySpan<byte> stored, long address)
     {
         Address = address;

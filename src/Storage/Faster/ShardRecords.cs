@@ -1,3 +1,5 @@
+using ShardStore.Storage.Files;
+
 namespace ShardStore.Storage.Faster;
 
 /// <summary>Records of clients over the log: stamps, checks and counters, and long values in parts. Every write looks
@@ -11,7 +13,6 @@ internal sealed class ShardRecords(ShardLog log, in StoreCounters counters, long
     private StoreCounters _counters = counters.Snapshot();
     private readonly KeyRoom _key = new();
     private byte[] _record = new byte[1024];
-    private byte[] _part = [];
 
     public StoreCounters Counters => _counters;
 
@@ -44,10 +45,8 @@ internal sealed class ShardRecords(ShardLog log, in StoreCounters counters, long
     {
         StoreLimits.Check(stamp.Space, key.Length);
         StoreLimits.CheckValue(value.Length, stamp.ExpireAtMs);
-        uint crc = RecordHash.Crc(stamp, key, value);
         int parts = RecordCodec.PartsOf(value.Length);
-        for (int part = 0; part < parts; part++)
-            PutPart(stamp, key, value, part);
+        uint crc = parts == 0 ? RecordHash.Crc(stamp, key, value) : PutParts(stamp, key, value);
         ReadOnlySpan<byte> stored = parts == 0 ? Whole(stamp, crc, value) : Head(stamp, crc, value.Length, key);
         ReadOnlySpan<byte> storedKey = KeyOf(stamp.Space, key);
         bool wasAwaited = Sizes.Awaits(storedKey);
@@ -94,32 +93,41 @@ internal sealed class ShardRecords(ShardLog log, in StoreCounters counters, long
     private void ReadParts(ReadOnlySpan<byte> key, RecordHeader head, RecordBuffer into)
     {
         ValueRange range = RecordCodec.PartsAround(into.Wanted, head.ValueBytes);
-        Span<byte> value = into.Reset(range, head.ValueBytes, head.Stamp.ExpireAtMs, head.Stamp.Sequence);
-        if (_part.Length == 0 && !value.IsEmpty)
-            _part = new byte[RecordCodec.PartBytesMax];
-        for (int filled = 0, part = range.Start / RecordCodec.PartBytesMax; filled < value.Length; part++)
+        into.Reset(range, head.ValueBytes, head.Stamp.ExpireAtMs, head.Stamp.Sequence);
+        uint running = RecordHash.CrcOfKey(head.Stamp, key);
+        for (int filled = 0, part = range.Start / RecordCodec.PartBytesMax; filled < range.Length; part++)
         {
-            _sink.BeginPart(_part);
-            bool found = log.TryFind(PartKeyOf(head.Stamp.Space, key, part), _sink);
-            int bytes = _sink.Header.ValueBytes;
-            if (!found || _sink.Header.Stamp.Sequence != head.Stamp.Sequence
-                || bytes != Math.Min(RecordCodec.PartBytesMax, value.Length - filled))
+            ReadOnlySpan<byte> storedKey = PartKeyOf(head.Stamp.Space, key, part);
+            _sink.BeginPart(into.MemoryFrom(filled));
+            bool found = log.TryFind(storedKey, _sink);
+            RecordHeader header = _sink.Header;
+            // The sink must not keep a large buffer alive.
+            _sink.EndPart();
+            if (!found || !header.IsPartOf(head, bytesLeft: range.Length - filled))
                 throw new StorageCorruptException(log.Directory, _sink.Address, $"part {part} of {head.Parts}");
-            _part.AsSpan(0, bytes).CopyTo(value[filled..]);
-            filled += bytes;
+            running = RecordHash.AppendPart(running, storedKey, header);
+            filled += header.ValueBytes;
         }
-        if (into.IsWhole && RecordHash.Crc(head.Stamp, key, value) != head.Crc)
-            throw new StorageCorruptException(log.Directory, _sink.Address, $"a value of {value.Length} bytes");
+        if (into.IsWhole && Crc32C.Finish(running) != head.Crc)
+            throw new StorageCorruptException(log.Directory, _sink.Address, $"a value of {into.Length} bytes");
     }
 
-    private void PutPart(in RecordStamp stamp, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, int part)
+    /// <summary>Returns the CRC of the whole record.</summary>
+    private uint PutParts(in RecordStamp stamp, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        int start = part * RecordCodec.PartBytesMax;
-        ReadOnlySpan<byte> bytes = value.Slice(start, Math.Min(RecordCodec.PartBytesMax, value.Length - start));
-        ReadOnlySpan<byte> storedKey = PartKeyOf(stamp.Space, key, part);
-        RecordStamp partStamp = new((KeySpace)storedKey[0], stamp.Sequence, 0);
-        uint crc = RecordHash.Crc(partStamp, storedKey[1..], bytes);
-        log.Upsert(storedKey, Encode(RecordCodec.FormatPart, partStamp, crc, bytes));
+        uint running = RecordHash.CrcOfKey(stamp, key);
+        for (int part = 0; !value.IsEmpty; part++)
+        {
+            ReadOnlySpan<byte> bytes = value[..Math.Min(RecordCodec.PartBytesMax, value.Length)];
+            ReadOnlySpan<byte> storedKey = PartKeyOf(stamp.Space, key, part);
+            RecordStamp partStamp = new((KeySpace)storedKey[0], stamp.Sequence, 0);
+            uint crc = RecordHash.Crc(partStamp, storedKey[1..], bytes);
+            RecordHeader header = new(RecordCodec.FormatPart, partStamp, crc, bytes.Length, Parts: 0);
+            running = RecordHash.AppendPart(running, storedKey, header);
+            log.Upsert(storedKey, Encode(RecordCodec.FormatPart, partStamp, crc, bytes));
+            value = value[bytes.Length..];
+        }
+        return Crc32C.Finish(running);
     }
 
     private void DeletePart(KeySpace space, ReadOnlySpan<byte> key, int part) =>

@@ -16,6 +16,13 @@ public static class Crc32C
     /// size are therefore summed at the same time.</summary>
     private const int BlockBytes = 80;
 
+    /// <summary>The generator polynomial, and the polynomial x. The highest bit is the lowest coefficient.</summary>
+    private const uint Polynomial = 0x82F6_3B78;
+    private const uint X = 0x4000_0000;
+
+    /// <summary>What a running checksum is multiplied by when 1, 2, 4 and so on zero bytes are appended.</summary>
+    private static readonly uint[] s_zerosFactors = ZerosFactors();
+
     /// <summary>For each byte of a running checksum, what a block of zeros turns it into.</summary>
     private static readonly uint[] s_shifted = ShiftTable();
 
@@ -38,6 +45,16 @@ public static class Crc32C
     public static uint Append(uint running, ulong value) => BitOperations.Crc32C(running, value);
 
     public static uint Append(uint running, byte value) => BitOperations.Crc32C(running, value);
+
+    /// <summary>Appends bytes without reading them again, given that they have turned another running checksum from
+    /// <paramref name="before"/> into <paramref name="after"/>. That works because a CRC is linear.</summary>
+    internal static uint AppendSummed(uint running, int length, uint before, uint after)
+    {
+        running ^= before;
+        for (; length != 0; length &= length - 1)
+            running = Multiply(running, s_zerosFactors[BitOperations.TrailingZeroCount(length)]);
+        return running ^ after;
+    }
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     internal static uint AppendWords(uint running, ReadOnlySpan<byte> bytes)
@@ -68,6 +85,26 @@ public static class Crc32C
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static uint Shift(uint running) => s_shifted[(byte)running] ^ s_shifted[256 + (byte)(running >> 8)]
         ^ s_shifted[512 + (byte)(running >> 16)] ^ s_shifted[768 + (running >> 24)];
+
+    private static uint Multiply(uint left, uint right)
+    {
+        uint product = 0;
+        for (; left != 0; left <<= 1)
+        {
+            product ^= right & (uint)((int)left >> 31);
+            right = (right >> 1) ^ (Polynomial & (0 - (right & 1)));
+        }
+        return product;
+    }
+
+    private static uint[] ZerosFactors()
+    {
+        var factors = new uint[31];
+        factors[0] = X >> 7;
+        for (var i = 1; i < factors.Length; i++)
+            factors[i] = Multiply(factors[i - 1], factors[i - 1]);
+        return factors;
+    }
 
     private static uint[] ShiftTable()
     {
