@@ -56,7 +56,8 @@ internal ref struct StringEdit(ShardContext context, ReadOnlySpan<byte> key)
 
     public void Write(int offset, scoped ReadOnlySpan<byte> bytes)
     {
-        Begin();
+        // Restores and imports append a large value in large pieces, and it will probably be read as a whole.
+        Begin(bytes.Length > PagedString.LargeBlockBytes ? PagedString.LargeBlockBytes : PagedString.SmallBlockBytes);
         if (_paged is { } paged)
             paged.Write(offset, bytes);
         else
@@ -65,14 +66,14 @@ internal ref struct StringEdit(ShardContext context, ReadOnlySpan<byte> key)
 
     public void Save()
     {
-        Begin();
+        Begin(PagedString.SmallBlockBytes);
         if (_paged is { } paged)
             paged.Collection.Save(_key, []);
         else
             context.Keys.Put(_key, _plain, _old.ExpireAtMs);
     }
 
-    private void Begin()
+    private void Begin(int blockBytes)
     {
         if (_isBegun)
             return;
@@ -82,12 +83,12 @@ internal ref struct StringEdit(ShardContext context, ReadOnlySpan<byte> key)
             CopyPlain();
             return;
         }
-        var paged = _old.Paged ?? Convert();
+        var paged = _old.Paged ?? Convert(blockBytes);
         paged.Length = Length;
         _paged = paged;
     }
 
-    private readonly PagedString Convert()
+    private readonly PagedString Convert(int blockBytes)
     {
         if (context.Keys.Budget.IsLimited && _old.Length > StoreLimits.QuickValueBytesMax)
             WorkBudget.Exceed();
@@ -95,7 +96,7 @@ internal ref struct StringEdit(ShardContext context, ReadOnlySpan<byte> key)
         var collection = context.Create(_key, KeyType.PagedString);
         if (_old.Exists)
             collection.Succeed(_key, context.Keys.Record);
-        return PagedString.Convert(collection, value, PagedString.SmallBlockBytes);
+        return PagedString.Convert(collection, value, blockBytes);
     }
 
     /// <summary>A string that the same script or transaction has already written is not copied again.</summary>

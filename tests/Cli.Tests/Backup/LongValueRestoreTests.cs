@@ -6,13 +6,14 @@ namespace ShardStore.Cli.Tests.Backup;
 [Trait("Category", Categories.Slow)]
 public sealed class LongValueRestoreTests(RestoreNode node)
 {
-    private static readonly string s_text = string.Concat(Enumerable.Range(0, 100_000));
+    private static readonly string s_text = string.Concat(Enumerable.Range(0, 10_000));
 
     private static readonly string[] s_writes =
     [
-        $"set log {s_text}", "append log end", "setbit log 9000000 1", "pexpireat log 9999999999000",
-        $"set renewed {s_text} ex 1000", "pexpireat renewed 9999999999000", "setbit short 200000 1",
-        "setbit zeros 5000000 0", $"hset page body {s_text} views 1", "hpexpireat page 9999999999000 fields 1 body",
+        .. Enumerable.Repeat($"append log {s_text}", 12), "setbit log 9000000 1", "pexpireat log 9999999999000",
+        $"setrange renewed 300000 {s_text}", "expire renewed 1000", "pexpireat renewed 9999999999000",
+        "setbit short 200000 1", "setbit zeros 5000000 0", $"hset page body {s_text} views 1",
+        "hpexpireat page 9999999999000 fields 1 body",
     ];
 
     private static readonly string[] s_reads =
