@@ -207,7 +207,8 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
         or WatchCommand.Name or WatchCommand.OlderName or ExecCommand.Name);
 
     private static bool OnlyReplaces(ArgumentList set) =>
-        SetOptions.TryParse(set, 3, isGetEx: false, out var options) && !options.RepliesOld && options.Condition is null;
+        SetOptions.TryParse(set, 3, isGetEx: false, out var options)
+        && options is { RepliesOld: false, Condition: null };
 
     private void Want(int database, CommandSpec command, ArgumentList arguments) =>
         ShardCommands.VisitKeys(command, arguments, (Records: this, Database: database), static (state, spec, key) =>
