@@ -29,7 +29,7 @@ public static partial class CommandLine
     internal static async Task<int> RunAsync(
         string[] args, RootCommand root, TextWriter output, TextWriter errors, CancellationToken stop = default)
     {
-        var parsed = Parse(root, Array.ConvertAll(args, Spelled));
+        var parsed = Parse(root, Array.ConvertAll(RedisServerVerb.Normalize(args), Spelled));
         if (parsed.Errors.Count > 0 && parsed.Action is not Examples.HelpWithExamples)
             return Fail(ExitCode.BadUsage, UsageText.Of(parsed));
         try
@@ -83,7 +83,10 @@ public static partial class CommandLine
             ForecastVerb.Build(environment),
             SimulateVerb.Build(environment),
             CertsVerb.Build(environment),
+            RedisServerVerb.Build(hosts, environment),
         };
+        if (!OperatingSystem.IsLinux())
+            LinuxCommands.Disable(root);
         Examples.Show(root);
         return root;
     }

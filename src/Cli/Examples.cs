@@ -39,6 +39,10 @@ internal static class Examples
             "                                          add a node to a running cluster",
             "SHARDSTORE_ID=n1 shardstore node --config node.json",
         ],
+        ["redis-server"] =
+        [
+            "shardstore redis-server --dir data --port 6380 --requirepass secret",
+        ],
         ["shardstore import"] =
         [
             "shardstore import --from dump.rdb --verify",

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.InteropServices;
 
 namespace ShardStore.Cli;
@@ -22,7 +23,10 @@ internal static partial class ShutdownDeadline
         { IsBackground = true };
         report.Start();
         report.Join(TimeSpan.FromSeconds(1));
-        Exit(ExitCode.Failed);
+        if (OperatingSystem.IsLinux())
+            Exit(ExitCode.Failed);
+        else
+            Process.GetCurrentProcess().Kill();
     }
 
     /// <summary>Environment.Exit would run exit handlers, which can block too.</summary>

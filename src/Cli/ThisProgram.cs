@@ -26,11 +26,12 @@ internal static partial class ThisProgram
     public static string Name => s_byDotnet ? "./shardstore" : "shardstore";
 
     /// <summary>Restarts the runtime in the same process with the command's settings, unless they are all set already.
-    /// `ctl` and help exit too soon to gain from them.</summary>
+    /// `ctl` and help exit too soon to gain from them, and only Linux has the means.</summary>
     public static void ConfigureRuntime(string[] arguments)
     {
         string[] settings = arguments switch
         {
+            _ when !OperatingSystem.IsLinux() => [],
             [] or ["ctl" or ['-', ..], ..] => [],
             ["demo", ..] => [YoungBytes, NoTieredCompilation],
             _ => [YoungBytes],

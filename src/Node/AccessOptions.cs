@@ -6,6 +6,9 @@ public sealed record AccessOptions
     /// <summary>Holds the password of the default user; null: it needs none.</summary>
     public string? PasswordFile { get; init; }
 
+    /// <summary>The password itself, as redis-server takes it, in place of <see cref="PasswordFile"/>.</summary>
+    public string? Password { get; init; }
+
     /// <summary>An ACL file of Redis; null: there is the default user alone.</summary>
     public string? UsersFile { get; init; }
 

@@ -144,6 +144,9 @@ public sealed record NodeOptions
 
     public AccessOptions Access { get; init; } = new();
 
+    /// <summary>Null unless the node was started in place of redis-server.</summary>
+    public RedisServerOptions? RedisServer { get; init; }
+
     public IntegrationOptions Surroundings { get; init; } = new();
 
     /// <summary>Null unless the node is to start a continuous backup.</summary>

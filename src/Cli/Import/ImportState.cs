@@ -72,10 +72,12 @@ internal sealed class ImportState : IDisposable
             var sources = position is null ? _saved.Sources.Remove(source) : _saved.Sources.SetItem(source, position);
             _saved = _saved with { Sources = sources };
             var bytes = JsonSerializer.SerializeToUtf8Bytes(_saved, ImportJson.Default.SavedImport);
-            if (HasSources)
+            if (!HasSources)
+                File.Delete(StatePath);
+            else if (OperatingSystem.IsLinux())
                 DurableFile.Write(StatePath, bytes);
             else
-                File.Delete(StatePath);
+                WritePortably(StatePath, bytes);
         }
         finally
         {
@@ -89,6 +91,16 @@ internal sealed class ImportState : IDisposable
         _saving.Dispose();
         if (_isNew && !Directory.EnumerateFileSystemEntries(_directory).Any())
             Directory.Delete(_directory);
+    }
+
+    /// <summary>Like <see cref="DurableFile.Write"/>, except that .NET cannot sync a directory.</summary>
+    internal static void WritePortably(string path, byte[] bytes)
+    {
+        var temporary = path + DurableFile.TemporarySuffix;
+        using (var file = File.OpenHandle(
+            temporary, FileMode.Create, FileAccess.Write, options: FileOptions.WriteThrough))
+            RandomAccess.Write(file, bytes, 0);
+        File.Move(temporary, path, overwrite: true);
     }
 
     private SavedImport? Read()

@@ -15,12 +15,18 @@ public static class NodeOptionsReader
     /// <param name="environment">Looks up a variable; null when it is not set.</param>
     /// <param name="configPath">Null: no configuration file.</param>
     public static NodeOptions Read(
+        IReadOnlyDictionary<string, string> commandLine, Func<string, string?> environment, string? configPath) =>
+        Read(ValuesOf(commandLine, environment, configPath), environment);
+
+    internal static NodeOptions Read(SettingValues values, Func<string, string?> environment) =>
+        Build(values) with { Scaling = ScalingSettings.Read(values, environment) };
+
+    internal static SettingValues ValuesOf(
         IReadOnlyDictionary<string, string> commandLine, Func<string, string?> environment, string? configPath)
     {
         configPath ??= environment("SHARDSTORE_CONFIG") is { Length: > 0 } path ? path : null;
         var file = configPath is null ? null : ConfigFile.Read(configPath, NodeSettings.All);
-        var values = new SettingValues(commandLine, environment, file);
-        return Build(values) with { Scaling = ScalingSettings.Read(values, environment) };
+        return new SettingValues(commandLine, environment, file);
     }
 
     internal static NodeOptions Build(SettingValues values)

@@ -14,7 +14,7 @@ public static class TlsSettings
         with
     { Default = null, DefaultWords = "none" };
 
-    private static readonly Setting<IPEndPoint> StandaloneListen = Endpoint("standalone-tls-listen", "127.0.0.1:6380",
+    internal static readonly Setting<IPEndPoint> StandaloneListen = Endpoint("standalone-tls-listen", "127.0.0.1:6380",
         "Address of the standalone port for TLS clients. It requires tls-listen, and uses the same certificates.")
         with
     { Default = null, DefaultWords = "none" };

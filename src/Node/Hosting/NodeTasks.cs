@@ -90,8 +90,10 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
     /// connections therefore wait unread at first, which clients treat as a slow reply.</summary>
     private async Task ServeClientsAsync(CancellationToken stop)
     {
-        var deadline = node.Clock.MonotonicMicros + MapWaitMicrosMax;
-        while (!CanServe && !stop.IsCancellationRequested && node.Clock.MonotonicMicros < deadline)
+        var redis = node.Options.RedisServer is { } options ? new RedisServerStart(node, options) : null;
+        var deadline = node.Clock.MonotonicMicros + (redis is null ? MapWaitMicrosMax : RedisServerStart.WaitMicrosMax);
+        while (!(CanServe && (redis is null || await redis.IsReadyAsync()))
+            && !stop.IsCancellationRequested && node.Clock.MonotonicMicros < deadline)
             await Task.Delay(10, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (stop.IsCancellationRequested || node.Fence.IsLost)
             return;
@@ -103,6 +105,8 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
             "stall detection", () => node.Stalls.RunAsync(stop), node.Logger, stop);
         var warming = BackgroundLoop.RestartOnFailureAsync(
             "code warm-up", () => CodeWarmUp.RunLaterAsync(stop), node.Logger, stop);
+        if (redis is not null)
+            await redis.AnnounceAsync(stop);
         // A listener completes before the node stops only if it has failed.
         await await Task.WhenAny(Task.WhenAll(watching, warming), node.Resp.Completion);
     }

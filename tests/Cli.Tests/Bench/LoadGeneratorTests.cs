@@ -38,6 +38,16 @@ public sealed class LoadGeneratorTests(RedisCluster cluster) : IClassFixture<Red
     }
 
     [RedisFact]
+    public async Task A_load_runs_without_epoll_also_when_its_requests_fill_the_sockets()
+    {
+        var report = await LoadGenerator.RunAsync(
+            Options with { Seconds = 1, Verify = true, Keys = 50, ValueBytes = 1 << 20, UsesEpoll = false },
+            null, CancellationToken.None);
+        Assert.True(report.Verified!.Keys > 0, report.ToJson());
+        Assert.Equal((0, 0, 0), (report.Errors, report.Verified.Lost, report.Verified.Unreadable));
+    }
+
+    [RedisFact]
     public async Task Lost_writes_are_found()
     {
         using var early = new CancellationTokenSource();

@@ -40,7 +40,8 @@ internal sealed class BenchConnection : IDisposable
         _isGreeted = security is null;
         _tls = security is null ? null : new TlsSession(_socket);
         _wire = new Wire(_socket, _tls);
-        _tag = loop.Watch(this, Connect(endpoint));
+        Connect(endpoint);
+        _tag = loop.Watch(this, _socket);
     }
 
     internal NodeAddress Address { get; }
@@ -162,7 +163,7 @@ internal sealed class BenchConnection : IDisposable
     }
 
     /// <summary>Begins to connect. There is room to send once that is done.</summary>
-    private int Connect(IPEndPoint endpoint)
+    private void Connect(IPEndPoint endpoint)
     {
         try
         {
@@ -176,7 +177,6 @@ internal sealed class BenchConnection : IDisposable
                 throw;
             }
         }
-        return (int)_socket.Handle;
     }
 
     private void WatchRoom(bool wanted)
@@ -184,6 +184,6 @@ internal sealed class BenchConnection : IDisposable
         if (_watchesRoom == wanted)
             return;
         _watchesRoom = wanted;
-        _loop.WatchRoom((int)_socket.Handle, _tag, wanted);
+        _loop.WatchRoom(_socket, _tag, wanted);
     }
 }

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using ShardStore.Node.Network.Sockets;
+using System.Net.Sockets;
 
 namespace ShardStore.Cli.Tools.Bench;
 
@@ -17,15 +17,18 @@ internal sealed class BenchLoop : IDisposable
     /// <summary>How often waits are checked, and whether to stop.</summary>
     private static readonly long s_checkTicks = Stopwatch.Frequency / 20;
 
-    private readonly Epoll _epoll = new();
+    private readonly ISocketPoller _poller;
     private readonly List<BenchConnection?> _connections = [];
     private readonly Stack<int> _freeTags = new();
     private readonly PriorityQueue<BenchExchange, long> _sleeping = new();
     private readonly BenchExchange[] _exchanges;
     private int _ended;
 
-    private BenchLoop(IEnumerable<IBenchCommands> workers, BenchTarget target) =>
+    private BenchLoop(IEnumerable<IBenchCommands> workers, BenchTarget target)
+    {
+        _poller = target.UsesEpoll ? new EpollPoller() : new SelectPoller();
         _exchanges = [.. workers.Select(worker => new BenchExchange(worker, target, this))];
+    }
 
     /// <summary>Ticks of Stopwatch.</summary>
     internal static long Now => Stopwatch.GetTimestamp();
@@ -52,7 +55,7 @@ internal sealed class BenchLoop : IDisposable
     }
 
     /// <summary>Tells a connection when it is ready; returns how it is called here.</summary>
-    internal int Watch(BenchConnection connection, int socket)
+    internal int Watch(BenchConnection connection, Socket socket)
     {
         if (!_freeTags.TryPop(out var tag))
         {
@@ -60,14 +63,15 @@ internal sealed class BenchLoop : IDisposable
             _connections.Add(null);
         }
         _connections[tag] = connection;
-        _epoll.WatchLevel(socket, tag, isNew: true);
+        _poller.Add(socket, tag);
         return tag;
     }
 
-    internal void WatchRoom(int socket, int tag, bool wanted) => _epoll.WatchLevel(socket, tag, isNew: false, wanted);
+    internal void WatchRoom(Socket socket, int tag, bool wanted) => _poller.WatchRoom(socket, tag, wanted);
 
     internal void Forget(int tag)
     {
+        _poller.Remove(tag);
         _connections[tag] = null;
         _freeTags.Push(tag);
     }
@@ -76,7 +80,7 @@ internal sealed class BenchLoop : IDisposable
     {
         foreach (var exchange in _exchanges)
             exchange.Dispose();
-        _epoll.Dispose();
+        _poller.Dispose();
     }
 
     private static void Run(IBenchCommands[] workers, BenchTarget target, CancellationTokenSource stop)
@@ -122,11 +126,11 @@ internal sealed class BenchLoop : IDisposable
     private void Serve(long until)
     {
         var ticks = Math.Max(0, until - Now);
-        var ready = _epoll.WaitNanos(ticks * (NanosATick / Stopwatch.Frequency));
+        var ready = _poller.Wait(ticks * (NanosATick / Stopwatch.Frequency));
         for (var i = 0; i < ready; i++)
         {
-            var tag = _epoll.At(i, out var events);
-            _connections[tag]?.OnReady(events.HasFlag(SocketEvents.Writable));
+            var tag = _poller.At(i, out var hasRoom);
+            _connections[tag]?.OnReady(hasRoom);
         }
     }
 }

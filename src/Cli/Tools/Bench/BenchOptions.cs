@@ -16,6 +16,8 @@ public sealed record BenchOptions
     /// <summary>Null: no login.</summary>
     internal ClientLogin? Login { get; init; }
 
+    internal bool UsesEpoll { get; init; } = OperatingSystem.IsLinux();
+
     /// <summary>How long to run. Unit: seconds. Default 10, range 1 to 86,400.</summary>
     public int Seconds { get; init; } = 10;
 

@@ -54,7 +54,8 @@ internal sealed class BenchRun : IDisposable
 
     internal double ElapsedS => SecondsAt(Stopwatch.GetTimestamp());
 
-    internal BenchTarget Target => new(Topology, Tally, Options.ReplyTimeoutMs);
+    internal BenchTarget Target =>
+        new(Topology, Tally, Options.ReplyTimeoutMs) { UsesEpoll = Options.UsesEpoll };
 
     /// <summary>0 = as fast as replies come.</summary>
     internal double RateAt(double elapsedS) => _demand?.RateAt(elapsedS) ?? Options.RatePerSecond;

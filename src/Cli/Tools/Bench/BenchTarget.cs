@@ -4,4 +4,7 @@ namespace ShardStore.Cli.Tools.Bench;
 /// <param name="Topology">Who owns which slot.</param>
 /// <param name="Tally">Errors and redirects.</param>
 /// <param name="ReplyTimeoutMs">Longest wait for the replies of one batch.</param>
-internal sealed record BenchTarget(BenchTopology Topology, BenchTally Tally, int ReplyTimeoutMs);
+internal sealed record BenchTarget(BenchTopology Topology, BenchTally Tally, int ReplyTimeoutMs)
+{
+    public bool UsesEpoll { get; init; } = OperatingSystem.IsLinux();
+}

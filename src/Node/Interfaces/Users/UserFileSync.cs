@@ -99,7 +99,8 @@ internal sealed class UserFileSync
         }
         else if (isReset)
         {
-            UserLog.Reset(_log, FileNames());
+            if (_options.Password is null)
+                UserLog.Reset(_log, FileNames());
         }
         else
         {
@@ -127,6 +128,7 @@ internal sealed class UserFileSync
 
     private string FileNames() => (_options.UsersFile, _options.PasswordFile) switch
     {
+        (null, null) => "--requirepass",
         (null, var password) => $"--password-file '{password}'",
         (var users, null) => $"--users-file '{users}'",
         var (users, password) => $"--users-file '{users}' and --password-file '{password}'",

@@ -18,25 +18,27 @@ internal sealed class UserFiles
         _hasUsersFile = options.UsersFile is not null;
         if (options.UsersFile is { } users)
             ReadUsers(users, commands);
-        if (_rules.Count == 0 && options.PasswordFile is null)
+        var password = options.PasswordFile is { } path ? ReadPassword(path)
+            : options.Password is { } text ? Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text)) : null;
+        if (_rules.Count == 0 && password is null)
         {
             throw new UsageException($"--users-file '{options.UsersFile}': defines no users, so no password would be "
                 + "required; add a line such as 'user default on >PASSWORD ~* &* +@all', or remove the option");
         }
-        LeavesDefaultOpen = options.PasswordFile is null && !_rules.ContainsKey(User.DefaultName);
+        LeavesDefaultOpen = password is null && !_rules.ContainsKey(User.DefaultName);
         _rules.TryAdd(User.DefaultName, User.Everybody.TellRules().Split(' '));
-        if (options.PasswordFile is { } path)
-            _rules[User.DefaultName] = [.. _rules[User.DefaultName], "resetpass", ">" + ReadPassword(path)];
+        if (password is not null)
+            _rules[User.DefaultName] = [.. _rules[User.DefaultName], "resetpass", ">" + password];
     }
 
     /// <summary>Neither file mentions the default user, who then has full access without a password, as in Redis.
     /// </summary>
     public bool LeavesDefaultOpen { get; }
 
-    /// <summary>Returns null if the options name no file.</summary>
+    /// <summary>Returns null if the options name neither a file nor a password.</summary>
     /// <exception cref="UsageException">Names the file, the line and what is wrong.</exception>
     public static UserFiles? Read(AccessOptions options, CommandTable commands) =>
-        options is { UsersFile: null, PasswordFile: null } ? null : new UserFiles(options, commands);
+        options is { UsersFile: null, PasswordFile: null, Password: null } ? null : new UserFiles(options, commands);
 
     /// <summary>One user of the files. Slow. Reuses the salt that the user has in <paramref name="current"/>, so that
     /// equal passwords have equal hashes.</summary>

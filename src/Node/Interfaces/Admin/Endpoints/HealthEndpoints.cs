@@ -74,7 +74,8 @@ internal sealed class HealthEndpoints(AdminContext context)
         await http.Response.WriteAsync(PrometheusText.Of(metrics), http.RequestAborted);
     }
 
-    private async Task<List<string>> ReasonsAsync(bool allowsLeaderless, CancellationToken cancellation)
+    /// <summary>Why the node is not ready; empty if it is.</summary>
+    public async Task<List<string>> ReasonsAsync(bool allowsLeaderless, CancellationToken cancellation)
     {
         try
         {
