@@ -40,7 +40,7 @@ internal static class SectionReader
     {
         // "ShardStore": "db:7001" can only mean where the cluster is.
         if (section is IConfigurationSection { Value: { Length: > 0 } endpoints })
-            options.Endpoints = [endpoints];
+            ConnectionString.Read(endpoints, options);
         foreach (var setting in section.GetChildren())
         {
             if (!s_options.TryGetValue(setting.Key, out var read))

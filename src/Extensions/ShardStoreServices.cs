@@ -16,11 +16,12 @@ public static class ShardStoreServices
 {
     /// <summary>Adds the client of a cluster.</summary>
     /// <param name="services">The application's services.</param>
-    /// <param name="endpoints">Nodes to ask for the cluster's map, as in <c>10.0.0.5:7001,10.0.0.6:7001</c>.</param>
+    /// <param name="endpoints">Nodes to ask for the cluster's map, as in <c>10.0.0.5:7001,10.0.0.6:7001</c>.
+    /// Settings may follow them as in a Redis connection string, such as <c>db:6379,password=secret</c>.</param>
     public static IServiceCollection AddShardStore(this IServiceCollection services, string endpoints)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
-        return services.AddShardStore(options => options.Endpoints = [endpoints]);
+        return services.AddShardStore(options => ConnectionString.Read(endpoints, options));
     }
 
     /// <summary>Adds the client of a cluster, set up by a section of the configuration.</summary>

@@ -28,6 +28,28 @@ public class OptionsTests
     }
 
     [Fact]
+    public void A_connection_string_gives_endpoints_and_settings()
+    {
+        var options = OptionsOf("db1:6379, db2:6379,Password=a=b; c,user=app,name=web,ssl=true,defaultDatabase=2,");
+        Assert.Equal(["db1:6379", "db2:6379"], options.Endpoints);
+        Assert.Equal(
+            ("a=b; c", "app", "web", 2), (options.Password, options.User, options.ClientName, options.Database));
+        Assert.NotNull(options.Tls);
+    }
+
+    [Theory]
+    [InlineData("db,pasword=sesame", "'pasword' is not a known setting; the settings are password, user")]
+    [InlineData("db,password=open,sesame", "a value cannot contain a comma")]
+    [InlineData("db,ssl=yes", "ssl is 'yes', not true or false")]
+    [InlineData("db,defaultDatabase=one", "defaultDatabase is 'one', not a whole number")]
+    public void A_wrong_connection_string_is_rejected_without_its_password(string connection, string text)
+    {
+        var refused = Assert.Throws<OptionsValidationException>(() => OptionsOf(connection));
+        Assert.Contains(text, refused.Message);
+        Assert.DoesNotContain("sesame", refused.Message);
+    }
+
+    [Fact]
     public async Task Settings_are_taken_as_they_are_usually_written()
     {
         using var host = HostOf(new()
@@ -72,6 +94,12 @@ public class OptionsTests
         var orders = services.GetRequiredKeyedService<ShardStoreClient>("orders");
         Assert.NotSame(plain, orders);
         Assert.Same(orders, services.GetRequiredKeyedService<ShardStoreClient>("orders"));
+    }
+
+    private static ClientOptions OptionsOf(string connection)
+    {
+        using var services = new ServiceCollection().AddShardStore(connection).BuildServiceProvider();
+        return services.GetRequiredService<IOptions<ShardStoreOptions>>().Value.ToClientOptions();
     }
 
     private static IHost HostOf(Dictionary<string, string?> settings)
