@@ -6,6 +6,7 @@ namespace ShardStore.Tests;
 internal static class OutsidePrograms
 {
     public const string Chromium = "/usr/bin/chromium";
+    public const string Docker = "docker";
     public const string FakeTime = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
     public const string Git = "git";
     public const string Haproxy = "/usr/sbin/haproxy";

@@ -2,7 +2,6 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.RegularExpressions;
 using ShardStore.Cli.Settings;
-using ShardStore.Cluster.Tests.Docker;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 

@@ -1,4 +1,3 @@
-using ShardStore.Cluster.Tests.Docker;
 using ShardStore.Tests;
 using static ShardStore.Tests.OutsidePrograms;
 

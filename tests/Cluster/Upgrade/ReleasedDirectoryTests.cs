@@ -1,5 +1,4 @@
 using ShardStore.Client;
-using ShardStore.Cluster.Tests.Docker;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 

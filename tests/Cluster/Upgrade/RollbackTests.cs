@@ -1,6 +1,5 @@
 using System.Net;
 using System.Security.Cryptography;
-using ShardStore.Cluster.Tests.Docker;
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;

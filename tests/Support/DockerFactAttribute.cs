@@ -1,4 +1,4 @@
-namespace ShardStore.Cluster.Tests.Docker;
+namespace ShardStore.Tests;
 
 /// <summary>A test that needs a Docker engine with Compose; says why it is skipped where there is none.</summary>
 [AttributeUsage(AttributeTargets.Method)]
@@ -6,10 +6,14 @@ internal sealed class DockerFactAttribute : FactAttribute
 {
     private static readonly Lazy<string?> Missing = new(FindMissing);
 
-    public DockerFactAttribute()
+    /// <param name="programs">What else the test needs.</param>
+    public DockerFactAttribute(params string[] programs) => Skip = Missing.Value ?? OutsidePrograms.Missing(programs);
+
+    /// <summary>The test measures time, and runs only with the soak runs.</summary>
+    public bool IsSoak
     {
-        if (Missing.Value is { } reason)
-            Skip = reason;
+        get;
+        set => (field, Skip) = (value, Skip ?? (value ? LongTests.SoakUnasked : null));
     }
 
     private static string? FindMissing()
@@ -22,5 +26,5 @@ internal sealed class DockerFactAttribute : FactAttribute
     }
 
     private static ProgramRun? Docker(params string[] args) =>
-        ProgramRun.TryRun("docker", TimeSpan.FromSeconds(10), ProgramRun.NoVariables, args);
+        ProgramRun.TryRun(OutsidePrograms.Docker, TimeSpan.FromSeconds(10), ProgramRun.NoVariables, args);
 }

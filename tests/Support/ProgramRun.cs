@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 
-namespace ShardStore.Cluster.Tests.Docker;
+namespace ShardStore.Tests;
 
 /// <summary>One run of a program of this machine, from the root of the repository.</summary>
 internal sealed record ProgramRun(int ExitCode, string Output)
