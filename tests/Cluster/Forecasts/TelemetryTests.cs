@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using ShardStore.Cluster.Tests.Docker;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 
@@ -37,10 +36,12 @@ public sealed partial class TelemetryTests : IDisposable
         var image = await File.ReadAllTextAsync(Path.Combine(ProgramRun.RepositoryRoot(), "Dockerfile"));
         var variables = Variables().Match(image[image.LastIndexOf("\nFROM ", StringComparison.Ordinal)..]);
         var entry = JsonSerializer.Deserialize<string[]>(EntryPoint().Match(image).Groups[1].Value)!;
-        Assert.Equal("/app/shardstore.dll", entry[^1]);
+        var script = await File.ReadAllTextAsync(
+            Path.Combine(DocPages.Root, "deploy", "docker", Path.GetFileName(Assert.Single(entry))));
         var output = await _forecast.RunAsync([
             "env", .. variables.Groups[1].Value.Split([' ', '\\', '\n'], StringSplitOptions.RemoveEmptyEntries),
-            .. entry[..^1], NodeProcess.Program, .. _forecast.Arguments()]);
+            "sh", "-c", script.Replace("/app/shardstore.dll", NodeProcess.Program), entry[0],
+            .. _forecast.Arguments()]);
         Assert.Contains("\nlstm ", output);
     }
 
