@@ -14,6 +14,7 @@ public class ArchitectureTests
         ["Engine"] = ["Lua", "Resp", "Storage"],
         ["Client"] = ["Resp"],
         ["Extensions"] = ["Client"],
+        ["Aspire.Hosting"] = [],
         ["Raft"] = [],
         ["Storage"] = [],
         ["Balancer"] = [],
@@ -28,6 +29,7 @@ public class ArchitectureTests
         ["K4os.Compression.LZ4"] = "Storage",
         ["MathNet.Numerics"] = "Balancer",
         ["Microsoft.ML.OnnxRuntime"] = "Balancer",
+        ["Aspire.Hosting"] = "Aspire.Hosting",
         ["System.CommandLine"] = "Cli",
         ["Spectre.Console"] = "Cli",
     };

@@ -21,7 +21,7 @@ internal static class SourceTree
     private static SourceFile[] Load()
     {
         var files = new List<SourceFile>();
-        foreach (var part in new[] { "src", "tests", "perf" })
+        foreach (var part in new[] { "src", "tests", "perf", "samples" })
         {
             var folder = Path.Combine(Root, part);
             if (Directory.Exists(folder))
