@@ -20,6 +20,7 @@ using ShardStore.Node.Network.Transport;
 using ShardStore.Node.Shards.Channels;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Requests;
+using ShardStore.Node.Shards.Routing;
 using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Storage.Identity;
 using ShardStore.Storage.Log;
@@ -185,7 +186,12 @@ public sealed class NodeRuntime : IAsyncDisposable
         var map = Core.Routing.Map;
         return !map.Shards.IsEmpty && map.Node(Identity.Number) is { } self
             && (self.Host, self.Port) == (Options.Announce.Host, Options.Announce.Port)
-            && map.Shards.All(shard => shard.LeaderNode != 0 && map.Node(shard.LeaderNode) is not null);
+            && map.Shards.All(shard => shard.LeaderNode != 0 && map.Node(shard.LeaderNode) is not null
+                && !AwaitsElection(shard));
+
+        // After a restart, the metadata still names the only replica as the leader.
+        bool AwaitsElection(ShardEntry shard) => shard.LeaderNode == Identity.Number && shard.Replicas.Length == 1
+            && Core.Routing.LedShards.BinarySearch(shard.Id) < 0;
     }
 
     /// <inheritdoc cref="NodeShutdown.RunAsync"/>

@@ -42,6 +42,7 @@ public sealed class SeveralLoopsTests : IAsyncLifetime
         {
             await StopAsync();
             await StartAsync(loops);
+            Assert.Equal(Shards, _node!.Core.Routing.LedShards.Length);
             using var client = await ConnectAsync();
             Safety.Reply($":{Keys}", client.Call("dbsize"), "the number of keys after a restart");
             client.SendRaw(Batch(key => $"incr key-{key}"));
