@@ -9,8 +9,21 @@ internal static partial class FileSystemCheck
     public static void Run(string directory, ILogger logger)
     {
         // The kernel reports the same type number for ext2, ext3 and ext4, so .NET may return any of these names.
-        if (new DriveInfo(directory).DriveFormat is not ("ext2" or "ext3" or "ext4" or "xfs") and var type)
+        if (TypeOf(directory) is not ("ext2" or "ext3" or "ext4" or "xfs") and var type)
             Unsupported(logger, directory, type.Length > 0 ? type : "unknown");
+    }
+
+    private static string TypeOf(string directory)
+    {
+        try
+        {
+            return new DriveInfo(directory).DriveFormat;
+        }
+        // In a chroot, the mount that contains the directory may not be listed.
+        catch (DriveNotFoundException)
+        {
+            return "";
+        }
     }
 
     [LoggerMessage(EventId = 4090, Level = LogLevel.Warning,
