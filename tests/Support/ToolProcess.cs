@@ -141,7 +141,9 @@ internal sealed record ToolResult(int ExitCode, string Output, string Errors)
     public void AssertRefused(int exitCode, params string[] words)
     {
         Assert.True(ExitCode == exitCode, $"ended with code {ExitCode}, not {exitCode}:\n{Output}{Errors}");
-        var lines = Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        // That warning depends on the machine, and is correct in a container or a chroot.
+        var lines = Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Where(line => !line.Contains("is on an unsupported file system", StringComparison.Ordinal)).ToArray();
         Assert.True(lines.Length == 1, $"not one line:\n{Errors}");
         Assert.StartsWith("shardstore: ", lines[0], StringComparison.Ordinal);
         foreach (var word in words)
