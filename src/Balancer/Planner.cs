@@ -25,7 +25,8 @@ public static class Planner
         ImmutableArray<Recommendation> rows = [.. recommender.Ranked()];
         var reshards = ReshardPlan.Of(round, recommender);
         // An operator need not be asked to divide a shard that the balancer is about to split.
-        var advice = endangered.SelectMany(node => AdviceRules.For(round, node, outlooks[node].Worst, rows))
+        var advice = endangered
+            .SelectMany(node => AdviceRules.For(round, node, outlooks[node].Worst, rows, recommender.HasChain(node)))
             .Where(advice => snapshot.Policy.Splits != SplitMode.Automatic
                 || !reshards.Any(split => split.Cause == ReshardCause.Overload && split.Shards[0] == advice.Shard));
         return new Decision

@@ -14,6 +14,8 @@ internal readonly record struct MoveCandidate(int Shard, int From, int To, MoveK
 internal readonly record struct RoleChange(int Shard, ReplicaRole Before, ReplicaRole After)
 {
     public static RoleChange None => new(-1, ReplicaRole.None, ReplicaRole.None);
+
+    public RoleChange Reverse() => new(Shard, After, Before);
 }
 
 /// <summary>What an action changes at one node; a swap changes two roles.</summary>

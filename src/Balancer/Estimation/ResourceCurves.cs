@@ -63,6 +63,10 @@ internal sealed class ResourceCurves(
     /// <summary>What a replica takes of its node.</summary>
     public double Amount(int shard, ReplicaRole role, int span) => Cost(shard, role, span) * Demand(shard)[span];
 
+    /// <summary>The same on a given node, where a leader may save it forwarding.</summary>
+    public double AmountOn(int node, int shard, ReplicaRole role, int span) =>
+        CostAt(node, shard, role, span) * Demand(shard)[span];
+
     /// <summary>Of an op, or of a whole replica where the resource is filled.</summary>
     public double Cost(int shard, ReplicaRole role, int span) =>
         Outlook?.Changes(shard) == true ? Outlook.Of(shard, role, span) : costs.Of(shard, role);

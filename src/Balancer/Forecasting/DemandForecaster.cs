@@ -28,6 +28,7 @@ public sealed class DemandForecaster
     private readonly ForecastTuning _tuning;
     private readonly RoundClock _clock;
     private readonly bool _isLean;
+    private readonly string? _modelProblem;
     private readonly Dictionary<SeriesId, SeriesRecord> _records = [];
     private long _round;
 
@@ -49,7 +50,7 @@ public sealed class DemandForecaster
         _baselines = baselines.Count;
         _tuning = tuning;
         _clock = new RoundClock(_members.Length, ticks);
-        ModelProblem = modelProblem;
+        _modelProblem = modelProblem;
     }
 
     private DemandForecaster(ForecastPace pace)
@@ -94,7 +95,7 @@ public sealed class DemandForecaster
         => new(_members[.._baselines], _members[_baselines..], _tuning, ModelProblem, ticks: null);
 
     /// <summary>Why a model that should be among the candidates is not; null when nothing is missing.</summary>
-    public string? ModelProblem { get; }
+    public string? ModelProblem => _modelProblem ?? (_members[^1] as LstmForecaster)?.LoadProblem;
 
     /// <summary>How much a round may do.</summary>
     internal ForecastPace Pace { get; } = ForecastPace.Live;

@@ -21,11 +21,33 @@ public sealed class LstmForecaster : IDemandForecaster, IDisposable
 
     private const double ProbeStepSeconds = 300;
 
-    private readonly OnnxModel _model;
+    private readonly Lazy<OnnxModel> _model;
 
-    private LstmForecaster(OnnxModel model) => _model = model;
+    private LstmForecaster(Lazy<OnnxModel> model) => _model = model;
 
     public string Name => ModelName;
+
+    /// <summary>Why a model that is loaded on demand could not be.</summary>
+    public string? LoadProblem { get; private set; }
+
+    /// <summary>Verifies the file of the shipped model, but loads ONNX Runtime only for the first history that is long
+    /// enough. The library takes about 20 MiB, and most nodes never forecast.</summary>
+    public static bool TryLoadShippedOnDemand(
+        [NotNullWhen(true)] out LstmForecaster? forecaster, [NotNullWhen(false)] out string? problem)
+    {
+        var path = Path.Combine(AppContext.BaseDirectory, ShippedModel);
+        try
+        {
+            _ = ForecastModelFile.Read(path);
+            (forecaster, problem) = (new LstmForecaster(new(() => OnnxModel.Load(path))), null);
+            return true;
+        }
+        catch (ForecastModelException e)
+        {
+            (forecaster, problem) = (null, e.Message);
+            return false;
+        }
+    }
 
     /// <summary>Loads a model, or tells in one line why it cannot be used; forecasting then goes on without
     /// it.</summary>
@@ -89,7 +111,13 @@ public sealed class LstmForecaster : IDemandForecaster, IDisposable
         return forecasts;
     }
 
-    public void Dispose() => _model.Dispose();
+    public void Dispose()
+    {
+        if (_model.IsValueCreated)
+        {
+            _model.Value.Dispose();
+        }
+    }
 
     private static bool TryLoad(
         Func<OnnxModel> load, string name, [NotNullWhen(true)] out LstmForecaster? forecaster,
@@ -99,7 +127,7 @@ public sealed class LstmForecaster : IDemandForecaster, IDisposable
         problem = null;
         try
         {
-            forecaster = new LstmForecaster(load());
+            forecaster = new LstmForecaster(new(load()));
             problem = forecaster.Probe() is { } bad ? $"{name} {bad}" : null;
         }
         catch (ForecastModelException e)
@@ -171,14 +199,20 @@ public sealed class LstmForecaster : IDemandForecaster, IDisposable
     /// <summary>Null, or why the library would not compute: the baselines then answer, and tell.</summary>
     private string? TryRun(float[] features, float[] quantiles, int rows)
     {
+        if (rows == 0)
+        {
+            return null;
+        }
+
         try
         {
-            _model.Run(
+            _model.Value.Run(
                 features.AsSpan(0, rows * OnnxModel.Width), quantiles.AsSpan(0, rows * OnnxModel.OutputWidth), rows);
             return null;
         }
         catch (ForecastModelException e)
         {
+            LoadProblem = _model.IsValueCreated ? null : e.Message;
             return e.Message;
         }
     }

@@ -32,5 +32,8 @@ public sealed record ShardLayout(int FirstSlot, int LastSlot)
     /// <summary>For how long the shard's reads have been spread over its followers. Null if they are not.</summary>
     public double? SpreadSeconds { get; init; }
 
+    /// <summary>A split or merge of the shard has failed so recently that no other one starts yet.</summary>
+    public bool HasFailedToSplit { get; init; }
+
     internal int Slots => LastSlot - FirstSlot + 1;
 }

@@ -49,7 +49,7 @@ internal sealed class ActionSearch(Round round, int source, (int First, int Last
     }
 
     /// <summary>What may leave, its target still open; what would relieve most comes first.</summary>
-    public List<PlannedAction> Offers(MoveKind kind)
+    private List<PlannedAction> Offers(MoveKind kind)
     {
         var offers = new List<PlannedAction>();
         foreach (var shard in _state.ShardsOf(source))
@@ -63,7 +63,7 @@ internal sealed class ActionSearch(Round round, int source, (int First, int Last
     }
 
     /// <summary>The move to each node that may take it, emptiest first.</summary>
-    public IEnumerable<MoveCandidate> Targets(MoveCandidate away)
+    private IEnumerable<MoveCandidate> Targets(MoveCandidate away)
     {
         var check = new PlacementCheck(round, away);
         var isCopy = away.Kind == MoveKind.ReplicaMove;
@@ -143,7 +143,8 @@ internal sealed class ActionSearch(Round round, int source, (int First, int Last
             var left = loads[span].Median;
             curves.Read(action.AtTarget(_state), loads);
             if (left > Math.Max(curves.Limit, from) + 1e-9
-                || loads[span].Median > Math.Max(curves.Limit, Math.Max(from, to)) + 1e-9)
+                || loads[span].Median > Math.Max(curves.Limit, Math.Max(from, to)) + 1e-9
+                || (action.Start == 0 && round.AwaitsRoom(curves, action, source)))
             {
                 return true;
             }

@@ -147,15 +147,47 @@ internal sealed class ActionWorth
             harm.AddGains(NodeChange.None(action.Away.From), _sending, cores);
             harm.AddGains(NodeChange.None(action.Away.To), _sending, cores);
         }
-        DiscountUncertainGains(action.Away.From);
+        return BestWithCopies(action, action.Away.From, starts, rent + RentOf(action.Slower, cost), cost.Seconds);
+    }
+
+    /// <summary>The first of several moves, with their common worth and the best start. Each copy is followed by the
+    /// next move only at the next decision.</summary>
+    /// <param name="moves">In their order.</param>
+    /// <param name="source">The node that they relieve.</param>
+    /// <param name="gains">What all nodes save together once they are done.</param>
+    public PlannedAction OfChain(MoveCandidate[] moves, int source, double[] gains)
+    {
+        gains.CopyTo(_gains, 0);
+        Array.Clear(_sending);
+        var (first, rent, seconds) = (new PlannedAction(moves[0]), 0.0, 0.0);
+        foreach (var move in moves)
+        {
+            _round.State.Distance?.SubtractLosses(move, _gains);
+            rent += RentOf(move);
+            if (move.Kind == MoveKind.LeaderTransfer)
+                continue;
+            var cost = TransferCosts.Of(_round, move);
+            (rent, seconds) = (rent + RentOf(move, cost), seconds + cost.Seconds + _round.Snapshot.DecisionSeconds);
+        }
+        return seconds == 0
+            ? Best(first, (0, int.MaxValue), rent, seconds)
+            : BestWithCopies(first, source, (0, int.MaxValue), rent, seconds);
+    }
+
+    private PlannedAction BestWithCopies(
+        in PlannedAction action, int source, (int First, int Last) starts, double rent, double seconds)
+    {
+        DiscountUncertainGains(source);
         TensorPrimitives.Add(_gains, LastingFactor * LastingGain(), _gains);
-        var sight = (_sightFactor * CopySightSeconds) + (PerCopySecond * cost.Seconds);
+        var sight = (_sightFactor * CopySightSeconds) + (PerCopySecond * seconds);
         if (sight != _copySight)
             Fade(_afterCopy, _copySight = sight);
-        rent += _effort * _round.Policy.Tuning.CopyPrice * (PointsOfCopy(cost.WireBytes) + ChargesOf(action.Slower))
-            / (PaybackSeconds + (PerCopySecond * cost.Seconds));
-        return Best(action, starts, rent, cost.Seconds);
+        return Best(action, starts, rent, seconds);
     }
+
+    private double RentOf(MoveCandidate copy, TransferCost cost) =>
+        _effort * _round.Policy.Tuning.CopyPrice * (PointsOfCopy(cost.WireBytes) + ChargesOf(copy))
+        / (PaybackSeconds + (PerCopySecond * cost.Seconds));
 
     private double ChargesOf(MoveCandidate move) => DistanceHarm.PointsPerMoney * TransferCosts.PriceOf(_round, move);
 

@@ -1,61 +1,113 @@
 namespace ShardStore.Balancer;
 
-/// <summary>The way out where no node has room for a leadership as it is: one takes it all the same, and passes on some
-/// of its own (an ejection chain). Without it a node with two large shards stays over its threshold for hours in a
-/// cluster with room for all.</summary>
-internal static class ChainSearch
+/// <summary>Looks for a chain of steps that relieves a node for which no single action has room: one step overloads
+/// another node, the next relieves that one, and so on (an ejection chain). The steps are then put into an order in
+/// which none raises a node above the load that the chain relieves. No plan is stored, because the next round finds
+/// the rest of a chain that has begun.</summary>
+internal sealed class ChainSearch
 {
-    /// <summary>Points a second from which a node is worth the search.</summary>
-    private const double HarmMin = 0.2;
+    /// <summary>The part of the source's excess that a chain must remove from the cluster.</summary>
+    private const double GainShareMin = 0.3;
 
-    /// <summary>Of that harm: a single action that takes so much away is enough, and a chain must take that.</summary>
-    private const double EnoughPart = 0.5;
-    private const double PartMin = 0.1;
+    /// <summary>How many of the best steps are followed at each place in a chain.</summary>
+    private static readonly int[] s_widths = [48, 6, 4, 3, 2, 2];
 
-    /// <summary>Leaderships that are tried as its beginning.</summary>
-    private const int OffersMax = 3;
+    private readonly ChainModel _model;
+    private readonly int _source;
+    private readonly List<ChainStep> _chain = [];
+    private readonly List<int> _touched = [];
+    private readonly List<(double Gain, int Place)>[] _ranked = [.. s_widths.Select(_ => new List<(double, int)>())];
+    private ChainStep[] _best = [];
+    private double _bestGain;
+    private double _gainMax;
 
-    /// <summary>Transfers that together are worth more than a given action, in their order; or none.</summary>
-    public static List<PlannedAction> Find(Round round, int source, double worth, int transfersMax)
+    /// <param name="model">Of a node whose median exceeds a limit.</param>
+    /// <param name="budget">How many steps may be weighed.</param>
+    public ChainSearch(ChainModel model, int budget) => (_model, _source, Budget) = (model, model.Source, budget);
+
+    /// <summary>What is left of it.</summary>
+    public int Budget { get; private set; }
+
+    /// <summary>The moves in the order in which they have to be made, or none.</summary>
+    public MoveCandidate[] Find()
     {
-        List<PlannedAction> best = [];
-        if (round.Harm.Of(source)[1] < HarmMin || worth > EnoughPart * round.Worth.HarmOf(source))
-            return best;
-        // What is refused on the way is so in a cluster that may never be.
-        var refusals = round.Refusals;
-        round.Refusals = null;
-        worth = Math.Max(worth, PartMin * round.Worth.HarmOf(source));
-        var search = new ActionSearch(round, source, (0, 0));
-        foreach (var offer in search.Offers(MoveKind.LeaderTransfer).Take(OffersMax))
-        {
-            foreach (var move in search.Targets(offer.Away).TakeWhile(_ => offer.Worth > worth))
-            {
-                var chain = Follow(round, round.Worth.Of(new PlannedAction(move), (0, 0)), transfersMax);
-                if (chain.Count > 1 && chain.Sum(action => action.Worth) is var sum && sum > worth)
-                    (best, worth) = (chain, sum);
-            }
-        }
-        round.Refusals = refusals;
-        return best;
+        _gainMax = _model.Excess(_source);
+        _bestGain = GainShareMin * _gainMax;
+        _touched.Add(_source);
+        // Short chains are the likely ones, so they get the budget first.
+        for (var length = 1; length <= s_widths.Length && _model.HasRoom; length++)
+            Extend(gain: 0, cost: 0, length);
+        return [.. _best.SelectMany(step => step.Moves)];
     }
 
-    private static List<PlannedAction> Follow(Round round, PlannedAction first, int transfersMax)
+    private void Extend(double gain, double cost, int length)
     {
-        List<PlannedAction> chain = [];
-        var (cpu, (shard, source, target, _)) = (round.State.Cpu, first.Away);
-        // It would fill any node that is emptied for it, if what no shard explains goes with it.
-        if (cpu.Amount(shard, ReplicaRole.Leader, 1) + cpu.Background(source) > cpu.Limit * cpu.Capacity(target))
-            return chain;
-        var harm = round.Harm.Of(source)[1];
-        for (PlannedAction? next = first; next is { } action && chain.Count < transfersMax;)
+        var (depth, fullest) = (_chain.Count, _touched.MaxBy(_model.Unsolved));
+        if (depth == length || Budget <= 0 || _model.Unsolved(fullest) <= 0)
+            return;
+        var (steps, ranked) = (_model.StepsOff(fullest), _ranked[depth]);
+        ranked.Clear();
+        for (var place = 0; place < steps.Count; place++)
         {
-            chain.Add(action);
-            round.Take(action, startsNow: true);
-            next = new ActionSearch(round, target, (0, 0)).Find(MoveKind.LeaderTransfer, maySwap: false);
+            if (_gainMax - cost - steps[place].Cost > _bestGain && !IsInChain(steps[place].Shard))
+                ranked.Add((_model.GainOf(steps[place]) - steps[place].Cost, place));
         }
-        var isBetterOff = round.Harm.Of(target)[1] < harm;
-        for (var i = chain.Count - 1; i >= 0; i--)
-            round.Undo(chain[i].Away);
-        return isBetterOff ? chain : [];
+        Budget -= steps.Count;
+        ranked.Sort(static (a, b) => (b.Gain, a.Place).CompareTo((a.Gain, b.Place)));
+        for (var i = 0; i < Math.Min(ranked.Count, s_widths[depth]); i++)
+            Follow(steps[ranked[i].Place], gain + ranked[i].Gain, cost, length);
+    }
+
+    private void Follow(ChainStep step, double gain, double cost, int length)
+    {
+        _chain.Add(step);
+        _touched.Add(step.Moves[^1].To);
+        if (_chain.Count == length && gain > _bestGain)
+            Consider(gain);
+        _model.Apply(step, 1);
+        Extend(gain, cost + step.Cost, length);
+        _model.Apply(step, -1);
+        _touched.RemoveAt(_touched.Count - 1);
+        _chain.RemoveAt(_chain.Count - 1);
+    }
+
+    private bool IsInChain(int shard)
+    {
+        foreach (var step in _chain)
+        {
+            if (step.Shard == shard)
+                return true;
+        }
+        return false;
+    }
+
+    /// <summary>All steps of the chain but the last have been applied.</summary>
+    private void Consider(double gain)
+    {
+        var applied = _chain.GetRange(0, _chain.Count - 1);
+        applied.ForEach(step => _model.Apply(step, -1));
+        var order = new List<ChainStep>();
+        if (TryOrder(order))
+            (_best, _bestGain) = ([.. order], gain);
+        applied.ForEach(step => _model.Apply(step, 1));
+    }
+
+    /// <summary>Each step was found to make room for the one before it, so the last is tried first.</summary>
+    private bool TryOrder(List<ChainStep> order)
+    {
+        for (var i = _chain.Count - 1; i >= 0; i--)
+        {
+            if (order.Contains(_chain[i]) || !_model.IsSafe(_chain[i]))
+                continue;
+            order.Add(_chain[i]);
+            Budget--;
+            _model.Apply(_chain[i], 1);
+            var isOrdered = TryOrder(order);
+            _model.Apply(_chain[i], -1);
+            if (isOrdered)
+                return true;
+            order.RemoveAt(order.Count - 1);
+        }
+        return order.Count == _chain.Count;
     }
 }

@@ -59,9 +59,13 @@ internal sealed class NodeHarm
     /// <param name="cores">What the node is to use beside it; negative for work that it is relieved of.</param>
     public void AddGains(in NodeChange change, Span<double> gains, double cores = 0)
     {
-        var before = Of(change.Node);
         var after = _after.AsSpan(0, gains.Length);
         Fill(change, after, cores);
+        AddGains(Of(change.Node), after, gains);
+    }
+
+    public static void AddGains(ReadOnlySpan<double> before, ReadOnlySpan<double> after, Span<double> gains)
+    {
         for (var span = 1; span < gains.Length; span++)
             gains[span] += (before[span] - after[span]) * (after[span] > before[span] ? AddedFactor : 1);
     }

@@ -14,6 +14,12 @@ internal readonly record struct PlannedAction(MoveCandidate Away, MoveCandidate?
     /// <summary>Null for an action that relieves a node of load.</summary>
     public MoveCause? Cause { get; init; }
 
+    /// <summary>The chain that the action is a step of.</summary>
+    public ReliefChain? Chain { get; init; }
+
+    /// <summary>It is a step of a chain, and takes nothing off the node that the chain relieves.</summary>
+    public bool IsPreparing => Chain is { } chain && chain.Node != Away.From;
+
     public int Moves => Back is null ? 1 : 2;
 
     /// <summary>The half that takes longer, by which the whole is timed.</summary>

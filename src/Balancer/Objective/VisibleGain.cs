@@ -6,7 +6,7 @@ namespace ShardStore.Balancer;
 internal static class VisibleGain
 {
     /// <summary>The part of a node's capacity by which the fuller of the two nodes must get emptier.</summary>
-    private const double ReliefMin = 0.01;
+    public const double ReliefMin = 0.01;
 
     /// <summary>A node whose shards make up at least this part of its load can be relieved by many small moves.
     /// There a move needs only <see cref="SmallReliefMin"/>, or half of the node's mean replica if that is less.

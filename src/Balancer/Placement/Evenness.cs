@@ -98,6 +98,10 @@ internal sealed class Evenness
         }
     }
 
+    /// <summary>Called once the running moves have been counted. A credit for a distance that one of them closes would
+    /// make it look like a new one, and two nodes would pass replicas back and forth for ever.</summary>
+    public void UpdateCredits() => Array.ForEach([Leaders, Replicas, Bytes], tally => tally.UpdateCredits());
+
     /// <summary>The number of leaders that follow their clients. Each raises the tolerated unevenness by one.</summary>
     public int LeadersNearClients =>
         Enumerable.Range(0, _shards.Length).Count(shard => LeadershipMove(shard)?.Cause?.FollowsClients() == true);

@@ -13,6 +13,9 @@ internal sealed class EvennessSearch(Round round, AffinitySearch affinity)
     /// <summary>For one source, the load is weighed for this many of its best moves.</summary>
     private const int WeighedMax = 16;
 
+    /// <summary>The most transfers that are made to even out one leadership.</summary>
+    private const int ChainStepsMax = 3;
+
     /// <summary>Replicas are offered to this many of the nodes that are farthest below their share, and to as many in
     /// the source's own zone.</summary>
     private const int TargetsMax = 4;
@@ -39,7 +42,7 @@ internal sealed class EvennessSearch(Round round, AffinitySearch affinity)
 
     public IEnumerable<PlannedAction> LeaderTransfers() => Search(
         () => round.MayTransfer(1), (node, sign) => _evenness.Leaders.Gain(node, sign), _evenness.LeaderGainMin,
-        (source, _) => Transfers(source));
+        (source, _) => Choose(Transfers(source)) is { } transfer ? [transfer] : TransferChain(source));
 
     /// <summary>None while replicas are being rearranged for a better reason, or while a node that may come back is
     /// away: both change what is even.</summary>
@@ -49,16 +52,16 @@ internal sealed class EvennessSearch(Round round, AffinitySearch affinity)
             .Any(node => _state.Rules.Stays(node) && _state.ShardsOf(node).Length > 0);
         return isWaiting ? [] : Search(
             () => round.MayMoveReplica, (node, sign) => _evenness.BestReplicaGain(node, sign), _evenness.ReplicaGainMin,
-            Copies);
+            (source, targets) => Choose(Copies(source, targets)) is { } copy ? [copy] : []);
     }
 
     /// <param name="hasRoom">Whether the limits allow one more move.</param>
     /// <param name="gainOf">The most that a node gains by giving (−1) or receiving (+1).</param>
     /// <param name="gainMin">What a move must gain.</param>
-    /// <param name="offersOf">The moves off a source, given all targets from the best down.</param>
+    /// <param name="find">The moves that relieve a source, given all targets from the best down.</param>
     private IEnumerable<PlannedAction> Search(
         Func<bool> hasRoom, Func<int, int, double> gainOf, double gainMin,
-        Func<int, int[], List<(PlannedAction Action, double Rank)>> offersOf)
+        Func<int, int[], List<PlannedAction>> find)
     {
         _seen = 0;
         var sources = _nodes.ToList();
@@ -70,10 +73,11 @@ internal sealed class EvennessSearch(Round round, AffinitySearch affinity)
                 yield break;
             round.Refusals?.BeginSearch();
             var targets = _nodes.OrderByDescending(node => gainOf(node, 1)).ToArray();
-            if (Choose(offersOf(source, targets)) is { } action)
-                yield return action;
-            else
+            var actions = find(source, targets);
+            if (actions.Count == 0)
                 sources.Remove(source);
+            foreach (var action in actions)
+                yield return action;
         }
     }
 
@@ -85,34 +89,80 @@ internal sealed class EvennessSearch(Round round, AffinitySearch affinity)
             -offer.Action.Away.To));
         foreach (var (action, _) in ranked.Take(WeighedMax))
         {
-            var reason = round.Worth.WorstLossOf(action) > Evenness.Points ? RejectionReason.TargetWouldBreach
-                : IsBusy(action.Away) ? RejectionReason.BusierThanUsual
-                : RejectionReason.None;
-            if (Allows(action.Away, reason))
+            if (IsHarmless(action))
                 return action;
         }
         return null;
     }
 
+    private bool IsHarmless(PlannedAction action) => Allows(
+        action.Away,
+        round.Worth.WorstLossOf(action) > Evenness.Points ? RejectionReason.TargetWouldBreach
+        : IsBusy(action.Away) ? RejectionReason.BusierThanUsual
+        : RejectionReason.None);
+
+    /// <summary>With few shards, the node that lacks a leadership may hold no replica of those that the source leads.
+    /// This finds the shortest path to it, on which every node passes one leadership to the next.</summary>
+    private List<PlannedAction> TransferChain(int source)
+    {
+        var refusals = round.Refusals;
+        // The reasons against a direct transfer are the ones that explain why the source keeps its leaderships.
+        round.Refusals = null;
+        var chain = SearchChain(source);
+        round.Refusals = refusals;
+        return chain;
+    }
+
+    private List<PlannedAction> SearchChain(int source)
+    {
+        var reached = new HashSet<int> { source };
+        var paths = new Queue<(int Node, List<PlannedAction> Steps)>([(source, [])]);
+        while (_seen < SeenMax && paths.TryDequeue(out var path) && round.MayTransfer(path.Steps.Count + 1))
+        {
+            foreach (var move in TransfersOff(path.Node))
+            {
+                var step = new PlannedAction(move) { Cause = MoveCause.EvenLeaders };
+                if (reached.Contains(move.To) || !MayMake(move, MoveCause.EvenLeaders) || !IsHarmless(step))
+                    continue;
+                if (LeaderGain(source, move.To) >= _evenness.LeaderGainMin)
+                    return [.. path.Steps, step];
+                reached.Add(move.To);
+                if (path.Steps.Count + 1 < ChainStepsMax)
+                    paths.Enqueue((move.To, [.. path.Steps, step]));
+            }
+        }
+        return [];
+    }
+
+    private double LeaderGain(int from, int to) => _evenness.Leaders.Gain(from, -1) + _evenness.Leaders.Gain(to, 1);
+
+    private IEnumerable<MoveCandidate> TransfersOff(int node)
+    {
+        foreach (var shard in _state.ShardsOf(node).ToArray())
+        {
+            _seen++;
+            if (_state.Leader(shard) != node)
+                continue;
+            foreach (var (to, _) in _state.Replicas(shard).ToArray())
+            {
+                if (to != node)
+                    yield return new MoveCandidate(shard, node, to, MoveKind.LeaderTransfer);
+            }
+        }
+    }
+
     private List<(PlannedAction, double)> Transfers(int source)
     {
         var offers = new List<(PlannedAction, double)>();
-        foreach (var shard in _state.ShardsOf(source))
+        foreach (var move in TransfersOff(source))
         {
-            _seen++;
-            if (_state.Leader(shard) != source)
+            var gain = LeaderGain(source, move.To);
+            if (gain < _evenness.LeaderGainMin || !MayMake(move, MoveCause.EvenLeaders))
                 continue;
-            foreach (var (to, _) in _state.Replicas(shard))
-            {
-                var move = new MoveCandidate(shard, source, to, MoveKind.LeaderTransfer);
-                var gain = _evenness.Leaders.Gain(source, -1) + _evenness.Leaders.Gain(to, 1);
-                if (to == source || gain < _evenness.LeaderGainMin || !MayMake(move, MoveCause.EvenLeaders))
-                    continue;
-                // Among transfers that gain the same, the one that brings the two nodes' CPU closest together.
-                var shift = Traffic(shard, source);
-                var closer = shift * (_state.Cpu.Median(source, 0) - _state.Cpu.Median(to, 0) - shift);
-                offers.Add((new PlannedAction(move) { Cause = MoveCause.EvenLeaders }, Math.Round(gain, 3) + closer));
-            }
+            // Among transfers that gain the same, the one that brings the two nodes' CPU closest together.
+            var shift = Traffic(move.Shard, source);
+            var closer = shift * (_state.Cpu.Median(source, 0) - _state.Cpu.Median(move.To, 0) - shift);
+            offers.Add((new PlannedAction(move) { Cause = MoveCause.EvenLeaders }, Math.Round(gain, 3) + closer));
         }
         return offers;
     }

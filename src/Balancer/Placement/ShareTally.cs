@@ -6,6 +6,7 @@ namespace ShardStore.Balancer;
 internal sealed class ShareTally
 {
     private readonly double[] _amounts;
+    private readonly double[] _movedAway;
     private readonly double[] _credits;
     private readonly double[] _shares;
     private readonly double[] _bands;
@@ -20,13 +21,23 @@ internal sealed class ShareTally
         var (total, weight) = (amounts.Where((_, node) => weights[node] > 0).Sum(), weights.Sum());
         _amounts = amounts;
         _shares = Array.ConvertAll(weights, own => own > 0 ? total * own / weight : 0);
-        _credits = [.. movedAway.Select(
-            (away, node) => Math.Clamp(_shares[node] - amounts[node], Math.Min(0, away), Math.Max(0, away)))];
+        (_movedAway, _credits) = (movedAway, new double[amounts.Length]);
+        UpdateCredits();
         _bands = Array.ConvertAll(_shares, share => bandOf(share));
         MeanShare = total / Math.Max(1, weights.Count(own => own > 0));
     }
 
     public double MeanShare { get; }
+
+    /// <summary>Works out how much of each node's present distance is excused.</summary>
+    public void UpdateCredits()
+    {
+        for (var node = 0; node < _credits.Length; node++)
+        {
+            var away = _movedAway[node];
+            _credits[node] = Math.Clamp(_shares[node] - _amounts[node], Math.Min(0, away), Math.Max(0, away));
+        }
+    }
 
     public double Amount(int node) => _amounts[node];
 

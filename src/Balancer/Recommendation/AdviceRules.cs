@@ -11,8 +11,9 @@ internal static class AdviceRules
     /// <param name="node">One that was expected to pass a limit.</param>
     /// <param name="before">Its outlook without the rows.</param>
     /// <param name="rows">Of the round.</param>
+    /// <param name="hasChain">Later moves will relieve it further.</param>
     public static IEnumerable<Advice> For(
-        Round round, int node, OverloadOutlook before, IEnumerable<Recommendation> rows)
+        Round round, int node, OverloadOutlook before, IEnumerable<Recommendation> rows, bool hasChain)
     {
         var own = rows.Where(row => row.From == before.Node && !row.IsReturn && !row.Cause.IsForPlacement())
             .ToList();
@@ -22,7 +23,7 @@ internal static class AdviceRules
             yield return spread.Advice;
         var relief = left.Resource == Resource.Cpu ? spread?.Relief ?? 0 : 0;
         // A mere chance is no reason to send anyone shopping.
-        if (left.Median.Max() - relief > left.Threshold && !round.Refusals!.MayWait(node))
+        if (left.Median.Max() - relief > left.Threshold && !hasChain && !round.Refusals!.MayWait(node))
             yield return Write(round.State, node, left, AdviceKind.AddCapacity);
         if (own.Count > 0 && own.TrueForAll(row => !row.EndsInTime) && round.Policy.Mode != BalancerMode.Reactive)
             yield return Write(round.State, node, before, AdviceKind.Throttle);

@@ -24,8 +24,11 @@ internal static class Explanations
             ? $"lowers its expected peak from {Percent(before.PeakFraction, decimals)} to "
                 + Percent(after.PeakFraction, decimals)
             : $"lowers its load before its expected peak of {Percent(after.PeakFraction)}";
-        return $"{round.State.NameOf(before.Node)} {state}. {Deed(round.State, action)} {effect}."
-            + Affected(round.State, action.Away.From);
+        var relieved = action.Chain?.Node ?? action.Away.From;
+        var purpose = !action.IsPreparing ? "" : $"{Purpose(round.State, action)}. This chain of "
+            + $"{action.Chain!.Moves.Length} moves relieves {round.State.NameOf(relieved)}, and ";
+        return $"{round.State.NameOf(before.Node)} {state}. {Deed(round.State, action)} {purpose}{effect}."
+            + Affected(round.State, relieved);
     }
 
     public static string NothingToDo(Round round, IReadOnlyCollection<OverloadOutlook> outlooks)
@@ -75,6 +78,13 @@ internal static class Explanations
         var tenants = TenantMix.LargestOf(led);
         return tenants.IsEmpty ? "" : $" The overload affects {TenantMix.Describe(tenants)}.";
     }
+
+    private static string Purpose(PlanState state, PlannedAction step) => step.Chain!.PreparedBy(step.Away) switch
+    {
+        null => $"takes load off {state.NameOf(step.Away.From)}",
+        { } later when later.Shard == step.Away.Shard => "lets that node take over the shard's leadership",
+        { } later => $"makes room on {state.NameOf(later.To)} for shard {state.IdOf(later.Shard)}",
+    };
 
     private static string Deed(PlanState state, PlannedAction action)
     {

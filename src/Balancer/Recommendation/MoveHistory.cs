@@ -51,7 +51,10 @@ internal sealed class MoveHistory
     /// <summary>Whether the shard has moved at all.</summary>
     public bool Knows(int shard) => _byShard.ContainsKey(shard);
 
-    public bool IsCoolingDown(int shard) => IsCoolingDown(_byShard, shard);
+    /// <param name="shard">The shard that is to move.</param>
+    /// <param name="newLeader">For a leader transfer. It need not wait for the move that brought a follower there in
+    /// order to relieve a node.</param>
+    public bool IsCoolingDown(int shard, NodeId newLeader = default) => IsCoolingDown(_byShard, shard, newLeader);
 
     public bool WouldReverse(int shard, NodeId from, NodeId to) => WouldReverse(_byShard, shard, from, to);
 
@@ -80,13 +83,15 @@ internal sealed class MoveHistory
     /// <summary>Whether such a move to the node has just failed, so that the next one probably would too.</summary>
     public bool HasJustFailed(int target) => _failedTargets.Contains(target);
 
-    private bool IsCoolingDown(Dictionary<int, List<FinishedMove>> history, int shard)
+    private bool IsCoolingDown(Dictionary<int, List<FinishedMove>> history, int shard, NodeId newLeader = default)
     {
         if (!history.TryGetValue(shard, out var moves))
             return false;
         foreach (var move in moves)
         {
-            if (IsWithin(move.EndedMs, Cooldown(move)))
+            var hasPrepared = move is { Kind: MoveKind.ReplicaMove, Succeeded: true } && move.To == newLeader
+                && move.Cause?.IsForLoad() == true;
+            if (!hasPrepared && IsWithin(move.EndedMs, Cooldown(move)))
                 return true;
         }
         return false;

@@ -2,13 +2,17 @@ namespace ShardStore.Balancer;
 
 /// <summary>One round: take the node with the most harm to come, find the action that is worth most, count it as done,
 /// and go on until none is worth its cost. Leaderships come first, those of now and then those of later: bytes are only
-/// sent against what they leave. The objective's terms are taken in the order of their weight, so that the heavier ones
-/// get the moves that the limits allow: live replicas, zones, drains, overload, distance, affinity, evenness.
-/// </summary>
+/// sent against what they leave, and chains are searched for what remains. The objective's terms are taken in the
+/// order of their weight, so that the heavier ones get the moves that the limits allow: live replicas, zones, drains,
+/// overload, distance, affinity, evenness.</summary>
 internal sealed class Recommender(Round round)
 {
     /// <summary>Searches of one kind in a round, however many nodes cannot be helped.</summary>
     private const int SearchesMax = 256;
+
+    /// <summary>The nodes for which a round searches chains, and the steps that it weighs for all of them.</summary>
+    private const int ChainSourcesMax = 8;
+    private const int ChainStepsMax = 200_000;
 
     /// <summary>Points a second from which a node is in danger although its median stays below all limits.</summary>
     private const double HarmMin = 0.05;
@@ -17,16 +21,25 @@ internal sealed class Recommender(Round round)
 
     private readonly PlanState _state = round.State;
     private readonly List<Recommendation> _rows = [];
+    private readonly HashSet<int> _chained = [];
+    private readonly Dictionary<ShardId, (ShardId First, int Place)> _places = [];
     private int _room = round.Policy.Limits.RowsMax;
 
-    /// <summary>Most urgent first; the halves of a swap stand together.</summary>
-    public IEnumerable<Recommendation> Ranked() => _rows.OrderByDescending(row => row.Urgency.Score)
-        .ThenBy(row => row.SwappedFor is { } other && other < row.Shard ? other : row.Shard).ThenBy(row => row.Shard);
+    /// <summary>Plans what moves can reach over several decisions, so a chain counts as done as a whole.</summary>
+    public bool IsTrial { get; init; }
+
+    /// <summary>Most urgent first; the halves of a swap and the steps of a chain stand together.</summary>
+    public IEnumerable<Recommendation> Ranked() => _rows.OrderByDescending(row => row.Urgency.Score).ThenBy(PlaceOf);
+
+    /// <summary>Whether further moves will relieve the node, beyond those of this round.</summary>
+    public bool HasChain(int node) => _chained.Contains(node);
 
     /// <summary>Every move that was planned, whether it starts now or later.</summary>
     public List<MoveCandidate> Moves { get; } = [];
 
     public bool IsOn => round.Policy.Mode != BalancerMode.Off && round.Policy.Weights.Availability > 0;
+
+    private bool MaySwap => _room > 1 && round.Parts.Has(PredictivePart.Swaps);
 
     private bool IsAutomatic => round.Policy.Execution == ExecutionMode.Automatic;
 
@@ -39,9 +52,12 @@ internal sealed class Recommender(Round round)
         TakeAll(IsAutomatic ? repairs : drains);
         TakeAll(IsAutomatic ? drains : repairs);
         TakeAll(maintains ? replicas.OffSlowDisks() : []);
+        // A single transfer that helps a little would put a shard that the chain needs into its cooldown.
+        RelieveByChains(isImmediate: true);
         Relieve(MoveKind.LeaderTransfer, (0, 0), node => round.Harm.Of(node)[1] > round.Worth.TransferRent);
         Relieve(MoveKind.LeaderTransfer, (1, int.MaxValue), IsEndangered);
         Relieve(MoveKind.ReplicaMove, (0, int.MaxValue), IsEndangered);
+        RelieveByChains(isImmediate: false);
         if (maintains)
         {
             TakeAll(new DistanceSearch(round).LeaderTransfers());
@@ -49,7 +65,8 @@ internal sealed class Recommender(Round round)
             TakeAll(affinity.LeaderTransfers());
             var evening = new EvennessSearch(round, affinity);
             TakeAll(evening.LeaderTransfers());
-            TakeAll(evening.ReplicaMoves());
+            // Each further split changes what is even, and would make some of the copies useless.
+            TakeAll(GrowthSplits.AreInProgress(round) ? [] : evening.ReplicaMoves());
         }
 
         bool IsEndangered(int node) => round.Worth.HarmOf(node) > HarmMin || _state.Resources.Any(
@@ -89,15 +106,11 @@ internal sealed class Recommender(Round round)
             if (place != Place(node) || !IsBelieved(node))
                 continue;
             round.Refusals?.BeginSearch();
-            var maySwap = _room > 1 && round.Parts.Has(PredictivePart.Swaps);
-            var single = new ActionSearch(round, node, starts).Find(kind, maySwap);
-            var chain = starts.Last == 0 ? ChainSearch.Find(round, node, single?.Worth ?? 0, _room) : [];
-            foreach (var action in chain.Count == 0 && single is { } found ? [found] : chain)
-            {
-                Take(action);
-                Offer(action.Away.From);
-                Offer(action.Away.To);
-            }
+            if (new ActionSearch(round, node, starts).Find(kind, MaySwap) is not { } action)
+                continue;
+            Take(action);
+            Offer(action.Away.From);
+            Offer(action.Away.To);
         }
 
         (double, int) Place(int node) => (-round.Worth.HarmOf(node), node);
@@ -108,6 +121,77 @@ internal sealed class Recommender(Round round)
                 sources.Enqueue(node, Place(node));
         }
     }
+
+    private void RelieveByChains(bool isImmediate)
+    {
+        var budget = ChainStepsMax;
+        var sources = Enumerable.Range(0, _state.Nodes.Length).Where(IsOver).OrderByDescending(round.Worth.HarmOf);
+        foreach (var node in sources.Take(ChainSourcesMax).ToArray())
+        {
+            if (_room <= 0 || !IsOver(node) || (isImmediate && HasGoodTransfer(node)))
+                continue;
+            // A node that nothing can help must leave some of the budget to the others.
+            var search = new ChainSearch(new ChainModel(round, node, isImmediate), budget / 2);
+            var moves = search.Find();
+            budget += search.Budget - (budget / 2);
+            if (moves.Length > 0 && ReliefChain.Weigh(round, node, moves) is { } chain
+                && (!isImmediate || (chain.Start == 0 && Array.Exists(moves, move => move.From != node))))
+                Begin(chain);
+        }
+
+        bool IsOver(int node) => Array.Exists(
+            _state.Resources, curves => (isImmediate ? curves.Median(node, 1) : curves.Peak(node)) > curves.Limit)
+            && IsBelieved(node);
+    }
+
+    /// <summary>Whether one transfer or swap removes most of the node's harm, or has already been proposed.</summary>
+    private bool HasGoodTransfer(int node)
+    {
+        // The search is repeated, and explains itself then.
+        var refusals = round.Refusals;
+        round.Refusals = null;
+        var found = new ActionSearch(round, node, (0, 0)).Find(MoveKind.LeaderTransfer, MaySwap);
+        round.Refusals = refusals;
+        return found is { } action && (action.Worth > 0.5 * round.Worth.HarmOf(node) || round.IsKept(action, out _));
+    }
+
+    private void Begin(ReliefChain chain)
+    {
+        _chained.Add(chain.Node);
+        round.Refusals?.BeginSearch();
+        PlannedAction[] stage = [.. (IsTrial ? chain.Moves : chain.FirstStage())
+            .Select(move => new PlannedAction(move) { Start = chain.Start, Chain = chain })];
+        if (IsTrial)
+            Array.ForEach(stage, Count);
+        else if (stage.Length <= _room && (stage.Length == 1 || round.MayTransfer(stage.Length))
+            && Array.TrueForAll(stage, MayStart))
+            TakeInOrder(stage);
+
+        bool MayStart(PlannedAction action) => round.MayStart(action.Away) && (chain.Start > 0
+            || !Array.Exists(_state.Resources, curves => round.AwaitsRoom(curves, action, chain.Node)));
+
+        void Count(PlannedAction action)
+        {
+            Moves.Add(action.Away);
+            round.Take(action, startsNow: false);
+        }
+    }
+
+    /// <summary>The steps share the urgency of the first, so that the list keeps their order.</summary>
+    private void TakeInOrder(PlannedAction[] stage)
+    {
+        var first = _rows.Count;
+        Array.ForEach(stage, action => Take(action));
+        for (var at = first; at < _rows.Count; at++)
+        {
+            _rows[at] = _rows[at] with { Urgency = _rows[first].Urgency };
+            _places[_rows[at].Shard] = (_rows[first].Shard, at);
+        }
+    }
+
+    private (ShardId First, int Place) PlaceOf(Recommendation row) => _places.TryGetValue(row.Shard, out var place)
+        ? place
+        : (row.SwappedFor is { } other && other < row.Shard ? other : row.Shard, row.Shard.Value);
 
     /// <summary>The search is lazy: it looks for its next action after the last one counts as done. Actions that wait
     /// for a person hold no place among the running moves, and may fill half of the list.</summary>

@@ -14,6 +14,7 @@ internal sealed class Round
     private readonly int[] _replicaMovesOf;
     private readonly Dictionary<(MoveCandidate Away, int Back), bool> _kept = [];
     private readonly HashSet<int> _keptShards = [];
+    private readonly List<(int Node, RoleChange Change)> _leaving = [];
     private int _leaderTransfers;
     private int _replicaMoves;
     private int[]? _emptiest;
@@ -33,6 +34,7 @@ internal sealed class Round
             Keep(kept);
         foreach (var running in snapshot.InFlight.Sort((a, b) => a.Shard.CompareTo(b.Shard)))
             AddInFlight(running);
+        State.Evenness?.UpdateCredits();
         foreach (var id in snapshot.Resharding)
         {
             if (State.TryShard(id, out var shard))
@@ -80,6 +82,26 @@ internal sealed class Round
 
     public bool IsMoving(int shard) => _moving.Contains(shard);
 
+    /// <summary>Whether people want the shard to stay.</summary>
+    public bool IsHeld(int shard) => _pinned.Contains(State.IdOf(shard).Value) || _vetoed.Contains(State.IdOf(shard));
+
+    /// <summary>Whether a move for load breaks no rule if it starts now.</summary>
+    public bool MayStart(MoveCandidate move) =>
+        Rest(move) == RejectionReason.None && new PlacementCheck(this, move).Of(move.To) == RejectionReason.None;
+
+    /// <summary>A running copy counts as done, but its source has the load until it ends. This is true if the action
+    /// would meanwhile raise its target above both the limit and the load of the node that it relieves.</summary>
+    public bool AwaitsRoom(ResourceCurves curves, in PlannedAction action, int relieved)
+    {
+        var leaving = LeavingShare(curves, action.Away.To);
+        if (leaving <= 0)
+            return false;
+        Span<(double Median, double Spread)> loads = stackalloc (double, double)[2];
+        curves.Read(action.AtTarget(State), loads);
+        return loads[1].Median > curves.Median(action.Away.To, 1) && loads[1].Median + leaving
+            > Math.Max(curves.Limit, curves.Median(relieved, 1) + LeavingShare(curves, relieved)) + 1e-9;
+    }
+
     public bool MayTransfer(int leaderships) => _leaderTransfers + leaderships <= Policy.Limits.LeaderTransfersMax;
 
     public bool MayMoveReplica => _replicaMoves < Policy.Limits.ReplicaMovesMax;
@@ -97,7 +119,7 @@ internal sealed class Round
     public RejectionReason Rest(MoveCandidate move) =>
         IsMoving(move.Shard) ? RejectionReason.AlreadyMoving
         : _pinned.Contains(State.IdOf(move.Shard).Value) ? RejectionReason.ShardPinned
-        : History.IsCoolingDown(move.Shard) ? RejectionReason.CoolingDown
+        : History.IsCoolingDown(move.Shard, NewLeaderOf(move)) ? RejectionReason.CoolingDown
         : History.IsSettling(move.From) ? RejectionReason.SourceSettling
         : _vetoed.Contains(State.IdOf(move.Shard)) ? RejectionReason.Vetoed
         : Limit(move.From, move.Kind);
@@ -122,6 +144,8 @@ internal sealed class Round
 
         void Take(MoveCandidate move)
         {
+            if (startsNow)
+                NoteLeaving(move);
             Apply(move, action.Start == 0 ? 0 : action.Start + 1, action.Cause);
             _moving.Add(move.Shard);
             if (startsNow)
@@ -129,12 +153,21 @@ internal sealed class Round
         }
     }
 
-    /// <summary>Takes back a leader transfer that was to start now.</summary>
-    public void Undo(MoveCandidate transfer)
+    private NodeId NewLeaderOf(MoveCandidate move) =>
+        move is { Kind: MoveKind.LeaderTransfer, To: not PlanState.NoNode } ? State.Nodes[move.To].Id : NodeId.None;
+
+    private void NoteLeaving(MoveCandidate move)
     {
-        Apply(transfer with { From = transfer.To, To = transfer.From }, 0, cause: null);
-        _moving.Remove(transfer.Shard);
-        _leaderTransfers--;
+        if (move.Kind == MoveKind.ReplicaMove && State.Holds(move.From, move.Shard))
+            _leaving.Add((move.From, State.AtSource(move)));
+    }
+
+    private double LeavingShare(ResourceCurves curves, int node)
+    {
+        var amount = 0.0;
+        foreach (var (from, change) in _leaving)
+            amount += from == node ? curves.AmountOn(node, change.Shard, change.Before, 1) : 0;
+        return amount / curves.Capacity(node);
     }
 
     private void Apply(MoveCandidate move, int span, MoveCause? cause)
@@ -166,7 +199,10 @@ internal sealed class Round
         if (State.Find(running.Shard, running.From, running.To, running.Kind) is not { } move)
             return;
         if (Parts.Has(PredictivePart.InFlight))
+        {
+            NoteLeaving(move);
             Place(move, 0, running.Cause);
+        }
         Occupy(move);
     }
 

@@ -32,9 +32,11 @@ internal static class RowBuilder
     private static Recommendation Away(Round round, PlannedAction action)
     {
         var (state, move, isForLoad) = (round.State, action.Away, action.Cause is null);
+        var preparing = action.IsPreparing ? action.Chain : null;
         var (curves, before, after) = state.Resources
-            .Select(curves => (curves, Before: round.Outlooks.Of(curves, NodeChange.None(move.From)),
-                After: round.Outlooks.Of(curves, action.AtSource(state))))
+            .Select((curves, at) => (
+                curves, Before: round.Outlooks.Of(curves, NodeChange.None(preparing?.Node ?? move.From)),
+                After: preparing?.After[at] ?? round.Outlooks.Of(curves, action.AtSource(state))))
             // A swap can add load later, and an idle resource would then seem to gain the most.
             .Where(relief => relief.curves == state.Cpu || relief.Before.ExcessSeconds > 0)
             .MaxBy(relief => relief.Before.ExcessSeconds - relief.After.ExcessSeconds);
@@ -61,7 +63,7 @@ internal static class RowBuilder
             Gain = new MoveGain(
                 before.Probability, after.Probability, before.PeakFraction, after.PeakFraction,
                 before.ExcessSeconds - after.ExcessSeconds),
-            Expected = Expected(round, action, curves, cost) with { BreachMs = breachMs, Source = Of(before, after) },
+            Expected = Expected(round, action, curves, cost) with { BreachMs = breachMs },
             Alternatives = round.Refusals?.Alternatives(move) ?? [],
             PolicyVersion = round.Policy.Version,
             Strategy = round.Policy.Mode == BalancerMode.Reactive ? "reactive" : "predictive",
@@ -98,7 +100,9 @@ internal static class RowBuilder
             Resource = curves.Resource,
             Threshold = curves.Limit,
             DecidedMs = round.NowMs,
-            HorizonMs = round.NowMs + (long)(round.Policy.Triggers.HorizonMinutes * 60_000),
+            // A chain is judged by the steps that take load off the node which it relieves.
+            HorizonMs = round.NowMs + (action.IsPreparing ? 0 : (long)(round.Policy.Triggers.HorizonMinutes * 60_000)),
+            Source = Of(round.Outlooks.Of(curves, NodeChange.None(source.Node)), round.Outlooks.Of(curves, source)),
             Target = Of(round.Outlooks.Of(curves, NodeChange.None(target.Node)), round.Outlooks.Of(curves, target)),
             SourceSharePerOp = -Share(source.Node, source.First),
             TargetSharePerOp = Share(target.Node, target.First),

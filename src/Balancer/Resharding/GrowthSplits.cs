@@ -25,18 +25,29 @@ internal sealed class GrowthSplits(Round round, ReshardRules rules, ShardNeeds n
 
     private readonly ShardLoad[] _shards = needs.Shards;
 
+    /// <summary>Whether splits are running, or are about to start by themselves.</summary>
+    public static bool AreInProgress(Round round)
+    {
+        if (round.Policy is not { Splits: SplitMode.Automatic, Execution: ExecutionMode.Automatic })
+            return false;
+        var shards = round.State.Shards;
+        return !round.Snapshot.Resharding.IsEmpty || IsSettling(shards)
+            || (round.Snapshot.HasAllSizes && !Array.Exists(shards, shard => shard.Layout?.HasFailedToSplit == true)
+                && new GrowthSplits(round, new ReshardRules(round), new ShardNeeds(round)).Find().Any());
+    }
+
     /// <summary>Largest first.</summary>
     public IEnumerable<ReshardProposal> Find()
     {
-        if (needs.Nodes < 2 || _shards.Length == 0 || _shards.Length >= needs.Enough
-            || Array.Exists(_shards, shard => shard.Layout?.AgeSeconds < SettledSeconds))
-        {
+        if (needs.Nodes < 2 || _shards.Length == 0 || _shards.Length >= needs.Enough || IsSettling(_shards))
             return [];
-        }
         // A node that is starting distorts the cost of its shards, and further nodes may be about to join.
         var isLoadKnown = !Array.Exists(round.State.Nodes, node => node.IsStarting);
         return needs.HasOneEntryNode || !isLoadKnown ? ForData() : ForLoad().Concat(ForData()).Concat(ForFailure());
     }
+
+    private static bool IsSettling(ShardLoad[] shards) =>
+        Array.Exists(shards, shard => shard.Layout?.AgeSeconds < SettledSeconds);
 
     private IEnumerable<ReshardProposal> ForLoad()
     {
@@ -49,7 +60,8 @@ internal sealed class GrowthSplits(Round round, ReshardRules rules, ShardNeeds n
     {
         var sizes = new ShardWeights(needs.All.Select(shard => (
             (double)_shards[shard].SizeBytes,
-            _shards[shard].SizeBytes >= needs.BytesMin && needs.HasDivisibleData(shard))));
+            _shards[shard].SizeBytes >= needs.BytesMin && needs.HasDivisibleData(shard))),
+            FollowSlots([.. _shards.Select(shard => (double)shard.SizeBytes)]));
         return Splits(sizes, EvenPiece(sizes, Math.Min(Copies, needs.Nodes)), isLoad: false, (shard, pieces) =>
             ReshardExplanations.ForGrowth(_shards[shard].Id, "data", sizes.ShareOf(shard), Size, pieces));
     }
@@ -75,14 +87,25 @@ internal sealed class GrowthSplits(Round round, ReshardRules rules, ShardNeeds n
     private ShardWeights Loads(Func<int, double> coresOf)
     {
         var measured = WithEvenCosts([.. needs.All.Select(coresOf)]);
-        var perSlot = measured.Sum() / Math.Max(1, _shards.Sum(shard => shard.Layout?.Slots ?? 0));
+        var even = BySlots(measured);
         return new ShardWeights(
             from shard in needs.All
             let layout = _shards[shard].Layout
-            let even = perSlot * (layout?.Slots ?? 0)
-            let cores = Math.Abs(measured[shard] - even) <= NoiseShare * even ? even : measured[shard]
+            let cores = IsNear(measured[shard], even[shard]) ? even[shard] : measured[shard]
             select (cores, cores >= ShardNeeds.BusyShare * needs.NodeCores && layout is not null
-                && new SlotShares(layout).HottestShare < ShardNeeds.UndividedShare));
+                && new SlotShares(layout).HottestShare < ShardNeeds.UndividedShare),
+            FollowSlots(measured));
+    }
+
+    private static bool IsNear(double weight, double even) => Math.Abs(weight - even) <= NoiseShare * even;
+
+    private bool FollowSlots(double[] weights) => weights.Zip(BySlots(weights), IsNear).All(isNear => isNear);
+
+    /// <summary>What each shard would weigh if all slots were alike.</summary>
+    private double[] BySlots(double[] weights)
+    {
+        var perSlot = weights.Sum() / Math.Max(1, _shards.Sum(shard => shard.Layout?.Slots ?? 0));
+        return Array.ConvertAll(_shards, shard => perSlot * (shard.Layout?.Slots ?? 0));
     }
 
     private double[] WithEvenCosts(double[] cores)
@@ -125,38 +148,4 @@ internal sealed class GrowthSplits(Round round, ReshardRules rules, ShardNeeds n
         select new ReshardProposal(
             ReshardKind.Split, [_shards[shard].Id], pieces.Cuts, ReshardCause.Growth, explain(shard, pieces),
             round.NowMs);
-}
-
-/// <summary>The load or the size of each shard. Placement evens out the number of shards, so one node may get the
-/// largest ones and another the smallest.</summary>
-internal sealed class ShardWeights(IEnumerable<(double Weight, bool IsDivisible)> shards)
-{
-    private readonly (double Weight, bool IsDivisible)[] _shards = [.. shards];
-
-    public int Count => _shards.Length;
-    public double Total => Weights.Sum();
-    public double LargestDivisible => _shards.Max(shard => shard.IsDivisible ? shard.Weight : 0);
-
-    private IEnumerable<double> Weights => _shards.Select(shard => shard.Weight);
-
-    public double ShareOf(int shard) => _shards[shard].Weight / Total;
-
-    public int PiecesOf(int shard, double piece) =>
-        _shards[shard].IsDivisible ? Math.Max(1, (int)Math.Round(_shards[shard].Weight / piece)) : 1;
-
-    public ShardWeights CutTo(double piece) => new(
-        from shard in Enumerable.Range(0, Count)
-        let pieces = PiecesOf(shard, piece)
-        from each in Enumerable.Repeat((_shards[shard].Weight / pieces, false), pieces)
-        select each);
-
-    public double MostOnOneNode(int nodes, int copies) =>
-        Weights.OrderDescending().Take(((Count * copies) + nodes - 1) / nodes).Sum();
-
-    /// <summary>How far a node can be from its fair share, as a part of that share.</summary>
-    public double Unevenness(int nodes, int copies)
-    {
-        var (fair, least) = (Total * copies / nodes, Weights.Order().Take(Count * copies / nodes).Sum());
-        return fair > 0 ? Math.Max(MostOnOneNode(nodes, copies) - fair, fair - least) / fair : 0;
-    }
 }

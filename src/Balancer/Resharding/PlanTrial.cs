@@ -30,7 +30,7 @@ internal sealed class PlanTrial
             MaintainsPlacement = false,
             Policy = policy with { Execution = ExecutionMode.Automatic, Limits = relaxed },
         });
-        Recommender = new Recommender(Round);
+        Recommender = new Recommender(Round) { IsTrial = true };
         Recommender.Plan();
         _effort = Recommender.Moves.Sum(move => move.Kind == MoveKind.LeaderTransfer
             ? ObjectiveParts.PointsPerTransfer

@@ -25,6 +25,19 @@ public class EvennessTests
     }
 
     [Fact]
+    public void A_leadership_reaches_a_node_that_shares_no_shard_with_the_fullest_one_through_a_third()
+    {
+        int[][] holders = [[1, 4, 5], [2, 1, 3], [2, 3, 4], [3, 1, 5], [4, 2, 5]];
+        var cluster = new PlacedCluster("aaaaa", holders.Length, shard => holders[shard]);
+        Assert.Equal([1, 2, 1, 1, 0], cluster.Led);
+
+        var moves = cluster.Settle();
+
+        Assert.Equal([1, 1, 1, 1, 1], cluster.Led);
+        Assert.Equal([MoveCause.EvenLeaders, MoveCause.EvenLeaders], moves.Select(row => row.Cause));
+    }
+
+    [Fact]
     public void A_cluster_grows_from_three_nodes_to_six_and_back_with_the_fewest_copies()
     {
         var cluster = new PlacedCluster("aaaaaa", 48, InTurns(3)).Shards(shard => shard with { SizeBytes = 0 });

@@ -114,7 +114,9 @@ internal static class RuleChecks
         {
             var ageSeconds = (TestCluster.NowMs - move.EndedMs) / 1000.0;
             var rest = move.Kind == MoveKind.ReplicaMove ? limits.CooldownSeconds : limits.LeaderCooldownSeconds;
-            if (move.Shard == row.Shard && ageSeconds < rest)
+            var hasPrepared = row.Kind == MoveKind.LeaderTransfer && move.Kind == MoveKind.ReplicaMove
+                && move.Succeeded && move.To == row.To && move.Cause?.IsForLoad() == true;
+            if (move.Shard == row.Shard && ageSeconds < rest && !hasPrepared)
                 yield return RejectionReason.CoolingDown;
             var isBack = move.Shard == row.Shard && move.From == row.To && move.To == row.From;
             if (isBack && ageSeconds < Math.Max(limits.CooldownSeconds, rest * limits.ReversalCooldowns))

@@ -26,7 +26,7 @@ public class SimulationTests(ITestOutputHelper output)
         var sums = Sums(SimulationRuns.FullScores, "day-swing", seeds: 2, Off, Reactive, Predictive, Oracle);
         Assert.True(sums[Reactive].BreachSeconds < sums[Off].BreachSeconds);
         Assert.True(sums[Predictive].BreachSeconds < 0.7 * sums[Reactive].BreachSeconds);
-        Assert.True(sums[Oracle].BreachSeconds <= sums[Predictive].BreachSeconds);
+        Assert.InRange(sums[Oracle].BreachSeconds, 0, sums[Predictive].BreachSeconds);
         Assert.All(sums.Values, score => Assert.Equal(0, score.Reversals));
         Assert.Equal(0, sums[Off].Moves + sums[Off].LeaderTransfers);
     }

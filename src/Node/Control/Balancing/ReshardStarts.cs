@@ -29,9 +29,8 @@ internal static class ReshardStarts
         return [.. spreads, .. starts];
 
         // Otherwise, a copy that has failed or that an operator has cancelled would start again in the next round.
-        bool IsCoolingDown(ShardId shard) => view.Reshards.Records.Values.Any(record =>
-            record.Stage == ReshardStage.Failed && record.Shards.Contains((int)shard.Value)
-            && round.AtMs - record.EndedMs < 1000.0 * policy.Limits.CooldownSeconds);
+        bool IsCoolingDown(ShardId shard) => view.Reshards.HasFailedSince(
+            (int)shard.Value, round.AtMs - (1000.0 * policy.Limits.CooldownSeconds));
 
         // Until the nodes have answered, the planner assumes an even load per slot and may cut in the wrong place.
         bool IsInformed(ReshardProposal proposal) => proposal.Cause != ReshardCause.Overload

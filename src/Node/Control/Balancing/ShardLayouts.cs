@@ -45,21 +45,23 @@ public sealed class ShardLayouts(LoadKeeper loads)
         if (view.Level < CommandLevel.Release12)
             return snapshot;
         var records = view.Shards.ToDictionary(shard => shard.Id);
+        var cooledMs = unixMs - (1000.0 * snapshot.Policy.Limits.CooldownSeconds);
         return snapshot with
         {
             Shards = [.. snapshot.Shards.Select(shard => records.TryGetValue((int)shard.Id.Value, out var record)
-                ? shard with { Layout = LayoutOf(record, view, unixMs) }
+                ? shard with { Layout = LayoutOf(record, view, unixMs, cooledMs) }
                 : shard)],
         };
     }
 
-    private ShardLayout LayoutOf(ShardRecord shard, MetaView view, long unixMs)
+    private ShardLayout LayoutOf(ShardRecord shard, MetaView view, long unixMs, double cooledMs)
     {
         var range = new ShardRange(shard.Id, shard.FirstSlot, shard.LastSlot);
         var root = BootstrapShardOf(range.FirstSlot, view.FoundingShards);
         var crossings = view.Reshards.Crossings;
         var layout = new ShardLayout(range.FirstSlot, range.LastSlot)
         {
+            HasFailedToSplit = view.Reshards.HasFailedSince(shard.Id, cooledMs),
             SlotLoads = SlotLoadsOf(range),
             CrossedCuts = crossings.Bytes.IsEmpty ? []
                 : [.. Enumerable.Range(range.FirstSlot, SlotsOf(range)).Select(at => crossings.WasCrossed(at, unixMs))],
