@@ -1,8 +1,8 @@
 namespace ShardStore.Storage;
 
 /// <summary>Computes a store's content hash anew by reading and checking every live record, a part at a time. Nobody
-/// may write to the store meanwhile.</summary>
-public sealed class ContentCheck(IKeyValueStore store) : IRecordVisitor
+/// may write to the store meanwhile. The observer receives each record as it is stored.</summary>
+public sealed class ContentCheck(IKeyValueStore store, IRecordVisitor? observer = null) : IRecordVisitor
 {
     private ulong _cursor;
     private long _records;
@@ -23,11 +23,21 @@ public sealed class ContentCheck(IKeyValueStore store) : IRecordVisitor
         return _cursor == 0;
     }
 
+    /// <summary>Reads all that is left, and returns the hash.</summary>
+    public ulong Finish()
+    {
+        while (!Advance(long.MaxValue))
+        {
+        }
+        return Hash;
+    }
+
     public void Visit(
         KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
         (_records, _bytes) = (_records + 1, _bytes + key.Length + value.Length);
         RecordStamp stamp = new(space, sequence, expireAtMs);
         Hash += RecordHash.Share(stamp, RecordHash.Crc(stamp, key, value), key.Length, value.Length);
+        observer?.Visit(space, key, value, expireAtMs, sequence);
     }
 }

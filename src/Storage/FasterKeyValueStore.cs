@@ -28,6 +28,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     private LogScanner _scanner;
     private KeyScanner _keys;
     private LogMaintenance _maintenance;
+    private SegmentSealer _sealer;
     private CheckpointRun? _run;
     private CheckpointManifest? _newest;
     private volatile DatabaseMap? _map;
@@ -64,6 +65,9 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     public long UncheckpointedBytes => _log.TailAddress - _checkpointed.Tail;
     public long ReclaimableBytes => _log.BeginAddress - _checkpointed.Begin + _clearedBytes;
     public bool IsEvicting => _log.Memory.IsEvicting;
+
+    /// <summary>Cold segments are being compressed in the background.</summary>
+    public bool IsSealing => _sealer.IsRunning;
 
     internal long IndexBytes => _log.Index.TableBytes;
 
@@ -168,14 +172,9 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         return KeyCount == 0;
     }
 
-    public ulong ComputeContentHash()
-    {
-        ContentCheck check = new(this);
-        while (!check.Advance(long.MaxValue))
-        {
-        }
-        return check.Hash;
-    }
+    public ulong ComputeContentHash() => new ContentCheck(this).Finish();
+
+    public ulong ComputeContentHash(IRecordVisitor visitor) => new ContentCheck(this, Translate(visitor)).Finish();
 
     public ulong Scan(ulong cursor, int recordsMax, IRecordVisitor visitor) =>
         ScanStored(cursor, recordsMax, Translate(visitor));
@@ -206,6 +205,11 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         long meanBytes = LiveBytes / Math.Max(1, _records.Counters.RecordCount);
         _log.Device.TypicalRecordBytes = (int)Math.Min(meanBytes + LogShape.RecordOverheadBytes, ReadAheadBytesMax);
         PunchIfDue();
+        if (_newest?.Generation != _log.Generation || Damage is not null || !_options.MaySeal())
+            return;
+        foreach (SegmentFiles files in _openFiles.Where(files => files.Directory == _log.Directory))
+            files.FollowSealing(_sealer.Done);
+        _sealer.Tick(nowMs, _newest.LastSegment, LogCompactor.CompactedBytes(_records.Counters));
     }
 
     public bool HasWork(bool isIdle) => MayMaintain && _maintenance.HasWork(_records.Counters, isIdle);
@@ -254,7 +258,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         StoreFiles.DeleteOutdated(_directory, manifest, _log.Generation);
         if (run.Log != _log)
             return manifest.State;
-        _log.Device.DeleteBelow(manifest.FirstSegment);
+        _log.Device.Files.DeleteBelow(manifest.FirstSegment);
         _log.Device.Checksums.DropBelow(manifest.FirstByte);
         _maintenance.OnCheckpointed();
         _isPunchDue = true;
@@ -301,7 +305,8 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
 
     private IRecordVisitor Translate(IRecordVisitor visitor) => _map?.Translate(visitor) ?? visitor;
 
-    [MemberNotNull(nameof(_log), nameof(_records), nameof(_scanner), nameof(_keys), nameof(_maintenance))]
+    [MemberNotNull(nameof(_log), nameof(_records), nameof(_scanner), nameof(_keys))]
+    [MemberNotNull(nameof(_maintenance), nameof(_sealer))]
     private void Use(ShardLog log, ShardRecords records)
     {
         _log = log;
@@ -309,6 +314,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         _scanner = new LogScanner(log, records);
         _keys = new KeyScanner(log, _options.ScanRandomReadBytesMax);
         _maintenance = new LogMaintenance(log, _budget, records.Sizes);
+        _sealer = new SegmentSealer(log, corruption => _damage = corruption, _options.OnSealingFailed);
         _checkpointed = (log.BeginAddress, log.TailAddress);
     }
 
@@ -320,7 +326,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
             return;
         _isPunchDue = false;
         if (_newest?.Generation == _log.Generation)
-            _log.Device.PunchBelow(_newest.FirstByte);
+            _log.Device.Files.PunchBelow(_newest.FirstByte);
     }
 
     /// <summary>Corruption that maintenance finds must not fail the write that pays for it.</summary>

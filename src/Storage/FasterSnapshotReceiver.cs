@@ -9,8 +9,8 @@ namespace ShardStore.Storage;
 
 /// <summary>Writes a snapshot's chunks where a store will look for them: the manifest into the file "receiving", which
 /// also marks the directory as not whole, the log into its segments. After a restart, it continues at the first page
-/// that is missing, or that a power failure has taken from the segments that were not yet synced.
-/// </summary>
+/// that is missing, or that a power failure has taken from the segments that were not yet synced. A segment that
+/// arrives compressed is stored so, and is received again from its beginning if it is incomplete.</summary>
 internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
 {
     private readonly string _directory;
@@ -24,6 +24,7 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
     private uint _snapshot;
     private SafeFileHandle? _segment;
     private int _segmentNumber = -1;
+    private bool _isSegmentCompressed;
 
     /// <summary><paramref name="completed"/> is given the log, open, when all of it is there.</summary>
     public FasterSnapshotReceiver(
@@ -52,11 +53,10 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
     {
         if (number != NextChunk)
             throw new StorageCorruptException(Name, 0, $"chunk {NextChunk} next, got {number}");
-        ReadOnlySpan<byte> raw = _raw.AsSpan(0, ChunkCodec.Read(Name, number, chunk, _raw));
         if (_manifest is null)
-            WriteHead(number, raw);
+            WriteHead(number, Decode(number, chunk));
         else
-            WriteLog(number, ChunkCodec.SnapshotOf(chunk), raw);
+            WriteLog(number, chunk);
         NextChunk = number + 1;
     }
 
@@ -92,23 +92,27 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
         _log = new ArrivingLog(Generation, _manifest!, _options, _budget);
     }
 
-    private void WriteLog(int number, uint snapshot, ReadOnlySpan<byte> raw)
+    private ReadOnlySpan<byte> Decode(int number, ReadOnlySpan<byte> chunk) =>
+        _raw.AsSpan(0, ChunkCodec.Read(Name, number, chunk, _raw));
+
+    private void WriteLog(int number, ReadOnlySpan<byte> chunk)
     {
-        if (snapshot != _snapshot)
+        long address = _manifest!.FirstByte + ((number - HeadChunks) * (long)ChunkCodec.RawBytesMax);
+        var (segment, offset) = Math.DivRem(address, _manifest.SegmentBytes);
+        bool isStored = ChunkCodec.IsStored(chunk);
+        bool isCompressed = offset > 0 ? _isSegmentCompressed
+            : isStored && segment < _manifest.LastSegment && _options.MaySeal();
+        bool isKept = isStored && isCompressed;
+        ReadOnlySpan<byte> bytes = isKept ? ChunkCodec.ReadStored(Name, number, chunk) : Decode(number, chunk);
+        if (ChunkCodec.SnapshotOf(chunk) is var snapshot && snapshot != _snapshot)
             throw new StorageCorruptException(Name, 0, $"a chunk of snapshot {_snapshot:x8}, not {snapshot:x8}");
-        long start = (number - HeadChunks) * (long)ChunkCodec.RawBytesMax;
-        if (raw.Length != Math.Min(ChunkCodec.RawBytesMax, _manifest!.LogBytes - start))
-            throw new StorageCorruptException(Name, 0, $"a different length for chunk {number}, found {raw.Length}");
-        long address = _manifest.FirstByte + start;
-        while (!raw.IsEmpty)
-        {
-            SafeFileHandle file = SegmentAt(address);
-            long offset = address % _manifest.SegmentBytes;
-            int length = (int)Math.Min(raw.Length, _manifest.SegmentBytes - offset);
-            RandomAccess.Write(file, raw[..length], offset);
-            raw = raw[length..];
-            address += length;
-        }
+        if (!isKept && bytes.Length != Math.Min(ChunkCodec.RawBytesMax, _manifest.TailAddress - address))
+            throw new StorageCorruptException(Name, 0, $"a different length for chunk {number}, found {bytes.Length}");
+        if (_segment is null || segment != _segmentNumber)
+            OpenSegment((int)segment, isCompressed, isNew: offset == 0);
+        if (isCompressed && !isKept)
+            bytes = CompressedFrame.Encode(address, bytes, new byte[CompressedFrame.BytesMax]);
+        RandomAccess.Write(_segment!, bytes, isCompressed ? RandomAccess.GetLength(_segment!) : offset);
     }
 
     private bool TryReadManifest()
@@ -132,18 +136,22 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
             DurableFile.CreateDirectory(Generation);
             return 0;
         }
-        int last = LogDevice.SegmentsOf(Generation).DefaultIfEmpty(-1).Max();
+        int last = SegmentNames.In(Generation).Select(static file => file.Segment).DefaultIfEmpty(-1).Max();
         if (last < 0)
             return 0;
-        long end = last * _manifest!.SegmentBytes + new FileInfo(LogDevice.PathOf(Generation, last)).Length;
-        long unsynced = Math.Max(_manifest.FirstByte, (last - ArrivedSegments.UnsettledMax) * _manifest.SegmentBytes);
-        return Math.Clamp(EndOfIntactPages(unsynced, end) - _manifest.FirstByte, 0, _manifest.LogBytes);
+        FileInfo raw = new(SegmentNames.Raw(Generation, last));
+        long end = (last * _manifest!.SegmentBytes) + (raw.Exists ? raw.Length : _manifest.SegmentBytes);
+        int unsynced = Math.Max(_manifest.FirstSegment, last - ArrivedSegments.UnsettledMax);
+        using SegmentFiles files = new(Generation, _manifest.SegmentBytes, unsynced, last);
+        end = EndOfIntactPages(files, Math.Max(_manifest.FirstByte, unsynced * _manifest.SegmentBytes), end);
+        if (files.CompressedAt(end) is not null)
+            end -= end % _manifest.SegmentBytes;
+        return Math.Clamp(end - _manifest.FirstByte, 0, _manifest.LogBytes);
     }
 
-    private long EndOfIntactPages(long address, long end)
+    private long EndOfIntactPages(SegmentFiles files, long address, long end)
     {
-        using SegmentFiles files = new(Generation, _manifest!.SegmentBytes);
-        byte[] page = new byte[_manifest.PageBytes];
+        byte[] page = new byte[_manifest!.PageBytes];
         try
         {
             for (; address < Math.Min(end, _manifest.TailAddress); address += page.Length)
@@ -156,16 +164,16 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
         }
     }
 
-    private SafeFileHandle SegmentAt(long address)
+    private void OpenSegment(int number, bool isCompressed, bool isNew)
     {
-        int number = (int)(address / _manifest!.SegmentBytes);
-        if (_segment is not null && number == _segmentNumber)
-            return _segment;
         CloseSegment();
         _log!.AddBelow(number);
-        _segmentNumber = number;
-        return _segment = File.OpenHandle(LogDevice.PathOf(Generation, number), FileMode.OpenOrCreate,
+        var (raw, compressed) = (SegmentNames.Raw(Generation, number), SegmentNames.Compressed(Generation, number));
+        // An earlier attempt may have received the segment in the other form.
+        File.Delete(isCompressed ? raw : compressed);
+        _segment = File.OpenHandle(isCompressed ? compressed : raw, isNew ? FileMode.Create : FileMode.OpenOrCreate,
             FileAccess.ReadWrite, FileShare.ReadWrite);
+        (_segmentNumber, _isSegmentCompressed) = (number, isCompressed);
     }
 
     private void CloseSegment()

@@ -6,7 +6,8 @@ using ShardStore.Storage.Segments;
 namespace ShardStore.Storage;
 
 /// <summary>A durable checkpoint as chunks: first its manifest, behind a u32 length, then the log from the page of its
-/// begin to its end. The files are held open, so the store may delete them meanwhile.</summary>
+/// begin to its end. Compressed segments are sent as they are. The files are held open, so the store may delete them
+/// meanwhile.</summary>
 internal sealed class FasterSnapshotSource : ISnapshotSource
 {
     private readonly CheckpointManifest _manifest;
@@ -17,7 +18,7 @@ internal sealed class FasterSnapshotSource : ISnapshotSource
     public FasterSnapshotSource(string generation, CheckpointManifest manifest)
     {
         _manifest = manifest;
-        _files = new SegmentFiles(generation, manifest.SegmentBytes);
+        _files = new SegmentFiles(generation, manifest);
         byte[] bytes = manifest.Write();
         _head = new byte[sizeof(uint) + bytes.Length];
         BinaryPrimitives.WriteInt32LittleEndian(_head, bytes.Length);
@@ -49,6 +50,12 @@ internal sealed class FasterSnapshotSource : ISnapshotSource
         try
         {
             int headChunks = ChunksOf(_head.Length);
+            long address = _manifest.FirstByte + ((long)(number - headChunks) * ChunkCodec.RawBytesMax);
+            if (number >= headChunks && _files.CompressedAt(address) is { } file)
+            {
+                ChunkCodec.WriteStored(number, _snapshot, file, address, into);
+                return ChunkCodec.RawBytesMax;
+            }
             Span<byte> raw = number < headChunks ? ReadHead(number) : ReadLog(number - headChunks, buffer);
             ChunkCodec.Write(number, _snapshot, raw, into);
             return raw.Length;

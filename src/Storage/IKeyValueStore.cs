@@ -122,6 +122,15 @@ public interface IKeyValueStore : IRecordReader, IRecordWriter, IDisposable
     /// <summary>The same hash computed anew by reading and checking every live record.</summary>
     ulong ComputeContentHash();
 
+    /// <summary>The same, and the visitor receives the records as from a <see cref="Scan"/>.</summary>
+    ulong ComputeContentHash(IRecordVisitor visitor)
+    {
+        for (ulong cursor = 0; (cursor = Scan(cursor, int.MaxValue, visitor)) != 0;)
+        {
+        }
+        return ComputeContentHash();
+    }
+
     /// <summary>Visits about <paramref name="recordsMax"/> records from <paramref name="cursor"/> (0 = start) and
     /// returns the next cursor, 0 at the end. A record that exists during the whole scan is visited at least once, but
     /// the scan may not end while the store is being written. Cursors mean nothing to another replica or after a

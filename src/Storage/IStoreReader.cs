@@ -40,6 +40,12 @@ public interface IStoreReader : IDisposable
     /// are left to whoever reads the key next.</summary>
     void Prefetch(KeySpace space, ReadOnlySpan<byte> key);
 
+    /// <summary>Asks the disk for what <see cref="Prefetch"/> will read, so that one thread can wait for many keys.
+    /// </summary>
+    void BeginPrefetch(KeySpace space, ReadOnlySpan<byte> key)
+    {
+    }
+
     /// <inheritdoc cref="IKeyValueStore.PrefetchIndex"/>
     long PrefetchIndex(KeySpace space, ReadOnlySpan<byte> key) => 0;
 

@@ -137,6 +137,8 @@ internal sealed class LazyStore(Func<FasterKeyValueStore> open, DeletionHistory 
 
         public void Prefetch(KeySpace space, ReadOnlySpan<byte> key) => _reader?.Prefetch(space, key);
 
+        public void BeginPrefetch(KeySpace space, ReadOnlySpan<byte> key) => _reader?.BeginPrefetch(space, key);
+
         public long PrefetchIndex(KeySpace space, ReadOnlySpan<byte> key) => _reader?.PrefetchIndex(space, key) ?? 0;
 
         public void PrefetchRecord(long key) => _reader?.PrefetchRecord(key);

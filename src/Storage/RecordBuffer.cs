@@ -84,7 +84,8 @@ public sealed class RecordBuffer
         Reset(0, expireAtMs: 0, sequence: 0);
     }
 
-    internal Span<byte> Reset(ValueRange range, int wholeLength, long expireAtMs, ulong sequence)
+    /// <summary>The same as the other overload, for a part of a value.</summary>
+    public Span<byte> Reset(ValueRange range, int wholeLength, long expireAtMs, ulong sequence)
     {
         var room = Reset(range.Length, expireAtMs, sequence);
         (Start, WholeLength) = (range.Start, wholeLength);

@@ -1,11 +1,12 @@
 using System.Numerics;
+using ShardStore.Storage.Faster;
 
 namespace ShardStore.Storage;
 
 /// <summary>Sizes of the stores of one engine.</summary>
 public sealed record StoreOptions
 {
-    public const long IndexBytesMax = 4L << 30;
+    public const long IndexBytesMax = HashIndex.TableBytesMax;
 
     /// <summary>Memory of all stores together: log pages, hash indexes and the read cache. Unit: bytes. By default,
     /// only <see cref="MemoryBytes"/> limits it. Range 1 MiB to 1 PiB.</summary>
@@ -39,6 +40,18 @@ public sealed record StoreOptions
     /// <summary>The same for all stores together, although each may hold one page. Unit: bytes. Default 64 MiB.
     /// </summary>
     internal long TotalSlackBytes { get; init; } = 64L << 20;
+
+    /// <summary>The stores will not be opened after a crash, so the segments that they receive are not synced.
+    /// </summary>
+    public bool IsTemporary { get; init; }
+
+    /// <summary>Whether cold segments may be compressed, which releases before 1.5.0 cannot read. It is asked
+    /// repeatedly, from any thread. By default, they may not.</summary>
+    public Func<bool> MaySeal { get; init; } = static () => false;
+
+    /// <summary>Receives the directory of a log whose segment could not be sealed, on a background thread. It is not
+    /// called again for that log until a segment has been sealed.</summary>
+    public Action<string, Exception>? OnSealingFailed { get; init; }
 
     /// <summary>While fewer stores are open, an empty one is opened at once, so that the first writes to a cluster of
     /// the usual size do not wait for that. Any further ones are <see cref="LazyStore"/>s. Default 64.</summary>

@@ -1,8 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
-using Microsoft.Win32.SafeHandles;
-using ShardStore.Storage.Faster;
 using ShardStore.Storage.Files;
+using ShardStore.Storage.Segments;
 
 namespace ShardStore.Storage.Checkpoints;
 
@@ -17,14 +16,16 @@ internal sealed class ArrivedSegments : IDisposable
 
     private readonly string _directory;
     private readonly CheckpointManifest _manifest;
+    private readonly bool _syncs;
     private readonly object _gate = new();
     private readonly Task _settling;
     private int _writtenBelow;
     private int _settledBelow;
     private Exception? _end;
 
-    public ArrivedSegments(string directory, CheckpointManifest manifest)
+    public ArrivedSegments(string directory, CheckpointManifest manifest, bool syncs = true)
     {
+        _syncs = syncs;
         _directory = directory;
         _manifest = manifest;
         _writtenBelow = _settledBelow = manifest.FirstSegment;
@@ -115,8 +116,9 @@ internal sealed class ArrivedSegments : IDisposable
 
     private void Settle(int segment)
     {
-        string path = LogDevice.PathOf(_directory, segment);
-        using SafeFileHandle file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-        LibC.SyncFileInPieces(file, path);
+        using SegmentFile file = SegmentFile.TryOpen(_directory, segment, _manifest.SegmentBytes, FileAccess.ReadWrite)
+            ?? throw new FileNotFoundException($"{SegmentNames.Raw(_directory, segment)}: was not received");
+        if (_syncs)
+            LibC.SyncFileInPieces(file.Handle, file.Path);
     }
 }

@@ -24,7 +24,7 @@ internal sealed class CheckpointScrub : IScrub
         _manifestFile = OpenFile(_manifestPath);
         try
         {
-            _files = new SegmentFiles(StoreFiles.Generation(directory, manifest.Generation), manifest.SegmentBytes);
+            _files = new SegmentFiles(StoreFiles.Generation(directory, manifest.Generation), manifest);
         }
         catch
         {

@@ -12,7 +12,8 @@ internal static class PageChecks
     /// <summary>The pages from the one that holds an address.</summary>
     public static void VerifyFrom(string directory, CheckpointManifest manifest, long address)
     {
-        using SegmentFiles files = new(directory, manifest.SegmentBytes);
+        int firstSegment = Math.Max(manifest.FirstSegment, (int)(address / manifest.SegmentBytes));
+        using SegmentFiles files = new(directory, manifest.SegmentBytes, firstSegment, manifest.LastSegment);
         byte[] page = ArrayPool<byte>.Shared.Rent(manifest.PageBytes);
         int first = (int)Math.Max(0, (address / manifest.PageBytes) - manifest.FirstPage);
         for (int index = first; index < manifest.PageCrcs.Length; index++)
@@ -44,15 +45,23 @@ internal static class PageChecks
     public static int LengthOf(CheckpointManifest manifest, int index) => (int)Math.Min(
         manifest.PageBytes, manifest.TailAddress - (manifest.FirstPage + index) * manifest.PageBytes);
 
-    /// <summary>Cuts off what was written after the checkpoint, so that nothing old lies behind its end.</summary>
+    /// <summary>Cuts off what was written after the checkpoint, so that nothing old lies behind its end, and deletes
+    /// what remains of a segment's interrupted compression.</summary>
     public static void Trim(string directory, CheckpointManifest manifest)
     {
-        foreach (int segment in LogDevice.SegmentsOf(directory))
+        foreach (var (segment, path) in SegmentNames.In(directory))
         {
-            if (segment > manifest.LastSegment || segment < manifest.FirstSegment)
-                File.Delete(LogDevice.PathOf(directory, segment));
+            if (segment > manifest.LastSegment || segment < manifest.FirstSegment
+                || path == SegmentNames.Temporary(directory, segment))
+                File.Delete(path);
+            if (path == SegmentNames.Compressed(directory, segment)
+                && File.Exists(SegmentNames.Raw(directory, segment)))
+            {
+                File.Delete(SegmentNames.Hints(directory, segment));
+                File.Delete(path);
+            }
         }
-        string last = LogDevice.PathOf(directory, manifest.LastSegment);
+        string last = SegmentNames.Raw(directory, manifest.LastSegment);
         using SafeFileHandle file = File.OpenHandle(last, FileMode.Open, FileAccess.ReadWrite);
         RandomAccess.SetLength(file, manifest.TailAddress - manifest.LastSegment * manifest.SegmentBytes);
         LibC.SyncFile(file, last);

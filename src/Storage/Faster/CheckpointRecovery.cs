@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using FASTER.core;
 using ShardStore.Storage.Checkpoints;
+using ShardStore.Storage.Segments;
 
 namespace ShardStore.Storage.Faster;
 
@@ -11,32 +12,64 @@ namespace ShardStore.Storage.Faster;
 /// none.</summary>
 internal static class CheckpointRecovery
 {
-    /// <summary>Reads each page once to verify it and to build the hash index and the expiry index. As many of the
-    /// newest pages as the budget allows are read straight into the log's memory.</summary>
+    /// <summary>Builds the hash index and the expiry index. As many of the newest pages as the budget allows are read
+    /// into the log's memory. An older segment is read only if it has no hints.</summary>
     public static void Run(ShardLog log, CheckpointManifest manifest, Action<int>? waitForSegment)
     {
         long head = log.Memory.ReserveNewest(manifest.BeginAddress, manifest.TailAddress);
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(manifest.PageBytes);
-        int index = 0;
+        log.Index.PrepareToFill();
         for (int segment = manifest.FirstSegment; segment <= manifest.LastSegment; segment++)
         {
             waitForSegment?.Invoke(segment);
-            bool exists = File.Exists(LogDevice.PathOf(log.Directory, segment));
-            using SegmentFiles files = new(log.Directory, manifest.SegmentBytes, exists ? [segment] : []);
-            long end = Math.Min(manifest.TailAddress, (segment + 1) * manifest.SegmentBytes);
-            for (long start; (start = (manifest.FirstPage + index) * manifest.PageBytes) < end; index++)
-            {
-                bool isKept = start + manifest.PageBytes > head;
-                Span<byte> page = (isKept ? log.Pages.Allocate(start) : buffer)[..PageChecks.LengthOf(manifest, index)];
-                files.Read(start, page);
-                PageChecks.Compare(files, manifest, index, log.Device.Checksums.Append(start, page));
-                long from = Math.Max(start, manifest.BeginAddress);
-                AddRecords(log, page[(int)(from - start)..], from, isKept);
-            }
+            if ((segment + 1) * manifest.SegmentBytes > head || !TryUseHints(log, manifest, segment))
+                ReadSegment(log, manifest, segment, head);
         }
-        ArrayPool<byte>.Shared.Return(buffer);
         log.Pages.Restore(manifest.BeginAddress, head, manifest.TailAddress);
         log.Memory.OnRestored();
+    }
+
+    /// <summary>Hints that cannot be used are deleted, so that they are written again.</summary>
+    private static bool TryUseHints(ShardLog log, CheckpointManifest manifest, int segment)
+    {
+        string path = SegmentNames.Hints(log.Directory, segment);
+        if (!File.Exists(path) || !(File.Exists(SegmentNames.Compressed(log.Directory, segment))
+            || File.Exists(SegmentNames.Raw(log.Directory, segment))))
+            return false;
+        if (SegmentHints.TryLoad(ReadOrNothing(path), segment, manifest, log))
+            return true;
+        File.Delete(path);
+        return false;
+    }
+
+    private static byte[] ReadOrNothing(string path)
+    {
+        try
+        {
+            return File.ReadAllBytes(path);
+        }
+        catch (IOException)
+        {
+            return [];
+        }
+    }
+
+    private static void ReadSegment(ShardLog log, CheckpointManifest manifest, int segment, long head)
+    {
+        using SegmentFiles files = new(log.Directory, manifest.SegmentBytes, segment, segment);
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(manifest.PageBytes);
+        long start = Math.Max(manifest.FirstByte, segment * manifest.SegmentBytes);
+        long end = Math.Min(manifest.TailAddress, (segment + 1) * manifest.SegmentBytes);
+        for (; start < end; start += manifest.PageBytes)
+        {
+            int index = (int)((start / manifest.PageBytes) - manifest.FirstPage);
+            bool isKept = start + manifest.PageBytes > head;
+            Span<byte> page = (isKept ? log.Pages.Allocate(start) : buffer)[..PageChecks.LengthOf(manifest, index)];
+            files.Read(start, page);
+            PageChecks.Compare(files, manifest, index, log.Device.Checksums.Append(start, page));
+            long from = Math.Max(start, manifest.BeginAddress);
+            AddRecords(log, page[(int)(from - start)..], from, isKept);
+        }
+        ArrayPool<byte>.Shared.Return(buffer);
     }
 
     // Recovery finishes before tiered compilation would optimize these loops.

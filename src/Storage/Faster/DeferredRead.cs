@@ -34,7 +34,7 @@ internal sealed class DeferredRead(LogDevice device)
         while (_read is { } read)
         {
             _read = null;
-            if (!device.TryReadBeside(read, mayWait))
+            if (!device.TryReadBeside(read.Address, read.Bytes, mayWait))
                 CutShort(read);
             read.Callback(0, (uint)read.Length, read.Context);
         }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using ShardStore.Storage.Files;
@@ -10,6 +11,9 @@ internal sealed class FasterStoreReader(ShardLog log, FasterKeyValueStore store)
 {
     /// <summary>A page of a collection has about 1 KiB, so its bytes can be loaded together with its header.</summary>
     private const int TreePageLines = 18;
+
+    /// <summary>Enough for the lengths of most records.</summary>
+    private const int FirstReadBytes = 64;
 
     private readonly LogReader _reader = log.Readers.Open();
     private readonly RecordCopy _copy = new();
@@ -47,6 +51,13 @@ internal sealed class FasterStoreReader(ShardLog log, FasterKeyValueStore store)
 
     public void Prefetch(KeySpace space, ReadOnlySpan<byte> key) => Touch(space, key, mayWait: true);
 
+    public void BeginPrefetch(KeySpace space, ReadOnlySpan<byte> key)
+    {
+        long address = log.Index.PeekHeadOf(HashIndex.HashOf(_key.Of(store.Stored(space), key)));
+        if (address >= log.BeginAddress && address < log.HeadAddress)
+            log.Device.TryBeginRead(address);
+    }
+
     public long PrefetchIndex(KeySpace space, ReadOnlySpan<byte> key) =>
         key.Length > ShardRecords.PrefetchedKeyBytesMax ? 0 : log.Index.Prefetch(_key.Of(store.Stored(space), key));
 
@@ -65,36 +76,68 @@ internal sealed class FasterStoreReader(ShardLog log, FasterKeyValueStore store)
     {
         StoreLimits.Check(space, key.Length);
         _copy.BeginWithoutValue();
-        return _reader.TryFind(_key.Of(store.Stored(space), key), _copy, mayWait);
+        return Copy(_key.Of(store.Stored(space), key), mayWait);
     }
 
     private StoreRead Find(ReadOnlySpan<byte> storedKey, bool mayWait, out RecordHeader header)
     {
         header = default;
-        StoreRead read = TryCopyResident(storedKey) ? StoreRead.Found : _reader.TryFind(storedKey, _copy, mayWait);
+        StoreRead read = Copy(storedKey, mayWait);
         return read != StoreRead.Found || _copy.TryCheck(storedKey, out header) ? read : StoreRead.Unsure;
     }
 
-    /// <summary>
-    /// Copies the newest record of a hash chain without a FASTER session, which costs more than the copy. The head
-    /// address passes a page before that page is reused, so checking it afterward makes the copy valid.
-    /// </summary>
-    private unsafe bool TryCopyResident(ReadOnlySpan<byte> storedKey)
+    /// <summary>A record is usually the newest of its hash chain. It is then copied without a FASTER session, which
+    /// costs more than the copy.</summary>
+    private StoreRead Copy(ReadOnlySpan<byte> storedKey, bool mayWait)
     {
         long address = log.Index.PeekHeadOf(HashIndex.HashOf(storedKey));
-        if (address < log.HeadAddress)
-            return false;
+        StoreRead read = address >= log.HeadAddress ? CopyResident(address, storedKey)
+            : address >= log.BeginAddress ? CopyFromDisk(address, storedKey, mayWait)
+            : StoreRead.Unsure;
+        if (read == StoreRead.Unsure || IsClosed || log.Device.HasFailed)
+            return _reader.TryFind(storedKey, _copy, mayWait);
+        _reader.CountRead();
+        return read;
+    }
+
+    /// <summary>The head address passes a page before that page is reused, so checking it afterward makes the copy
+    /// valid.</summary>
+    private unsafe StoreRead CopyResident(long address, ReadOnlySpan<byte> storedKey)
+    {
         Volatile.ReadBarrier();
         ReadOnlySpan<byte> page = log.Pages.PeekFrom(address);
         if (storedKey[0] == (byte)KeySpace.Page)
             CpuCache.Prefetch(Unsafe.AsPointer(ref MemoryMarshal.GetReference(page)), TreePageLines);
-        if (RawRecord.TryParse(page, address, out RawRecord record) > page.Length
-            || record.Info.Invalid || record.Info.Tombstone || !record.Key.SequenceEqual(storedKey))
+        if (RawRecord.TryParse(page, address, out RawRecord record) > page.Length || !TryTake(record, storedKey))
+            return StoreRead.Unsure;
+        Volatile.ReadBarrier();
+        return address >= Math.Max(log.HeadAddress, log.BeginAddress) ? StoreRead.Found : StoreRead.Unsure;
+    }
+
+    /// <summary>Each read reveals more of the record's length.</summary>
+    private StoreRead CopyFromDisk(long address, ReadOnlySpan<byte> storedKey, bool mayWait)
+    {
+        long bytesMax = log.Shape.PageBytes - (address % log.Shape.PageBytes);
+        StoreRead? read = null;
+        for (long needed = Math.Min(FirstReadBytes, bytesMax); read is null && needed <= bytesMax;)
+        {
+            byte[] buffer = ArrayPool<byte>.Shared.Rent((int)needed);
+            Span<byte> bytes = buffer.AsSpan(0, (int)needed);
+            if (!log.Device.TryReadBeside(address, bytes, mayWait))
+                read = mayWait ? StoreRead.Unsure : StoreRead.Slow;
+            else if ((needed = RawRecord.TryParse(bytes, address, out RawRecord record)) <= bytes.Length)
+                read = TryTake(record, storedKey) ? StoreRead.Found : StoreRead.Unsure;
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+        return read ?? StoreRead.Unsure;
+    }
+
+    private bool TryTake(in RawRecord record, ReadOnlySpan<byte> storedKey)
+    {
+        if (record.Info.Invalid || record.Info.Tombstone || !record.Key.SequenceEqual(storedKey))
             return false;
         _copy.Take(record.Value);
-        Volatile.ReadBarrier();
-        _reader.CountRead();
-        return address >= Math.Max(log.HeadAddress, log.BeginAddress) && !IsClosed && !log.Device.HasFailed;
+        return true;
     }
 
     private StoreRead ReadParts(ReadOnlySpan<byte> key, in RecordHeader head, RecordBuffer into, bool mayWait)

@@ -14,12 +14,18 @@ namespace ShardStore.Storage.Faster;
 /// <para>Other threads than the log's own may only call <see cref="PeekHeadOf"/>.</para></summary>
 internal sealed unsafe class HashIndex
 {
+    /// <summary>The low bits of a hash that the largest index uses.</summary>
+    public const int BucketBitsMax = 26;
+
+    public const long TableBytesMax = (long)BucketBytes << BucketBitsMax;
+
+    public const int PrefetchedRecords = 32;
+
     private const int BucketBytes = 64;
     private const int EntriesPerBucket = 7;
     private const int TagShift = 48;
     private const long AddressMask = (1L << TagShift) - 1;
     private const int HashToTagShift = 50;
-    private const int PrefetchedRecords = 32;
 
     /// <summary>FASTER allocates overflow buckets in blocks of this size, always one block ahead.</summary>
     private const int BlockBytes = 65_536 * BucketBytes;
@@ -58,6 +64,10 @@ internal sealed unsafe class HashIndex
             return Utility.HashBytes(pinned, storedKey.Length);
     }
 
+    /// <summary>Before a whole log is added. Page faults and TLB misses would otherwise take most of that time.
+    /// </summary>
+    public void PrepareToFill() => _memory.PreferHugePages(TableBytes);
+
     public long BucketOf(long hash) => hash & (Buckets - 1);
 
     /// <summary>Null if the index has never held a record of the space.</summary>
@@ -65,16 +75,25 @@ internal sealed unsafe class HashIndex
 
     /// <summary>Must be called for every key that becomes live.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public void Mark(ReadOnlySpan<byte> storedKey, long hash) =>
-        (_spaces[storedKey[0]] ??= new SpaceBuckets(Buckets)).Mark(BucketOf(hash));
+    public void Mark(byte space, long hash) => (_spaces[space] ??= new SpaceBuckets(Buckets)).Mark(BucketOf(hash));
 
     /// <summary>Starts to load a key's bucket into the processor's cache, and returns its hash.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public long Prefetch(ReadOnlySpan<byte> storedKey)
     {
         long hash = HashOf(storedKey);
-        CpuCache.Prefetch(Bucket(BucketOf(hash)));
+        Prefetch(hash);
         return hash;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void Prefetch(long hash) => CpuCache.Prefetch(Bucket(BucketOf(hash)));
+
+    /// <summary>Does so for the next records of a walk that runs ahead of another one.</summary>
+    public void Prefetch(ref PageWalk ahead, int records)
+    {
+        for (; records > 0 && ahead.TryNext(out RawRecord record); records--)
+            Prefetch(record.Key);
     }
 
     /// <summary>Makes the records of a walk the newest of their chains, and returns the address that follows them.
@@ -93,7 +112,7 @@ internal sealed unsafe class HashIndex
                 long hash = Prefetch(record.Key);
                 group[count++] = (hash, record.Address);
                 if (record.IsKey)
-                    Mark(record.Key, hash);
+                    Mark(record.Key[0], hash);
                 if (expiries is not null && record.ExpireAtMs is var expireAtMs and not 0)
                     expiries.Add(record.Address, expireAtMs);
             }

@@ -129,8 +129,11 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
 
     private long VisitPage(PageWalk walk, long boundary, IRecordVisitor visitor, KeySpace? only)
     {
+        PageWalk ahead = walk;
+        log.Index.Prefetch(ref ahead, HashIndex.PrefetchedRecords);
         while (!IsExhausted && walk.TryNext(out RawRecord record) && record.Address < boundary)
         {
+            log.Index.Prefetch(ref ahead, records: 1);
             _examinedLeft--;
             if (record.IsKey && (only is null || record.Key[0] == (byte)only) && log.IsNewest(record))
                 Visit(record, visitor);

@@ -3,9 +3,9 @@ using ShardStore.Storage.Files;
 namespace ShardStore.Storage.Faster;
 
 /// <summary>The checksums of everything that a log has in its files. They are computed from the bytes that are handed
-/// to the disk, or from a page that matches its manifest. A record's own checksum is not enough to verify a read: it
-/// covers neither the link to the previous record nor the tombstone flag, and a lookup skips a record whose key has
-/// changed.
+/// to the disk, or taken from a page or hints that match the manifest. A record's own checksum is not enough to verify
+/// a read: it covers neither the link to the previous record nor the tombstone flag, and a lookup skips a record whose
+/// key has changed.
 /// <para>For each block, this keeps the CRC32C of its page up to the end of that block. Two adjacent values verify a
 /// block, and the last one is the page's checksum for a manifest. Thread-safe.</para></summary>
 internal sealed class LogChecksums(int pageBytes)
@@ -57,6 +57,13 @@ internal sealed class LogChecksums(int pageBytes)
                 _checkpointEnd.Crc = covered == bytes.Length ? crc : Crc32C.Compute(bytes[..(int)covered], before);
         }
         return crc;
+    }
+
+    /// <summary>Adds a full page whose checksums are known.</summary>
+    public void AddPage(long address, uint[] blockCrcs)
+    {
+        lock (_lock)
+            _pages[address / pageBytes] = new WrittenPage(blockCrcs, pageBytes, blockCrcs[^1]);
     }
 
     /// <summary>Must be called while the log still ends there, because its last page continues to grow.</summary>

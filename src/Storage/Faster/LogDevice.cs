@@ -1,8 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using System.Globalization;
 using FASTER.core;
-using Microsoft.Win32.SafeHandles;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Faster;
@@ -10,9 +8,9 @@ namespace ShardStore.Storage.Faster;
 /// <summary>Where FASTER's log pages go: numbered segment files, written in the background through the page cache and
 /// made durable by <see cref="Sync"/>. FASTER's own device neither syncs directories nor tells its caller of a failed
 /// write, so the first failure is kept here and every later use of the store throws it. FASTER's requests to delete
-/// segments are not followed: the newest checkpoint may need them; <see cref="DeleteBelow"/> does it when told.
+/// segments are not followed: the newest checkpoint may need them; <see cref="LogFiles.DeleteBelow"/> does it later.
 /// Every read is verified against <see cref="Checksums"/>, so FASTER never sees a corrupt byte.</summary>
-internal sealed class LogDevice(string directory, int pageBytes, StoreBudget budget)
+internal sealed class LogDevice(string directory, int pageBytes, long segmentBytes, StoreBudget budget)
     : StorageDeviceBase(Path.Combine(directory, "log"), Sector, -1)
 {
     public const uint Sector = 512;
@@ -24,18 +22,16 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
     /// <summary>While the stores exceed their memory by more than this, eviction must not wait for the disk.</summary>
     private const long ExcessBytesMax = 32L << 20;
     private readonly PageWriteQueue _writes = new();
-    private readonly ConcurrentDictionary<int, SafeFileHandle> _segments = new();
     private readonly ConcurrentDictionary<int, bool> _dirty = new();
-    private readonly Lock _creating = new();
     private IOException? _failure;
     private StorageCorruptException? _corruptRead;
-    private volatile bool _directoryDirty = true;
     private volatile bool _isWritingThrough;
-    private bool _disposed;
     private long _unsyncedBytes;
     private ReadCache? _cache;
     private long _cacheKey;
     private Func<long> _head = () => 0;
+
+    public LogFiles Files { get; } = new(directory, segmentBytes);
 
     public LogChecksums Checksums { get; } = new(pageBytes);
 
@@ -98,7 +94,8 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
     public override void ReadAsync(int segmentId, ulong sourceAddress, nint destinationAddress, uint readLength,
         DeviceIOCompletionCallback callback, object context)
     {
-        DiskRead read = new(segmentId, (long)sourceAddress, destinationAddress, (int)readLength, callback, context);
+        long address = (segmentId * SegmentSize) + (long)sourceAddress;
+        DiskRead read = new(address, destinationAddress, (int)readLength, callback, context);
         if (DeferredRead.Current is not { } reader)
             Complete(read);
         else
@@ -107,17 +104,31 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
 
     /// <summary>For threads beside the store's own. A segment that has gone is no failure: its records have moved.
     /// Corruption cannot be distinguished from that here, so it is left to the owner to find.</summary>
-    public bool TryReadBeside(in DiskRead read, bool mayWait)
+    public bool TryReadBeside(long address, Span<byte> into, bool mayWait)
     {
         if (!mayWait)
-            return TryReadCached(AddressOf(read), read.Bytes);
+            return TryReadCached(address, into);
         try
         {
-            ReadRecord(AddressOf(read), read.Bytes);
+            ReadRecord(address, into);
             return true;
         }
-        catch (Exception failure) when (failure
-            is IOException or UnauthorizedAccessException or ObjectDisposedException or StorageCorruptException)
+        catch (Exception failure) when (IsLeftToOwner(failure))
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Starts to read a record into the page cache, without waiting for it.</summary>
+    public bool TryBeginRead(long address)
+    {
+        var (from, length) = BlocksOf(address, bytes: 1);
+        try
+        {
+            Files.ReadAhead(from, (int)Math.Min(length, pageBytes - (from % pageBytes)));
+            return true;
+        }
+        catch (Exception failure) when (IsLeftToOwner(failure))
         {
             return false;
         }
@@ -126,7 +137,7 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
     public override void RemoveSegmentAsync(int segment, AsyncCallback callback, IAsyncResult result) =>
         callback(result);
 
-    public override long GetFileSize(int segment) => RandomAccess.GetLength(Open(segment));
+    public override long GetFileSize(int segment) => RandomAccess.GetLength(Files.ForWriting(segment));
 
     /// <summary>Makes every write that has ended durable, with the names of new files.</summary>
     public void Sync()
@@ -139,12 +150,9 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
             foreach (int segment in _dirty.Keys)
             {
                 if (_dirty.TryRemove(segment, out _))
-                    LibC.SyncFileInPieces(Open(segment), PathOf(directory, segment));
+                    LibC.SyncFileInPieces(Files.ForWriting(segment), Files.PathOf(segment));
             }
-            if (!_directoryDirty)
-                return;
-            _directoryDirty = false;
-            LibC.SyncDirectory(directory);
+            Files.SyncDirectory();
         }
         catch (IOException failure)
         {
@@ -163,14 +171,11 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
     /// <summary>Reads a few bytes through the cache.</summary>
     public void ReadRecord(long address, Span<byte> into)
     {
-        const int blockBytes = LogChecksums.BlockBytes;
         if (TryReadCached(address, into))
             return;
         long final = _head();
-        int skipped = (int)(address % blockBytes);
-        long from = address - skipped;
-        int wanted = Math.Max(into.Length, _cache is null ? 0 : TypicalRecordBytes + (int)Sector);
-        int length = (skipped + wanted + blockBytes - 1) & -blockBytes;
+        var (from, length) = BlocksOf(address, into.Length);
+        int skipped = (int)(address - from);
         byte[] buffer = ArrayPool<byte>.Shared.Rent(length);
         int intact = ReadBlocks(from, buffer.AsSpan(0, length), skipped + into.Length);
         int uncached = skipped & -ReadCache.BlockBytes;
@@ -180,75 +185,18 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
         ArrayPool<byte>.Shared.Return(buffer);
     }
 
-    public void DeleteBelow(int segment)
+    public override void Dispose() => Files.Dispose();
+
+    private static bool IsLeftToOwner(Exception failure) =>
+        failure is IOException or UnauthorizedAccessException or ObjectDisposedException or StorageCorruptException;
+
+    /// <summary>The blocks that are read for some bytes at the start of a record.</summary>
+    private (long From, int Length) BlocksOf(long address, int bytes)
     {
-        foreach (int each in SegmentsOf(directory))
-        {
-            if (each < segment)
-                Delete(each);
-        }
-    }
-
-    /// <summary>Frees the disk space of a segment's bytes below an address, in the background.</summary>
-    public void PunchBelow(long address)
-    {
-        long length = address % SegmentSize;
-        if (length == 0 || LibC.TryOpenForWriting(PathOf(directory, (int)(address / SegmentSize))) is not { } file)
-            return;
-        Reclaimer.Queue(() =>
-        {
-            using (file)
-                LibC.PunchHole(file, length);
-        });
-    }
-
-    public override void Dispose()
-    {
-        lock (_creating)
-        {
-            _disposed = true;
-            foreach (SafeFileHandle segment in _segments.Values)
-                segment.Dispose();
-            _segments.Clear();
-        }
-    }
-
-    public static string PathOf(string directory, int segment) =>
-        Path.Combine(directory, "log." + segment.ToString("D8", CultureInfo.InvariantCulture));
-
-    public static IEnumerable<int> SegmentsOf(string directory)
-    {
-        foreach (string path in Directory.GetFiles(directory, "log.*"))
-        {
-            if (int.TryParse(Path.GetExtension(path.AsSpan())[1..], CultureInfo.InvariantCulture, out int segment))
-                yield return segment;
-        }
-    }
-
-    private void Delete(int segment)
-    {
-        lock (_creating)
-        {
-            if (_segments.TryRemove(segment, out SafeFileHandle? open))
-                open.Dispose();
-            DiskFileSystem.Unlink(PathOf(directory, segment));
-        }
-    }
-
-    private SafeFileHandle Open(int segment, FileMode mode = FileMode.OpenOrCreate) =>
-        _segments.TryGetValue(segment, out SafeFileHandle? open) ? open : OpenNew(segment, mode);
-
-    private SafeFileHandle OpenNew(int segment, FileMode mode)
-    {
-        lock (_creating)
-        {
-            ObjectDisposedException.ThrowIf(_disposed, this);
-            if (_segments.TryGetValue(segment, out SafeFileHandle? open))
-                return open;
-            _directoryDirty = true;
-            return _segments[segment] = File.OpenHandle(PathOf(directory, segment), mode, FileAccess.ReadWrite,
-                FileShare.ReadWrite | FileShare.Delete);
-        }
+        const int blockBytes = LogChecksums.BlockBytes;
+        int skipped = (int)(address % blockBytes);
+        int wanted = Math.Max(bytes, _cache is null ? 0 : TypicalRecordBytes + (int)Sector);
+        return (address - skipped, (skipped + wanted + blockBytes - 1) & -blockBytes);
     }
 
     private unsafe void Write(nint source, int segment, long offset, int length)
@@ -258,19 +206,19 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
             // FASTER may mark a record as superseded during the write, so the file and the checksums share one copy.
             byte[] copy = ArrayPool<byte>.Shared.Rent(length);
             new ReadOnlySpan<byte>((void*)source, length).CopyTo(copy);
-            RandomAccess.Write(Open(segment), copy.AsSpan(0, length), offset);
+            RandomAccess.Write(Files.ForWriting(segment), copy.AsSpan(0, length), offset);
             if (!HasFailed)
                 Checksums.Append((segment * SegmentSize) + offset, copy.AsSpan(0, length));
             ArrayPool<byte>.Shared.Return(copy);
             _dirty[segment] = true;
             if ((Interlocked.Add(ref _unsyncedBytes, length) > UnsyncedBytesMax || _isWritingThrough)
                 && budget.FreeBytes > -ExcessBytesMax)
-                LibC.WriteBack(PathOf(directory, segment), offset, length);
+                LibC.WriteBack(Files.PathOf(segment), offset, length);
         }
         catch (Exception failure)
             when (failure is IOException or UnauthorizedAccessException or ObjectDisposedException)
         {
-            Fail(new IOException($"{PathOf(directory, segment)}: write of {length} bytes at {offset}: "
+            Fail(new IOException($"{Files.PathOf(segment)}: write of {length} bytes at {offset}: "
                 + failure.Message, failure));
         }
     }
@@ -281,7 +229,7 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
     {
         try
         {
-            ReadRecord(AddressOf(read), read.Bytes);
+            ReadRecord(read.Address, read.Bytes);
             return true;
         }
         catch (StorageCorruptException corruption)
@@ -295,13 +243,12 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
             when (failure is IOException or UnauthorizedAccessException or ObjectDisposedException)
         {
             read.Bytes.Clear();
-            Fail(new IOException($"{PathOf(directory, read.Segment)}: read of {read.Length} bytes at {read.Offset}: "
+            var (segment, offset) = Math.DivRem(read.Address, SegmentSize);
+            Fail(new IOException($"{Files.PathOf((int)segment)}: read of {read.Length} bytes at {offset}: "
                 + failure.Message, failure));
             return false;
         }
     }
-
-    private long AddressOf(in DiskRead read) => (read.Segment * SegmentSize) + read.Offset;
 
     /// <summary>FASTER guesses a record's length, so it may ask for bytes beyond the end of the page.</summary>
     private bool TryReadCached(long address, Span<byte> into)
@@ -321,40 +268,20 @@ internal sealed class LogDevice(string directory, int pageBytes, StoreBudget bud
         if (offset >= page.Length)
             throw Corrupt(address, "a block that belongs to the log");
         Span<byte> written = into[..Math.Min(into.Length, page.Length - offset)];
-        int intact = page.CountIntact(offset, written[..ReadFile(address, written)]);
+        int intact = page.CountIntact(offset, written[..Files.Read(address, written)]);
         if (intact < Math.Min(needed, written.Length))
             throw Corrupt(address + intact, "a block with the checksum that it was written with");
         into[intact..].Clear();
         return intact;
     }
 
-    /// <summary>Returns the number of bytes that the file had.</summary>
-    private int ReadFile(long address, Span<byte> into)
-    {
-        SafeFileHandle? file = null;
-        try
-        {
-            file = Open((int)(address / SegmentSize), FileMode.Open);
-            int filled = 0;
-            while (filled < into.Length
-                && RandomAccess.Read(file, into[filled..], (address % SegmentSize) + filled) is var got and not 0)
-                filled += got;
-            return filled;
-        }
-        // An unreadable sector or a missing file needs the same repair as a wrong byte. A lack of handles does not.
-        catch (IOException failure) when (file is not null || failure is FileNotFoundException)
-        {
-            throw Corrupt(address, $"a successful read: {failure.Message}");
-        }
-    }
-
     private StorageCorruptException Corrupt(long address, string expected) =>
-        new(PathOf(directory, (int)(address / SegmentSize)), address % SegmentSize, expected);
+        new(Files.PathOf((int)(address / SegmentSize)), address % SegmentSize, expected);
 }
 
 /// <summary>What FASTER wants read, and where it waits for it.</summary>
 internal readonly record struct DiskRead(
-    int Segment, long Offset, nint Target, int Length, DeviceIOCompletionCallback Callback, object Context)
+    long Address, nint Target, int Length, DeviceIOCompletionCallback Callback, object Context)
 {
     public unsafe Span<byte> Bytes => new((void*)Target, Length);
 }

@@ -25,8 +25,11 @@ internal sealed class LogScanner(ShardLog log, ShardRecords records)
         while (next < log.TailAddress && recordsLeft > 0 && examinedLeft > 0)
         {
             PageWalk walk = raw.WalkPage(next);
+            PageWalk ahead = walk;
+            log.Index.Prefetch(ref ahead, HashIndex.PrefetchedRecords);
             while (recordsLeft > 0 && examinedLeft > 0 && walk.TryNext(out RawRecord record))
             {
+                log.Index.Prefetch(ref ahead, records: 1);
                 if (record.Address < from)
                     continue;
                 examinedLeft--;

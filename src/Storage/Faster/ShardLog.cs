@@ -27,7 +27,7 @@ internal sealed class ShardLog : IDisposable
         Directory = directory;
         Generation = generation;
         Shape = shape;
-        _device = new LogDevice(directory, shape.PageBytes, budget);
+        _device = new LogDevice(directory, shape.PageBytes, shape.SegmentBytes, budget);
         _faster = new FasterKV<SpanByte, SpanByte>(new FasterKVSettings<SpanByte, SpanByte>
         {
             LogDevice = _device,
@@ -76,7 +76,7 @@ internal sealed class ShardLog : IDisposable
         return log;
     }
 
-    /// <summary>Verifies the files and rebuilds the indexes from them. If the files are still arriving,
+    /// <summary>Rebuilds the indexes from the files and their hints. If the files are still arriving,
     /// <paramref name="await"/> returns once a segment is complete.</summary>
     public static ShardLog Recover(
         string directory, CheckpointManifest manifest, LogShape shape, StoreBudget budget, Action<int>? await = null)
@@ -133,7 +133,7 @@ internal sealed class ShardLog : IDisposable
         var (tail, hash) = (TailAddress, HashIndex.HashOf(storedKey));
         if (!_resident.TryOverwrite(Index.HeadOf(hash), storedKey, stored, old))
         {
-            Index.Mark(storedKey, hash);
+            Index.Mark(storedKey[0], hash);
             ReplaceInSession(storedKey, stored, old);
         }
         ThrowIfDamaged(old);

@@ -12,9 +12,10 @@ public static class Crc32C
 {
     public const uint Seed = 0xFFFF_FFFF;
 
-    /// <summary>The instruction takes three cycles, but one can start in every cycle. Three adjacent blocks of this
-    /// size are therefore summed at the same time.</summary>
-    private const int BlockBytes = 80;
+    // The instruction takes three cycles, but one can start in every cycle. Three adjacent blocks are therefore summed
+    // at the same time. Joining their sums costs as much as a short block does, and three long ones fit into 1 KiB.
+    private const int ShortBlockBytes = 80;
+    private const int LongBlockBytes = 336;
 
     /// <summary>The generator polynomial, and the polynomial x. The highest bit is the lowest coefficient.</summary>
     private const uint Polynomial = 0x82F6_3B78;
@@ -23,8 +24,9 @@ public static class Crc32C
     /// <summary>What a running checksum is multiplied by when 1, 2, 4 and so on zero bytes are appended.</summary>
     private static readonly uint[] s_zerosFactors = ZerosFactors();
 
-    /// <summary>For each byte of a running checksum, what a block of zeros turns it into.</summary>
-    private static readonly uint[] s_shifted = ShiftTable();
+    // For each byte of a running checksum, what a block of zeros turns it into.
+    private static readonly uint[] s_shortShifts = ShiftTable(ShortBlockBytes);
+    private static readonly uint[] s_longShifts = ShiftTable(LongBlockBytes);
 
     /// <param name="bytes">What it is of.</param>
     /// <param name="before">The checksum of the bytes before them.</param>
@@ -59,18 +61,10 @@ public static class Crc32C
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     internal static uint AppendWords(uint running, ReadOnlySpan<byte> bytes)
     {
-        for (; BitConverter.IsLittleEndian && bytes.Length >= 3 * BlockBytes; bytes = bytes[(3 * BlockBytes)..])
+        if (BitConverter.IsLittleEndian && bytes.Length >= 3 * ShortBlockBytes)
         {
-            const int Words = BlockBytes / sizeof(ulong);
-            var words = MemoryMarshal.Cast<byte, ulong>(bytes)[..(3 * Words)];
-            uint second = 0, third = 0;
-            for (var i = 0; i < Words; i++)
-            {
-                running = BitOperations.Crc32C(running, words[i]);
-                second = BitOperations.Crc32C(second, words[i + Words]);
-                third = BitOperations.Crc32C(third, words[i + (2 * Words)]);
-            }
-            running = Shift(Shift(running) ^ second) ^ third;
+            running = AppendBlocks(running, ref bytes, LongBlockBytes, s_longShifts);
+            running = AppendBlocks(running, ref bytes, ShortBlockBytes, s_shortShifts);
         }
         while (bytes.Length >= sizeof(ulong))
         {
@@ -83,8 +77,29 @@ public static class Crc32C
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static uint Shift(uint running) => s_shifted[(byte)running] ^ s_shifted[256 + (byte)(running >> 8)]
-        ^ s_shifted[512 + (byte)(running >> 16)] ^ s_shifted[768 + (running >> 24)];
+    private static uint AppendBlocks(uint running, ref ReadOnlySpan<byte> bytes, int blockBytes, uint[] shifts)
+    {
+        var count = blockBytes / sizeof(ulong);
+        for (; bytes.Length >= 3 * blockBytes; bytes = bytes[(3 * blockBytes)..])
+        {
+            var words = MemoryMarshal.Cast<byte, ulong>(bytes);
+            ReadOnlySpan<ulong> one = words[..count], two = words.Slice(count, count);
+            var three = words.Slice(2 * count, count);
+            uint second = 0, third = 0;
+            for (var i = 0; i < count; i++)
+            {
+                running = BitOperations.Crc32C(running, one[i]);
+                second = BitOperations.Crc32C(second, two[i]);
+                third = BitOperations.Crc32C(third, three[i]);
+            }
+            running = Shift(Shift(running, shifts) ^ second, shifts) ^ third;
+        }
+        return running;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static uint Shift(uint running, uint[] shifts) => shifts[(byte)running] ^ shifts[256 + (byte)(running >> 8)]
+        ^ shifts[512 + (byte)(running >> 16)] ^ shifts[768 + (running >> 24)];
 
     private static uint Multiply(uint left, uint right)
     {
@@ -106,13 +121,13 @@ public static class Crc32C
         return factors;
     }
 
-    private static uint[] ShiftTable()
+    private static uint[] ShiftTable(int blockBytes)
     {
         var table = new uint[4 * 256];
         for (var i = 0; i < table.Length; i++)
         {
             table[i] = (uint)(byte)i << (8 * (i / 256));
-            for (var at = 0; at < BlockBytes; at += sizeof(ulong))
+            for (var at = 0; at < blockBytes; at += sizeof(ulong))
                 table[i] = BitOperations.Crc32C(table[i], 0UL);
         }
         return table;

@@ -25,27 +25,33 @@ internal sealed class DirectAppender(SafeFileHandle file, DirectWriter writer)
     public void Forget() => _end = -1;
 
     /// <summary>False if the bytes must be written in the ordinary way.</summary>
-    public bool TryAppend(long offset, ReadOnlySpan<byte> bytes)
+    /// <inheritdoc cref="IFile.Append"/>
+    public bool TryAppend(long offset, ReadOnlySpan<byte> bytes, bool hasLargeRecords)
     {
         var (start, end) = (DirectWriter.AlignDown(offset), offset + bytes.Length);
-        if (bytes.Length > RecordBytesMax || writer.IsRefused || (offset != _end && !TryLoad(start, offset)))
+        var isLarge = bytes.Length > RecordBytesMax;
+        if ((isLarge && !hasLargeRecords) || writer.IsRefused || (offset != _end && !TryLoad(start, offset)))
             return false;
         Forget();
         var blocksEnd = DirectWriter.Align(end);
         if (blocksEnd > _length)
             return false;
-        if (blocksEnd > _zerosEnd)
+        if (blocksEnd > _zerosEnd && !isLarge)
             _zerosEnd = blocksEnd = Math.Min(start + ZerosAheadBytes, DirectWriter.AlignDown(_length));
-
-        var blocks = DirectWriter.Buffer[..(int)(blocksEnd - start)];
-        _lastBlock.AsSpan(0, (int)(offset - start)).CopyTo(blocks);
-        bytes.CopyTo(blocks[(int)(offset - start)..]);
-        blocks[(int)(end - start)..].Clear();
-        if (!writer.TryWriteBuffer(start, blocks.Length))
-            return false;
-        blocks[(int)(DirectWriter.AlignDown(end) - start)..(int)(end - start)].CopyTo(_lastBlock);
+        for (var before = (int)(offset - start); start < blocksEnd; start += DirectWriter.PieceBytes, before = 0)
+        {
+            var blocks = DirectWriter.Buffer[..(int)Math.Min(DirectWriter.PieceBytes, blocksEnd - start)];
+            var filled = (int)Math.Min(blocks.Length, end - start);
+            _lastBlock.AsSpan(0, before).CopyTo(blocks);
+            bytes.Slice((int)(start + before - offset), filled - before).CopyTo(blocks[before..]);
+            blocks[filled..].Clear();
+            if (!writer.TryWriteBuffer(start, blocks.Length))
+                return false;
+            blocks[(int)DirectWriter.AlignDown(filled)..filled].CopyTo(_lastBlock);
+        }
         _end = end;
-        ReadBack(offset, end);
+        if (!isLarge)
+            ReadBack(offset, end);
         return true;
     }
 

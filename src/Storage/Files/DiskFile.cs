@@ -41,10 +41,10 @@ internal sealed class DiskFile(string path, SafeFileHandle handle) : IFile
         RandomAccess.Write(handle, bytes[(int)(end - offset)..], end);
     }
 
-    public void Append(long offset, ReadOnlySpan<byte> bytes)
+    public void Append(long offset, ReadOnlySpan<byte> bytes, bool hasLargeRecords = false)
     {
         _appender ??= new DirectAppender(handle, _direct);
-        if (!_appender.TryAppend(offset, bytes))
+        if (!_appender.TryAppend(offset, bytes, hasLargeRecords))
             WriteAt(offset, bytes);
     }
 

@@ -40,8 +40,16 @@ public sealed class DiskFileSystem : IFileSystem
             Unlink(path);
             return;
         }
-        File.Delete(path);
-        SyncDirectory(DurableFile.ParentOf(path));
+        try
+        {
+            File.Delete(path);
+            SyncDirectory(DurableFile.ParentOf(path));
+        }
+        catch
+        {
+            file.Dispose();
+            throw;
+        }
         DeletedFile.Free(file);
     }
 

@@ -23,7 +23,10 @@ public interface IFile : IDisposable
 
     /// <summary>Like <see cref="WriteAt"/>, for a file that holds only zeros from <paramref name="offset"/> on and is
     /// synced after each write. That allows a cheaper sync.</summary>
-    void Append(long offset, ReadOnlySpan<byte> bytes) => WriteAt(offset, bytes);
+    /// <param name="offset">The end of the written bytes.</param>
+    /// <param name="bytes">What is appended.</param>
+    /// <param name="hasLargeRecords">Reading them later takes few requests, so the system need not cache them.</param>
+    void Append(long offset, ReadOnlySpan<byte> bytes, bool hasLargeRecords = false) => WriteAt(offset, bytes);
 
     /// <summary>Cuts the file, or extends it by zeros that take no space yet.</summary>
     void SetLength(long length);

@@ -8,6 +8,7 @@ internal sealed unsafe partial class MappedMemory
 {
     private const int ReadAndWrite = 0x3;
     private const int PrivateAnonymousUnreserved = 0x4022;
+    private const int HugePages = 14;
     private const int NoHugePages = 15;
     private const nint Failed = -1;
 
@@ -35,6 +36,10 @@ internal sealed unsafe partial class MappedMemory
     }
 
     public nint Address { get; } = Failed;
+
+    /// <summary>For a part at the start that will be written everywhere. A write may then wait for the kernel to
+    /// compact memory, so it must not happen on an event loop.</summary>
+    public void PreferHugePages(long bytes) => LibC.Advise(Address, bytes, HugePages);
 
     /// <summary>Returns all pages to the operating system. They read as zeros afterwards.</summary>
     public void Clear() => LibC.GiveBack(Address, _bytes);

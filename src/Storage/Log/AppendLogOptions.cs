@@ -2,10 +2,10 @@ namespace ShardStore.Storage.Log;
 
 public sealed record AppendLogOptions
 {
-    /// <summary>Size of a segment file, reserved when it is made. Unit: bytes. Default 64 MiB: large enough that the
+    /// <summary>Size of a segment file, reserved when it is made. Unit: bytes. Default 32 MiB: large enough that the
     /// cost of making one (two syncs) disappears, small enough that space comes back soon. Range 4 KiB–1 GiB. A
     /// larger batch gets a larger segment of its own.</summary>
-    public int SegmentBytes { get; init; } = 64 * 1024 * 1024;
+    public int SegmentBytes { get; init; } = 32 * 1024 * 1024;
 
     /// <summary>Payload bytes of recent entries kept in memory for followers that are nearly caught up; beyond it
     /// the oldest are read from disk again. Unit: bytes. Default 32 MiB. Range 0–4 GiB.</summary>

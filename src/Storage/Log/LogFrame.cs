@@ -8,6 +8,7 @@ internal sealed class LogFrame(ulong salt)
 {
     private const int BytesMin = 64 * 1024;
     private const int BytesKept = 8 * 1024 * 1024;
+    private const long LargeRecordBytes = 32 * 1024;
     private const int ApartBytesMin = 1024 * 1024;
 
     private readonly List<int> _offsets = [];
@@ -62,7 +63,7 @@ internal sealed class LogFrame(ulong salt)
     {
         if (_apart.Count == 0)
         {
-            file.Append(offset, _bytes.AsSpan(0, _used));
+            file.Append(offset, _bytes.AsSpan(0, _used), hasLargeRecords: _used > _records * LargeRecordBytes);
             return;
         }
         var from = 0;

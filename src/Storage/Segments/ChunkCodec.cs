@@ -8,13 +8,15 @@ namespace ShardStore.Storage.Segments;
 /// length u32, payload length u32, CRC32C u32 over all of it but itself, snapshot u32, payload.
 /// The snapshot's number
 /// is the CRC in its manifest: a chunk of another snapshot is refused at once, not when all have come. The
-/// payload is an LZ4 block where a sample says that it pays, else the raw bytes.</summary>
+/// payload is an LZ4 block where a sample says that it pays, else the raw bytes. In version 2, it is a
+/// <see cref="CompressedFrame"/> as the source has stored it.</summary>
 internal static class ChunkCodec
 {
-    public const int RawBytesMax = 256 * 1024;
+    public const int RawBytesMax = CompressedFrame.RawBytes;
     public const int HeaderBytes = 28;
     private const uint Magic = 0x4B43_5353; // "SSCK"
     private const byte Version = 1;
+    private const byte StoredVersion = 2;
     private const byte FlagLz4 = 1;
     private const int CrcOffset = 20;
     private const int SnapshotOffset = 24;
@@ -38,16 +40,27 @@ internal static class ChunkCodec
             raw.CopyTo(payload);
             payloadBytes = raw.Length;
         }
-        frame[..HeaderBytes].Clear();
-        BinaryPrimitives.WriteUInt32LittleEndian(frame, Magic);
-        frame[4] = Version;
-        frame[5] = compressed ? FlagLz4 : (byte)0;
-        BinaryPrimitives.WriteInt32LittleEndian(frame[8..], number);
-        BinaryPrimitives.WriteInt32LittleEndian(frame[12..], raw.Length);
-        BinaryPrimitives.WriteInt32LittleEndian(frame[16..], payloadBytes);
-        BinaryPrimitives.WriteUInt32LittleEndian(frame[SnapshotOffset..], snapshot);
-        BinaryPrimitives.WriteUInt32LittleEndian(frame[CrcOffset..], Crc(frame[..(HeaderBytes + payloadBytes)]));
-        into.Advance(HeaderBytes + payloadBytes);
+        byte flags = compressed ? FlagLz4 : (byte)0;
+        into.Advance(AddHeader(frame[..(HeaderBytes + payloadBytes)], (Version, flags), number, snapshot, raw.Length));
+    }
+
+    /// <summary>Writes the chunk for an address of a compressed segment, without decoding it.</summary>
+    public static void WriteStored(int number, uint snapshot, SegmentFile file, long address, IBufferWriter<byte> into)
+    {
+        Span<byte> frame = into.GetSpan(HeaderBytes + CompressedFrame.BytesMax);
+        int payloadBytes = file.ReadFrame(address, frame[HeaderBytes..]).Length;
+        frame = frame[..(HeaderBytes + payloadBytes)];
+        into.Advance(AddHeader(frame, (StoredVersion, 0), number, snapshot, RawBytesMax));
+    }
+
+    /// <summary>Whether the chunk claims to hold a <see cref="CompressedFrame"/>.</summary>
+    public static bool IsStored(ReadOnlySpan<byte> chunk) => chunk.Length >= HeaderBytes && chunk[4] == StoredVersion;
+
+    /// <summary>Checks such a chunk and returns its frame.</summary>
+    public static ReadOnlySpan<byte> ReadStored(string name, int number, ReadOnlySpan<byte> chunk)
+    {
+        CheckFrame(name, number, chunk);
+        return chunk[HeaderBytes..];
     }
 
     /// <summary>Checks a chunk and decodes it into <paramref name="raw"/>, which holds <see cref="RawBytesMax"/>.
@@ -56,6 +69,12 @@ internal static class ChunkCodec
     {
         int rawBytes = CheckFrame(name, number, chunk);
         ReadOnlySpan<byte> payload = chunk[HeaderBytes..];
+        if (IsStored(chunk))
+        {
+            return CompressedFrame.TryDecode(payload, raw)
+                ? RawBytesMax
+                : throw new StorageCorruptException(name, HeaderBytes, "a frame of LZ4 blocks");
+        }
         if ((chunk[5] & FlagLz4) == 0)
         {
             if (payload.Length != rawBytes)
@@ -73,12 +92,27 @@ internal static class ChunkCodec
     public static uint SnapshotOf(ReadOnlySpan<byte> chunk) =>
         BinaryPrimitives.ReadUInt32LittleEndian(chunk[SnapshotOffset..]);
 
+    /// <summary>Returns the length of the chunk.</summary>
+    private static int AddHeader(
+        Span<byte> frame, (byte Version, byte Flags) format, int number, uint snapshot, int rawBytes)
+    {
+        frame[..HeaderBytes].Clear();
+        BinaryPrimitives.WriteUInt32LittleEndian(frame, Magic);
+        (frame[4], frame[5]) = format;
+        BinaryPrimitives.WriteInt32LittleEndian(frame[8..], number);
+        BinaryPrimitives.WriteInt32LittleEndian(frame[12..], rawBytes);
+        BinaryPrimitives.WriteInt32LittleEndian(frame[16..], frame.Length - HeaderBytes);
+        BinaryPrimitives.WriteUInt32LittleEndian(frame[SnapshotOffset..], snapshot);
+        BinaryPrimitives.WriteUInt32LittleEndian(frame[CrcOffset..], Crc(frame));
+        return frame.Length;
+    }
+
     private static int CheckFrame(string name, int number, ReadOnlySpan<byte> chunk)
     {
         if (chunk.Length < HeaderBytes || BinaryPrimitives.ReadUInt32LittleEndian(chunk) != Magic)
             throw new StorageCorruptException(name, 0, "the header of a snapshot chunk");
-        if (chunk[4] > Version)
-            throw new IOException($"{name}: snapshot chunk version {chunk[4]}, this node reads up to {Version}");
+        if (chunk[4] > StoredVersion)
+            throw new IOException($"{name}: snapshot chunk version {chunk[4]}, this node reads up to {StoredVersion}");
         uint crc = BinaryPrimitives.ReadUInt32LittleEndian(chunk[CrcOffset..]);
         if (crc != Crc(chunk))
             throw new StorageCorruptException(name, CrcOffset, $"CRC32C {Crc(chunk):x8}, found {crc:x8}");

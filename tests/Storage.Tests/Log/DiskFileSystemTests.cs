@@ -56,7 +56,9 @@ public sealed class DiskFileSystemTests : IDisposable
     [InlineData(1, 3 << 20)]
     [InlineData(2, (1 << 20) + 777)]
     [InlineData(3, 5000)]
-    public void Appends_of_any_size_are_readable_at_once_and_leave_zeros_behind_them(int seed, int fileBytes)
+    [InlineData(4, 24 << 20, (1 << 20) + 40_000)]
+    public void Appends_of_any_size_are_readable_at_once_and_leave_zeros_behind_them(
+        int seed, int fileBytes, int large = 40_000)
     {
         var random = new Random(seed);
         var (expected, found) = (new byte[fileBytes], new byte[fileBytes]);
@@ -64,10 +66,10 @@ public sealed class DiskFileSystemTests : IDisposable
         file.Preallocate(fileBytes);
         for (var end = 0; end < fileBytes;)
         {
-            var length = random.Next(8) switch { 0 => 4096 - (end % 4096), 1 => 40_000, _ => random.Next(1, 9000) };
+            var length = random.Next(8) switch { 0 => 4096 - (end % 4096), 1 => large, _ => random.Next(1, 9000) };
             var record = expected.AsSpan(end, Math.Min(length, fileBytes - end));
             random.NextBytes(record);
-            file.Append(end, record);
+            file.Append(end, record, hasLargeRecords: random.Next(2) == 0);
             end += record.Length;
 
             var around = Math.Max(0, end - 50_000)..Math.Min(fileBytes, end + 50_000);

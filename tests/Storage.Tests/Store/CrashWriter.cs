@@ -23,6 +23,7 @@ public static class CrashWriter
             Apply(store, int.Parse(seed), sequence);
             if (sequence % 37 == 0)
                 store.TryBeginCheckpoint(new CheckpointState(sequence, 1, [], 0));
+            store.Maintenance!.Tick((long)sequence * 1000);
             if (store.PollCheckpoint() is { } durable)
                 Console.WriteLine(durable.AppliedIndex);
         }
@@ -33,6 +34,7 @@ public static class CrashWriter
         MemoryBytes = 2 << 20,
         SegmentBytes = 256 << 10,
         CompactionSlackBytes = 256 << 10,
+        MaySeal = () => true,
     });
 
     public static IKeyValueStore Expected(int seed, ulong index)

@@ -1,5 +1,5 @@
 using System.Buffers;
-using ShardStore.Storage.Faster;
+using ShardStore.Storage.Segments;
 using Xunit;
 
 namespace ShardStore.Storage.Tests.Store;
@@ -22,7 +22,7 @@ public sealed class InterruptedCopyTests : IDisposable
         string target = Path.Combine(_root.Path, "b");
         using (ISnapshotReceiver first = _engine.Receive(target))
             Send(source, first, end: 17);
-        File.WriteAllBytes(LogDevice.PathOf(Directory.GetDirectories(target).Single(), 6), new byte[512 << 10]);
+        File.WriteAllBytes(SegmentNames.Raw(Directory.GetDirectories(target).Single(), 6), new byte[512 << 10]);
 
         using ISnapshotReceiver second = _engine.Receive(target);
         Assert.Equal(13, second.NextChunk);

@@ -1,0 +1,199 @@
+using System.Buffers;
+using ShardStore.Storage.Files;
+using ShardStore.Storage.Segments;
+
+namespace ShardStore.Storage.Faster;
+
+/// <summary>Seals the cold segments of a log in the background: it compresses a segment if that is worthwhile, and
+/// writes its <see cref="SegmentHints"/>. The addresses stay the same. A crash or a failure at any step leaves a
+/// complete form of the segment, and the hints come last, so a segment without them is sealed again.</summary>
+internal sealed class SegmentSealer(
+    ShardLog log, Action<StorageCorruptException> onCorruption, Action<string, Exception>? onFailure)
+{
+    /// <summary>A segment in memory waits for one to two of these periods, because a log that is overwritten quickly
+    /// is compacted before compressing it would pay. A failure is also retried after one.</summary>
+    public const long PeriodMs = 5_000;
+
+    /// <summary>A segment stays raw if a sample keeps more than this share of its size.</summary>
+    private const double RatioMax = 0.875;
+
+    private static readonly WorkerThreads s_threads =
+        new("sealer", Math.Max(1, Environment.ProcessorCount / 4), ThreadPriorities.Lower);
+
+    private readonly long _segmentBytes = log.Shape.SegmentBytes;
+    private readonly int _pageBytes = log.Shape.PageBytes;
+    private (long Previous, long Current) _tailAtPeriod;
+    private long _nextPeriodMs;
+    private volatile int _done;
+    private volatile int _end;
+    private volatile bool _isRunning;
+    private volatile bool _hasFailed;
+    private volatile bool _isFailureReported;
+
+    public bool IsRunning => _isRunning;
+
+    /// <summary>The segments below this one are in their final form.</summary>
+    public int Done => _done;
+
+    private LogFiles Files => log.Device.Files;
+
+    /// <summary>The first segment that compaction has not touched.</summary>
+    private int FirstWhole => (int)(((log.BeginAddress & -_pageBytes) + _segmentBytes - 1) / _segmentBytes);
+
+    private int Next => Math.Max(_done, FirstWhole);
+
+    /// <summary>Called by the log's owner.</summary>
+    /// <param name="nowMs">A monotonic time.</param>
+    /// <param name="checkpointEnd">The segment in which the newest durable checkpoint ends. It must stay raw, because
+    /// a restart truncates it and appends to it.</param>
+    /// <param name="liveBytes">The size that compaction would leave of the log.</param>
+    public void Tick(long nowMs, int checkpointEnd, long liveBytes)
+    {
+        if (nowMs >= _nextPeriodMs)
+        {
+            _tailAtPeriod = (_tailAtPeriod.Current, log.TailAddress);
+            (_nextPeriodMs, _hasFailed) = (nowMs + PeriodMs, false);
+        }
+        // A log that is mostly dead records is small or about to be compacted, so its part in memory can wait.
+        bool isMostlyLive = log.TailAddress - log.BeginAddress < 2 * liveBytes;
+        long coldEnd = Math.Max(isMostlyLive ? _tailAtPeriod.Previous : 0, log.HeadAddress);
+        _end = (int)Math.Min(checkpointEnd, coldEnd / _segmentBytes);
+        if (!_isRunning)
+            QueueNext();
+    }
+
+    /// <summary>One segment at a time, so that the logs take turns.</summary>
+    private void QueueNext()
+    {
+        int segment = Next;
+        bool hasWork = !_hasFailed && segment < _end;
+        _isRunning = hasWork;
+        if (hasWork)
+            s_threads.Queue(() => Run(segment));
+    }
+
+    private void Run(int segment)
+    {
+        byte[] page = ArrayPool<byte>.Shared.Rent(_pageBytes);
+        try
+        {
+            if (!File.Exists(SegmentNames.Hints(log.Directory, segment)))
+                Seal(segment, page.AsMemory(0, _pageBytes));
+            (_done, _isFailureReported) = (segment + 1, false);
+        }
+        catch (StorageCorruptException corruption)
+        {
+            // What compaction has passed meanwhile may have been deleted.
+            if (segment >= FirstWhole)
+                onCorruption(corruption);
+            _done = segment + 1;
+        }
+        catch (Exception failure) when (failure
+            is IOException or FatalStorageException or UnauthorizedAccessException or ObjectDisposedException)
+        {
+            _hasFailed = true;
+            // A store that closes or compacts the segment interrupts the work, which is no fault.
+            if (!_isFailureReported && !Files.IsDisposed && segment >= FirstWhole)
+            {
+                _isFailureReported = true;
+                onFailure?.Invoke(log.Directory, failure);
+            }
+        }
+        ArrayPool<byte>.Shared.Return(page);
+        QueueNext();
+    }
+
+    private void Seal(int segment, Memory<byte> page)
+    {
+        SegmentHints hints = new(segment, _segmentBytes);
+        Span<byte> sample = stackalloc byte[CompressedFrame.BlockBytes];
+        long sampledBytes = 0;
+        foreach (var (number, address) in PagesOf(segment).Index())
+        {
+            uint[]? blockCrcs = log.Device.Checksums.PageAt(address).BlockCrcs;
+            log.Device.ReadPage(address, page.Span);
+            hints.AddPage(page.Span, blockCrcs, Files.PathOf(segment));
+            // The end of a page is often unused, so each sample comes from another place.
+            sampledBytes += CompressedFrame.EncodeBlock(
+                page.Span.Slice(number * sample.Length % _pageBytes, sample.Length), sample);
+        }
+        if (sampledBytes <= RatioMax * sample.Length * (_segmentBytes / _pageBytes)
+            && File.Exists(SegmentNames.Raw(log.Directory, segment)))
+            Compress(segment, page);
+        // Hints are verified when they are used, so they need no sync.
+        Publish(segment, SegmentNames.Hints(log.Directory, segment), hints.WriteTo);
+    }
+
+    private void Compress(int segment, Memory<byte> page)
+    {
+        Publish(segment, SegmentNames.Compressed(log.Directory, segment), file =>
+        {
+            WriteFrames(segment, page.Span, file);
+            LibC.SyncFileInPieces(file.SafeFileHandle, file.Name);
+            Verify(segment, page.Span, file.Name);
+        });
+        try
+        {
+            LibC.SyncDirectory(log.Directory);
+        }
+        catch (FatalStorageException failure)
+        {
+            // The kernel reports the error only once, and a checkpoint depends on this directory too.
+            log.Device.Fail(new IOException(failure.Message, failure));
+            throw;
+        }
+        Files.Delete(segment, SegmentNames.Raw(log.Directory, segment));
+    }
+
+    private void WriteFrames(int segment, Span<byte> page, FileStream file)
+    {
+        byte[] frame = ArrayPool<byte>.Shared.Rent(CompressedFrame.BytesMax);
+        foreach (long address in PagesOf(segment))
+        {
+            log.Device.ReadPage(address, page);
+            for (int at = 0; at < page.Length; at += CompressedFrame.RawBytes)
+                file.Write(CompressedFrame.Encode(address + at, page[at..], frame));
+        }
+        ArrayPool<byte>.Shared.Return(frame);
+    }
+
+    /// <summary>The raw form is still there, so a difference is a failed write and not corruption of the store.
+    /// </summary>
+    private void Verify(int segment, Span<byte> page, string path)
+    {
+        using SegmentFile written = SegmentFile.OpenCompressed(path, segment, _segmentBytes, FileAccess.Read);
+        try
+        {
+            foreach (long address in PagesOf(segment))
+            {
+                written.Read(address, page);
+                if (Crc32C.Compute(page) != log.Device.Checksums.PageAt(address).Crc)
+                    throw new IOException($"{path}: the page at address {address} differs from its original");
+            }
+        }
+        catch (StorageCorruptException corruption)
+        {
+            throw new IOException(corruption.Message, corruption);
+        }
+    }
+
+    private void Publish(int segment, string path, Action<FileStream> write)
+    {
+        string temporary = SegmentNames.Temporary(log.Directory, segment);
+        try
+        {
+            using (FileStream file = Files.ChangeNames(
+                () => new FileStream(temporary, FileMode.Create, FileAccess.Write, FileShare.Read, bufferSize: 0)))
+                write(file);
+            Files.ChangeNames(() => File.Move(temporary, path, overwrite: true));
+        }
+        catch
+        {
+            Files.ChangeNames(() => DiskFileSystem.Unlink(temporary));
+            throw;
+        }
+    }
+
+    private IEnumerable<long> PagesOf(int segment) =>
+        Enumerable.Sequence(segment * _segmentBytes, ((segment + 1) * _segmentBytes) - 1, _pageBytes);
+}
