@@ -21,7 +21,7 @@ public static class ShardCommands
         extended: null, ("string", StringCommands.All), ("string", RangeCommands.All), ("string", CounterCommands.All),
         ("string", VersionCommands.All),
         ("string", [.. ConditionalCommands.All, BoundedIncrement.Row]),
-        ("bitmap", BitCommands.All), ("generic", DumpCommands.All),
+        ("bitmap", BitCommands.All), ("generic", DumpCommands.All), ("generic", BulkCommands.All),
         ("generic", ExpiryCommands.All), ("generic", KeyspaceCommands.All), ("generic", WholeShardCommands.All),
         ("generic", OnceCommand.All), ("transactions", [ExecCommand.Row, .. TransactionStep.All]),
         ("scripting", EvalCommands.All), ("scripting", EffectsCommand.All),

@@ -10,6 +10,11 @@ public sealed class ReplyBudget(long bytesMax)
     /// <summary>Larger replies leave a quarter of the budget to the ordinary ones.</summary>
     private const int OrdinaryBytesMax = 1 << 20;
 
+    private const int SpareCount = 8;
+
+    /// <summary>Buffers of large replies that have been sent. The first are probably still in a cache.</summary>
+    private readonly byte[]?[] _spares = new byte[SpareCount][];
+
     private long _bytes;
 
     /// <summary>For replies that nobody reads. It has room for nothing.</summary>
@@ -35,6 +40,26 @@ public sealed class ReplyBudget(long bytesMax)
         TryTakeUpTo(bytes, totalBytes > OrdinaryBytesMax ? bytesMax - (bytesMax / 4) : bytesMax);
 
     public void Return(long bytes) => Interlocked.Add(ref _bytes, -bytes);
+
+    /// <summary>Keeps a buffer that nothing refers to any more for the next reply. Such buffers are not counted, but
+    /// together they stay below a quarter of the budget.</summary>
+    public void Recycle(byte[] buffer)
+    {
+        if (buffer.Length <= Math.Min(OrdinaryBytesMax, bytesMax / (4 * SpareCount)))
+            Volatile.Write(ref _spares[Math.Max(0, Array.IndexOf(_spares, null))], buffer);
+    }
+
+    /// <summary>Returns a buffer of that size, or of up to twice as much.</summary>
+    internal byte[] NewBuffer(int size)
+    {
+        for (var i = 0; size > FreeBytes && i < SpareCount; i++)
+        {
+            if (Volatile.Read(ref _spares[i]) is { } spare && spare.Length >= size && spare.Length / 2 <= size
+                && Interlocked.CompareExchange(ref _spares[i], null, spare) == spare)
+                return spare;
+        }
+        return Allocate(size);
+    }
 
     internal void Take(long bytes) => Interlocked.Add(ref _bytes, bytes);
 

@@ -174,6 +174,14 @@ public class RespBuffer(int capacityBytes) : IBufferWriter<byte>
     /// count them.</summary>
     public bool HasRoom(int count) => (long)_length + count <= _room || (!IsDropped && TryGrow(count));
 
+    /// <summary>Finds room that needs neither a larger buffer nor the budget.</summary>
+    private protected bool TryGetRoom(int count, out Span<byte> room)
+    {
+        var hasRoom = (long)_length + count <= _room;
+        room = hasRoom ? _buffer.AsSpan(_length, count) : [];
+        return hasRoom;
+    }
+
     private bool TryGrow(int count)
     {
         var needed = (long)_length + count;
@@ -196,7 +204,7 @@ public class RespBuffer(int capacityBytes) : IBufferWriter<byte>
     {
         try
         {
-            var grown = Budget is null ? GC.AllocateUninitializedArray<byte>(size) : Budget.Allocate(size);
+            var grown = Budget is null ? GC.AllocateUninitializedArray<byte>(size) : Budget.NewBuffer(size);
             Written.CopyTo(grown);
             _buffer = grown;
             return true;

@@ -9,6 +9,7 @@ namespace ShardStore.Resp;
 public sealed class RespWriter(int capacityBytes = 128) : RespBuffer(capacityBytes)
 {
     private const int HeaderBytesMax = 24;
+    private const int ShortBulkBytesMax = 999;
 
     /// <summary>2 or 3. Decides how nulls, maps, sets, pushes and verbatim text look.</summary>
     public int Protocol { get; set; } = 2;
@@ -25,6 +26,14 @@ public sealed class RespWriter(int capacityBytes = 128) : RespBuffer(capacityByt
 
     public void WriteBulk(ReadOnlySpan<byte> value)
     {
+        if (value.Length <= ShortBulkBytesMax && TryGetRoom(value.Length + HeaderBytesMax, out var room))
+        {
+            var at = FormatHeader((byte)'$', value.Length, room);
+            value.CopyTo(room[at..]);
+            "\r\n"u8.CopyTo(room[(at + value.Length)..]);
+            Advance(at + value.Length + 2);
+            return;
+        }
         WriteHeader((byte)'$', value.Length);
         WriteRaw(value);
         WriteRaw("\r\n"u8);
@@ -106,9 +115,12 @@ public sealed class RespWriter(int capacityBytes = 128) : RespBuffer(capacityByt
     private static int FormatHeader(byte type, long number, Span<byte> room)
     {
         room[0] = type;
-        Utf8Formatter.TryFormat(number, room[1..], out var count);
-        room[count + 1] = (byte)'\r';
-        room[count + 2] = (byte)'\n';
+        var count = number switch { < 0 or > ShortBulkBytesMax => 0, < 10 => 1, < 100 => 2, _ => 3 };
+        for (var (at, rest) = (count, (uint)number); at > 0; (at, rest) = (at - 1, rest / 10))
+            room[at] = (byte)('0' + (rest % 10));
+        if (count == 0)
+            Utf8Formatter.TryFormat(number, room[1..], out count);
+        "\r\n"u8.CopyTo(room[(count + 1)..]);
         return count + 3;
     }
 

@@ -24,6 +24,13 @@ public sealed class CommandCostTests
         + "zinter zinterstore zdiff zdiffstore xrange xrevrange georadius georadius_ro json.get json.mget json.resp "
         + "json.debug|memory json.debug|fields json.debug|depth json.clear json.arrtrim";
 
+    /// <summary>The samples of these return, copy or remove a long element. That of ZADD inserts into the leaf of one,
+    /// which splits that leaf.</summary>
+    private const string LongElements = "hgetall hscan hvals smembers sscan srandmember sunion sunionstore sinter "
+        + "sinterstore sdiff sdiffstore lpop rpop lmpop lmove rpoplpush blpop brpop blmpop blmove brpoplpush sort "
+        + "sort_ro zadd zpopmax zscan zrandmember zrangebylex zrevrangebylex zremrangebyrank zrangestore zunion "
+        + "zunionstore zinter zinterstore zdiff zdiffstore xrange xrevrange xread xinfo|stream georadius";
+
     /// <summary>Pages belong to a slot, and the samples rename a key to another one.</summary>
     private const string Renames = "rename renamenx";
 
@@ -37,7 +44,7 @@ public sealed class CommandCostTests
     public void A_long_value_is_touched_only_by_commands_that_need_it() => AssertGrowing(
         FillWithLongValues,
         $"{WholeStrings} {Renames} append bitfield setbit setrange expire expireat pexpire pexpireat move "
-        + "hgetall hscan hvals");
+        + LongElements);
 
     [Theory]
     [InlineData("setbit k 4000000000 1")]
@@ -85,8 +92,11 @@ public sealed class CommandCostTests
         return shard;
     }
 
-    private static void FillWithLongValues(Replicas shard, int count) =>
-        shard.Call("hset", "H", "long", new string('v', count * BytesPerElement));
+    private static void FillWithLongValues(Replicas shard, int count)
+    {
+        foreach (var line in (string[])["hset H long", "lpush Q", "rpush Q", "sadd S", "zadd Z 99", "xadd X 1-9 f"])
+            shard.Call([.. line.Split(' '), new string('v', count * BytesPerElement)]);
+    }
 
     private static void FillWithElements(Replicas shard, int count)
     {

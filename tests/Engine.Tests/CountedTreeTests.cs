@@ -8,14 +8,18 @@ public sealed class CountedTreeTests
     private readonly DictionaryStore _store = new();
     private readonly ShardContext _context;
 
-    public CountedTreeTests() => _context = new ShardContext(new Keyspace(_store), seed: 0, valueBytesMax: 1 << 20);
+    public CountedTreeTests() =>
+        _context = new ShardContext(new Keyspace(_store) { Pages = new() }, seed: 0, valueBytesMax: 1 << 20);
 
-    /// <summary>A long common prefix makes the separators long, and so the tree tall.</summary>
+    /// <summary>A long common prefix makes the separators long, and so the tree tall. The longest keys and values
+    /// are read in two steps.</summary>
     [Theory]
     [InlineData(1, 0, 20)]
     [InlineData(2, 0, 1500)]
     [InlineData(3, 150, 100)]
     [InlineData(4, 2000, 10)]
+    [InlineData(5, 0, 40_000)]
+    [InlineData(6, 17_000, 10)]
     public void A_tree_with_keys_agrees_with_a_sorted_list(int seed, int prefixBytes, int valueBytesMax)
     {
         var (random, model) = (new Random(seed), new List<(string Key, string Value)>());
@@ -37,6 +41,7 @@ public sealed class CountedTreeTests
     [Theory]
     [InlineData(1, 10)]
     [InlineData(2, 1500)]
+    [InlineData(3, 40_000)]
     public void A_tree_without_keys_agrees_with_a_list(int seed, int valueBytesMax)
     {
         var (random, model) = (new Random(seed), new List<(string Key, string Value)>());

@@ -15,6 +15,7 @@ public sealed class IntentTests
     private readonly FetchedRecords _records = new(_ => new ShardRange(1, 0, HashSlot.Count - 1));
     private ShardStateMachine _shard = new(new DictionaryStore());
     private TransactionRun _run = null!;
+    private Invocation _executed = null!;
     private Claim _claim;
     private ulong _index;
     private long _nowMs = 1_000;
@@ -195,6 +196,23 @@ public sealed class IntentTests
     }
 
     [Theory]
+    [InlineData("strlen k", 20_000)]
+    [InlineData("getrange k 3000005 3000020", 20_000)]
+    [InlineData("getrange k -3 -1", 20_000)]
+    [InlineData("getbit k 16000003", 20_000)]
+    [InlineData("bitcount k 100 200", 20_000)]
+    [InlineData("bitfield_ro k get u8 80 get u8 800", 20_000)]
+    [InlineData("strlen missing", 100)]
+    [InlineData("bitcount k", 6_000_000)]
+    public void A_transaction_fetches_only_the_bytes_that_it_reads_of_a_plain_string(string line, int bytesMax)
+    {
+        Call("set k " + string.Concat(Enumerable.Range(1_000_000, 600_000)));
+
+        Assert.InRange(Execute(line).Sum(), 1, bytesMax);
+        Assert.Equal(Call(line), Encoding.Latin1.GetString(_executed.Reply.Written).TrimEnd());
+    }
+
+    [Theory]
     [InlineData("commit", ":5001")]
     [InlineData("abort", ":0")]
     public void An_intent_in_parts_survives_restarts_and_leaves_no_records(string end, string length)
@@ -289,7 +307,7 @@ public sealed class IntentTests
     /// <summary>Returns the sizes of the fetches.</summary>
     private List<int> Execute(string line)
     {
-        var (request, fetches) = (Request(line), new List<int>());
+        var (request, fetches) = (_executed = Request(line), new List<int>());
         var attempt = new ScriptAttempt
         {
             Index = 0,

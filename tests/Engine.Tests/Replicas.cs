@@ -11,7 +11,7 @@ internal sealed class Replicas
     private readonly ArrayBufferWriter<byte> _entry = new();
     private ulong _index;
 
-    public ShardStateMachine Leader { get; } = new(new DictionaryStore());
+    public ShardStateMachine Leader { get; } = new(new DictionaryStore()) { Pages = new PageCache() };
     public ShardStateMachine Follower { get; private set; } = new(new DictionaryStore());
     public long NowMs { get; set; } = 1_000_000;
     public ulong Index => _index;

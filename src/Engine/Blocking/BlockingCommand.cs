@@ -49,6 +49,11 @@ public interface IKeyWatcher
     /// <summary>Any key of a shard may have changed, because of a flush, a swap or a checkpoint.</summary>
     void OnCleared();
 
+    /// <summary>A hint that the key is about to be written.</summary>
+    void Prefetch(int database, ReadOnlySpan<byte> key)
+    {
+    }
+
     void OnSwapped(int one, int other)
     {
     }

@@ -47,6 +47,10 @@ public enum CommandFlags
     /// <summary>An argument may be the number of a database.</summary>
     NamesDatabase = 1 << 27,
 
+    /// <summary>Its keys are independent, and its sender divides them again after a split. If it writes, it requires
+    /// the operator's role, because it can store values that no other command could.</summary>
+    Bulk = 1 << 28,
+
     /// <summary>Used within a node. Clients cannot call it, and COMMAND does not list it.</summary>
     Internal = 1 << 14,
 }

@@ -25,7 +25,11 @@ public record CommandSpec(string Name, int Arity, CommandFlags Flags, string Sum
 {
     public static readonly CommandSpec None = new("", 0, CommandFlags.None);
 
-    public KeySpec[] Keys { get; init; } = [];
+    public KeySpec[] Keys
+    {
+        get;
+        init => (field, HasSingleKey) = (value, value is [{ Index: 1, Last: 0, IsFixed: true }]);
+    } = [];
 
     /// <summary>The handler of a command that reads its keys and nothing else. It may run on any event loop.</summary>
     public Action<ReadContext, ArgumentList>? OnKeys { get; init; }
@@ -65,7 +69,7 @@ public record CommandSpec(string Name, int Arity, CommandFlags Flags, string Sum
     public bool IsScript => Has(CommandFlags.Script);
 
     /// <summary>The first argument is the only key.</summary>
-    public bool HasSingleKey => Keys is [{ Index: 1, Last: 0, IsFixed: true }];
+    public bool HasSingleKey { get; private init; }
 
     public static CommandSpec Help(string container) =>
         new(container + "|help", 2, CommandFlags.Loading | CommandFlags.Stale) { Group = "server" };

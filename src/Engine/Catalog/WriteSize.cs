@@ -31,6 +31,7 @@ public readonly record struct WriteSize(long ReplyBytes, long WorkBytes, long Gr
         Copies,
         Extends,
         Unpacks,
+        Loads,
         Wraps,
         Transaction,
     }
@@ -64,7 +65,7 @@ public readonly record struct WriteSize(long ReplyBytes, long WorkBytes, long Gr
         {
             Rule.Wraps => MayEnlargeKeys(arguments.Slice(spec.InnerAt)),
             Rule.Transaction => ExecCommand.Any(arguments, MayEnlargeKeys),
-            var rule => rule is Rule.Copies or Rule.Extends or Rule.Unpacks || spec.Name == "sort",
+            var rule => rule is Rule.Copies or Rule.Extends or Rule.Unpacks or Rule.Loads || spec.Name == "sort",
         };
 
     private static Rule RuleOf(CommandSpec spec) => spec.Name switch
@@ -84,6 +85,8 @@ public readonly record struct WriteSize(long ReplyBytes, long WorkBytes, long Gr
         "bitop" or "copy" or "move" or "rename" or "renamenx" => Rule.Copies,
         "append" or "setrange" or "setbit" or "bitfield" => Rule.Extends,
         "restore" or "restore-asking" => Rule.Unpacks,
+        BulkCommands.LoadName => Rule.Loads,
+        BulkCommands.CompareName => Rule.None,
         ExecCommand.Name => Rule.Transaction,
         _ when spec.InnerAt > 0 => Rule.Wraps,
         _ when spec.IsWrite => spec.Name.EndsWith("store", StringComparison.Ordinal) ? Rule.Copies : Rule.None,
@@ -104,6 +107,8 @@ public readonly record struct WriteSize(long ReplyBytes, long WorkBytes, long Gr
             Rule.Unbounded => Unknown,
             Rule.Unpacks when (long)arguments.LengthOf(3) * RdbReader.ExpansionMax is var bytes =>
                 new(0, bytes / 8, bytes),
+            Rule.Loads when BulkCommands.PackedBytesOf(arguments) is var (largest, all) =>
+                new(0, largest * RdbReader.ExpansionMax / 8, all * RdbReader.ExpansionMax),
             Rule.Wraps when ShardCommands.Table.Unwrap(spec, ref arguments) is { } inner =>
                 Of(inner, arguments, context),
             Rule.Transaction => OfTransaction(arguments, context),

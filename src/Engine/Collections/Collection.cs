@@ -14,8 +14,9 @@ internal sealed class Collection
     /// <summary>Every element must fit into a request, so that a backup can be restored.</summary>
     public const int ElementBytesMax = 29 << 20;
 
-    private const int TreesMax = 6;
-    private const int CountersMax = 8;
+    public const int TreesMax = 6;
+    public const int CountersMax = 8;
+
     private const int HeaderBytesMax = (7 + CountersMax) * Varint.BytesMax;
 
     private readonly CollectionPages _pages = new();
@@ -32,7 +33,7 @@ internal sealed class Collection
     /// <summary>Links the collections that a <see cref="CollectionPool"/> has lent to one command.</summary>
     public Collection? LentBefore { get; set; }
 
-    public KeyType Type { get; private set; }
+    public KeyType Type { get; set; }
 
     /// <summary>The key holds this collection. Otherwise, saving it replaces whatever the key holds.</summary>
     public bool Exists { get; private set; }
@@ -49,6 +50,20 @@ internal sealed class Collection
     public CountedTree Elements => Tree(0);
 
     public long Count => Elements.Count;
+    public int TreeCount => _treeCount;
+
+    /// <summary>The number of entries in all trees.</summary>
+    public long EntryCount
+    {
+        get
+        {
+            long count = 0;
+            foreach (var tree in _trees.AsSpan(0, _treeCount))
+                count += tree.Count;
+            return count;
+        }
+    }
+
     public CollectionId Id => _pages.Id;
     public long PageBytes => _pages.Bytes;
     public bool IsPaged => _pages.Bytes > 0;
@@ -121,6 +136,14 @@ internal sealed class Collection
         return this;
     }
 
+    /// <inheritdoc cref="CollectionPages.UseCache"/>
+    public Collection UseCache(ulong version)
+    {
+        if (IsPaged && Keys.Pages is { } cache)
+            _pages.UseCache(cache, version);
+        return this;
+    }
+
     /// <summary>Lets a new collection keep the TTL of the one that it will replace, whose elements must not expire.
     /// If that one has no pages to release, its record is simply overwritten.</summary>
     public void Succeed(RecordBuffer head) => (ExpireAtMs, Exists) = (head.ExpireAtMs, PageBytesOf(head.Value) == 0);
@@ -132,17 +155,19 @@ internal sealed class Collection
         return Create(key, KeyType.PagedString);
     }
 
-    /// <summary>Stores the changes and sends a keyspace notification, unless its name is empty. Only a stream or a
-    /// string can exist without elements; any other collection is deleted.</summary>
+    /// <summary>Stores the changes and sends a keyspace notification, unless its name is empty. Only a stream, a
+    /// string or an unfinished value can exist without elements; any other collection is deleted.</summary>
     public void Save(ReadOnlySpan<byte> key, ReadOnlySpan<byte> eventName)
     {
-        var (existed, isKept) = (Exists, Count > 0 || Type is KeyType.Stream or KeyType.PagedString);
+        var existed = Exists;
+        var isKept = Count > 0 || Type is KeyType.Stream or KeyType.PagedString or KeyType.Unfinished;
         if (isKept && existed)
             Writable.PutRecord(Keys.Space, key, EncodeHead(), ExpireAtMs, Tag);
         else if (isKept)
             Writable.Put(key, EncodeHead(), ExpireAtMs, Tag);
         else if (existed)
             Writable.DeleteRecord(Keys.Space, key);
+        _pages.OnSaved();
         SetDeadline(key, DueAtMs);
         if ((isKept || existed) && !eventName.IsEmpty)
             Writable.Notify(Type.EventKind, eventName, key);

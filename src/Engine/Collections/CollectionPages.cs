@@ -32,8 +32,15 @@ internal sealed class CollectionPages
     /// <summary>FASTER overwrites a record in place only if its size stays the same.</summary>
     private const int PaddingBytes = 256;
 
+    /// <summary>A long element has a leaf to itself. Commands on its neighbors read only this much of it.</summary>
+    private static readonly ValueRange s_start = new(0, 16 << 10);
+
     private readonly byte[] _key = new byte[CollectionId.KeyBytes];
     private readonly RecordBuffer _record = new();
+    private PageCache? _cache;
+    private long _stamp;
+    private ulong _version;
+    private bool _isCached;
 
     public KeyReader Keys { get; set; } = null!;
     public WorkBudget Budget => Keys.Budget;
@@ -48,9 +55,31 @@ internal sealed class CollectionPages
 
     private Keyspace Writable => (Keyspace)Keys;
 
+    /// <summary>Shares pages with other commands until <see cref="Reset"/>, which the same thread must call.</summary>
+    public void UseCache(PageCache cache, ulong version)
+    {
+        (_cache, _version) = (cache, version);
+        (_stamp, _isCached) = cache.Open(Id, version);
+    }
+
+    /// <summary>All changed pages and the head have been written.</summary>
+    public void OnSaved()
+    {
+        _cache?.Claim(Id, _stamp);
+        _version = Writable.Version;
+    }
+
+    /// <summary>Replaces a page that is no longer needed by an unused one, or leaves it to be overwritten.</summary>
+    public void Release(ref TreePage page)
+    {
+        if (_isCached)
+            _cache!.Put(_stamp, ref page);
+    }
+
     public void Reset()
     {
-        (Bytes, LastNumber) = (0, 0);
+        _cache?.Close(Id, _stamp, _version);
+        (Bytes, LastNumber, _cache, _isCached) = (0, 0, null, false);
         _record.Release();
     }
 
@@ -63,20 +92,32 @@ internal sealed class CollectionPages
 
     /// <summary>A reader on another thread may see pages of different states. Checking each page against its parent
     /// keeps such a read within the tree's bounds until its result is discarded.</summary>
-    public void ReadChild(TreePage parent, int child, TreePage into)
+    public void ReadChild(TreePage parent, int child, ref TreePage into)
     {
-        Read(parent.ChildAt(child), into);
+        var number = parent.ChildAt(child);
+        Release(ref into);
+        if (_isCached && _cache!.TryTake(_stamp, number, parent.Height - 1, ref into))
+            Budget.Charge(into.StoredBytes);
+        else
+            Read(number, into, parent is { Height: 1 } && parent.ElementsAt(child) == 1 ? s_start : ValueRange.All);
         if (into.Height != parent.Height - 1 || into.Elements != parent.ElementsAt(child))
             throw Corrupt(into.Number, $"a page with {parent.ElementsAt(child)} elements, found {into.Elements}");
     }
 
-    public void Read(long number, TreePage into)
+    public void Read(long number, TreePage into, ValueRange wanted)
     {
-        if (!Keys.TryReadPage(Id.KeyOf(number, _key), _record))
+        if (!Keys.TryReadPage(Id.KeyOf(number, _key), _record, wanted))
             throw Corrupt(number, "a page, found none");
         Budget.Charge(_record.Length);
-        into.Decode(_record.Value, number);
-        into.StoredBytes = _record.Length;
+        into.Decode(_record.Value, number, _record.IsWhole ? null : this);
+        into.StoredBytes = _record.WholeLength;
+    }
+
+    public void ReadRest(TreePage leaf)
+    {
+        Read(leaf.Number, leaf, ValueRange.All);
+        if (leaf is not { IsLeaf: true, Count: 1 })
+            throw Corrupt(leaf.Number, $"a leaf with one element, found {leaf.Elements}");
     }
 
     /// <summary>Does nothing if the page is unchanged.</summary>

@@ -31,6 +31,13 @@ internal sealed class CountedTree
         }
     }
 
+    /// <summary>The first bytes of a key, whose rest may be long.</summary>
+    public ReadOnlySpan<byte> KeyStartAt(long rank, int bytesMax)
+    {
+        var index = SeekExisting(rank);
+        return _path.Leaf.KeyStart(index, bytesMax);
+    }
+
     /// <summary>Returns whether the key exists. The rank is the number of smaller keys in any case.</summary>
     public bool Find(scoped ReadOnlySpan<byte> key, out long rank)
     {
@@ -95,11 +102,11 @@ internal sealed class CountedTree
     public void Append(CountedTree source)
     {
         for (long rank = 0; rank < source.Count; rank++)
-        {
-            var entry = source[rank];
-            Insert(_path.Seek(Count), entry.Key, entry.Value);
-        }
+            Append(source[rank]);
     }
+
+    /// <summary>Its key must not be below the last one.</summary>
+    public void Append(TreeEntry entry) => Insert(_path.Seek(Count), entry.Key, entry.Value);
 
     /// <summary>Reads the root from the beginning of <paramref name="stored"/>, and returns its size.</summary>
     public int Load(ReadOnlySpan<byte> stored)

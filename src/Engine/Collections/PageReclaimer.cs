@@ -39,7 +39,7 @@ internal static class PageReclaimer
             stack.RemoveAt(stack.Count - 1);
             if (height > 0)
             {
-                pages.Read(number, inner);
+                pages.Read(number, inner, ValueRange.All);
                 PushChildren(stack, inner);
             }
             freed += abandoned.BeforeDelete(pages.Id, number, height);

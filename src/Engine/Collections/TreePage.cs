@@ -5,8 +5,16 @@ namespace ShardStore.Engine;
 /// <summary>An element of a <see cref="CountedTree"/>. It is valid until the next call to that tree.</summary>
 internal readonly ref struct TreeEntry(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
 {
+    private readonly ReadOnlySpan<byte> _value = value;
+
     public ReadOnlySpan<byte> Key { get; } = key;
-    public ReadOnlySpan<byte> Value { get; } = value;
+    public ReadOnlySpan<byte> Value => Unread is null ? _value : Unread.ReadRest()[0].Value;
+
+    /// <summary>The page of a long element whose value has not been read yet.</summary>
+    public TreePage? Unread { private get; init; }
+
+    public bool HasValue(scoped ReadOnlySpan<byte> other) =>
+        (Unread is null || Unread.ValueBytesAt(0) == other.Length) && Value.SequenceEqual(other);
 }
 
 /// <summary>One node of a <see cref="CountedTree"/>. It is stored as the height (u8, 0 for a leaf), the number of
@@ -38,6 +46,10 @@ internal sealed class TreePage
     private int _sizesBytes;
     private long _sum;
 
+    // Is set while only the first bytes of the page's single entry are here.
+    private CollectionPages? _rest;
+    private int _readBytes;
+
     public long Number { get; set; }
     public int Height { get; private set; }
     public int Count { get; private set; }
@@ -65,8 +77,29 @@ internal sealed class TreePage
         {
             var at = _starts[index];
             var valueAt = (int)Varint.Read(_bytes, ref at) + at;
-            return new TreeEntry(_bytes.AsSpan(at..valueAt), _bytes.AsSpan(valueAt.._starts[index + 1]));
+            return _rest is null ? new(_bytes.AsSpan(at..valueAt), _bytes.AsSpan(valueAt.._starts[index + 1]))
+                : valueAt <= _readBytes ? new TreeEntry(_bytes.AsSpan(at..valueAt), []) { Unread = this }
+                : ReadRest()[index];
         }
+    }
+
+    public int ValueBytesAt(int index)
+    {
+        var at = _starts[index];
+        return _starts[index + 1] - (int)Varint.Read(_bytes, ref at) - at;
+    }
+
+    /// <summary>As much of an entry's key as is needed to compare it with another one.</summary>
+    public ReadOnlySpan<byte> KeyBeside(int index, scoped ReadOnlySpan<byte> other) =>
+        KeyStart(index, other.Length + 1);
+
+    public ReadOnlySpan<byte> KeyStart(int index, int bytesMax)
+    {
+        var at = _starts[index];
+        var length = Math.Min((int)Varint.Read(_bytes, ref at), bytesMax);
+        if (_rest is not null && at + length > _readBytes)
+            ReadRest();
+        return _bytes.AsSpan(at, length);
     }
 
     public bool HasRoomFor(int keyBytes, int valueBytes) => Bytes + WithSize(SizeOf(keyBytes, valueBytes)) <= BytesMax;
@@ -74,21 +107,37 @@ internal sealed class TreePage
     public void Reset(int height = 0, long number = Unnumbered)
     {
         (Height, Number, Count, IsDirty, StoredBytes, _sizesBytes, _sum) = (height, number, 0, false, 0, 0, 0);
+        _rest = null;
         if (_bytes.Length > KeptBytesMax)
             _bytes = new byte[2 * BytesMax];
     }
 
-    /// <summary>Ignores what follows the page.</summary>
-    public void Decode(ReadOnlySpan<byte> stored, long number)
+    /// <summary>Gives up the room that a larger page has left behind. The entries must fit into what remains.</summary>
+    public void LimitSpareRoom(int bytesMax)
+    {
+        if (_bytes.Length > bytesMax)
+            Array.Resize(ref _bytes, bytesMax);
+    }
+
+    /// <summary>Ignores what follows the page. Of a leaf with one entry, the beginning is enough if
+    /// <paramref name="rest"/> can supply the other bytes.</summary>
+    public void Decode(ReadOnlySpan<byte> stored, long number, CollectionPages? rest = null)
     {
         Reset(stored[0], number);
         int count = BinaryPrimitives.ReadUInt16LittleEndian(stored[1..]);
         Reserve(count, 0);
         (Count, _sizesBytes) = (count, EntrySizes.Read(stored[HeaderBytes..], _starts.AsSpan(0, count + 1)));
-        var entries = stored[(HeaderBytes + _sizesBytes)..Bytes];
-        Reserve(count, End);
-        entries[..End].CopyTo(_bytes);
+        var entries = stored[(HeaderBytes + _sizesBytes)..];
+        (_rest, _readBytes) = entries.Length < End && rest is not null ? (rest, entries.Length) : (null, End);
+        Reserve(count, _readBytes);
+        entries[.._readBytes].CopyTo(_bytes);
         _sum = IsLeaf ? 0 : BinaryPrimitives.ReadInt64LittleEndian(entries[End..]);
+    }
+
+    public TreePage ReadRest()
+    {
+        _rest?.ReadRest(this);
+        return this;
     }
 
     /// <summary>Writes the stored form, and fills the rest with zeros.</summary>
@@ -123,6 +172,7 @@ internal sealed class TreePage
 
     public void Insert(int index, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
+        ReadRest();
         var (at, size) = (_starts[index], SizeOf(key.Length, value.Length));
         Reserve(Count + 1, End + size);
         _starts.AsSpan(index..++Count).CopyTo(_starts.AsSpan(index + 1));
@@ -137,10 +187,17 @@ internal sealed class TreePage
     /// <summary>Only for a leaf. Does nothing if the entry already has that value.</summary>
     public void SetValue(int index, ReadOnlySpan<byte> value)
     {
-        var old = this[index].Value;
-        if (old.SequenceEqual(value))
+        var old = this[index];
+        if (old.HasValue(value))
             return;
-        var growth = value.Length - old.Length;
+        if (_rest is not null)
+        {
+            var key = old.Key.ToArray();
+            Remove(index);
+            Insert(index, key, value);
+            return;
+        }
+        var growth = value.Length - ValueBytesAt(index);
         _sizesBytes += Varint.SizeOf(SizeAt(index) + growth) - Varint.SizeOf(SizeAt(index));
         Reserve(Count, End + growth);
         MoveEntries(index + 1, growth);
@@ -149,6 +206,11 @@ internal sealed class TreePage
 
     public void Remove(int index, int count = 1)
     {
+        if (_rest is not null && count == Count)
+        {
+            (Count, IsDirty, _sizesBytes, _rest) = (0, true, 0, null);
+            return;
+        }
         for (var i = index; i < index + count; i++)
         {
             _sizesBytes -= Varint.SizeOf(SizeAt(i));
@@ -181,12 +243,29 @@ internal sealed class TreePage
 
     public long ElementsAt(int index) => BinaryPrimitives.ReadInt64LittleEndian(LastWordOf(index)) >>> 16;
 
+    /// <summary>Counts from the nearer end.</summary>
     public long ElementsBefore(int index)
     {
-        long sum = 0;
-        for (var i = 0; i < index; i++)
+        var (sum, isFront) = (0L, index <= Count / 2);
+        for (var (i, end) = isFront ? (0, index) : (index, Count); i < end; i++)
             sum += ElementsAt(i);
-        return sum;
+        return isFront ? sum : _sum - sum;
+    }
+
+    /// <summary>Finds the child that has a rank, and makes the rank relative to it. The rank after the last element
+    /// belongs to the last child.</summary>
+    public int FindChild(ref long rank)
+    {
+        var child = 0;
+        if (rank <= _sum / 2)
+        {
+            for (; child < Count - 1 && ElementsAt(child) is var elements && elements <= rank; child++)
+                rank -= elements;
+            return child;
+        }
+        for ((child, rank) = (Count - 1, rank - _sum); (rank += ElementsAt(child)) < 0;)
+            child--;
+        return child;
     }
 
     public void AddElements(int index, long change)
@@ -232,7 +311,7 @@ internal sealed class TreePage
         var length = (int)Varint.Read(_bytes, ref at);
         var mask = (uint)(0xFFFF_FFFF_0000_0000 >> (8 * Math.Min(length, sizeof(uint))));
         var own = BinaryPrimitives.ReadUInt32BigEndian(_bytes.AsSpan(at)) & mask;
-        return own < prefix ? -1 : own > prefix ? 1 : _bytes.AsSpan(at, length).SequenceCompareTo(key);
+        return own < prefix ? -1 : own > prefix ? 1 : KeyBeside(index, key).SequenceCompareTo(key);
     }
 
     private int SizeAt(int index) => _starts[index + 1] - _starts[index];

@@ -26,8 +26,11 @@ internal sealed class TreePath(CollectionPages pages)
 
     public void Reset()
     {
-        foreach (var (page, _) in _steps)
-            page.Reset();
+        foreach (ref var step in _steps.AsSpan())
+        {
+            pages.Release(ref step.Page);
+            step.Page.Reset();
+        }
         SetHeight(0);
     }
 
@@ -44,16 +47,11 @@ internal sealed class TreePath(CollectionPages pages)
     /// <summary>Returns the index in the leaf. The rank after the last element belongs to the last leaf.</summary>
     public int Seek(long rank)
     {
-        if (_isValid && (ulong)(rank - LeafStart) < (ulong)Leaf.Count)
+        if (_isValid && (ulong)(rank - LeafStart) < (ulong)(Leaf.Count + (rank == Root.Elements ? 1 : 0)))
             return (int)(rank - LeafStart);
         var rest = rank;
         for (var height = Height; height > 0; height--)
-        {
-            var (page, child) = (_steps[height].Page, 0);
-            for (; child < page.Count - 1 && page.ElementsAt(child) is var elements && elements <= rest; child++)
-                rest -= elements;
-            Descend(height, child);
-        }
+            Descend(height, _steps[height].Page.FindChild(ref rest));
         (_leafStart, _isValid) = (rank - rest, true);
         return (int)rest;
     }
@@ -62,7 +60,7 @@ internal sealed class TreePath(CollectionPages pages)
     public bool Seek(ReadOnlySpan<byte> key, out int index)
     {
         index = _lastIndex;
-        if (_isValid && index < Leaf.Count && Leaf[index].Key.SequenceEqual(key))
+        if (_isValid && index < Leaf.Count && Leaf.KeyBeside(index, key).SequenceEqual(key))
             return true;
         if (_isValid && Leaf.Find(key, out index) is var isInLeaf && (isInLeaf || (index > 0 && index < Leaf.Count)))
             return isInLeaf;
@@ -83,7 +81,7 @@ internal sealed class TreePath(CollectionPages pages)
         if (page.Number == parent.ChildAt(child))
             return;
         pages.Write(page);
-        pages.ReadChild(parent, child, page);
+        pages.ReadChild(parent, child, ref _steps[height - 1].Page);
     }
 
     /// <summary>Corrects the element counts along the path.</summary>

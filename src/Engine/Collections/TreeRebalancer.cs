@@ -40,12 +40,12 @@ internal sealed class TreeRebalancer(TreePath path, CollectionPages pages)
         var (leaf, parent, number) = (path.Leaf, path[1].Page, pages.Allocate());
         if (edge == TreeEdge.Front)
         {
-            parent.SetLowerBound(0, Separator(key, leaf[0].Key));
+            parent.SetLowerBound(0, Separator(key, leaf.KeyBeside(0, key)));
             parent.InsertChild(0, [], number, elements: 1);
         }
         else
         {
-            parent.InsertChild(parent.Count, Separator(leaf[leaf.Count - 1].Key, key), number, elements: 1);
+            parent.InsertChild(parent.Count, Separator(leaf.KeyBeside(leaf.Count - 1, key), key), number, elements: 1);
         }
         pages.Write(leaf);
         leaf.Reset(height: 0, number);
@@ -124,7 +124,7 @@ internal sealed class TreeRebalancer(TreePath path, CollectionPages pages)
         if (parent.Count == 1)
             return false;
         var rightChild = Math.Max(child, 1);
-        pages.ReadChild(parent, child == 0 ? 1 : child - 1, _other);
+        pages.ReadChild(parent, child == 0 ? 1 : child - 1, ref _other);
         var lowerBound = page.IsLeaf ? [] : parent[rightChild].Key;
         var fits = page.Bytes + _other.Bytes + lowerBound.Length <= TreePage.BytesMax;
         if (fits)

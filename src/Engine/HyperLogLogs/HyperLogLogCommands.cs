@@ -28,8 +28,13 @@ internal static class HyperLogLogCommands
         var value = context.Scratch(DenseBytes);
         if (exists && IsDense(old))
         {
-            old.CopyTo(value);
-            for (var i = 2; i < arguments.Count; i++)
+            // Most elements change nothing, and then the value need not be copied.
+            var first = 2;
+            while (first < arguments.Count && !RaisesDense(old, arguments[first]))
+                first++;
+            if (first < arguments.Count)
+                old.CopyTo(value);
+            for (var i = first; i < arguments.Count; i++)
                 hasChanged |= AddToDense(value, arguments[i]);
         }
         else

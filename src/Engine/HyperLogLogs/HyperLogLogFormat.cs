@@ -86,6 +86,13 @@ internal static class HyperLogLogFormat
         return true;
     }
 
+    /// <summary>Whether adding the element would change a dense value.</summary>
+    public static bool RaisesDense(ReadOnlySpan<byte> value, ReadOnlySpan<byte> element)
+    {
+        var (index, rank) = Locate(element);
+        return ((ReadFour(value[(HeaderBytes + (index / 4 * 3))..]) >> (index % 4 * 6)) & RankMask) < rank;
+    }
+
     /// <summary>Encodes registers into a buffer of <see cref="DenseBytes"/>, and returns the used part.</summary>
     public static Span<byte> Encode(scoped ReadOnlySpan<byte> registers, bool forcesDense, Span<byte> into)
     {

@@ -33,6 +33,9 @@ public class KeyReader(IRecordReader records, WorkBudget? budget = null)
     /// <summary>Null if the records were fetched from several shards.</summary>
     public DeletionHistory? Deletions { get; init; }
 
+    /// <summary>Is set only while a command runs on the event loop that owns the cache.</summary>
+    public PageCache? Pages { get; set; }
+
     /// <inheritdoc cref="ReadContext.Level"/>
     internal int Level { get; set; } = CommandLevel.Current;
 
@@ -84,7 +87,8 @@ public class KeyReader(IRecordReader records, WorkBudget? budget = null)
         return selection;
     }
 
-    internal bool TryReadPage(ReadOnlySpan<byte> key, RecordBuffer into) => records.TryRead(KeySpace.Page, key, into);
+    internal bool TryReadPage(ReadOnlySpan<byte> key, RecordBuffer into, ValueRange wanted) =>
+        into.TryRead(records, KeySpace.Page, key, wanted);
 
     internal void BeginRead(Invocation read, long nowMs, long agreedMs)
     {

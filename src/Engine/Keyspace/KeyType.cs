@@ -18,4 +18,8 @@ public enum KeyType : byte
     /// <summary>Is only stored, and is read as <see cref="Hash"/>. It marks a hash that older releases would misread.
     /// </summary>
     HashWithLongValues = 9,
+
+    /// <summary>A collection of which a restore has written only some <see cref="CollectionPiece"/>s. Its trees do not
+    /// agree yet, so the commands of every type reject it.</summary>
+    Unfinished = 10,
 }

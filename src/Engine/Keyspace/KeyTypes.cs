@@ -33,6 +33,7 @@ public static class KeyTypes
             KeyType.Stream => "stream",
             KeyType.Json => "ReJSON-RL",
             KeyType.BloomFilter => "MBbloom--",
+            KeyType.Unfinished => "unfinished",
             _ => "string",
         };
 

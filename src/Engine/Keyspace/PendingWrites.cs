@@ -1,4 +1,5 @@
 using ShardStore.Storage;
+using ShardStore.Storage.Files;
 
 namespace ShardStore.Engine;
 
@@ -38,10 +39,12 @@ internal sealed class PendingWrites
     public ref readonly Write this[int index] => ref _writes[index];
 
     /// <summary>Returns the index of the newest write to the key, or -1.</summary>
-    public int Find(KeySpace space, ReadOnlySpan<byte> key) => Count == 0 ? -1 : Find(space, key, HashOf(key));
+    public int Find(KeySpace space, ReadOnlySpan<byte> key) =>
+        Count == 0 ? -1 : Find(space, key, HashOf(space, key));
 
     /// <summary>The same among the writes before an index.</summary>
-    public int FindBefore(int end, KeySpace space, ReadOnlySpan<byte> key) => Find(space, key, HashOf(key), end);
+    public int FindBefore(int end, KeySpace space, ReadOnlySpan<byte> key) =>
+        Find(space, key, HashOf(space, key), end);
 
     public bool IsNewest(int index) => Find(_writes[index].Space, _writes[index].Key, _writes[index].Hash) == index;
 
@@ -53,7 +56,7 @@ internal sealed class PendingWrites
     /// then not copied.</summary>
     public void Add(Change change, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        var (hash, bytes) = (HashOf(key), key.Length + value.Length);
+        var (hash, bytes) = (HashOf(change.Space, key), key.Length + value.Length);
         var index = Count == _savepoint ? -1 : Find(change.Space, key, hash);
         ref var write = ref IsReplaceable(index) ? ref _writes[index] : ref Append(hash);
         if (write.Block is null || bytes > write.Capacity || write.Capacity > Math.Max(SharedBytesMax, 2L * bytes))
@@ -88,9 +91,12 @@ internal sealed class PendingWrites
             (_writes, _chains) = ([], []);
     }
 
-    /// <summary>The hash differs between processes, but it never affects the order of the writes.</summary>
-    private static int HashOf(ReadOnlySpan<byte> key)
+    /// <summary>The hash differs between processes, but it never affects the order of the writes. Clients cannot
+    /// choose the keys of pages, so those need no protection against collisions.</summary>
+    private static int HashOf(KeySpace space, ReadOnlySpan<byte> key)
     {
+        if (space == KeySpace.Page)
+            return (int)Crc32C.Compute(key);
         var hash = default(HashCode);
         hash.AddBytes(key);
         return hash.ToHashCode();

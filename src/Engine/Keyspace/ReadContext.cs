@@ -8,9 +8,6 @@ namespace ShardStore.Engine;
 /// </summary>
 public class ReadContext(KeyReader keys, int seed = 0)
 {
-    /// <summary>A collection may be larger than any buffer. Unit: bytes.</summary>
-    private const int ElementsBytesMax = 512 << 20;
-
     /// <summary>Held memory is taken from the reply's budget in steps of this size.</summary>
     private const int HeldStepBytes = 64 << 10;
 
@@ -35,6 +32,10 @@ public class ReadContext(KeyReader keys, int seed = 0)
 
     /// <summary>Without this, the options that came after Redis 7.0 must fail as they do in older releases.</summary>
     internal bool HasNewerOptions => Features.NewerCommands.IsEnabledAt(Level);
+
+    /// <summary>The most that a command may return or hold, because a collection may be larger than any buffer.
+    /// </summary>
+    internal long ElementsBytesMax { get; init; } = 512 << 20;
 
     /// <summary>The exception of the last read that failed in the current command.</summary>
     internal Exception? Failure { get; set; }
@@ -86,7 +87,8 @@ public class ReadContext(KeyReader keys, int seed = 0)
         throw new CommandException(RespErrorText.WrongType);
     }
 
-    internal Collection OpenLastRead(ReadOnlySpan<byte> key) => Collections.Take().Load(key, Keys.Record);
+    internal Collection OpenLastRead(ReadOnlySpan<byte> key) =>
+        Collections.Take().Load(key, Keys.Record).UseCache(RecordTag.VersionOf(Keys.Record.Sequence));
 
     /// <summary>An empty collection, which replaces whatever the key holds when it is saved.</summary>
     internal Collection Create(ReadOnlySpan<byte> key, KeyType type) => Collections.Take().Create(key, type);

@@ -58,7 +58,7 @@ internal static class ListCommands
         var (start, skipped, found) = (context.Reply.Length, Math.Abs(occurrence) - 1, 0);
         for (long i = 0; i < range.Count && (count == 0 || found < (count ?? 1)); i++)
         {
-            if (!list.Elements[range[i]].Value.SequenceEqual(arguments[2]) || skipped-- > 0)
+            if (!list.Elements[range[i]].HasValue(arguments[2]) || skipped-- > 0)
                 continue;
             context.Hold(sizeof(long));
             context.Reply.WriteInteger(range[i]);
@@ -107,7 +107,7 @@ internal static class ListCommands
         var list = context.Open(arguments[1], KeyType.List);
         for (long rank = 0; rank < list.Count; rank++)
         {
-            if (!list.Elements[rank].Value.SequenceEqual(arguments[3]))
+            if (!list.Elements[rank].HasValue(arguments[3]))
                 continue;
             list.Elements.InsertAt(isAfter ? rank + 1 : rank, arguments[4]);
             list.Save(arguments[1], "linsert"u8);
@@ -126,7 +126,7 @@ internal static class ListCommands
         for (long kept = 0; kept < list.Count && removed < wanted;)
         {
             var rank = count < 0 ? list.Count - 1 - kept : kept;
-            if (!list.Elements[rank].Value.SequenceEqual(arguments[3]))
+            if (!list.Elements[rank].HasValue(arguments[3]))
             {
                 kept++;
                 continue;

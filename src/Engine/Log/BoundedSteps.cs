@@ -6,6 +6,9 @@ internal interface IEntryStep
     /// <summary>Its duration depends on the stored data.</summary>
     bool MayTakeLong { get; }
 
+    /// <summary>Its size alone shows that it takes too long for an event loop.</summary>
+    bool TakesLong { get; }
+
     void Run(ShardContext context);
 }
 
@@ -15,15 +18,24 @@ internal interface IEntryStep
 /// </summary>
 internal sealed class BoundedSteps(ShardContext context)
 {
-    private const int BufferedBytesMax = 48 << 10;
+    /// <summary>The writes then usually fit into the one block of memory that the buffer keeps.</summary>
+    private const int BufferedBytesMax = 96 << 10;
 
     private DeferredEvents? _deferred;
     private bool _wasExceeded;
+
+    /// <summary>The cache of the shard's event loop.</summary>
+    public PageCache? Pages { get; set; }
 
     /// <summary>Returns false if the step had no effect and must be repeated.</summary>
     public bool TryRun<TStep>(scoped in TStep step, bool isOnLoop) where TStep : IEntryStep, allows ref struct
     {
         var isLimited = isOnLoop && !_wasExceeded && step.MayTakeLong;
+        if (isLimited && step.TakesLong)
+        {
+            _wasExceeded = true;
+            return false;
+        }
         if (!isLimited || context.Keys.Buffer.PendingBytes > BufferedBytesMax)
             context.Keys.Buffer.Commit();
         _wasExceeded = !(isLimited ? TryRunLimited(step) : TryRunUnlimited(step, isOnLoop && !_wasExceeded));
@@ -56,9 +68,11 @@ internal sealed class BoundedSteps(ShardContext context)
         if (events is not null)
             keys.Events = _deferred?.Target == events ? _deferred : _deferred = new DeferredEvents(events);
         keys.Budget.Reset(isLimited: true);
+        (keys.Pages = Pages)?.Begin();
         try
         {
             step.Run(context);
+            Pages?.Confirm();
             keys.Recorder!.EndAttempt(isKept: true);
             _deferred?.Deliver();
             return true;
@@ -73,8 +87,9 @@ internal sealed class BoundedSteps(ShardContext context)
         }
         finally
         {
+            context.CloseCollections();
             keys.Budget.Reset(isLimited: false);
-            keys.Events = events;
+            (keys.Events, keys.Pages) = (events, null);
         }
     }
 }

@@ -16,6 +16,8 @@ internal readonly ref struct ExpiryStep(KeySpace space, ReadOnlySpan<byte> key, 
 
     public static bool IsIncremental(KeySpace space) => space.Kind is KeySpace.Page or KeySpace.Deadline;
 
+    public bool TakesLong => false;
+
     public void Run(ShardContext context)
     {
         var keys = context.Keys;

@@ -65,6 +65,9 @@ public sealed class ShardStateMachine
 
     public IKeyHolds? Holds { get; set; }
 
+    /// <inheritdoc cref="BoundedSteps.Pages"/>
+    public PageCache? Pages { get => _steps.Pages; set => _steps.Pages = value; }
+
     /// <summary>Highest leader time applied; part of every checkpoint. Unit: Unix milliseconds.</summary>
     public long ClockMs { get; private set; }
 
@@ -303,8 +306,12 @@ public sealed class ShardStateMachine
     {
         private readonly ArgumentList _arguments = arguments;
 
-        public bool MayTakeLong => (spec.InnerAt == 0 ? spec : ShardCommands.Table.Find(_arguments[spec.InnerAt]))
-            ?.Has(CommandFlags.Metered) == true;
+        public bool MayTakeLong => Inner?.Has(CommandFlags.Metered) == true;
+
+        public bool TakesLong =>
+            _arguments.Bytes.Length > BulkCommands.OnLoopBytesMax && Inner?.Has(CommandFlags.Bulk) == true;
+
+        private CommandSpec? Inner => spec.InnerAt == 0 ? spec : ShardCommands.Table.Find(_arguments[spec.InnerAt]);
 
         public void Run(ShardContext context) => CommandExecutor.Execute(spec, context, _arguments);
     }
@@ -312,6 +319,8 @@ public sealed class ShardStateMachine
     private readonly struct ReadStep(Invocation read, long timeMs) : IEntryStep
     {
         public bool MayTakeLong => read.Spec.Has(CommandFlags.Metered);
+
+        public bool TakesLong => false;
 
         public void Run(ShardContext context) => CommandExecutor.Read(read, context, timeMs, timeMs);
     }

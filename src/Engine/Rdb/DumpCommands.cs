@@ -21,6 +21,16 @@ internal static class DumpCommands
             { Level = CommandLevel.Release12 },
     ];
 
+    /// <summary>Replaces the key, unless the value has expired.</summary>
+    public static void RestoreValue(
+        ShardContext context, ReadOnlySpan<byte> key, RdbType encoding, RdbReader reader, long expireAtMs)
+    {
+        if (encoding == RdbType.String)
+            RestoreString(context, key, reader, expireAtMs);
+        else
+            RestoreCollection(context, key, encoding, reader, expireAtMs);
+    }
+
     private static CommandSpec Restoring(string name, string summary) =>
         new(name, -4, CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Metered, summary)
         {
@@ -39,6 +49,7 @@ internal static class DumpCommands
 
     private static ReadOnlySpan<byte> DumpLastRead(ReadContext context, ReadOnlySpan<byte> key)
     {
+        CommandException.ThrowIf(context.Keys.Record.Type == KeyType.Unfinished, RespErrorText.WrongType);
         if (!context.Keys.Record.IsString)
             return new CollectionDump(context, context.OpenLastRead(key)).Write();
         var value = StringValue.OfLastRead(context, key);
@@ -56,7 +67,7 @@ internal static class DumpCommands
         while (count + 1 < arguments.Count && reply.Length - start < RecordsBytes)
         {
             var key = arguments[++count];
-            if (!context.Keys.TryRead(key, ValueRange.All))
+            if (!context.Keys.TryRead(key, ValueRange.All) || record.Type == KeyType.Unfinished)
             {
                 reply.WriteBulk(""u8);
                 continue;
@@ -101,10 +112,8 @@ internal static class DumpCommands
         var reader = DumpFormat.Open(arguments[3], context.ValueBytesMax, context);
         SkipMetadata(context, ref reader);
         RdbReader.Require(reader.Rest.Length >= 2);
-        if ((RdbType)reader.ReadByte() is var encoding and not RdbType.String)
-            RestoreCollection(context, arguments[1], encoding, reader, expireAtMs);
-        else
-            RestoreString(context, arguments[1], reader, expireAtMs);
+        var encoding = (RdbType)reader.ReadByte();
+        RestoreValue(context, arguments[1], encoding, reader, expireAtMs);
         if (exists && context.Keys.IsExpired(expireAtMs))
             context.Keys.Delete(arguments[1]);
         if (exists || !context.Keys.IsExpired(expireAtMs))

@@ -12,7 +12,8 @@ public static class DumpFormat
     public const int TailBytes = 10;
     private const ulong Polynomial = 0x95AC9329AC4BC9B5;
 
-    private static readonly ulong[] Remainders = [.. Enumerable.Range(0, 256).Select(RemainderOf)];
+    /// <summary>Table n, of 256 entries, is for a byte that n more bytes follow.</summary>
+    private static readonly ulong[] Remainders = [.. Enumerable.Range(0, 256 * sizeof(ulong)).Select(RemainderOf)];
 
     public static ReadOnlySpan<byte> OfString(ReadOnlySpan<byte> value)
     {
@@ -41,15 +42,24 @@ public static class DumpFormat
     /// <summary>CRC-64 of the Jones polynomial, reflected. It continues from the given sum.</summary>
     public static ulong Checksum(ReadOnlySpan<byte> bytes, ulong sum = 0)
     {
+        var tables = Remainders.AsSpan(0, 256 * sizeof(ulong));
+        for (; bytes.Length >= sizeof(ulong); bytes = bytes[sizeof(ulong)..])
+        {
+            var word = sum ^ BinaryPrimitives.ReadUInt64LittleEndian(bytes);
+            sum = tables[(7 * 256) + (byte)word] ^ tables[(6 * 256) + (byte)(word >> 8)]
+                ^ tables[(5 * 256) + (byte)(word >> 16)] ^ tables[(4 * 256) + (byte)(word >> 24)]
+                ^ tables[(3 * 256) + (byte)(word >> 32)] ^ tables[(2 * 256) + (byte)(word >> 40)]
+                ^ tables[256 + (byte)(word >> 48)] ^ tables[(byte)(word >> 56)];
+        }
         foreach (var part in bytes)
             sum = Remainders[(byte)sum ^ part] ^ (sum >> 8);
         return sum;
     }
 
-    private static ulong RemainderOf(int part)
+    private static ulong RemainderOf(int place)
     {
-        var sum = (ulong)part;
-        for (var bit = 0; bit < 8; bit++)
+        ulong sum = (byte)place;
+        for (var bit = 0; bit < 8 * (1 + (place / 256)); bit++)
             sum = (sum & 1) == 1 ? (sum >> 1) ^ Polynomial : sum >> 1;
         return sum;
     }

@@ -16,7 +16,14 @@ internal readonly struct ScoredMembers(Collection collection)
 
     public ReadOnlySpan<byte> MemberAt(long rank) => ByScore[rank].Key[Score.Bytes..];
 
-    public double ScoreAt(long rank) => Score.Decode(ByScore[rank].Key);
+    public ReadOnlySpan<byte> MemberAt(long rank, out double score)
+    {
+        var key = ByScore[rank].Key;
+        score = Score.Decode(key);
+        return key[Score.Bytes..];
+    }
+
+    public double ScoreAt(long rank) => Score.Decode(ByScore.KeyStartAt(rank, Score.Bytes));
 
     public double? ScoreOf(ReadOnlySpan<byte> member) =>
         collection.Elements.TryGet(collection.KeyOf(member), out var stored) ? Score.Decode(stored) : null;

@@ -21,6 +21,6 @@ internal readonly struct ScoredReply(ReadContext context, bool withScores)
     public void Write(ScoredMembers members, RankRange range)
     {
         for (long i = 0; i < range.Count; i++)
-            Write(members.MemberAt(range[i]), withScores ? members.ScoreAt(range[i]) : 0);
+            Write(members.MemberAt(range[i], out var score), score);
     }
 }

@@ -5,7 +5,8 @@ namespace ShardStore.Engine;
 
 /// <summary>Changes parts of a string. A short one is rewritten as a whole. A long one becomes a
 /// <see cref="PagedString"/> with its first change, and stays one until it is replaced. A command that has written
-/// anything must save it, and must not fail before that.</summary>
+/// anything must save it, and must not fail before that. SET writes no pages, because each page counts in the
+/// content hash, so replacing the value would have to read all the old ones.</summary>
 internal ref struct StringEdit(ShardContext context, ReadOnlySpan<byte> key)
 {
     private readonly ReadOnlySpan<byte> _key = key;

@@ -4,14 +4,18 @@ using ShardStore.Storage;
 namespace ShardStore.Engine;
 
 /// <summary>Returns the records that a transaction needs from a shard, including expired ones.
-/// <code>details: (database needs-value + 2 * is-watched) for each key, [page-key radius], [database [argument]],
-///          (database is-count pattern)*
-/// reply: 1 time log-time epoch, ([watch] 0 deletions | [watch] sequence expiry has-value value) for each key,
+/// <code>details: (database needs-value + 2 * is-watched + 4 * needs-part [start end]) for each key,
+///          [page-key radius], [database [argument]], (database is-count pattern)*
+/// reply: 1 time log-time epoch,
+///        ([watch] 0 deletions | [watch] sequence expiry has-value value [whole-length]) for each key,
 ///        (1 page-key page)* 0, ((sequence expiry key)* 0 digest)*</code></summary>
 internal static class FetchCommand
 {
     /// <summary>Only requests of <see cref="Features.MissingKeyWatches"/> cause it to be sent.</summary>
     public const int IsWatchedFlag = 2;
+
+    /// <summary>Only requests of <see cref="Features.LongValues"/> cause it to be sent.</summary>
+    public const int NeedsPartFlag = 4;
 
     /// <summary>A shorter string is returned even if only its existence is needed so far.</summary>
     private const int UnaskedBytesMax = 256;
@@ -32,15 +36,18 @@ internal static class FetchCommand
             var wants = details.Number();
             if ((wants & IsWatchedFlag) != 0)
                 FetchedWatch.Write(keys, step[i], reply);
-            var (needsValue, record) = ((wants & 1) != 0, keys.Record);
-            var exists = TryRead(keys, keys.Space, step[i], needsValue ? ValueRange.All : ValueRange.None);
+            var (needsValue, needsPart, record) = ((wants & 1) != 0, (wants & NeedsPartFlag) != 0, keys.Record);
+            var part = needsPart ? new ValueRange((int)details.Number(), (int)details.Number()) : ValueRange.None;
+            var exists = TryRead(keys, keys.Space, step[i], needsValue ? ValueRange.All : part);
             reply.Number(exists ? (long)record.Sequence : 0);
             reply.Number(exists ? record.ExpireAtMs : context.DeletionsOf(step[i]));
             if (!exists)
                 continue;
             needsValue |= record.Type != KeyType.String || record.WholeLength <= UnaskedBytesMax;
             reply.Flag(needsValue);
-            WriteValue(context, needsValue ? keys.ReadRange(step[i], ValueRange.All) : []);
+            WriteValue(context, keys.ReadRange(step[i], needsValue ? ValueRange.All : part));
+            if (needsPart)
+                reply.Number(record.WholeLength);
         }
         WritePages(context, ref details);
         while (details.HasMore)
@@ -130,7 +137,7 @@ internal static class FetchCommand
             CommandException.ThrowIf(IsFull, "ERR the remaining pages are fetched later");
             var exists = records.TryRead(space, key, into);
             if (exists && space == KeySpace.Page && Keys.Add(key.ToArray()))
-                _bytes += into.Length;
+                _bytes += into.WholeLength;
             return exists;
         }
     }

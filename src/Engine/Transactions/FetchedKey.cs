@@ -1,11 +1,16 @@
 using ShardStore.Resp;
+using ShardStore.Storage;
 
 namespace ShardStore.Engine;
 
 /// <summary>What one attempt of a transaction knows about a key.</summary>
 internal sealed class FetchedKey(Participant participant, int database, byte[] key)
 {
+    /// <summary>A command that keeps asking for other parts probably reads the whole string.</summary>
+    private const int PartsMax = 3;
+
     private RespArguments[] _rehearsed = [];
+    private int _parts;
 
     public int Database => database;
 
@@ -20,6 +25,15 @@ internal sealed class FetchedKey(Participant participant, int database, byte[] k
     public bool IsWanted { get; set; }
 
     public bool NeedsValue { get; set; }
+
+    /// <summary>The bytes of a long string that are needed with its length, unless the whole value is.</summary>
+    public ValueRange? NeededPart { get; set; }
+
+    /// <summary>What the last fetch has asked for.</summary>
+    public ValueRange? RequestedPart { get; set; }
+
+    /// <summary>What <see cref="Value"/> holds of a long string, without <see cref="HasValue"/>.</summary>
+    public (ValueRange Range, int WholeLength)? Part { get; set; }
 
     /// <summary>Null until the key has been fetched, and 0 if it does not exist.</summary>
     public ulong? Sequence { get; set; }
@@ -51,6 +65,18 @@ internal sealed class FetchedKey(Participant participant, int database, byte[] k
         || !Commands.Zip(_rehearsed).All(static pair => pair.First.List.Bytes.SequenceEqual(pair.Second.List.Bytes)));
 
     public void Want() => participant.Want(this);
+
+    public bool Holds(ValueRange wanted) => Sequence == 0 || HasValue || (Part is var (range, length)
+        && wanted.Within(length) is var (start, end) && (start == end || (start >= range.Start && end <= range.End)));
+
+    public void WantPart(ValueRange wanted)
+    {
+        NeededPart = NeededPart is not { Length: > 0 } old ? wanted
+            : wanted.Length == 0 ? old
+            : new ValueRange(Math.Min(old.Start, wanted.Start), Math.Max(old.End, wanted.End));
+        NeedsValue |= wanted.Length > 0 && ++_parts > PartsMax;
+        Want();
+    }
 
     public RespArguments[] TakeRehearsal() => NeedsRehearsal ? _rehearsed = [.. Commands!] : [];
 }

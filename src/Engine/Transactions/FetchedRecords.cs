@@ -23,6 +23,7 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
     private Func<bool>? _tryFetch;
     private int _commands;
     private bool _needsValues;
+    private bool _needsParts;
     private bool _copiesValue;
     private bool _lacksPages;
 
@@ -51,7 +52,7 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
         var database = request.Database;
         if (request.Spec.Name != ExecCommand.Name)
         {
-            Want(database, request.Spec, arguments);
+            Want(database, request.Spec, arguments, request.Level);
             for (var i = 1; request.Spec.Name == WatchCommand.Name && i < arguments.Count; i++)
                 Find(database, arguments[i]).Watch ??= new FetchedWatch();
             return;
@@ -67,7 +68,7 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
             var spec = ShardCommands.Table.Resolve(command)!;
             if (spec.Name == DatabaseCommands.SelectName)
                 database = DatabaseCommands.Parse(command[1]);
-            Want(database, spec, command);
+            Want(database, spec, command, request.Level);
         }
     }
 
@@ -78,6 +79,7 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
         {
             var found = Find(key.Database, key.Key);
             (found.IsUsed, found.NeedsValue) = (true, found.NeedsValue || key.NeedsValue);
+            found.NeededPart = key.NeededPart ?? found.NeededPart;
         }
     }
 
@@ -96,7 +98,7 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
         _pages.ForgetHeads();
         foreach (var key in AllKeys)
         {
-            (key.Sequence, key.HasValue, key.Value) = (null, false, default);
+            (key.Sequence, key.HasValue, key.Value, key.Part) = (null, false, default, null);
             key.Want();
         }
     }
@@ -114,6 +116,8 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
         var found = Find(space.Database, key);
         (found.IsUsed, found.NeedsValue) = (true, found.NeedsValue || _needsValues);
         _keysOfCommand.Add(found);
+        if (_needsParts)
+            return TryReadPart(found, into);
         if (found.Sequence is null || (found.Sequence != 0 && _needsValues && !found.HasValue))
         {
             found.Want();
@@ -136,9 +140,10 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
     }
 
     /// <summary>Returns false if the command must not run, because it would find an incomplete collection.</summary>
-    internal bool TryBeginCommand(int database, CommandSpec spec, ArgumentList arguments)
+    internal bool TryBeginCommand(int database, CommandSpec spec, ArgumentList arguments, int level)
     {
-        _needsValues = NeedsValues(spec) && (spec.Name != "set" || !OnlyReplaces(arguments));
+        _needsParts = NeedsParts(spec, level);
+        _needsValues = !_needsParts && NeedsValues(spec) && (spec.Name != "set" || !OnlyReplaces(arguments));
         _copiesValue = spec.Name is "rename" or "renamenx" or "copy";
         _commands++;
         _keysOfCommand.Clear();
@@ -160,7 +165,7 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
     }
 
     /// <summary>Decides whether the reads until the next command fetch large strings.</summary>
-    internal void SetNeedsValues(bool needsValues) => _needsValues = needsValues;
+    internal void SetNeedsValues(bool needsValues) => (_needsValues, _needsParts) = (needsValues, false);
 
     /// <summary>Repeats an action that calls <see cref="HasOrWants"/> until it wants no more pages.</summary>
     internal void FetchPages(Action visit)
@@ -206,13 +211,22 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
         or "expiretime" or "pexpiretime" or "object|refcount"
         or WatchCommand.Name or WatchCommand.OlderName or ExecCommand.Name);
 
+    private static bool NeedsParts(CommandSpec spec, int level) => Features.LongValues.IsEnabledAt(level)
+        && spec.Name is "strlen" or "getrange" or "substr" or "getbit" or "bitcount" or "bitpos" or "bitfield_ro";
+
     private static bool OnlyReplaces(ArgumentList set) =>
         SetOptions.TryParse(set, 3, isGetEx: false, out var options)
         && options is { RepliesOld: false, Condition: null };
 
-    private void Want(int database, CommandSpec command, ArgumentList arguments) =>
-        ShardCommands.VisitKeys(command, arguments, (Records: this, Database: database), static (state, spec, key) =>
-            state.Records.Find(state.Database, key).NeedsValue |= NeedsValues(spec) && spec.Name != "set");
+    private void Want(int database, CommandSpec command, ArgumentList arguments, int level) =>
+        ShardCommands.VisitKeys(command, arguments, (Records: this, database, level), static (state, spec, key) =>
+        {
+            var found = state.Records.Find(state.database, key);
+            if (NeedsParts(spec, state.level))
+                found.NeededPart ??= ValueRange.None;
+            else
+                found.NeedsValue |= NeedsValues(spec) && spec.Name != "set";
+        });
 
     private List<FetchedListing> ListingsOf(int database, byte[]? pattern)
     {
@@ -260,6 +274,20 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
                 key.Commands = [];
             key.Commands.Add(command);
         }
+    }
+
+    private bool TryReadPart(FetchedKey key, RecordBuffer into)
+    {
+        if (!key.Holds(into.Wanted))
+        {
+            key.WantPart(into.Wanted);
+            FetchOrEndCommand();
+        }
+        if (key.Sequence is not (> 0 and var sequence))
+            return false;
+        var (part, length) = key.HasValue ? (ValueRange.All, key.Value.Length) : key.Part!.Value;
+        key.Value.Span.CopyTo(into.Reset(part.Within(length), length, key.ExpireAtMs, sequence));
+        return true;
     }
 
     private bool TryReadPage(CollectionId id, long number, RecordBuffer into)

@@ -52,7 +52,12 @@ public sealed class Participant(int shardId)
         foreach (var key in _wanted)
         {
             _fields.Number(key.Database);
-            _fields.Number((key.NeedsValue ? 1 : 0) + (key.Watch is null ? 0 : FetchCommand.IsWatchedFlag));
+            _fields.Number((key.NeedsValue ? 1 : 0) + (key.Watch is null ? 0 : FetchCommand.IsWatchedFlag)
+                + (key.NeededPart is null ? 0 : FetchCommand.NeedsPartFlag));
+            if ((key.RequestedPart = key.NeededPart) is not { } part)
+                continue;
+            _fields.Number(part.Start);
+            _fields.Number(part.End);
         }
         _fields.Number(WantedPages.Count);
         foreach (var (key, radius) in WantedPages)
@@ -143,6 +148,8 @@ public sealed class Participant(int shardId)
                 key.Deletions = fields.Number();
             else
                 (key.ExpireAtMs, key.HasValue, key.Value) = (fields.Number(), fields.Flag(), reply[fields.Range()]);
+            if (sequence != 0 && key.RequestedPart is { } part)
+                key.Part = (part, (int)fields.Number());
             if (key.IsPaged && !pages.TryAddHead(key))
                 return false;
         }

@@ -44,7 +44,7 @@ internal sealed class TreePrefetch(Keyspace keys, Collection collection)
             return page;
         var key = collection.Id.KeyOf(number, stackalloc byte[CollectionId.KeyBytes]);
         var isHere = keys.Buffer.Hides(KeySpace.Page, key) || Records.HasOrWants(collection.Id, number);
-        if (!isHere || parent.Height == 1 || !keys.TryReadPage(key, _record))
+        if (!isHere || parent.Height == 1 || !keys.TryReadPage(key, _record, ValueRange.All))
             return null;
         keys.Budget.Charge(_record.Length);
         page ??= _path[parent.Height - 1] = new TreePage();

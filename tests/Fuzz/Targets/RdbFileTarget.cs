@@ -1,5 +1,6 @@
 using ShardStore.Cli.Backup;
 using ShardStore.Cli.Import;
+using ShardStore.Engine;
 
 namespace ShardStore.Fuzz.Targets;
 
@@ -24,14 +25,26 @@ internal sealed class RdbFileTarget : IFuzzTarget
     {
         using var file = new RdbFile(new MemoryStream(input), Name);
         file.Verify();
-        var commands = 0;
+        var values = 0;
         foreach (var record in file.Records().Where(record => record.Obstacle() is null))
         {
-            commands += ValueCommands.Of(record.WithTextJson()).Count();
-            _ = ValueDigest.Of(record, nowMs: 0, ValueDigest.PartsOf(record, isReplicated: commands % 2 == 0));
+            values += Converts(record.WithTextJson()) ? 1 : 0;
+            _ = ValueDigest.Of(record, nowMs: 0, ValueDigest.PartsOf(record, isReplicated: values % 2 == 0));
         }
-        return commands > 0;
+        return values > 0;
     }
 
     public bool IsRefusal(Exception error) => error is BackupException;
+
+    private static bool Converts(RdbRecord record)
+    {
+        try
+        {
+            return OfflineKeys.Convert(record.Key.Span, record.Type, record.Value.Span).Bytes > 0;
+        }
+        catch (CommandException)
+        {
+            return false;
+        }
+    }
 }

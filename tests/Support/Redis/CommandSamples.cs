@@ -21,7 +21,7 @@ internal static class CommandSamples
         "memory usage K samples 5", "shardstore.getv K", "shardstore.cas N 0 1 px 1000000", "shardstore.hash K",
         "shardstore.once CLIENT 1 1 set K 1", "dbsize", "keys no*", "randomkey", "scan 0 match no* count 5 type string",
         "flushall async", "flushdb sync", "multi", "exec", "discard", "watch K L", "unwatch", "ping a", "echo a",
-        "move K 1", "swapdb 2 3",
+        "move K 1", "swapdb 2 3", "shardstore.load replace K \u0001\u000010", "shardstore.compare K \u0001\u000010",
         "select 0", "quit", "reset", "readonly", "readwrite", "asking", "hello 3 setname a", "auth default a",
         "shardstore.standalone",
         "client id", "client getname", "client setname a", "client setinfo lib-name a", "client info",
