@@ -43,6 +43,12 @@ public sealed class RaftNode
         {
             Campaign(nowMicros);
         }
+        else if (start.Restarted && start.Configuration is { Voters.Length: 1, IsJoint: false })
+        {
+            // The only voter need not wait out its promise. Any other leader has committed its own removal, and steps
+            // down before it answers another read.
+            _candidate.TryCampaign(force: true);
+        }
     }
 
     public RaftRole Role => _replica.Role;

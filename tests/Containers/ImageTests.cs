@@ -107,8 +107,7 @@ public sealed class ImageTests(TestImage image, ITestOutputHelper output)
         }
         new Figures(output).Write($"first write {Range(fresh)}, after a kill {Range(recovered)}, stop {Range(stops)}");
         Assert.InRange(fresh.Max(), 0, 3);
-        // A restarted replica waits for an election timeout, even if it is the only one.
-        Assert.InRange(recovered.Max(), 0, 3 + 1);
+        Assert.InRange(recovered.Max(), 0, 3);
         Assert.InRange(stops.Max(), 0, 2);
 
         static string Range(List<double> seconds) => $"{seconds.Min():0.00} to {seconds.Max():0.00} s";

@@ -45,6 +45,17 @@ public sealed class BeyondThePaperTests
         Assert.Empty(replica.Step(SoloReplica.From(2, MessageType.TimeoutNow, 1) with { Context = 5 }));
     }
 
+    [Theory]
+    [InlineData(1, RaftRole.Leader)]
+    [InlineData(2, RaftRole.Follower)]
+    public void Restarted_replica_leads_at_once_only_if_it_is_the_only_voter(int voters, RaftRole role)
+    {
+        var replica = new SoloReplica(voters);
+        replica.Restart();
+        Assert.Empty(replica.Settle());
+        Assert.Equal(role, replica.Node.Role);
+    }
+
     [Fact]
     public void Grant_of_an_earlier_pre_vote_does_not_count_for_this_one()
     {

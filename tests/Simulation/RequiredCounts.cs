@@ -23,7 +23,7 @@ public static class RequiredCounts
         "fault: slow disk of a leader",
         "fault: deaf in a handover", "fault: late word in a handover",
         "died in a write", "died in a sync", "died in a change of files or blobs",
-        "sectors lost", "sectors torn", "starts with another number of loops",
+        "sectors lost", "sectors torn", "starts with another number of loops", "stores opened while serving",
         "elections won", "old leader beside a new one", "old leaders asked", "leases held",
         "meta leader changed during a move",
         "log bytes moved", "entries read from disk", "checkpoints", "snapshots installed", "stores compacted",

@@ -52,6 +52,8 @@ public sealed class Simulator
         var joins = plan.WithFaults && shape.Nodes > 3 && world.Chance(0.3);
         _cluster = new SimulatedCluster(
             world, plan.WithJobs ? JobPlan.ShapeOf(shape) : shape with { Joining = joins ? 1 : 0 });
+        foreach (var node in plan.WithFaults && world.Seed % 4 == 1 ? _cluster.Nodes : [])
+            node.OpenMicros = () => world.Between(0, 600_000);
         _membership = plan.WithJobs ? null : new MembershipPlan(_cluster);
         _jobs = plan.WithJobs ? NewJobs(plan, shape.Nodes) : null;
         _archive = plan.WithJobs ? new ArchivePlan(_cluster) : null;
@@ -152,8 +154,12 @@ public sealed class Simulator
 
     private void OnStarted(SimulatedNode node, StateChecker checker)
     {
+        // The node would repair such a store from its peers, which would hide that a crash has destroyed it.
+        var unopened = node.Core!.Hosts.Groups.Select(group => group.Machine.Store.OpenFailure).OfType<Exception>();
+        if (!node.Disk.Damage.WasEverCorrupt && unopened.FirstOrDefault() is { } failure)
+            SimulatedWorld.Fail($"node {node.Number} has lost a store on a healthy disk: {failure.Message}");
         checker.Watch(node);
-        foreach (var loop in node.Core!.Loops)
+        foreach (var loop in node.Core.Loops)
             Watch(node, loop);
     }
 

@@ -48,13 +48,16 @@ internal static class CommandBuilder
         var slot = raw.KeyIndex >= 0 && raw.Arguments.Count > 0
             ? HashSlot.Of(raw.Arguments[raw.KeyIndex].Span)
             : -1;
+        var arguments = new ReadOnlyMemory<byte>[raw.Arguments.Count];
+        for (var i = 0; i < arguments.Length; i++)
+            arguments[i] = raw.Arguments[i].Memory;
         return new ClientCommand
         {
             Name = Encoding.ASCII.GetBytes(raw.Name),
             Kind = KindOf(raw.Kind),
             Slot = slot,
             ArgumentCount = raw.Arguments.Count,
-            Rest = [.. raw.Arguments.Select(a => a.Memory)],
+            Rest = arguments,
         };
     }
 

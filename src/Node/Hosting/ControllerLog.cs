@@ -43,6 +43,10 @@ internal static partial class ControllerLog
     [LoggerMessage(EventId = 4004, Level = LogLevel.Error, Message = "Group {Group}: {Doing} failed")]
     public static partial void BackgroundFailed(ILogger logger, ulong group, string doing, Exception failure);
 
+    [LoggerMessage(EventId = 4061, Level = LogLevel.Warning,
+        Message = "Failed to compress the data in {Directory}, which stays readable and is retried: {Problem}")]
+    public static partial void SealingFailed(ILogger logger, string directory, string problem);
+
     [LoggerMessage(EventId = 4008, Level = LogLevel.Warning,
         Message = "The forecast model is not in use; falling back to the baselines: {Problem}")]
     public static partial void ModelUnusable(ILogger logger, string problem);

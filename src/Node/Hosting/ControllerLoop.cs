@@ -4,6 +4,7 @@ using ShardStore.Node.Interfaces.Server;
 using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Telemetry;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Hosting;
 
@@ -17,6 +18,8 @@ internal sealed class ControllerLoop(
     private readonly HashSet<ShardMeterKey> _metered = [];
     private readonly TransferShares _shares = new();
     private readonly NodeActivity _activity = new();
+    private readonly StoreSizes _sizes = new();
+    private Task _measuring = Task.CompletedTask;
 
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -40,11 +43,13 @@ internal sealed class ControllerLoop(
             _shares.Note([.. looks.Select(loop => loop.Sending)]);
             (parts.Feed.Relays, var level, var health) = await role;
             parts.Quota.NoteSecond();
+            health = health with { UnopenedCount = parts.Core.Hosts.Unopened.Count };
             PublishSample(level, health, looks.Aggregate(0UL, (sum, loop) => sum + loop.AppliedSum));
             parts.Core.SlotHistory.Add(clock.WallMs, traffic.TakeRequests());
             // A round of forecasts takes many seconds on a node that is short of CPU, and just then the others have to
             // hear of it: who is not heard counts as down.
             parts.Core.Hosts.First.Post(parts.Core.Balancing!.NoteSecond);
+            MeasureStores([.. looks.SelectMany(loop => loop.Meters).Select(each => (each.Store, each.Meter))]);
         }
         catch (TimeoutException)
         {
@@ -58,16 +63,16 @@ internal sealed class ControllerLoop(
     }
 
     /// <summary>On that loop: its replicas' meters and applied indexes, and how many checkpoints it sends.</summary>
-    private (List<(ShardMeterKey Key, ShardMeter Meter)> Meters, int Sending, ulong AppliedSum) LookAt(LoopCore loop)
+    private (List<Metered> Meters, int Sending, ulong AppliedSum) LookAt(LoopCore loop)
     {
-        var meters = new List<(ShardMeterKey, ShardMeter)>();
+        var meters = new List<Metered>();
         var appliedSum = 0UL;
         foreach (var shard in loop.Requests.Shards)
         {
             appliedSum += shard.Group.Raft.AppliedIndex.Value;
             var meter = shard.Shard.Meter;
             meter.SetSize(shard.Shard.Store.LiveBytes, shard.Shard.Store.KeyCount);
-            meters.Add((new ShardMeterKey(shard.Shard.ShardId, shard.Group.Identity.Replica.Value), meter));
+            meters.Add(new(new(shard.Shard.ShardId, shard.Group.Identity.Replica.Value), meter, shard.Shard.Store));
         }
         var snapshots = loop.Host.Snapshots;
         NodeLatency[] latencies = [.. parts.Telemetry.Nodes()
@@ -78,9 +83,20 @@ internal sealed class ControllerLoop(
         return (meters, snapshots.Sending.Count(), appliedSum);
     }
 
-    private void NoteMeters(IReadOnlyList<(ShardMeterKey Key, ShardMeter Meter)> meters)
+    /// <summary>A disk that hangs must not delay the samples, which report just that.</summary>
+    private void MeasureStores((IKeyValueStore, ShardMeter)[] replicas)
     {
-        foreach (var (key, meter) in meters)
+        if (!_measuring.IsCompleted)
+            return;
+        var last = _measuring;
+        _measuring = Task.Run(() => _sizes.Measure(replicas));
+        // It has completed, so this does not wait, and only passes on an unexpected failure.
+        last.GetAwaiter().GetResult();
+    }
+
+    private void NoteMeters(IReadOnlyList<Metered> meters)
+    {
+        foreach (var (key, meter, _) in meters)
         {
             if (_metered.Add(key))
                 sampler.AddMeter(meter);
@@ -109,13 +125,14 @@ internal sealed class ControllerLoop(
         own = Features.LoadDetails.IsEnabledAt(level)
             ? own with { Entry = entry }
             : own with { Storage = default, LogEntriesPerSecond = 0 };
-        if (Features.HealthReports.IsEnabledAt(level))
-            own = own with { Health = health };
+        own = Features.HealthReports.IsEnabledAt(level) ? own with { Health = health } : own with { DiskBytes = 0 };
         parts.Telemetry.AcceptOwn(own, demands, nowMs);
         parts.Feed.Publish(new UtilizationBlock(own, 0, _deltas.Choose(demands, nowMs)), nowMs);
     }
 
     private readonly record struct ShardMeterKey(int Shard, ulong Replica);
+
+    private readonly record struct Metered(ShardMeterKey Key, ShardMeter Meter, IKeyValueStore Store);
 }
 
 /// <summary>The parts of a node that the controller's second goes through.</summary>

@@ -29,7 +29,9 @@ public sealed class Handover(ReplicaHost host, MetaLink meta, LeaderTally tally,
         {
             if (group.Raft.IsTransferring || Successors(group, mayTake).ToArray() is not [_, ..] successors)
                 continue;
-            Give(group, Choose((int)group.Id, successors));
+            // A node that is starting is connected, although some of its replicas do not answer yet.
+            var answering = Array.FindAll(successors, peer => !group.IsSilent(peer));
+            Give(group, Choose((int)group.Id, answering.Length > 0 ? answering : successors));
             handed++;
         }
         return handed;

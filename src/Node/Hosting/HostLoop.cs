@@ -74,7 +74,7 @@ public sealed class HostLoop : ILoopWork, IDisposable
         // A round in which only sockets were served.
         if (!((ILoopWork)this).IsDue)
             return;
-        _host.Turn();
+        _host.Turn(expectsInput: Events.HadEvents);
         var isSlow = _host.Watch.LastMicros > SlowTurnMicros;
         if (!isSlow && _host.NowMicros - _cpuReadMicros < CpuPeriodMicros)
             return;

@@ -8,7 +8,7 @@ namespace ShardStore.Node.Hosting;
 /// </summary>
 internal sealed class IdleCollector
 {
-    private const long IdleMs = 10_000;
+    private const long IdleMs = 5_000;
 
     /// <summary>A load that allocated less is not worth the pause of a full collection.</summary>
     private const long LoadBytesMin = 16 << 20;

@@ -19,8 +19,7 @@ public sealed class LoopCore
     private readonly DiskRelief _relief;
     private readonly RoutingPublisher _routing;
 
-    /// <param name="meta">The way to what is on record. Its host has none but the meta group yet; the shards that
-    /// belong on it are found in the log.</param>
+    /// <param name="meta">The way to what is on record. Its host has none but the meta group yet.</param>
     /// <param name="routing">Learns who leads.</param>
     /// <param name="node">Its timing and what it observes of other nodes.</param>
     /// <param name="tally">Shared by all loops of the node.</param>
@@ -30,12 +29,10 @@ public sealed class LoopCore
         var host = Host = meta.Host;
         _routing = routing;
         host.GroupRemoved += host.Reads.Close;
-        var replicas = new ReplicaFactory(host);
-        replicas.RecoverShards();
         Handover = new Handover(host, meta, tally, node.Peers);
         CatchUp = new ReplicaCatchUp(host, meta);
         Scrub = new ScrubPart(host, meta, Handover.Give, log);
-        _reconciler = new ReplicaReconciler(host, meta, replicas);
+        _reconciler = new ReplicaReconciler(host, meta, new ReplicaFactory(host));
         _children = new ChildKeeper(meta, Handover.Give);
         _leaders = new LeaderReporter(host, meta);
         _members = new MembershipKeeper(host, meta, node.Pace);

@@ -68,6 +68,8 @@ public sealed class NodeAdminSource : IAdminSource
 
     public MajorityRecovery Recovery => _node.Core.Recovery;
 
+    public bool IsOpeningStores => _node.Core.Hosts.Unopened.Count > 0;
+
     public DepartureStage Departure => _node.Departure.Stage;
 
     public string? ScalingWaitsBecause => _node.Core.Scaling?.WaitsBecause;
@@ -95,6 +97,8 @@ public sealed class NodeAdminSource : IAdminSource
         return NodeFigures.Sum(loops) with
         {
             LeaderChanges = Interlocked.Read(ref _leaderChanges),
+            ReplicasUnopened = _node.Core.Hosts.Unopened.Count,
+            OpeningProgress = _node.Core.Hosts.Unopened.Progress,
             Links = ReadLinks(),
             Transport = _node.Transport.Counters,
             Clients = ReadClients(),

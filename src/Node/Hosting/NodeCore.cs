@@ -42,6 +42,7 @@ public sealed class NodeCore
     public NodeCore(ReplicaHostOptions options, IReadOnlyList<HostSeams> seams, NodeFounding founding)
     {
         Hosts = new ReplicaHosts(options, seams);
+        Opener = new ReplicaOpener(Hosts);
         var first = Hosts.First;
         Questions = new QuestionExchange(
             options.Node, first.Clock, first.Transport, first.Background, first.NextSeed());
@@ -95,6 +96,9 @@ public sealed class NodeCore
 
     public ReplicaHosts Hosts { get; }
 
+    /// <summary>The owner of the node has to run it.</summary>
+    public ReplicaOpener Opener { get; }
+
     /// <summary>In the order of the hosts.</summary>
     public ImmutableArray<LoopCore> Loops { get; }
 
@@ -141,7 +145,7 @@ public sealed class NodeCore
     public void ApplyRecovered()
     {
         Meta.Consensus.ApplyRecovered();
-        ReplicaFactory.RequireRepairable(Hosts.Groups, Meta.State);
+        Opener.NoteMetadata(Meta.State);
     }
 
     private LoopCore NewLoop(ReplicaHost host, NodeFounding founding, LeaderTally tally, LegacyCalls legacy)

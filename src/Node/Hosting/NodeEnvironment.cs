@@ -17,6 +17,10 @@ public sealed record NodeEnvironment
     /// <summary>Roll-ups from before this cluster, oldest first, as a replay gives them.</summary>
     public IReadOnlyList<byte[]> History { get; init; } = [];
 
+    /// <summary>How long a starting node waits for its stores before it serves with those that are open. Most nodes
+    /// open all of them in this time, and their clients never see a partial node.</summary>
+    public TimeSpan OpenWait { get; init; } = TimeSpan.FromSeconds(2);
+
     /// <summary>Asks the owner to stop the node and start it again, without waiting for that. Null if it
     /// cannot.</summary>
     public Action? Restart { get; init; }

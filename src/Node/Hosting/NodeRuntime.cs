@@ -72,7 +72,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         Space = new DiskSpaceWatch(options.Dir, options.Id, (long)options.DiskReserveMb << 20, Logger);
         Committer = new LogCommitterThread(
             Log, new LogCommitterWorld(Counters.FsyncLatency, Space, Logger), options.Id, OnFatal);
-        var stores = _parts.OpenStores();
+        var stores = _parts.OpenStores(peers.FinalizedLevel, Logger);
         var seams = mailboxes.Select(mailbox => new HostSeams(
             mailbox, Clock, NewLoopTransport(), Log, Committer, stores, new PoolBackground(mailbox))
         {
@@ -87,7 +87,8 @@ public sealed class NodeRuntime : IAsyncDisposable
         Balancer = NewBalancer();
         Core = new NodeCore(_parts.Host, [.. seams], Founding(streams));
         inbox.Attach(Core);
-        stores.DeleteAllBut(Core.Hosts.Groups.Select(group => group.Identity.Directory), Core.Hosts.TryKeep);
+        stores.DeleteAllBut(Core.Hosts.Directories, Core.Hosts.TryKeepCopy);
+        Opening = new OpenerThreads(Core, Logger);
         Loops = new NodeLoops(Core, events);
         Stalls = new StallLookout(Core, Committer, options.Id, Logger);
         var clients = _parts.Clients with
@@ -144,6 +145,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     internal MemberSearch Search { get; }
     internal StallLookout Stalls { get; }
     internal NodeTasks Tasks { get; }
+    internal OpenerThreads Opening { get; }
     internal NodeIntegrations? Integrations { get; set; }
 
     internal IAdminSource? AdminSource { get; set; }
@@ -179,9 +181,11 @@ public sealed class NodeRuntime : IAsyncDisposable
         Tasks.Start();
     }
 
-    /// <summary>True once this node is on record, as it can be reached now, and every shard of the map has a leader
-    /// that is on record.</summary>
-    public bool IsReady()
+    public bool IsReady() => Core.Hosts.Unopened.Count == 0 && HasLeaders();
+
+    /// <summary>True once this node is on record, as it can be reached now, and every shard of the map that is not
+    /// loading has a leader that is on record.</summary>
+    internal bool HasLeaders()
     {
         var map = Core.Routing.Map;
         return !map.Shards.IsEmpty && map.Node(Identity.Number) is { } self
@@ -191,7 +195,7 @@ public sealed class NodeRuntime : IAsyncDisposable
 
         // After a restart, the metadata still names the only replica as the leader.
         bool AwaitsElection(ShardEntry shard) => shard.LeaderNode == Identity.Number && shard.Replicas.Length == 1
-            && Core.Routing.LedShards.BinarySearch(shard.Id) < 0;
+            && Core.Routing.LedShards.BinarySearch(shard.Id) < 0 && !Core.Routing.IsLoading(shard.Id);
     }
 
     /// <inheritdoc cref="NodeShutdown.RunAsync"/>

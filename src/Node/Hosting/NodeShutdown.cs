@@ -71,5 +71,6 @@ internal static class NodeShutdown
             group.Applier.WaitForBackground();
             group.Machine.Store.Dispose();
         }
+        node.Core.Opener.CloseUnused();
     }
 }

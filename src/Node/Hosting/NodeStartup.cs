@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Node.Control.Consensus;
 using ShardStore.Node.Control.Recovery;
 using ShardStore.Node.Control.Scaling;
@@ -38,6 +39,7 @@ internal static class NodeStartup
         {
             SettingsInForce.Check(options, node.Identity.ControlPlane);
             await SettingsInForce.CheckAsync(options, node.Core.Meta.State, stop);
+            node.Opening.Start();
             PortBinding.Bind("peer-listen", options.PeerListen, node.Transport.Start);
             node.Resp.Listen();
             var source = node.AdminSource = new NodeAdminSource(node);
@@ -45,6 +47,7 @@ internal static class NodeStartup
                 "admin-listen", options.AdminListen,
                 () => AdminServer.StartAsync(source, node.Logger, options.Tls.Admin ? node.Tls : null, stop));
             node.Integrations = new NodeIntegrations(options, node.Admin, node.Logger);
+            await node.Opening.WaitAsync(environment.OpenWait);
             return node;
         }
         catch
@@ -97,7 +100,7 @@ internal static class NodeStartup
     {
         using var log = parts.OpenLog();
         var nowMs = SystemClock.Instance.WallMs;
-        var recovery = new ForcedRecovery(log, parts.OpenStores(), nowMs);
+        var recovery = new ForcedRecovery(log, parts.OpenStores(level: () => 0, NullLogger.Instance), nowMs);
         recovery.RecoverShards(order);
         if (order.Metadata is { } command && recovery.RecoverMetadata(command, identity.ControlPlane) is { } position)
             await new OrderReset(position).RunAsync(parts.Order.Directory, identity.Number, nowMs);

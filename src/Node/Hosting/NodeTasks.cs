@@ -14,6 +14,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
 
     private readonly CancellationTokenSource _stopping = new();
     private Task _serving = Task.CompletedTask;
+    private Task _opening = Task.CompletedTask;
     private Task _archiving = Task.CompletedTask;
     private Task _searching = Task.CompletedTask;
     private Task _fencing = Task.CompletedTask;
@@ -23,13 +24,14 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
     /// <summary>Completes only after the transport has been disposed.</summary>
     public Task PeerListener { get; private set; } = Task.CompletedTask;
 
-    private bool CanServe => node.IsReady() && node.Resp.State.Users.IsCurrent && node.Search.HasSearched
+    private bool CanServe => node.HasLeaders() && node.Resp.State.Users.IsCurrent && node.Search.HasSearched
         && node.Fence.HasAsked && !node.Core.Backup.IsFencePending;
 
     public void Start()
     {
         var stop = _stopping.Token;
         Controller = BackgroundLoop.StopNodeOnFailureAsync(ControlAsync(stop), node.OnFatal, stop);
+        _opening = BackgroundLoop.StopNodeOnFailureAsync(node.Opening.WatchAsync(stop), node.OnFatal, stop);
         _serving = BackgroundLoop.StopNodeOnFailureAsync(ServeClientsAsync(stop), node.OnFatal, stop);
         PeerListener = BackgroundLoop.StopNodeOnFailureAsync(node.Transport.Accepting, node.OnFatal, stop);
         _archiving = BackgroundLoop.RestartOnFailureAsync(
@@ -53,11 +55,13 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
         await _fencing;
     }
 
-    /// <summary>Also waits for the task that starts the backup.</summary>
+    /// <summary>Also waits for the tasks that start the backup and open the stores.</summary>
     public async Task CancelAsync()
     {
         await StopAcceptingAsync();
         await _archiving;
+        await _opening;
+        await node.Opening.StopAsync();
     }
 
     public void Dispose() => _stopping.Dispose();
@@ -92,7 +96,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
     {
         var redis = node.Options.RedisServer is { } options ? new RedisServerStart(node, options) : null;
         var deadline = node.Clock.MonotonicMicros + (redis is null ? MapWaitMicrosMax : RedisServerStart.WaitMicrosMax);
-        while (!(CanServe && (redis is null || await redis.IsReadyAsync()))
+        while (!(CanServe && (redis is null || node.Core.Routing.LoadedShare is not null || await redis.IsReadyAsync()))
             && !stop.IsCancellationRequested && node.Clock.MonotonicMicros < deadline)
             await Task.Delay(10, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (stop.IsCancellationRequested || node.Fence.IsLost)

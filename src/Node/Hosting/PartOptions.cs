@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using ShardStore.Balancer.Forecasting;
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Control.Consensus;
@@ -80,7 +81,6 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
         InitialNodes = identity.NodeCount,
         // The lanes of forwarded writes are derived from it, so it must never repeat.
         Seed = (ulong)Random.Shared.NextInt64(),
-        RecoveryThreads = Environment.ProcessorCount,
         CheckpointBytes = (long)options.CheckpointMb << 20,
         DiskReserveBytes = (long)options.DiskReserveMb << 20,
         ScrubBytesPerSecond = (long)options.ScrubMbPerSecond << 20,
@@ -136,7 +136,15 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
     public AppendLog OpenLog() =>
         AppendLog.Open(DiskFileSystem.Instance, Path.Combine(options.Dir, "log"), new AppendLogOptions());
 
-    public RootedStores OpenStores() => new(new FasterStoreEngine(Stores), StoresPath);
+    /// <param name="level">The level that the node's directory has recorded.</param>
+    /// <param name="logger">Of the node.</param>
+    public RootedStores OpenStores(Func<int> level, ILogger logger) => new(
+        new FasterStoreEngine(Stores with
+        {
+            MaySeal = () => Features.SealedSegments.IsEnabledAt(level()),
+            OnSealingFailed = (directory, failure) => ControllerLog.SealingFailed(logger, directory, failure.Message),
+        }),
+        StoresPath);
 
     public ModelsInForce NewModels(ILogger logger)
     {
@@ -155,7 +163,7 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
         if (options.ModelPath is { } path)
             LstmForecaster.TryLoad(path, out model, out problem);
         else
-            LstmForecaster.TryLoadShipped(out model, out problem);
+            LstmForecaster.TryLoadShippedOnDemand(out model, out problem);
         return With(model, problem);
     }
 

@@ -9,8 +9,8 @@ internal sealed class Candidate(Replica replica, Leader leader)
 
     private readonly List<LogEntry> _scan = [];
 
-    /// <summary>Forced means told so by a leader that has given up its lease: no pre-vote, and no waiting for the
-    /// promise given to that leader.</summary>
+    /// <summary>A forced campaign skips the pre-vote and ignores the promise given to a leader. It is for when that
+    /// leader is known to have given up its lease.</summary>
     public bool TryCampaign(bool force)
     {
         if (replica.Role == RaftRole.Leader || !replica.IsVoter || replica.Log.PendingBase is not null

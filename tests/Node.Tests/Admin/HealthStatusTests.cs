@@ -68,6 +68,7 @@ public sealed class HealthStatusTests
         _cluster.State.Nodes.Remove(4);
         Assert.False(_cluster.Apply(new FinalizeUpgrade(CommandLevel.Release14, [1, 2, 3])).Ok);
         Assert.True(_cluster.Apply(new FinalizeUpgrade(CommandLevel.Current, [1, 2, 3])).Ok);
+        Assert.NotNull(_cluster.State.Events.Values.Last().Data);
         Assert.True(_cluster.Apply(new RegisterAbsentNodes("default")).Ok);
         Assert.Equal(CommandLevel.Current, _cluster.State.Level);
     }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Node.Tests.Admin;
@@ -31,7 +32,10 @@ public sealed class UserEndpointTests : IAsyncLifetime
         using var answer = await _bench.Other.SendAsync(
             HttpMethod.Post, Route, """{"users":{"default":"on nopass ~* +@all","new":"on +get"}}""",
             UsersBench.HeadersOf(":secret"));
-        Assert.Equal("""{"restored":1,"defaultKept":true}""", await answer.Content.ReadAsStringAsync());
+        var view = JsonSerializer.Deserialize(
+            await answer.Content.ReadAsStringAsync(), AdminJson.Default.UsersRestoredView)!;
+        Assert.Equal((1, true), (view.Restored, view.DefaultKept));
+        Assert.Equal(new("new", _bench.Users.Accounts.Table.Tell()["new"]), Assert.Single(view.Users!));
         Assert.Null(_bench.Users.Accounts.Open);
         Assert.NotNull(_bench.Users.Accounts.Find("new"));
     }

@@ -39,7 +39,18 @@ public class ResourceWatchTests
     public void Growth_is_known_a_minute_after_a_new_node_has_heard_of_the_shard() =>
         Assert.Equal(1e6, Watch(second => second * 1_000_000L, seconds: 61).Growth.DiskBytes);
 
-    private static NodeLoad Watch(Func<int, long> shardBytes, int seconds = 100)
+    [Theory]
+    [InlineData(0.5)]
+    [InlineData(2)]
+    public void Free_space_counts_as_the_live_data_that_fits_into_it(double diskPerStoredByte)
+    {
+        var load = Watch(_ => 200_000_000_000, diskPerStoredByte: diskPerStoredByte);
+
+        var free = (load.Capacity.DiskBytes - load.Used.DiskBytes) * diskPerStoredByte;
+        Assert.Equal(497e9, free, tolerance: 5e9);
+    }
+
+    private static NodeLoad Watch(Func<int, long> shardBytes, int seconds = 100, double diskPerStoredByte = 0)
     {
         var cluster = new TestCluster();
         var watch = new ResourceWatch(cluster.Telemetry);
@@ -50,6 +61,7 @@ public class ResourceWatchTests
             var used = new NodeUtilization(1, (uint)(nowMs / 1000))
             {
                 StoredBytes = shardBytes(second),
+                DiskBytes = (float)(diskPerStoredByte * shardBytes(second)),
                 DiskShare = 0.5f,
                 MemoryBytes = 1_000_000_000,
                 MemoryShare = 0.125f,

@@ -5,7 +5,7 @@ using ShardStore.Storage;
 namespace ShardStore.Node.Tests.Corruption;
 
 /// <summary>A store that is mostly on disk, with replaced, deleted, expiring and multi-part records of every key space.
-/// </summary>
+/// Its segments may be sealed before the corruption, or after it.</summary>
 internal sealed class StoreTrial(CorruptionTrial trial) : IRecordVisitor
 {
     private const int Keys = 150;
@@ -19,12 +19,14 @@ internal sealed class StoreTrial(CorruptionTrial trial) : IRecordVisitor
         ReadCacheBytes = trial.Random.Next(2) * (64 << 10),
         SegmentBytes = 512 << 10,
         CompactionSlackBytes = trial.Random.Next(2) == 0 ? 64 << 10 : 8 << 20,
+        MaySeal = () => true,
     });
 
     private readonly Dictionary<string, (byte[] Value, long ExpireAtMs, ulong Sequence)> _model = [];
     private readonly HashSet<string> _visited = [];
     private readonly RecordBuffer _record = new();
     private ulong _sequence;
+    private long _nowMs;
 
     private string StorePath => Path.Combine(trial.Folder, "store");
 
@@ -34,6 +36,7 @@ internal sealed class StoreTrial(CorruptionTrial trial) : IRecordVisitor
         {
             Write(first, 300);
             Checkpoint(first);
+            SometimesSeal(first);
         }
         if (!trial.IsRunning)
             trial.Corrupt("key:"u8);
@@ -41,10 +44,13 @@ internal sealed class StoreTrial(CorruptionTrial trial) : IRecordVisitor
         if (!trial.Try(() => opened = _engine.Open(StorePath, out _)))
             return;
         using var store = opened!;
-        // These pages reach the disk before any checkpoint covers them.
-        Write(store, 200);
+        // These pages reach the disk before any checkpoint covers them. Opening has not read the sealed segments, so a
+        // write may be the first to find their corruption.
+        if (!trial.Try(() => Write(store, 200)))
+            return;
         if (trial.IsRunning)
             trial.Corrupt("key:"u8);
+        SometimesSeal(store);
         Read(store);
         trial.TryScrub(store.OpenScrub()!);
         // A node no longer uses a store after a failed write.
@@ -71,6 +77,15 @@ internal sealed class StoreTrial(CorruptionTrial trial) : IRecordVisitor
         (s_spaces[number % s_spaces.Length], $"key:{number}", Encoding.ASCII.GetBytes($"key:{number}"));
 
     private void Checkpoint(IKeyValueStore store) => store.WriteCheckpoint(new CheckpointState(_sequence, 1, [], 0));
+
+    private void SometimesSeal(IKeyValueStore store)
+    {
+        for (var ticks = 2 * trial.Random.Next(2); ticks > 0; ticks--)
+        {
+            store.Maintenance!.Tick(_nowMs += 60_000);
+            Assert.True(SpinWait.SpinUntil(() => !((FasterKeyValueStore)store).IsSealing, TimeSpan.FromMinutes(5)));
+        }
+    }
 
     private void Write(IKeyValueStore store, int count)
     {

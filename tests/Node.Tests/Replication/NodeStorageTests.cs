@@ -37,6 +37,19 @@ public sealed class NodeStorageTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_node_that_does_not_wait_for_its_stores_is_ready_once_they_are_open()
+    {
+        using (var client = await StartAsync())
+            Fill(client, keys: 600);
+        await _node!.DisposeAsync();
+
+        using var again = await StartAsync(_failures.Environment with { OpenWait = TimeSpan.Zero });
+
+        again.SendRaw(RespClient.Encode("dbsize"));
+        Assert.Equal(":600", again.Read());
+    }
+
+    [Fact]
     public async Task A_pipeline_over_keys_on_disk_keeps_its_order()
     {
         using var client = await StartAsync();
@@ -62,9 +75,9 @@ public sealed class NodeStorageTests : IAsyncLifetime
             Assert.Equal(":40000", client.Read());
     }
 
-    private async Task<RespClient> StartAsync()
+    private async Task<RespClient> StartAsync(NodeEnvironment? environment = null)
     {
-        _node = await NodeRuntime.StartAsync(Options, _failures.Environment);
+        _node = await NodeRuntime.StartAsync(Options, environment ?? _failures.Environment);
         using var deadline = new CancellationTokenSource(Deadline);
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
         while (!_node.IsReady())

@@ -49,6 +49,31 @@ public sealed class ReplyMemoryTests
     }
 
     [Fact]
+    public async Task Large_replies_reuse_a_buffer_once_it_has_been_sent()
+    {
+        var allocations = 0;
+        var budget = new ReplyBudget(80 << 20)
+        {
+            Allocate = size =>
+            {
+                Interlocked.Increment(ref allocations);
+                return new byte[size];
+            },
+        };
+        await using var node = LocalCluster.Start(limits: new ServerLimits { Replies = budget });
+        using var client = await node.ConnectAsync();
+        string[] values = [.. "abcd".Select((letter, i) => new string(letter, 60_000 - (i * 5_000)))];
+        client.Pipeline(values.Select((value, i) => $"set k{i} {value}"));
+        var reads = Enumerable.Range(0, 200).Select(i => $"get k{i % values.Length}").ToArray();
+        var expected = Enumerable.Range(0, 200).Select(i => $"\"{values[i % values.Length]}\"").ToArray();
+
+        allocations = 0;
+        Assert.Equal(expected, reads.Select(read => client.Call(read)));
+        Assert.InRange(allocations, 1, 10);
+        Assert.Equal(expected, client.Pipeline(reads));
+    }
+
+    [Fact]
     public async Task Unsent_replies_count_until_their_client_leaves()
     {
         var budget = new ReplyBudget(80 << 20);

@@ -155,6 +155,20 @@ public class UtilizationBlockTests
         }
     }
 
+    [Fact]
+    public void The_size_of_the_files_is_sent_with_the_health_report()
+    {
+        var block = Sample(demandCount: 2);
+        var health = default(HealthReport) with { UnopenedCount = 7 };
+        var node = block.Node with { ErrorsPerSecond = 0, Entry = default(EntryWork), Health = health };
+        var bytes = Encode(block with { Node = node with { DiskBytes = 5e8f } });
+
+        Assert.True(UtilizationBlock.TryDecode(bytes, out var decoded, out var consumed, out _));
+        Assert.Equal((5e8f, bytes.Length), (decoded!.Node.DiskBytes, consumed));
+        Assert.Equal(health, decoded.Node.Health);
+        Assert.Equal(block.Demands, decoded.Demands);
+    }
+
     private static byte[] Encode(UtilizationBlock block)
     {
         var bytes = new byte[UtilizationBlock.BlockBytesMax];

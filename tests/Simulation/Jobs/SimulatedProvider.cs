@@ -92,6 +92,9 @@ internal sealed class SimulatedProvider(SimulatedCluster cluster, int nodesMax) 
         foreach (var name in request.Action == ScaleRequest.ScaleIn ? Machines.Except(request.Members).ToArray() : [])
         {
             var node = _admitted.GetValueOrDefault(name);
+            // The cluster knows an initial node that has never started only by its number.
+            if (node is { IsAbsent: true } && request.Members.Contains($"node-{node.Number}"))
+                node = null;
             if (node is not null && !_removed.Contains(node.Number))
                 SimulatedWorld.Fail($"the provider stops {name}, which is a member");
             _world.Counters.Count($"provider: stopped a node that {(node is null ? "never joined" : "was removed")}");

@@ -3,6 +3,7 @@ using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.MemoryStore;
 using ShardStore.Node;
+using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Interfaces.Server;
 using ShardStore.Node.Network.Clocks;
@@ -95,6 +96,9 @@ public sealed class SimulatedNode
     /// <summary>Extra time a sync takes now. Unit: microseconds.</summary>
     public long SlowDiskMicros { get; set; }
 
+    /// <summary>How long it takes to open the next store after a start. If null, all are opened at once.</summary>
+    public Func<long>? OpenMicros { get; set; }
+
     /// <summary>No sync of the log returns while this is set.</summary>
     public bool IsDiskHung { get; set; }
 
@@ -123,7 +127,7 @@ public sealed class SimulatedNode
 
     public void Start()
     {
-        if (IsAlive || IsAbsent || !Survives(StartOrFail) || !IsAlive)
+        if (IsAlive || IsAbsent || !Survives(() => OrFail("start", StartProcess)) || !IsAlive)
             return;
         Started(this);
         foreach (var loop in _loops)
@@ -260,11 +264,11 @@ public sealed class SimulatedNode
             Post(loop.Host.Options.Loop, () => action(loop));
     }
 
-    private void StartOrFail()
+    private void OrFail(string doing, Action work)
     {
         try
         {
-            StartProcess();
+            work();
         }
         catch (Exception failure) when (IsRefusal(failure))
         {
@@ -272,7 +276,7 @@ public sealed class SimulatedNode
         }
         catch (Exception failure) when (failure is not ViolationException && !Disk.IsCut)
         {
-            throw new ViolationException($"node {Number} could not start: {failure}", failure);
+            throw new ViolationException($"node {Number} could not {doing}: {failure}", failure);
         }
     }
 
@@ -339,6 +343,27 @@ public sealed class SimulatedNode
         inbox.Relay = Server.Options.Relay;
         inbox.Attach(Core);
         Inbox = routes;
+        OpenShards(Core.Opener);
+    }
+
+    private void OpenShards(ReplicaOpener shards)
+    {
+        if (OpenMicros is null)
+        {
+            while (shards.OpenNext() is { } host)
+                shards.AddOpened(host);
+            return;
+        }
+        Later(OpenMicros(), () => Survives(() => OrFail("open a store", OpenNext)));
+
+        void OpenNext()
+        {
+            if (shards.OpenNext() is not { } host)
+                return;
+            _world.Counters.Count("stores opened while serving");
+            Post(host.Options.Loop, () => shards.AddOpened(host));
+            OpenShards(shards);
+        }
     }
 
     private RespServerOptions ServerOptions(LiveSettings live) => new()

@@ -14,7 +14,8 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     public void The_tests_detect_every_planted_bug()
     {
         var (exit, printed) = Command.Run(
-            DocPages.Root, TimeSpan.FromHours(1), "dotnet", typeof(BugHunt).Assembly.Location, "--bug", "ci");
+            DocPages.Root, TimeSpan.FromHours(1), "dotnet", typeof(BugHunt).Assembly.Location, "--bug", "ci",
+            "--threads", $"{Math.Clamp(Environment.ProcessorCount, 1, 4)}");
         Assert.True(exit == 0, printed);
         new Figures(output).Write(printed.Trim().Split('\n')[^1]);
     }

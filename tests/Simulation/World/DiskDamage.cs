@@ -17,6 +17,9 @@ public sealed class DiskDamage(Random random)
 
     public bool IsPresent => IsFull || _flips.Count > 0 || _blobs.Count > 0 || _unreadable.Count > 0;
 
+    /// <summary>A bit has been flipped or a file made unreadable, whether or not that still holds.</summary>
+    public bool WasEverCorrupt { get; private set; }
+
     /// <summary>Damaged files and blobs that were replaced or deleted before anybody stumbled on them.</summary>
     public int Replaced { get; private set; }
 
@@ -41,6 +44,7 @@ public sealed class DiskDamage(Random random)
     {
         if (Pick(files, blobs) is not { } at)
             return false;
+        WasEverCorrupt = true;
         var mask = (byte)(1 << random.Next(8));
         if (at.File is { } file)
         {
@@ -60,6 +64,7 @@ public sealed class DiskDamage(Random random)
     {
         if (Pick(files, blobs) is not { } at)
             return false;
+        WasEverCorrupt = true;
         _unreadable.Add(at.Name);
         return true;
     }

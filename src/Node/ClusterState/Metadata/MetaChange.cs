@@ -28,7 +28,9 @@ internal readonly record struct MetaChange(MetaState State, IRecordWriter Store,
     public MetaResult Record(string kind, string text, EventFields? data = null)
     {
         var cluster = State.Cluster!;
-        var stored = State.Level >= CommandLevel.Release12 ? data : null;
+        var isKnownToAll = State.Level >= CommandLevel.Release12
+            || Features.AbsentNodes.IsEnabledAt(State.FinalizedLevel);
+        var stored = isKnownToAll ? data : null;
         State.Set(Store, Index, new EventRecord(cluster.NextEvent, NowMs, kind, text) { Data = stored });
         Set(cluster with { NextEvent = cluster.NextEvent + 1 });
         return MetaResult.Success;

@@ -34,6 +34,9 @@ public sealed record ReshardState
     /// <summary>Only one runs at a time, because each doubles its shard on every node that holds it.</summary>
     public ReshardRecord? Active => LastId > 0 && Records[LastId] is { IsOver: false } last ? last : null;
 
+    public bool HasFailedSince(int shard, double unixMs) => Records.Values.Any(
+        record => record.Stage == ReshardStage.Failed && record.Shards.Contains(shard) && record.EndedMs > unixMs);
+
     public long LastId { get; private init; }
 
     internal ReshardState With(MetaChange change, ReshardRecord record)

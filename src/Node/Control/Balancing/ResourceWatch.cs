@@ -10,6 +10,11 @@ internal sealed class ResourceWatch(ClusterTelemetry telemetry)
     /// <summary>Rates are the median of so many seconds, as the CPU is: more would lag behind demand.</summary>
     private const int RateSeconds = CpuSmoothing.Over;
 
+    /// <summary>The files of stores that are much smaller than this say little about the space that data needs.
+    /// </summary>
+    private const double SmallStoresBytes = 1 << 30;
+
+    private double _diskPerStoredByte = 1;
     private Dictionary<int, Queue<NodeUtilization>> _seconds = [];
 
     // By shard, not by node: a copy that arrives is no growth.
@@ -27,6 +32,10 @@ internal sealed class ResourceWatch(ClusterTelemetry telemetry)
                 seconds.Dequeue();
         }
         MeasureGrowth(view, nowMonotonicMs);
+        var sized = view.Nodes.Select(node => telemetry.Node(node.Number)?.Utilization ?? default)
+            .Where(node => node.DiskBytes > 0).ToList();
+        _diskPerStoredByte = (SmallStoresBytes + sized.Sum(node => (double)node.DiskBytes))
+            / (SmallStoresBytes + sized.Sum(node => (double)node.StoredBytes));
         _growth.Clear();
         foreach (var shard in view.Map.Shards)
         {
@@ -51,7 +60,8 @@ internal sealed class ResourceWatch(ClusterTelemetry telemetry)
         var (used, growth) = (known.Utilization, _growth.GetValueOrDefault(load.Id.Value));
         // Of a disk it has what it stores and what is free: no move cures what others have put there.
         var free = ((1 - used.DiskShare) * (double)limits.DiskBytes) - limits.DiskReserveBytes;
-        var disk = used.StoredBytes + (used.IsDiskLow ? 0 : Math.Max(0, free));
+        // The planner counts the sizes of shards, so free space is converted into the live data that fits into it.
+        var disk = used.StoredBytes + (used.IsDiskLow ? 0 : Math.Max(0, free) / _diskPerStoredByte);
         var memory = used.MemoryShare > 0 ? used.MemoryBytes / (double)used.MemoryShare : 0;
         // Beyond their budget stores grow on disk alone.
         var mayFill = used.MemoryBytes + Math.Max(0, limits.StoreMemoryBytes - used.StoredBytes) > fillMax * memory;

@@ -43,13 +43,18 @@ public sealed class MajorityRecovery
     {
         (_access, _seams) = (access, seams);
         Questions.Serve(s_awaitCommits, (_, done) => AwaitCommits(commits, haveEnded => done(haveEnded)));
-        Questions.Serve(
-            s_traces, (query, done) => TraceSurvey.Report(hosts, query, access.Meta.State.FoundingShards, done));
+        Questions.Serve(s_traces, (query, done) =>
+        {
+            if (Starting(hosts) is { } refusal)
+                done(refusal);
+            else
+                TraceSurvey.Report(hosts, query, access.Meta.State.FoundingShards, done);
+        });
         Questions.Serve(s_order, Accept);
         Questions.Serve(s_report, (_, done) =>
         {
-            if (_isRestarting)
-                done(new Refusal(Restarting));
+            if ((_isRestarting ? new Refusal(Restarting) : Starting(hosts)) is { } refusal)
+                done(refusal);
             else
                 new SurvivorSurvey(hosts, access.Meta).Report(done);
         });
@@ -156,6 +161,10 @@ public sealed class MajorityRecovery
                 failed(Temporary($"node {node} did not confirm its part: {answer.Error}"));
         }
     }
+
+    /// <summary>A report without some of the node's replicas would make their shards look lost.</summary>
+    private static Refusal? Starting(ReplicaHosts hosts) =>
+        hosts.Unopened.Count > 0 ? new Refusal($"the node is starting, and {hosts.Unopened.Progress}") : null;
 
     private static RecoveryException Temporary(string message) => new(message, isTemporary: true);
 

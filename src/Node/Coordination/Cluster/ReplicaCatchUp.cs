@@ -1,4 +1,3 @@
-using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
@@ -18,8 +17,8 @@ public sealed class ReplicaCatchUp(ReplicaHost host, MetaLink meta)
     private const int QuestionsMax = 64;
 
     private readonly SortedDictionary<ulong, Target?> _behind =
-        new(host.Groups.Where(group => group.Id != BootstrapLayout.MetaGroup)
-            .ToDictionary(group => group.Id, _ => (Target?)null));
+        new(host.Unopened.Found.Where(identity => host.IsFor(identity.Group))
+            .ToDictionary(identity => identity.Group, _ => (Target?)null));
 
     private readonly HashSet<ulong> _asking = [];
     private long _nextLookMicros;
@@ -34,6 +33,8 @@ public sealed class ReplicaCatchUp(ReplicaHost host, MetaLink meta)
         _nextLookMicros = nowMicros + LookMicros;
         foreach (var (id, target) in _behind.ToArray())
         {
+            if (host.Unopened.Contains(id))
+                continue;
             if (host.Group(id) is not { IsReadyLeader: false } group)
                 _behind.Remove(id);
             else if (target is null)

@@ -1,4 +1,3 @@
-using System.Runtime.ExceptionServices;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
@@ -40,12 +39,10 @@ public sealed class ReplicaFactory(ReplicaHost host)
         if (!state.IsEmpty)
         {
             var identity = ReplicaIdentity.Of(BootstrapLayout.MetaGroup, ReplicaState.Decode(0, state));
-            var (store, start, term, clockMs) = Recover(identity, isCopied: over is not null);
+            var (_, store, start, term, clockMs) = Recover(identity, isCopied: over is not null);
             if (store.OpenFailure is { } corruption && initialNodes == 1)
                 throw corruption;
             var recovered = new MetaStateMachine(store, clockMs);
-            // Without others there is no promise to keep, and nobody to wait for.
-            start = over is null ? start : start with { Restarted = false, CampaignAtOnce = true };
             return (Attach(identity, over?.Invoke(recovered) ?? recovered, start, term, over is not null), recovered);
         }
         var replica = BootstrapLayout.MetaReplica(host.Options.Node);
@@ -63,35 +60,23 @@ public sealed class ReplicaFactory(ReplicaHost host)
         return (Attach(founded, over?.Invoke(machine) ?? machine, fresh, new Term(0), over is not null), machine);
     }
 
-    /// <summary>Every shard replica of this loop that the log knows.</summary>
-    public void RecoverShards()
+    internal void AddShard(RecoveredReplica replica) => Attach(
+        replica.Identity, MachineOf(replica.Identity, replica.Store, replica.ClockMs), replica.Start, replica.Term);
+
+    /// <summary>Opens the replica's store. Any thread may call this.</summary>
+    internal RecoveredReplica Recover(ReplicaIdentity identity, bool isCopied = false)
     {
-        var identities = host.Log.Streams()
-            .Where(group => group != BootstrapLayout.MetaGroup && host.IsFor(group) && !host.Log.State(group).IsEmpty)
-            .Select(group => ReplicaIdentity.Of(group, ReplicaState.Decode(group, host.Log.State(group)))).ToArray();
-        var recovered = new Recovered[identities.Length];
         try
         {
-            var threads = new ParallelOptions { MaxDegreeOfParallelism = host.Options.RecoveryThreads };
-            Parallel.For(0, identities.Length, threads, at => recovered[at] = Recover(identities[at]));
+            return Open(identity);
         }
-        catch (AggregateException failures)
+        catch (StorageCorruptException corruption)
         {
-            ExceptionDispatchInfo.Throw(failures.InnerExceptions[0]);
-        }
-        foreach (var (identity, (store, start, term, clockMs)) in identities.Zip(recovered))
-            Attach(identity, MachineOf(identity, store, clockMs), start, term);
-    }
-
-    /// <summary>Ends the start if a shard's only replica is corrupt. A replica that has lost its manifest does not know
-    /// whether there are others, so this needs the recovered metadata.</summary>
-    public static void RequireRepairable(IEnumerable<ReplicaGroup> groups, MetaState metadata)
-    {
-        foreach (var group in groups)
-        {
-            if (group is { Machine.Store.OpenFailure: { } corruption, Raft.Configuration.Voters.IsEmpty: true }
-                && IsOnlyReplica(group.Identity, metadata))
-                throw corruption;
+            var recovered = WithoutStore(identity, corruption, isCopied);
+            if (!isCopied && recovered.Start.Configuration is { Voters: [var only], IsJoint: false }
+                && only == identity.Replica)
+                throw;
+            return recovered;
         }
     }
 
@@ -101,16 +86,11 @@ public sealed class ReplicaFactory(ReplicaHost host)
         BootstrapLayout.IncarnationOf(identity.Replica) != BootstrapLayout.FirstIncarnation
         && !CheckedConfiguration.Decode(identity.Directory, identity.FoundingConfiguration.Span).Voters.IsEmpty;
 
-    /// <summary>The metadata may lack a recent shard until its group has a leader again.</summary>
-    private static bool IsOnlyReplica(ReplicaIdentity identity, MetaState metadata) =>
-        metadata.Shards.TryGetValue((int)identity.Group, out var shard)
-            ? shard.Replicas is [var only] && only.ReplicaId == identity.Replica.Value
-            : CheckedConfiguration.Decode(identity.Directory, identity.FoundingConfiguration.Span).Voters.Length == 1;
-
     private ShardReplica MachineOf(ReplicaIdentity identity, IKeyValueStore store, long clockMs) =>
         new((int)identity.Group, store, clockMs, host.Events, store.OpenFailure is null && StartsClosed(identity))
         {
             Holds = host.Reads.Holds,
+            Pages = host.Reads.PagesOf(host.Options.Loop),
         };
 
     private ReplicaGroup Attach(
@@ -138,25 +118,9 @@ public sealed class ReplicaFactory(ReplicaHost host)
             : host.Stores.CreateLazily(identity.Directory);
     }
 
-    private Recovered Recover(ReplicaIdentity identity, bool isCopied = false)
-    {
-        try
-        {
-            return Open(identity);
-        }
-        catch (StorageCorruptException corruption)
-        {
-            var recovered = WithoutStore(identity, corruption, isCopied);
-            if (!isCopied && recovered.Start.Configuration is { Voters: [var only], IsJoint: false }
-                && only == identity.Replica)
-                throw;
-            return recovered;
-        }
-    }
-
     /// <summary>The votes and the entries are in the log, so the replica remains a full member of its group while it
     /// waits for a copy. Only the membership is part of the checkpoint.</summary>
-    private Recovered WithoutStore(ReplicaIdentity identity, StorageCorruptException corruption, bool isCopied)
+    private RecoveredReplica WithoutStore(ReplicaIdentity identity, StorageCorruptException corruption, bool isCopied)
     {
         var empty = UnreadableStore.For(corruption);
         var (position, term) = host.Log.Base(identity.Group);
@@ -169,7 +133,7 @@ public sealed class ReplicaFactory(ReplicaHost host)
         };
     }
 
-    private Recovered Open(ReplicaIdentity identity)
+    private RecoveredReplica Open(ReplicaIdentity identity)
     {
         CheckpointState? checkpoint = null;
         // The state record may be durable while the directory, made at the same time, was lost with the power: then
@@ -188,7 +152,7 @@ public sealed class ReplicaFactory(ReplicaHost host)
         return At(identity, store, checkpoint);
     }
 
-    private Recovered At(ReplicaIdentity identity, IKeyValueStore store, CheckpointState? checkpoint)
+    private RecoveredReplica At(ReplicaIdentity identity, IKeyValueStore store, CheckpointState? checkpoint)
     {
         var recorded = ReplicaState.Decode(identity.Group, host.Log.State(identity.Group));
         var start = new RaftStart
@@ -201,8 +165,10 @@ public sealed class ReplicaFactory(ReplicaHost host)
                 identity.Directory, checkpoint?.Configuration ?? identity.FoundingConfiguration.Span),
             Restarted = true,
         };
-        return new(store, start, new Term(checkpoint?.AppliedTerm ?? 0), checkpoint?.ClockMs ?? 0);
+        return new(identity, store, start, new Term(checkpoint?.AppliedTerm ?? 0), checkpoint?.ClockMs ?? 0);
     }
-
-    private sealed record Recovered(IKeyValueStore Store, RaftStart Start, Term Term, long ClockMs);
 }
+
+/// <summary>A replica whose store is open, before it is added to its loop.</summary>
+internal sealed record RecoveredReplica(
+    ReplicaIdentity Identity, IKeyValueStore Store, RaftStart Start, Term Term, long ClockMs);

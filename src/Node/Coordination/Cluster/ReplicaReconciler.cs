@@ -17,6 +17,7 @@ public sealed class ReplicaReconciler
     private readonly MetaLink _meta;
     private readonly ReplicaFactory _replicas;
     private readonly Dictionary<int, ShardRecord> _reconciled = [];
+    private readonly HashSet<ulong> _unopened;
     private int _created;
     private long _nextSecondMicros;
     private bool _pending;
@@ -26,7 +27,9 @@ public sealed class ReplicaReconciler
         _host = host;
         _meta = meta;
         _replicas = replicas;
+        _unopened = [.. host.Unopened.Found.Select(identity => identity.Group).Where(host.IsFor)];
         meta.Changed += () => _pending = true;
+        host.GroupAdded += group => _pending |= _unopened.Remove(group.Id);
         host.RemovalDurable += () => _pending = true;
     }
 
@@ -43,7 +46,8 @@ public sealed class ReplicaReconciler
         var hasRemoved = RemoveReplaced();
         foreach (var (id, shard) in _meta.Record.Shards)
         {
-            if (!_host.IsFor((ulong)id) || ReferenceEquals(_reconciled.GetValueOrDefault(id), shard))
+            if (!_host.IsFor((ulong)id) || _unopened.Contains((ulong)id)
+                || ReferenceEquals(_reconciled.GetValueOrDefault(id), shard))
                 continue;
             hasRemoved |= Reconcile(shard);
             if (_pending)

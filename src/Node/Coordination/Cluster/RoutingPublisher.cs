@@ -17,12 +17,13 @@ public sealed class RoutingPublisher : IClusterView
     private readonly PeerObservations _peers;
     private readonly IPeerTransport _transport;
     private readonly ShardsLeft _left;
+    private readonly UnopenedReplicas _unopened;
     private Published _published;
 
     public RoutingPublisher(ReplicaHosts hosts, MetaGroup meta, PeerObservations peers)
     {
         (_meta, _peers, _transport) = (meta, peers, hosts.First.Transport);
-        _left = new ShardsLeft(hosts);
+        (_left, _unopened) = (new ShardsLeft(hosts), hosts.Unopened);
         SelfNode = hosts.First.Options.Node;
         _published = new Published(
             ShardMap.Empty, [], [.. hosts.All.Select(_ => new Dictionary<int, KnownLeader>())], hosts.Spread);
@@ -48,6 +49,12 @@ public sealed class RoutingPublisher : IClusterView
             && (link.Connected ? !_peers.IsDown(node)
                 : _peers.IsHeardByOthers(node, link.LastReceivedMicros) && !Map.HasLostAddress(node)));
     }
+
+    public double? LoadedShare => _unopened.Count is > 0 and var left && Map.Shards.Any(shard => IsLoading(shard.Id))
+        ? 1 - ((double)left / _unopened.Found.Length) : null;
+
+    public bool IsLoading(int shard) => _unopened.Contains((ulong)shard) && Map.Shard(shard)?.Replicas is [var only]
+        && only.Node == SelfNode;
 
     public IEnumerable<int> LedWithin(TimeSpan time) => _left.Within(time);
 

@@ -17,7 +17,8 @@ internal sealed class ShardAnswers(ReplicaHosts hosts, MetaGroup meta, QuestionE
         questions.Serve(ShardQuestions.Status, (shard, done) => OnReplica<ShardStatus>(
             shard, answer => done(AsOrdered(shard, answer)), (group, reply) => reply(StatusOf(group))));
         questions.Serve(ShardQuestions.HasReplica, (ask, done) => OnLoop(
-            ask.Shard, done, (group, reply) => reply(group?.Identity.Replica.Value == ask.Replica)));
+            ask.Shard, done, (group, reply) =>
+                reply(hosts.Unopened.Contains((ulong)ask.Shard) || group?.Identity.Replica.Value == ask.Replica)));
         Serve(ShardQuestions.Copy, shard => shard, ReportCopy, needsLeader: false);
         Serve(ShardQuestions.HashAt, ask => ask.Shard, HashAt, needsLeader: false);
         Serve(ShardQuestions.MarkHash, shard => shard, (group, _, done) => MarkHash(group, done));
@@ -38,7 +39,7 @@ internal sealed class ShardAnswers(ReplicaHosts hosts, MetaGroup meta, QuestionE
         OnLoop(shard, done, (group, reply) =>
         {
             if (group is null)
-                reply(new Refusal($"shard {shard} has no replica on this node"));
+                reply(new Refusal($"shard {shard} has no open replica on this node"));
             else if (needsLeader && group.Raft.Role != RaftRole.Leader)
                 reply(new Refusal($"shard {shard} is not led by this node"));
             else
@@ -161,8 +162,7 @@ internal sealed class ShardAnswers(ReplicaHosts hosts, MetaGroup meta, QuestionE
             CopyBytes = copy.Bytes,
             CopyWireBytes = copy.WireBytes,
             CatchUp = host.Lagging.Find(group, peer.Peer)?.Status,
-            IsSilent = !group.Raft.IsAsleep && ReplicaHost.NodeOf(peer.Peer) != host.Options.Node
-                && host.NowMicros - peer.LastReplyMicros > host.Options.Raft.ElectionTimeoutMs * 1000L,
+            IsSilent = group.IsSilent(peer),
         };
     }
 

@@ -1,6 +1,7 @@
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Resp;
 using ShardStore.Storage;
@@ -183,25 +184,30 @@ public sealed class AccessTable(MemoryLimit limit)
         return value ^ (value >> 32);
     }
 
-    private static int PlaceOf(Span<ulong> bucket, ulong tag)
-    {
-        for (var place = 0; place < bucket.Length; place++)
-        {
-            if (bucket[place] >> TagShift == tag)
-                return place;
-        }
-        return -1;
-    }
+    private static int PlaceOf(Span<ulong> bucket, ulong tag) =>
+        bucket.IsEmpty ? -1 : IndexOf(Half(bucket, 0) >> TagShift, Half(bucket, 1) >> TagShift, tag);
 
     /// <summary>A free entry has no tag, and counts as the oldest.</summary>
     private static int OldestOf(Span<ulong> bucket)
     {
         if (PlaceOf(bucket, tag: 0) is >= 0 and var free)
             return free;
-        var oldest = 0;
-        for (var place = 1; place < bucket.Length; place++)
-            oldest = (bucket[place] & TimeMask) < (bucket[oldest] & TimeMask) ? place : oldest;
-        return oldest;
+        var (low, high) = (Half(bucket, 0) & Vector256.Create(TimeMask), Half(bucket, 1) & Vector256.Create(TimeMask));
+        var four = Vector256.Min(low, high);
+        var two = Vector128.Min(four.GetLower(), four.GetUpper());
+        return IndexOf(low, high, Math.Min(two[0], two[1]));
+    }
+
+    /// <summary>A bucket is searched as vectors, because the branches of a loop would be unpredictable. A single vector
+    /// of 512 bits would lower the clock rate of some Xeon processors.</summary>
+    private static Vector256<ulong> Half(Span<ulong> bucket, int half) =>
+        Vector256.Create<ulong>(bucket[(half * Ways / 2)..]);
+
+    private static int IndexOf(Vector256<ulong> low, Vector256<ulong> high, ulong value)
+    {
+        var matches = Vector256.Equals(low, Vector256.Create(value)).ExtractMostSignificantBits()
+            | (Vector256.Equals(high, Vector256.Create(value)).ExtractMostSignificantBits() << (Ways / 2));
+        return matches == 0 ? -1 : BitOperations.TrailingZeroCount(matches);
     }
 
     /// <summary>Returns the flag for the entry.</summary>

@@ -42,6 +42,8 @@ public sealed class KeyUses : IKeyUsage
     public long? FrequencyOf(int database, ReadOnlySpan<byte> key) =>
         _table.IsByFrequency ? _table.Find(database, key)?.Counter ?? 0 : null;
 
+    public void Prefetch(int database, ReadOnlySpan<byte> key) => _table.Prefetch(database, key);
+
     /// <summary>Lets the cache miss of <see cref="OnServed"/> overlap with the lookup of a read's key.</summary>
     public void Prefetch(ClientRequest request)
     {
@@ -97,6 +99,10 @@ public sealed class KeyUses : IKeyUsage
             AddKey(request, database, spec, arguments[1]);
             return;
         }
+        // Reading restored keys back is no use of them, and writing them has just been recorded.
+        var inner = arguments;
+        if (ShardCommands.Table.Unwrap(spec, ref inner)?.Has(CommandFlags.Bulk) == true)
+            return;
         DatabaseKeys.Visit(database, spec, arguments, (Uses: this, Request: request),
             static (state, selected, command, key) => state.Uses.AddKey(state.Request, selected, command, key));
     }

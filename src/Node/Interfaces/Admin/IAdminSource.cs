@@ -68,6 +68,8 @@ public interface IAdminSource
 
     MajorityRecovery Recovery { get; }
 
+    bool IsOpeningStores => false;
+
     DepartureStage Departure => DepartureStage.None;
 
     /// <summary>Only the controller counts more than one.</summary>

@@ -21,6 +21,10 @@ public sealed record NodeFigures
     /// <summary>Replicas that have not caught up with their leaders since the node started.</summary>
     public int ReplicasBehind { get; init; }
 
+    /// <summary>Those of them whose stores have not been opened yet.</summary>
+    public int ReplicasUnopened { get; init; }
+    public string OpeningProgress { get; init; } = "";
+
     public long LeaderChanges { get; init; }
     public int GroupsAsleep { get; init; }
     public long ProposalsPending { get; init; }

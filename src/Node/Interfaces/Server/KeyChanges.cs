@@ -20,6 +20,8 @@ internal sealed class KeyChanges(IClusterView cluster, BlockedClients blocked, K
 
     public void OnDeleted(int database, ReadOnlySpan<byte> key) => OnDeleted(database, key, writer: 0);
 
+    public void Prefetch(int database, ReadOnlySpan<byte> key) => uses?.Prefetch(database, key);
+
     public IKeyWatcher OnBehalfOf(long writer) => writer == 0 ? this : new WriterChanges(this, writer);
 
     public void OnCleared()

@@ -95,6 +95,8 @@ public sealed class UserRights
 
     private Refusal CheckOne(CommandSpec spec, ArgumentList arguments, DatabaseSet selected)
     {
+        if (spec.Has(CommandFlags.Bulk) && spec.IsWrite && !AdminRoles.HasFlag(AdminRoles.Operate))
+            return new Refusal(RefusalKind.Command, 0);
         var worst = Refusal.None;
         foreach (var selector in _selectors)
         {

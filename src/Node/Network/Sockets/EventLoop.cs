@@ -82,6 +82,9 @@ internal sealed class EventLoop : IEventLoop, IDisposable
 
     public long RoundStartMicros { get; private set; }
 
+    /// <summary>Something had arrived when this round began.</summary>
+    public bool HadEvents { get; private set; }
+
     public void Start() => _thread.Start();
 
     public void Post(ILoopItem item)
@@ -184,7 +187,7 @@ internal sealed class EventLoop : IEventLoop, IDisposable
         var hasWork = _atEnd.Count > 0 || !_posted.IsEmpty || Work is { IsDue: true };
         Volatile.Write(ref _awakeTicks, _awakeTicks + Stopwatch.GetTimestamp() - _awakeSince);
         var count = _epoll.Wait(hasWork ? 0 : Math.Min(SecondMs, Work?.SleepMsMax ?? SecondMs));
-        _awakeSince = Stopwatch.GetTimestamp();
+        (_awakeSince, HadEvents) = (Stopwatch.GetTimestamp(), count > 0);
         RoundStartMicros = Clocks.SystemClock.NowMicros;
         Interlocked.Exchange(ref _isAsleep, 0);
         for (var place = 0; place < count; place++)

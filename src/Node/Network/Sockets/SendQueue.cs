@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using ShardStore.Resp;
 
 namespace ShardStore.Node.Network.Sockets;
@@ -108,6 +109,8 @@ internal sealed class SendQueue(ReplyBudget budget, Action<byte[], int> countSha
             _fullBytes -= sent.Bytes.Length;
             _ownBytes -= sent.Own;
             budget.Return(sent.Charged);
+            if (sent.Charged > 0 && MemoryMarshal.TryGetArray(sent.Bytes, out var reply))
+                budget.Recycle(reply.Array!);
             if (sent.Shared is { } message)
             {
                 SharedBytes -= message.Length;

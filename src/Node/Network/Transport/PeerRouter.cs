@@ -15,7 +15,8 @@ internal sealed record RouterOptions(int Node, string DiskId, int ElectionMs, in
 
 /// <summary>Replaces a broken connection by a <see cref="PeerTunnel"/> through a node that reaches both ends, and
 /// relays the tunnels of other nodes. The rest of the node sees one connection per peer, and every change of the route
-/// as a reconnect. A relay keeps no state and uses only direct connections, so there are no cycles. Thread-safe.
+/// as a reconnect. A relay keeps no state and uses only direct connections, so there are no cycles. Moving leaders
+/// instead would not help published messages, or a cluster in which no replica reaches every node. Thread-safe.
 /// </summary>
 internal sealed class PeerRouter(RouterOptions options, IPeerReceiver receiver, IUtilizationSource samples)
     : IPeerReceiver

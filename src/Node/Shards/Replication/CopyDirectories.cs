@@ -8,17 +8,21 @@ internal sealed class CopyDirectories(ReplicaHost host)
 {
     // A transfer that was given up may still be writing in its directory, so a process uses each name only once.
     private readonly HashSet<string> _used = [];
+    private readonly List<string> _kept = [];
     private readonly List<Leftover> _leftovers = [];
 
     /// <summary>Before the loop runs: keeps a directory that may hold an interrupted copy of one of its shards, and
     /// deletes it later unless that copy continues.</summary>
-    public bool TryKeep(string directory)
+    public void Keep(string directory) => _kept.Add(directory);
+
+    public void OnAdded(ReplicaGroup group)
     {
-        var group = host.Groups.FirstOrDefault(group => group.Shard is not null && group.Identity.Owns(directory));
-        if (group is null || group.Raft.Configuration.Voters is [_])
-            return false;
-        _leftovers.Add(new(directory, group, group.Raft.LastIndex, host.NowMicros + SnapshotSender.SilenceMicrosMax));
-        return true;
+        var endMicros = host.NowMicros + (group.Raft.Configuration.Voters is [_] ? 0 : SnapshotSender.SilenceMicrosMax);
+        foreach (var directory in _kept.FindAll(group.Identity.Owns))
+        {
+            _kept.Remove(directory);
+            _leftovers.Add(new(directory, group, group.Raft.LastIndex, endMicros));
+        }
     }
 
     /// <summary>The generation for a transfer, and whether its directory may already hold a part of it.</summary>

@@ -188,6 +188,11 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
     /// <summary>Compaction changes the store's files without any entry.</summary>
     private bool HasChanged => Applied > _checkpointed || (Applied == _checkpointed && _storeBytes > 0);
 
+    /// <summary>Nobody can need the tail of such a shard's log. The metadata's log is also read by other nodes.
+    /// </summary>
+    private bool IsOnlyReplica => group.Shard is not null
+        && group.Raft.Configuration is { Voters.Length: 1, Learners.IsEmpty: true, IsJoint: false };
+
     private bool IsDue(long nowMicros)
     {
         var bytes = PendingBytes;
@@ -242,7 +247,7 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
         _running = false;
         host.CheckpointSlots.Release();
         _checkpointed = new LogIndex(done.AppliedIndex);
-        var keep = host.Space.IsLow ? LowSpaceTailEntries : host.Options.LogTailEntries;
+        var keep = IsOnlyReplica ? 0 : host.Space.IsLow ? LowSpaceTailEntries : host.Options.LogTailEntries;
         var keepBytes = Math.Max(host.Replay.TailBytes, group.Machine.Store.LiveBytes / TailDivisor);
         _cutWanted = host.Log.StartOfTail(
             group.Id, done.AppliedIndex - Math.Min(keep, done.AppliedIndex), done.AppliedIndex, keepBytes);

@@ -9,14 +9,15 @@ namespace ShardStore.Node.Shards.Replication;
 /// <summary>Reads a shard's keys from disk into the read cache, many at a time, so that the commands that need them do
 /// not block the loop or each other. It affects only when a command runs, never its result. Owned by the loop.
 /// </summary>
-internal sealed class KeyPrefetch(IBackground background, ReplicaGroup group)
+internal sealed class KeyPrefetch(ReplicaHost host, ReplicaGroup group)
 {
     /// <summary>Keys that are examined for one fetch. The others are read when they are needed.</summary>
     private const int KeysMax = 4096;
     private const int JobsMax = 32;
 
-    /// <summary>When keys queue up, one job reads several, which saves switches between threads.</summary>
-    private const int KeysPerJobMax = 8;
+    /// <summary>A job asks the disk for all its keys at once. A switch between threads for each key would cost more
+    /// than the read.</summary>
+    private const int KeysPerJobMax = 16;
     private const int IdleReadersMax = 2;
 
     private readonly List<(KeySpace Space, byte[] Key)> _found = [];
@@ -26,6 +27,7 @@ internal sealed class KeyPrefetch(IBackground background, ReplicaGroup group)
     private int[] _ends = [];
     private int _jobs;
     private int _examined;
+    private bool _isStartPosted;
 
     public bool IsNeeded => !group.Stopped && !group.Machine.Store.IsInMemory;
 
@@ -68,7 +70,10 @@ internal sealed class KeyPrefetch(IBackground background, ReplicaGroup group)
         foreach (var (space, key) in _found)
             _queue.Enqueue((space, key, fetch));
         _found.Clear();
-        StartJobs();
+        // The other requests of this turn join the job.
+        if (!_isStartPosted)
+            host.Post(StartJobs);
+        _isStartPosted = true;
     }
 
     private void Examine(int database, CommandSpec? spec, ArgumentList arguments)
@@ -91,9 +96,10 @@ internal sealed class KeyPrefetch(IBackground background, ReplicaGroup group)
 
     private void StartJobs()
     {
+        _isStartPosted = false;
         while (_queue.Count > 0 && _jobs < JobsMax && !group.Stopped)
         {
-            var keys = new (KeySpace, byte[], Countdown)[Math.Clamp(_queue.Count / JobsMax, 1, KeysPerJobMax)];
+            var keys = new (KeySpace, byte[], Countdown)[Math.Min(_queue.Count, KeysPerJobMax)];
             for (var i = 0; i < keys.Length; i++)
                 keys[i] = _queue.Dequeue();
             StartJob(keys);
@@ -105,7 +111,7 @@ internal sealed class KeyPrefetch(IBackground background, ReplicaGroup group)
         _jobs++;
         var reader = TakeReader();
         var store = _store;
-        background.RunDiskRead(() => Array.ForEach(keys, each => reader.Prefetch(each.Space, each.Key)), failure =>
+        host.Background.RunDiskRead(() => Read(reader, keys), failure =>
         {
             if (failure is not null)
                 ExceptionDispatchInfo.Throw(failure);
@@ -118,6 +124,14 @@ internal sealed class KeyPrefetch(IBackground background, ReplicaGroup group)
             foreach (var each in keys)
                 each.Fetch.Signal();
         });
+    }
+
+    private static void Read(IStoreReader reader, (KeySpace Space, byte[] Key, Countdown Fetch)[] keys)
+    {
+        foreach (var (space, key, _) in keys.Length > 1 ? keys : [])
+            reader.BeginPrefetch(space, key);
+        foreach (var (space, key, _) in keys)
+            reader.Prefetch(space, key);
     }
 
     /// <summary>A store closes its readers itself when it is cleared or disposed.</summary>

@@ -8,6 +8,8 @@ namespace ShardStore.Node.Shards.Replication;
 /// log. That is less than S whenever the copy can succeed at all, so the leader keeps up to twice S on its disk. If it
 /// lacks the room, or if a repair is slower than the writes, the writers are slowed down. A move that is slower than
 /// the writes is reported as outpaced.</para>
+/// <para>The log follows the checkpoint instead of accompanying it, because the same bytes cross the link either way,
+/// and the destination needs no second log.</para>
 /// </summary>
 internal sealed class LaggingFollower
 {

@@ -38,8 +38,9 @@ internal sealed class LeasedReader : IRecordReader
 
     /// <summary>Executes a command that only reads its keys. False: the reply does not count, for a record is on disk,
     /// large or just being written, or was found expired by this node's clock alone.</summary>
-    public bool TryRead(ClientRequest request, long nowMs, long clockMs, bool mayWait = false)
+    public bool TryRead(ClientRequest request, long nowMs, long clockMs, PageCache? pages = null, bool mayWait = false)
     {
+        (_context.Keys.Pages = pages)?.Begin();
         _mayWait = mayWait;
         _last = StoreRead.Missing;
         UsedPages = false;
@@ -56,6 +57,7 @@ internal sealed class LeasedReader : IRecordReader
             _context.Keys.Record.Release();
         }
         _context.ForgetReply();
+        _context.Keys.Pages = null;
         return isValid;
     }
 

@@ -20,10 +20,11 @@ public enum LeasedRead
 /// own loop says until when, and takes it back before a message leaves that could end the lease or show more than the
 /// store has. A read counts only if lease and content were the same after it as before; else the shard's loop
 /// answers. A follower is read in the same way, with a read index from the leader in place of the lease.</summary>
-public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock, KeyHolds holds, ReaderBudget budget)
+public sealed class LeasedReads(
+    PageCache[] pages, ShardMeter meter, IClock clock, KeyHolds holds, ReaderBudget budget)
 {
     // One for each loop, and the last for what is read beside them.
-    private readonly LeasedReader?[] _readers = new LeasedReader?[loops + 1];
+    private readonly LeasedReader?[] _readers = new LeasedReader?[pages.Length + 1];
     private IKeyValueStore? _store;
     private ShardIntents? _intents;
     private long _untilMicros;
@@ -43,6 +44,8 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock, KeyHo
 
     /// <summary>Followers open their readers only when the standalone port first asks for them.</summary>
     public bool IsFollowerWanted => _isFollowerWanted;
+
+    private int Loops => pages.Length;
 
     /// <summary>Must be set before an entry is applied, and before a lease is published. Shard's loop.</summary>
     public void PublishCommit(ulong index) => Volatile.Write(ref _commitIndex, index);
@@ -90,7 +93,7 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock, KeyHo
     public void Close()
     {
         if (_isShared)
-            budget.Return(loops);
+            budget.Return(Loops);
         (_isShared, _isClosed) = (false, true);
     }
 
@@ -150,11 +153,12 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock, KeyHo
         if (ValidUntil(request) == 0 || (version & 1) != 0
             || Volatile.Read(ref _readers[loop]) is not { } reader || _intents!.Blocks(request))
             return LeasedRead.Refused;
-        var isAnswered = reader.TryRead(request, TimeAt(startMicros), Volatile.Read(ref _clockMs));
+        var isAnswered = reader.TryRead(request, TimeAt(startMicros), Volatile.Read(ref _clockMs), pages[loop]);
         Volatile.ReadBarrier();
         untilMicros = ValidUntil(request);
         if (isAnswered && Volatile.Read(ref _version) == version && !holds.Delays(request))
         {
+            pages[loop].Confirm();
             NoteRead();
             return LeasedRead.Answered;
         }
@@ -229,7 +233,7 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock, KeyHo
             Open(store);
     }
 
-    private bool TryShare() => _isShared = _isShared || (!_isClosed && budget.TryTake(loops));
+    private bool TryShare() => _isShared = _isShared || (!_isClosed && budget.TryTake(Loops));
 
     private void Open(IKeyValueStore store)
     {
@@ -237,7 +241,7 @@ public sealed class LeasedReads(int loops, ShardMeter meter, IClock clock, KeyHo
         (_store, var isShared) = (store, TryShare());
         for (var loop = 0; loop < _readers.Length; loop++)
         {
-            if (_readers[loop] is null ? isShared || loop == loops : isOutdated)
+            if (_readers[loop] is null ? isShared || loop == Loops : isOutdated)
                 OpenReader(loop);
         }
     }

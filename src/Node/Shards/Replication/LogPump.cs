@@ -9,12 +9,17 @@ namespace ShardStore.Node.Shards.Replication;
 /// often. Owned by the loop.</summary>
 public sealed class LogPump
 {
+    /// <summary>A sync costs as much CPU as dozens of writes, so a loop that is busy with input first takes that in. An
+    /// idle loop never waits.</summary>
+    private const long GatherMicrosMax = 200;
+
     private readonly ILogCommitter _committer;
     private readonly Action _tellLoop;
     private Round _filling = new();
     private Round _committing = new();
     private bool _busy;
     private long _busySinceMicros;
+    private long? _gatherSinceMicros;
 
     /// <param name="committer">Makes batches durable.</param>
     /// <param name="postToLoop">Runs something on the loop. Any thread.</param>
@@ -27,6 +32,9 @@ public sealed class LogPump
 
     /// <summary>Where groups write; taken away at the next <see cref="Submit"/>.</summary>
     public LogBatch Batch => _filling.Batch;
+
+    /// <summary>A batch could be synced, but waits for one more turn.</summary>
+    public bool IsGathering => _gatherSinceMicros is not null;
 
     public long CommittedBatches { get; private set; }
 
@@ -45,10 +53,13 @@ public sealed class LogPump
     public void WhenDurable(Action callback) => _filling.Callbacks.Add(callback);
 
     /// <summary>Hands the gathered batch over unless one is still under way. Called at the end of each turn.</summary>
-    public void Submit(long nowMicros)
+    public void Submit(long nowMicros, bool expectsInput = false)
     {
         if (_busy || (Batch.Count == 0 && _filling.Readies.Count == 0 && _filling.Callbacks.Count == 0))
             return;
+        if (expectsInput && nowMicros - (_gatherSinceMicros ??= nowMicros) < GatherMicrosMax)
+            return;
+        _gatherSinceMicros = null;
         (_filling, _committing) = (_committing, _filling);
         _busy = true;
         _busySinceMicros = nowMicros;

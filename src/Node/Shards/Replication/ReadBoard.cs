@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ShardStore.Engine;
 using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Node.Shards.Telemetry;
@@ -9,16 +10,20 @@ namespace ShardStore.Node.Shards.Replication;
 public sealed class ReadBoard(int loops, IClock clock)
 {
     private readonly Lock _opening = new();
+    private readonly PageCache[] _pages = [.. Enumerable.Range(0, loops).Select(static _ => new PageCache())];
     private volatile LeasedReads?[] _shards = [];
 
     public KeyHolds Holds { get; } = new();
 
     public ReaderBudget Budget { get; init; } = new(HeapLimits.OfThisProcess.HeapBytes);
 
+    /// <summary>A loop's reads and its own shards' writes share one cache.</summary>
+    public PageCache PagesOf(int loop) => _pages[loop];
+
     /// <summary>For a replica that begins; in the place of the one before.</summary>
     public LeasedReads Open(ShardMeter meter)
     {
-        var reads = new LeasedReads(loops, meter, clock, Holds, Budget);
+        var reads = new LeasedReads(_pages, meter, clock, Holds, Budget);
         lock (_opening)
         {
             var shards = _shards;

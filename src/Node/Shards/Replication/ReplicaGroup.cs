@@ -26,7 +26,7 @@ public sealed class ReplicaGroup
         _log.Applied = () => Raft.AppliedIndex;
         Applier = new GroupApplier(host, this);
         Sealer = new ShardSealer(this);
-        Prefetch = new KeyPrefetch(host.Background, this);
+        Prefetch = new KeyPrefetch(host, this);
         Checkpoints = new GroupCheckpoints(host, this, start.Applied, appliedTerm);
         CopyIn = IsClosed ? new CopyTarget(host, this) : null;
     }
@@ -124,6 +124,10 @@ public sealed class ReplicaGroup
         }
         return result;
     }
+
+    /// <summary>Whether a follower has not answered this leader for an election timeout.</summary>
+    public bool IsSilent(in PeerProgress peer) => !Raft.IsAsleep && ReplicaHost.NodeOf(peer.Peer) != _host.Options.Node
+        && _host.NowMicros - peer.LastReplyMicros > _host.Options.Raft.ElectionTimeoutMs * 1000L;
 
     /// <summary>Where other loops may read this replica; null for the meta group.</summary>
     public LeasedReads? Leased { get; init; }

@@ -109,6 +109,9 @@ public sealed class ReplicaHost : IShardLoop
     public required ArchiveHold Archive { get; init; }
     public required TenantRegistry Tenants { get; init; }
 
+    /// <summary>Of all loops. They are not among the <see cref="Groups"/> yet.</summary>
+    public required UnopenedReplicas Unopened { get; init; }
+
     /// <summary>All groups, by id.</summary>
     public IReadOnlyList<ReplicaGroup> Groups => _groups;
 
@@ -124,6 +127,8 @@ public sealed class ReplicaHost : IShardLoop
 
     /// <summary>On the loop: a group's role, leader or term changed.</summary>
     public event Action<ReplicaGroup>? LeadershipChanged;
+
+    public event Action<ReplicaGroup>? GroupAdded;
 
     public event Action<ReplicaGroup>? GroupRemoved;
 
@@ -190,6 +195,9 @@ public sealed class ReplicaHost : IShardLoop
         _groups.Insert(_groups.FindLastIndex(other => other.Id < group.Id) + 1, group);
         if (group.Shard is not null)
             Requests.OnGroupAdded(group);
+        Snapshots.Directories.OnAdded(group);
+        Unopened.OnOpened(group.Id);
+        GroupAdded?.Invoke(group);
         MarkDirty(group);
     }
 
@@ -286,7 +294,7 @@ public sealed class ReplicaHost : IShardLoop
     }
 
     /// <summary>The last turn left something for the next one.</summary>
-    public bool HasWorkLeft => _dirty.Count > 0 || Requests.HasWorkLeft;
+    public bool HasWorkLeft => _dirty.Count > 0 || Requests.HasWorkLeft || Pump.IsGathering;
 
     /// <summary>True when this turn has taken long enough.</summary>
     public bool IsOutOfTime => NowMicros > _turnEndsMicros;
@@ -295,7 +303,8 @@ public sealed class ReplicaHost : IShardLoop
     public long NextTickMicros => _schedule.NextTickMicros;
 
     /// <summary>One round: input, ticks, proposals, ready work, output.</summary>
-    public void Turn()
+    /// <param name="expectsInput">The caller turns again at once, so the log's next batch may wait for that.</param>
+    public void Turn(bool expectsInput = false)
     {
         var now = NowMicros;
         _turnEndsMicros = now + TurnMicrosMax;
@@ -319,7 +328,7 @@ public sealed class ReplicaHost : IShardLoop
         ProcessDirty();
         Watch.Enter("sending");
         Transport.Flush();
-        Pump.Submit(NowMicros);
+        Pump.Submit(NowMicros, expectsInput);
         Watch.End();
     }
 

@@ -18,9 +18,6 @@ public sealed record ReplicaHostOptions
 
     public RaftOptions Raft { get; init; } = new();
 
-    /// <summary>How many stores are opened at the same time when the node starts. Default 1.</summary>
-    public int RecoveryThreads { get; init; } = 1;
-
     /// <summary>Seed of everything random in the groups (election jitter).</summary>
     public ulong Seed { get; init; } = 1;
 

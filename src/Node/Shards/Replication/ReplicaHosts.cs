@@ -15,9 +15,10 @@ public sealed class ReplicaHosts
         var replay = new ReplayBudget(options);
         var archive = new ArchiveHold(seams[0].Log, seams[0].Space, options);
         Spread = new LoopSpread(seams.Count, options.InitialNodes);
+        Unopened = new UnopenedReplicas(seams[0].Log);
         All = [.. seams.Select((own, loop) => new ReplicaHost(
             options with { Loop = loop, Loops = seams.Count, Seed = options.Seed + ((ulong)loop * SeedStride) },
-            own, checkpoints, replay) { Archive = archive, Tenants = Tenants, Spread = Spread })];
+            own, checkpoints, replay) { Archive = archive, Tenants = Tenants, Spread = Spread, Unopened = Unopened })];
         foreach (var host in All)
             host.Siblings = All;
     }
@@ -25,6 +26,8 @@ public sealed class ReplicaHosts
     public ImmutableArray<ReplicaHost> All { get; }
 
     public LoopSpread Spread { get; }
+
+    public UnopenedReplicas Unopened { get; }
 
     public TenantRegistry Tenants { get; } = new();
 
@@ -57,8 +60,19 @@ public sealed class ReplicaHosts
     /// <summary>All groups of the node, for those who look while no loop turns.</summary>
     public IEnumerable<ReplicaGroup> Groups => All.SelectMany(host => host.Groups);
 
-    /// <inheritdoc cref="CopyDirectories.TryKeep"/>
-    public bool TryKeep(string directory) => All.Any(host => host.Snapshots.Directories.TryKeep(directory));
+    /// <summary>Before the stores are opened: those of all replicas.</summary>
+    public IEnumerable<string> Directories =>
+        Groups.Select(group => group.Identity).Concat(Unopened.Found).Select(replica => replica.Directory);
+
+    /// <summary>Before the stores are opened: keeps a directory that may hold an interrupted copy of a shard.
+    /// </summary>
+    public bool TryKeepCopy(string directory)
+    {
+        if (Unopened.Found.FirstOrDefault(identity => identity.Owns(directory)) is not { } owner)
+            return false;
+        Of(owner.Group).Snapshots.Directories.Keep(directory);
+        return true;
+    }
 }
 
 /// <summary>Which loop of a node serves a group, for as long as the node runs. Nothing on disk depends on it.</summary>

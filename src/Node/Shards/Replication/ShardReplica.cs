@@ -39,6 +39,9 @@ public sealed class ShardReplica : IGroupMachine
     /// <summary>Null unless clients can read the replica.</summary>
     public IKeyHolds? Holds { get; init => Commands.Holds = field = value; }
 
+    /// <inheritdoc cref="ShardStateMachine.Pages"/>
+    public PageCache? Pages { get; init => Commands.Pages = field = value; }
+
     public ShardMeter Meter { get; }
     public long ClockMs => Commands.ClockMs;
     public long AheadMs => Commands.AheadMs;
@@ -107,7 +110,12 @@ public sealed class ShardReplica : IGroupMachine
     public bool TryGetHash(ulong index, out ulong hash) => _hashes.TryGetValue(index, out hash);
 
     private ShardStateMachine NewMachine(IKeyValueStore store, long clockMs) =>
-        new(store, clockMs, seed: Random.Shared.Next(), _startsClosed) { Events = _events, Holds = Holds };
+        new(store, clockMs, seed: Random.Shared.Next(), _startsClosed)
+        {
+            Events = _events,
+            Holds = Holds,
+            Pages = Pages,
+        };
 
     private void Remember(ulong index)
     {

@@ -21,6 +21,9 @@ public class RequestOutcome
     public static readonly RequestOutcome Unavailable =
         new($"CLUSTERDOWN The shard of this slot has no reachable leader. {OutageAdvice.Text}");
 
+    /// <summary>Clients recognize this error by Redis' own words.</summary>
+    public static readonly RequestOutcome Loading = new Rejected("LOADING Redis is loading the dataset in memory");
+
     public static readonly RequestOutcome Overloaded =
         new("SHARDSTORE.OVERLOADED too many requests are waiting on this node; retry later");
 

@@ -24,8 +24,9 @@ internal readonly record struct ShardTarget(int ShardId, int Slot)
     public static RequestOutcome? Find(
         ShardMap map, CommandSpec spec, ArgumentList arguments, out ShardTarget target, bool mayCross = false)
     {
-        // The session record of SHARDSTORE.ONCE lives in one shard.
-        target = new() { MayCross = mayCross && (spec.InnerAt == 0 || spec.Name == "shardstore.deliver") };
+        // The session record of SHARDSTORE.ONCE lives in one shard, and a bulk load is not meant to be atomic.
+        mayCross &= (spec.InnerAt == 0 || spec.Name == "shardstore.deliver") && !spec.Has(CommandFlags.Bulk);
+        target = new() { MayCross = mayCross };
         if (spec.InnerAt > 0)
         {
             if (ShardCommands.Table.Unwrap(spec, ref arguments) is not { Keys.Length: > 0 } inner)
@@ -34,12 +35,16 @@ internal readonly record struct ShardTarget(int ShardId, int Slot)
         }
         if (spec.LevelFor(arguments.Count) is var level && level > map.Level)
             return $"ERR '{spec.Name}' {CommandLevel.Requirement(level)}";
+        if (spec.HasSingleKey && arguments.Count > 1 && !SortCommand.HasPatterns(spec, arguments))
+            return target.Join(map, arguments[1], out target);
         foreach (var (i, _) in spec.KeysOf(arguments))
         {
             var error = target.Join(map, arguments[i], out target);
             if (error != null)
                 return error;
         }
+        if (spec.Has(CommandFlags.Bulk))
+            target = target with { Span = (target.Slot, target.Slot) };
         if (target.MayCross && SortCommand.HasPatterns(spec, arguments))
             target = target with { IsCross = true };
         // The keys cannot be found if their count is invalid. The handler then reports the error, on any shard.

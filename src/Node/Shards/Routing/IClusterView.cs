@@ -24,6 +24,12 @@ public interface IClusterView
     /// down.</summary>
     bool IsReachable(int node) => !IsDown(node);
 
+    /// <summary>The shard's only replica is on this node, which has not opened it yet.</summary>
+    bool IsLoading(int shard) => false;
+
+    /// <summary>The share of this node's replicas that are open, while any shard <see cref="IsLoading"/>.</summary>
+    double? LoadedShare => null;
+
     /// <summary>Frames exchanged with other nodes so far.</summary>
     (long Sent, long Received) PeerMessages => (0, 0);
 }
@@ -41,6 +47,10 @@ internal sealed class SecureClusterView(IClusterView cluster) : IClusterView
     public (long Sent, long Received) PeerMessages => cluster.PeerMessages;
 
     public IEnumerable<int> LedWithin(TimeSpan time) => cluster.LedWithin(time);
+
+    public double? LoadedShare => cluster.LoadedShare;
+
+    public bool IsLoading(int shard) => cluster.IsLoading(shard);
 
     public bool IsDown(int node) => cluster.IsDown(node);
 

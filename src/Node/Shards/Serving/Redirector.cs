@@ -28,6 +28,13 @@ internal sealed class Redirector(IRequestLoop loop, IClusterView cluster, IReque
             return ToSuccessor(queue, request, lifecycle.Successors);
         if (group is not { IsServing: true } && map.Retired.ContainsKey(request.ShardId))
             return ToSuccessor(queue, request, [.. map.Successors(request.ShardId).Select(shard => shard.Range)]);
+        // A step of a transaction must be repeated until it arrives, so it gets no final error.
+        if (group is null && queue.Started == 0 && request.Spec is not TransactionStep
+            && cluster.IsLoading(request.ShardId))
+        {
+            request.Fail(RequestOutcome.Loading);
+            return WaitReason.None;
+        }
         var leader = LeaderOf(request.ShardId, group);
         // The redirect of a request for a whole shard never reaches the client.
         if (leader != 0 && request.Slot >= 0 && !cluster.IsReachable(leader))

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.InteropServices;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Requests;
@@ -43,7 +42,7 @@ internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector, 
     public ulong TurnNumber { get; private set; } = 1;
 
     /// <summary>The loop's entries are encoded here, one after the other.</summary>
-    public ArrayBufferWriter<byte> EntryBuffer { get; } = new();
+    public EntryBuffer EntryBuffer { get; } = new();
 
     public bool HasWorkLeft => _active.Count + _ready.Count > 0;
 

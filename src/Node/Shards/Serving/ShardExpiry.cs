@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.ExceptionServices;
 using ShardStore.Engine;
 using ShardStore.Node.Shards.Replication;
@@ -91,8 +92,7 @@ internal sealed class ShardExpiry(IShardLoop loop, ReplicaGroup group, ShardRepl
         _hasBacklog = keys.HasMore;
         if (keys.Count == 0)
             return;
-        var payload = dispatcher.EntryBuffer;
-        payload.ResetWrittenCount();
+        var payload = new ArrayBufferWriter<byte>();
         keys.Encode(payload);
         var batch = dispatcher.NewBatch(shard.Meter);
         if (group.Propose(payload.WrittenSpan.ToArray(), batch, out var index) == ProposeResult.Ok)

@@ -1,6 +1,4 @@
-using System.Buffers;
 using ShardStore.Engine;
-using ShardStore.Node.Network.Transport;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Raft;
@@ -11,7 +9,6 @@ namespace ShardStore.Node.Shards.Serving;
 /// Owned by the loop.</summary>
 internal sealed class ShardProposals
 {
-    private const int EntryHeadBytesMax = 64;
     private const int PartsPerSlowEntry = 4;
 
     private readonly IShardLoop _loop;
@@ -86,22 +83,16 @@ internal sealed class ShardProposals
             _scripts!.Run(batch);
             return;
         }
-        var payload = _requests.Dispatcher.EntryBuffer;
-        payload.ResetWrittenCount();
-        ShardStateMachine.Encode(batch.Requests, TimeMs, payload);
-        Propose(batch, _group.Raft.Term, EntryMemory.Copy(payload.WrittenSpan));
+        Propose(batch, _group.Raft.Term, _requests.Dispatcher.EntryBuffer.Encode(batch.Requests, TimeMs));
     }
 
     /// <summary>May run in the background.</summary>
     public ReadOnlyMemory<byte>[] Encode(List<ClientRequest> requests, long timeMs, bool interleaves = false)
     {
-        var bytes = requests.Sum(request => request.Logged.ByteCount + (2 * request.Logged.Count));
-        var payload = new ArrayBufferWriter<byte>(bytes + EntryHeadBytesMax);
-        var slowBytes = _loop.Options.SlowEntryBytes;
-        ShardStateMachine.Encode(requests, timeMs, payload);
-        return requests is [{ Level: >= CommandLevel.Release12 }] && payload.WrittenCount >= slowBytes
-            ? EntryParts.Split(payload.WrittenSpan, slowBytes / PartsPerSlowEntry, interleaves)
-            : [payload.WrittenMemory];
+        var (payload, slowBytes) = (new EntryBuffer().Encode(requests, timeMs), _loop.Options.SlowEntryBytes);
+        return requests is [{ Level: >= CommandLevel.Release12 }] && payload.Length >= slowBytes
+            ? EntryParts.Split(payload.Span, slowBytes / PartsPerSlowEntry, interleaves)
+            : [payload];
     }
 
     /// <summary>Returns the index at which the requests take effect, or 0 if their queues have taken them back.

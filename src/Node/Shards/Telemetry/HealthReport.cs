@@ -20,6 +20,9 @@ public readonly record struct HealthReport(StallCause Stall, uint StalledMs)
     /// <summary>The lowest number among them.</summary>
     public int RelayedPeer { get; init; }
 
+    /// <summary>How many replicas the node has not opened yet since it started.</summary>
+    public int UnopenedCount { get; init; }
+
     /// <summary>Completes a sentence whose subject is the node. It is null unless the node has stalled.</summary>
     public string? Problem => Stall switch
     {

@@ -19,6 +19,7 @@ public sealed class NodeSampler
     private readonly LatencyCounts _requestsSeen = new();
     private readonly LatencyCounts _fsyncSeen = new();
     private readonly long _startedMicros;
+    private long _diskBytes;
     private uint _sequence;
     private NodeReading _last;
     private (long CpuMicros, long BusyMicros) _servingLast;
@@ -106,6 +107,7 @@ public sealed class NodeSampler
             var at = 0;
             foreach (var shard in _shards.Values)
                 demands[at++] = shard.Sample(seconds, ranShare, _scratch, _requests);
+            _diskBytes = _shards.Values.Sum(shard => shard.DiskBytes);
             return demands;
         }
     }
@@ -144,6 +146,7 @@ public sealed class NodeSampler
             ReadsPerSecond = (float)reads,
             WritesPerSecond = (float)writes,
             StoredBytes = (float)storedBytes,
+            DiskBytes = _diskBytes,
             ErrorsPerSecond = Rate(errors - _errorsLast, seconds),
             LogEntriesPerSecond = Rate(logEntries - _logEntriesLast, seconds),
             Storage = _counters.Storage() with

@@ -34,8 +34,11 @@ public readonly record struct NodeUtilization(int Node, uint Sequence)
     public float ReadsPerSecond { get; init; }
     public float WritesPerSecond { get; init; }
 
-    /// <summary>Bytes of the node's data directory.</summary>
+    /// <summary>The uncompressed size of the live keys and values of the node's replicas.</summary>
     public float StoredBytes { get; init; }
+
+    /// <summary>The size of those replicas' files. It is sent with <see cref="Health"/>, and is 0 without it.</summary>
+    public float DiskBytes { get; init; }
 
     /// <summary>Error replies to clients, without redirects. A node reports them only once all nodes run 1.2.0, so a
     /// value also means that the formats of that release may be used for this sample.</summary>

@@ -11,6 +11,7 @@ public sealed class ShardMeter(int shardId)
     private ImmutableArray<MeterPart> _parts = [];
     private long _sizeBytes;
     private long _keyCount;
+    private long _diskBytes;
     private long _diskReads;
     private long _evictedBytes;
 
@@ -44,6 +45,8 @@ public sealed class ShardMeter(int shardId)
         Volatile.Write(ref _sizeBytes, liveBytes);
         Volatile.Write(ref _keyCount, keyCount);
     }
+
+    public void SetDiskBytes(long bytes) => Volatile.Write(ref _diskBytes, bytes);
 
     /// <summary>Overwrites <paramref name="into"/> with the latencies of all threads.</summary>
     public void CopyLatencyTo(LatencyCounts into)
@@ -81,12 +84,13 @@ public sealed class ShardMeter(int shardId)
             DiskReads = Volatile.Read(ref _diskReads),
             EvictedBytes = Volatile.Read(ref _evictedBytes),
             SizeBytes = Volatile.Read(ref _sizeBytes),
+            DiskBytes = Volatile.Read(ref _diskBytes),
             KeyCount = Volatile.Read(ref _keyCount),
         };
     }
 }
 
-/// <summary>Sums of a <see cref="ShardMeter"/> at one moment. All but size and keys only grow.</summary>
+/// <summary>Sums of a <see cref="ShardMeter"/> at one moment. All but sizes and keys only grow.</summary>
 public readonly record struct ShardTotals(long Reads, long Writes, long BytesIn, long BytesOut, long CpuMicros)
 {
     /// <summary>The part of <see cref="Reads"/> that followers have answered.</summary>
@@ -95,5 +99,6 @@ public readonly record struct ShardTotals(long Reads, long Writes, long BytesIn,
     public long DiskReads { get; init; }
     public long EvictedBytes { get; init; }
     public long SizeBytes { get; init; }
+    public long DiskBytes { get; init; }
     public long KeyCount { get; init; }
 }

@@ -9,6 +9,9 @@ internal sealed class ShardSampler(ShardMeter meter)
 
     public ShardMeter Meter { get; } = meter;
 
+    /// <summary>The size of the replica's files at the last sample.</summary>
+    public long DiskBytes => _last.DiskBytes;
+
     /// <summary>Adds the window's latencies to <paramref name="nodeLatency"/>. <paramref name="scratch"/> is any
     /// counts object; it is overwritten.</summary>
     /// <param name="seconds">Length of the window.</param>

@@ -12,7 +12,8 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
 {
     public const byte Version = 6;
 
-    /// <summary>The newest version that 1.4.0 reads. It lacks the health report after the node's details.</summary>
+    /// <summary>The newest version that 1.4.0 reads. It lacks the health report and the size of the files, which
+    /// follow the node's details.</summary>
     private const byte VersionBeforeHealth = 5;
 
     /// <summary>The newest version that 1.3.0 reads. It is written for a sample without entry work.</summary>
@@ -40,7 +41,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     private const int LoopsShift = 2;
 
     private const int NodeDetailBytes = 1 + (10 * sizeof(float));
-    private const int HealthBytes = 1 + sizeof(uint) + sizeof(ulong) + (2 * sizeof(ushort));
+    private const int HealthBytes = 1 + sizeof(uint) + sizeof(ulong) + (3 * sizeof(ushort)) + sizeof(float);
     private const int DemandDetailBytes = 2 + (2 * sizeof(float));
 
     public const int NodePartBytes = 64;
@@ -94,7 +95,10 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         if (EncodedVersion > VersionBeforeDetails)
             EncodeDetails(ref writer, Node);
         if (EncodedVersion > VersionBeforeHealth)
+        {
             EncodeHealth(ref writer, Node.Health.GetValueOrDefault());
+            writer.Single(Node.DiskBytes);
+        }
         foreach (var demand in Demands)
             EncodeDemand(ref writer, demand, EncodedVersion);
         return writer.Written;
@@ -124,7 +128,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         if (bytes[0] > VersionBeforeDetails)
             node = DecodeDetails(ref reader, node);
         if (bytes[0] > VersionBeforeHealth)
-            node = node with { Health = DecodeHealth(ref reader) };
+            node = node with { Health = DecodeHealth(ref reader), DiskBytes = reader.Single() };
         for (var i = 0; i < demands.Length; i++)
             demands[i] = DecodeDemand(ref reader, bytes[0]);
         if (reader.HasBadNumber)
@@ -221,6 +225,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         writer.UInt64(health.ControllerPosition);
         writer.UInt16((ushort)health.RelayedCount);
         writer.UInt16((ushort)health.RelayedPeer);
+        writer.UInt16((ushort)Math.Min(health.UnopenedCount, ushort.MaxValue));
     }
 
     private static HealthReport DecodeHealth(ref FieldReader reader) => new((StallCause)reader.Byte(), reader.UInt32())
@@ -228,6 +233,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         ControllerPosition = reader.UInt64(),
         RelayedCount = reader.UInt16(),
         RelayedPeer = reader.UInt16(),
+        UnopenedCount = reader.UInt16(),
     };
 
     private static void EncodeDemand(ref FieldWriter writer, in ShardDemand demand, byte version)

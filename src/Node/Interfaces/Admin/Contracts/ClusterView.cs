@@ -88,5 +88,8 @@ public sealed record ClusterView
 
     public required double OpsPerSecond { get; init; }
     public required long StoredBytes { get; init; }
+
+    /// <inheritdoc cref="UtilizationView.DiskBytes"/>
+    public long DiskBytes { get; init; }
     public required long UnixMs { get; init; }
 }

@@ -11,4 +11,9 @@ public sealed record UsersView
 /// <summary>The response to POST /api/v1/users.</summary>
 /// <param name="Restored">The number of users that were created or replaced.</param>
 /// <param name="DefaultKept">The given default user needs no password, and so did not replace one that does.</param>
-public sealed record UsersRestoredView(int Restored, bool DefaultKept);
+public sealed record UsersRestoredView(int Restored, bool DefaultKept)
+{
+    /// <summary>The rules that the cluster now has for those users, because the caller's login may have been replaced.
+    /// Null from a release before 1.5.0.</summary>
+    public IReadOnlyDictionary<string, string>? Users { get; init; }
+}

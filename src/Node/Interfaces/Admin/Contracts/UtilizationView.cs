@@ -39,6 +39,9 @@ public sealed record UtilizationView
     public required double OpsPerSecond { get; init; }
     public required long StoredBytes { get; init; }
 
+    /// <summary>The size of the stores' files. It is 0 until an upgrade to 1.5.0 is finalized.</summary>
+    public long DiskBytes { get; init; }
+
     public static UtilizationView Of(KnownNode known, long nowMs) => new()
     {
         Sequence = known.Utilization.Sequence,
@@ -60,5 +63,6 @@ public sealed record UtilizationView
         WritesPerSecond = known.Utilization.WritesPerSecond,
         OpsPerSecond = known.Utilization.OpsPerSecond,
         StoredBytes = (long)known.Utilization.StoredBytes,
+        DiskBytes = (long)known.Utilization.DiskBytes,
     };
 }

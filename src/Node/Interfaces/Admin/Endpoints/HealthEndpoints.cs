@@ -38,7 +38,7 @@ internal sealed class HealthEndpoints(AdminContext context)
         if (!_hasStarted)
         {
             var reasons = await ReasonsAsync(allowsLeaderless: false, http.RequestAborted);
-            _hasStarted = reasons.Count == 0 || IsPastStart;
+            _hasStarted = reasons.Count == 0 || (IsPastStart && !context.Source.IsOpeningStores);
             if (!_hasStarted)
             {
                 await TextAsync(http, 503, reasons);
@@ -111,7 +111,10 @@ internal sealed class HealthEndpoints(AdminContext context)
             reasons.Add(
                 $"{figures.ApplyLagEntries} log entries have not been applied yet; the limit is {ApplyLagEntriesMax}");
         // A replica without a leader has nothing to catch up with.
-        if (figures.ReplicasBehind > (allowsLeaderless ? figures.GroupsWithoutLeader.Count(group => group != 0) : 0))
+        var excused = allowsLeaderless ? figures.GroupsWithoutLeader.Count(group => group != 0) : 0;
+        if (figures.ReplicasUnopened > 0)
+            reasons.Add($"this node is starting, and {figures.OpeningProgress}");
+        else if (figures.ReplicasBehind > excused)
             reasons.Add($"{figures.ReplicasBehind} replicas have not caught up with their leaders yet");
         var elsewhere = shards.Count(shard =>
             ClusterViews.IsUnserved(reading, shard) && !figures.GroupsWithoutLeader.Contains((ulong)shard.Id));

@@ -31,7 +31,11 @@ internal sealed class UserEndpoints(UserDirectory users)
         });
         if (error is not null)
             throw AdminProblem.Refused(error["ERR ".Length..]);
-        var view = new UsersRestoredView(restored.Length, DefaultKept: restored.Length < parsed.Length);
+        var view = new UsersRestoredView(restored.Length, DefaultKept: restored.Length < parsed.Length)
+        {
+            Users = users.Accounts.Table.Tell().IntersectBy(restored.Select(user => user.Name), pair => pair.Key)
+                .ToDictionary(),
+        };
         await AdminContext.WriteAsync(http, view, AdminJson.Default.UsersRestoredView);
     }
 

@@ -41,6 +41,8 @@ internal static class NodeMetrics
             .Sample(figures.LeaderChanges);
         set.Gauge("raft_groups_hibernating", "Raft groups on this node that are idle and send no heartbeats.")
             .Sample(figures.GroupsAsleep);
+        set.Gauge("replicas_unopened", "Replicas that this node has not opened yet since it started.")
+            .Sample(figures.ReplicasUnopened);
         set.Gauge("proposals_pending", "Proposals on this node that have not been committed yet.")
             .Sample(figures.ProposalsPending);
         set.Counter("proposals_committed_total", "Committed log entries, summed over this node's Raft groups.")
@@ -127,6 +129,8 @@ internal static class NodeMetrics
         WriteShards(set.Counter("shard_cpu_seconds_total", "CPU time attributed to the replica."), figures,
             t => t.CpuMicros / 1e6);
         WriteShards(set.Gauge("shard_size_bytes", "Size of the replica's live data."), figures, t => t.SizeBytes);
+        WriteShards(set.Gauge("shard_disk_bytes", "Size of the replica's files, after compression."), figures,
+            t => t.DiskBytes);
         WriteShards(set.Gauge("shard_keys", "Number of keys in the replica."), figures, t => t.KeyCount);
         set.Gauge("shard_is_leader", "Whether this node leads the shard.");
         foreach (var shard in figures.Shards)

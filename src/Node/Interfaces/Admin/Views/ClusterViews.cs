@@ -56,6 +56,7 @@ internal static class ClusterViews
             ControlPlane = reading.ControlPlane,
             OpsPerSecond = up.Sum(node => (double)(reading.Known(node.Number)?.Utilization.OpsPerSecond ?? 0)),
             StoredBytes = up.Sum(node => (long)(reading.Known(node.Number)?.Utilization.StoredBytes ?? 0)),
+            DiskBytes = up.Sum(node => (long)(reading.Known(node.Number)?.Utilization.DiskBytes ?? 0)),
             UnixMs = reading.UnixMs,
         };
     }
@@ -83,6 +84,11 @@ internal static class ClusterViews
             .Where(node => reading.IsDown(node.Number))
             .Select(node => node.IsAbsent || reading.HealthOf(node.Number).Problem is not null
                 ? $"{node.Name} {HealthAlerts.WhyDown(reading, node)}" : $"{node.Name} is down"));
+        reasons.AddRange(
+            from node in reading.View.Nodes
+            let unopened = reading.Known(node.Number)?.Utilization.Health?.UnopenedCount
+            where unopened > 0 && !reading.IsDown(node.Number)
+            select $"{node.Name} is starting, and has not opened {unopened} of its replicas yet");
         reasons.AddRange(HealthAlerts.OfLinks(reading).Select(alert => alert.Text));
         reasons.AddRange(reading.Unregistered.Where(reading.IsDown)
             .Select(node => $"{reading.NameOf(node)} is an initial node and has not joined the cluster"));

@@ -56,6 +56,11 @@ internal static class ConnectionCommands
             request.Fail(RespErrorText.WrongArity("ping"));
             return;
         }
+        if (session.Server.Cluster.LoadedShare is not null)
+        {
+            request.Fail(RequestOutcome.Loading);
+            return;
+        }
         if (session.IsListening && session.Protocol == 2)
         {
             request.Reply.WriteArrayHeader(2);

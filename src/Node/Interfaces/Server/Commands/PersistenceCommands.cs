@@ -26,7 +26,7 @@ internal static class PersistenceCommands
     /// <summary>A node that fails to sync its log stops, so one that answers has had no such failure.</summary>
     public static IEnumerable<string> ReportLines(ServerState server) =>
     [
-        "loading:0",
+        .. LoadingLines(server.Cluster.LoadedShare),
         "async_loading:0",
         "rdb_changes_since_last_save:0",
         "rdb_bgsave_in_progress:0",
@@ -42,6 +42,9 @@ internal static class PersistenceCommands
         "aof_pending_rewrite:0",
         "aof_delayed_fsync:0",
     ];
+
+    private static string[] LoadingLines(double? share) => share is null ? ["loading:0"]
+        : ["loading:1", string.Create(CultureInfo.InvariantCulture, $"loading_loaded_perc:{100 * share:0.00}")];
 
     private static long SavedAt(ServerState server) => server.Options.Time() / 1_000_000;
 

@@ -46,6 +46,7 @@ function showTotals({ cluster, nodes }) {
     ['Highest latency, p99', milliseconds(busy.length > 0 ? Math.max(...busy.map(load => load.requestMsP99)) : null)],
     [loads.length < nodes.length ? 'Stored on reporting nodes' : 'Stored, with replicas',
       bytes(sum(loads.map(load => load.storedBytes)))],
+    ['On disk', bytes(sum(loads.map(load => load.diskBytes ?? 0)) || undefined)],
     ['Moves in progress', hasController(nodes) ? `${cluster.migrationsRunning}` : '–'],
   ]));
 }
