@@ -82,6 +82,7 @@ internal static class ImportVerb
             throw new UsageException(values.Refusal(Database, $"the URL names database {named}; give only one"));
         return new ImportOptions
         {
+            Admin = values.Get(CtlVerb.Admin),
             Database = named ?? given,
             Merge = values.Get(Merge),
             SkipUnsupported = values.Get(SkipUnsupported),

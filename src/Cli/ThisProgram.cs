@@ -10,6 +10,9 @@ internal static partial class ThisProgram
     /// Only the environment can say another size, and only before the runtime starts.</summary>
     private const string YoungBytes = "DOTNET_GCgen0size=0x4000000";
 
+    /// <summary>A restore allocates less, and needs its memory for the indexes of the shards.</summary>
+    private const string FewerYoungBytes = "DOTNET_GCgen0size=0x1000000";
+
     /// <summary>The demo sizes its nodes by what the load costs in the first minute, so the code must not get faster
     /// afterwards.</summary>
     private const string NoTieredCompilation = "DOTNET_TieredCompilation=0";
@@ -26,12 +29,13 @@ internal static partial class ThisProgram
     public static string Name => s_byDotnet ? "./shardstore" : "shardstore";
 
     /// <summary>Restarts the runtime in the same process with the command's settings, unless they are all set already.
-    /// `ctl` and help exit too soon to gain from them, and only Linux has the means.</summary>
+    /// Help and most of `ctl` exit too soon to gain from them, and only Linux has the means.</summary>
     public static void ConfigureRuntime(string[] arguments)
     {
         string[] settings = arguments switch
         {
             _ when !OperatingSystem.IsLinux() => [],
+            ["ctl", ..] when arguments.Contains("restore") => [FewerYoungBytes],
             [] or ["ctl" or ['-', ..], ..] => [],
             ["demo", ..] => [YoungBytes, NoTieredCompilation],
             _ => [YoungBytes],

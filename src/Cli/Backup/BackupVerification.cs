@@ -1,5 +1,6 @@
 using ShardStore.Cli.Backup.Continuous;
 using ShardStore.Node.Control.Archive;
+using ShardStore.Storage;
 
 namespace ShardStore.Cli.Backup;
 
@@ -20,12 +21,25 @@ internal static class BackupVerification
         var windows = source is RepositorySource repository ? await repository.CheckAllAsync(work.Path, stop) : [];
         if (source.HasMetadata)
             source.ReadMetadata();
-        var (shards, keys) = (await source.PrepareAsync(work.Path, stop), 0L);
+        var (shards, keys) = (await source.PrepareAsync(work.Path, stop), new KeyCounter(stop));
+        progress.Begin("checking the keys", shards.Sum(shard => shard.Bytes));
         foreach (var shard in shards)
         {
-            using var unpacked = await shard.OpenAsync();
-            keys += unpacked.Store.KeyCount;
+            (await shard.InspectAsync(keys)).Dispose();
+            progress.Add(shard.Bytes);
         }
-        return new VerificationReport(from.Path, source.ClusterId, source.Time, shards.Count, keys, windows);
+        return new VerificationReport(from.Path, source.ClusterId, source.Time, shards.Count, keys.Count, windows);
+    }
+
+    private sealed class KeyCounter(CancellationToken stop) : IRecordVisitor
+    {
+        public long Count { get; private set; }
+
+        public void Visit(
+            KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
+        {
+            stop.ThrowIfCancellationRequested();
+            Count += space.Kind == KeySpace.User ? 1 : 0;
+        }
     }
 }

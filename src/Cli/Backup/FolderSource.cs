@@ -1,10 +1,13 @@
 using ShardStore.Engine;
+using ShardStore.Storage;
 
 namespace ShardStore.Cli.Backup;
 
 /// <summary>The directory that `ctl backup --to` has written.</summary>
-internal sealed class FolderSource(string path, BackupManifest manifest) : IRestoreSource
+internal sealed class FolderSource(string path, BackupManifest manifest, WorkProgress progress) : IRestoreSource
 {
+    private int _verified;
+
     public string ClusterId => manifest.ClusterId;
 
     public DateTimeOffset Time => manifest.Started;
@@ -13,19 +16,14 @@ internal sealed class FolderSource(string path, BackupManifest manifest) : IRest
 
     public bool HasMetadata => File.Exists(Path.Combine(path, BackupMetadata.FileNameOf(manifest)));
 
-    /// <summary>Checks all files.</summary>
-    public static async Task<FolderSource> OpenAsync(string path, WorkProgress progress, CancellationToken stop)
+    /// <summary>Reports a missing or truncated file at once. The content is checked when a shard is inspected.
+    /// </summary>
+    public static FolderSource Open(string path, WorkProgress progress)
     {
         var manifest = BackupFolder.OpenToRead(path);
-        progress.Begin("checking files", manifest.Shards.Sum(shard => shard.FileBytes));
         foreach (var shard in manifest.Shards)
-        {
-            await StoredBackup.CheckAsync(
-                Path.Combine(path, shard.File), (manifest, shard), bytes => progress.Add(bytes), stop);
-        }
-        progress.Say($"{manifest.Shards.Count} files verified: backup of cluster {manifest.ClusterId}, "
-            + $"{manifest.Started:yyyy-MM-dd HH:mm:ss} UTC");
-        return new FolderSource(path, manifest);
+            StoredBackup.Open(Path.Combine(path, shard.File), shard).Dispose();
+        return new FolderSource(path, manifest, progress);
     }
 
     public BackupMetadata ReadMetadata() => BackupMetadata.Read(path, manifest) ?? throw new BackupException(
@@ -35,10 +33,38 @@ internal sealed class FolderSource(string path, BackupManifest manifest) : IRest
     public Task<IReadOnlyList<SourceShard>> PrepareAsync(string directory, CancellationToken stop) =>
         Task.FromResult<IReadOnlyList<SourceShard>>([.. manifest.Shards.Select(shard => new SourceShard(
             new ShardRange(shard.Shard, shard.FirstSlot, shard.LastSlot), shard.TotalBytes,
-            () => UnpackedShard.OpenAsync(
-                Path.Combine(path, shard.File), shard, Path.Combine(directory, $"{shard.Shard}"), stop)))]);
+            visitor => InspectAsync(shard, directory, visitor, stop),
+            () => UnpackAsync(shard, directory, store => store.ContentHash, stop)))]);
 
     public void Dispose()
     {
+    }
+
+    private Task<UnpackedShard> UnpackAsync(
+        BackedShard shard, string directory, Func<IKeyValueStore, ulong> hashOf, CancellationToken stop) =>
+        UnpackedShard.OpenAsync(
+            Path.Combine(path, shard.File), shard, Path.Combine(directory, $"{shard.Shard}"), hashOf, stop);
+
+    /// <summary>The file is checked while it is unpacked. If both fail, the check names the place in the file.
+    /// </summary>
+    private async Task<UnpackedShard> InspectAsync(
+        BackedShard shard, string directory, IRecordVisitor visitor, CancellationToken stop)
+    {
+        var unpacking = Task.Run(() => UnpackAsync(shard, directory, store => store.ComputeContentHash(visitor), stop));
+        try
+        {
+            await StoredBackup.CheckSumAsync(Path.Combine(path, shard.File), (manifest, shard), stop);
+        }
+        catch
+        {
+            await ((Task)unpacking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (unpacking.IsCompletedSuccessfully)
+                (await unpacking).Dispose();
+            throw;
+        }
+        var unpacked = await unpacking;
+        if (Interlocked.Increment(ref _verified) == manifest.Shards.Count)
+            progress.Say($"{_verified} files verified: backup of cluster {ClusterId}, {Time:yyyy-MM-dd HH:mm:ss} UTC");
+        return unpacked;
     }
 }

@@ -1,4 +1,5 @@
 using ShardStore.Engine;
+using ShardStore.Storage;
 
 namespace ShardStore.Cli.Backup;
 
@@ -17,9 +18,15 @@ internal interface IRestoreSource : IDisposable
     /// <exception cref="BackupException">It is missing or corrupt.</exception>
     BackupMetadata ReadMetadata();
 
-    /// <summary>Reads and checks everything, so that a problem is found before any key is written.</summary>
+    /// <summary>Returns the shards, each of which must be inspected before any key is written.</summary>
     Task<IReadOnlyList<SourceShard>> PrepareAsync(string directory, CancellationToken stop);
 }
 
 /// <summary>A shard that can be opened again only after <see cref="UnpackedShard.Close"/>.</summary>
-internal sealed record SourceShard(ShardRange Range, long Bytes, Func<Task<UnpackedShard>> OpenAsync);
+/// <param name="Range">Its slots.</param>
+/// <param name="Bytes">Its size.</param>
+/// <param name="InspectAsync">Opens and verifies it, and shows every record to the visitor.</param>
+/// <param name="OpenAsync">Opens it after it has been inspected.</param>
+internal sealed record SourceShard(
+    ShardRange Range, long Bytes, Func<IRecordVisitor, Task<UnpackedShard>> InspectAsync,
+    Func<Task<UnpackedShard>> OpenAsync);

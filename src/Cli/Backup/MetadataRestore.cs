@@ -69,6 +69,8 @@ internal sealed class MetadataRestore
     public async Task<int> FinishAsync(CancellationToken stop)
     {
         await RestoreSettingsAsync(stop);
+        if (_options.Verify)
+            await VerifyAsync(stop);
         if (!_hasFile)
             _progress.Say("this backup contains no users and no policy; backups include them since release 1.2.0");
         if (_hasFile && !_options.WithPolicy)
@@ -83,6 +85,10 @@ internal sealed class MetadataRestore
             return 0;
         }
         var result = await PostUsersAsync(_metadata.Users, stop);
+        if (_options.Verify && result.Users is not null)
+            MetadataComparison.RequireUsers(_metadata.Users, result);
+        else if (_options.Verify)
+            _progress.Say("the users were not verified, because that needs a node of release 1.5.0");
         _progress.Say($"restored {result.Restored} users" + (result.DefaultKept
             ? "; kept the current default user, because the one in the backup needs no password"
             : ", including the default user and its password"));
@@ -113,6 +119,21 @@ internal sealed class MetadataRestore
             await PostSettingsAsync(settings, stop);
         _progress.Say(_options.WithSettings
             ? $"restored the settings {names}" : $"the settings {names} were not restored; use --with-settings");
+    }
+
+    private async Task VerifyAsync(CancellationToken stop)
+    {
+        using var client = new AdminClient(_options.Admin);
+        if (RestoresPolicy)
+        {
+            var policy = await client.GetAsync("policy", AdminJson.Default.PolicyView, stop);
+            MetadataComparison.RequirePolicy(_metadata!.Policy, policy.Document);
+        }
+        if (SettingsRestored > 0)
+        {
+            var stored = await client.GetAsync("settings", AdminJson.Default.SettingsView, stop);
+            MetadataComparison.RequireSettings(_metadata!.Settings!, stored.Settings);
+        }
     }
 
     private async Task PostSettingsAsync(IReadOnlyDictionary<string, string> settings, CancellationToken stop)

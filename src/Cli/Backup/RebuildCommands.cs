@@ -5,8 +5,9 @@ using static ShardStore.Cli.Backup.CommandScripts;
 
 namespace ShardStore.Cli.Backup;
 
-/// <summary>Generates the commands that create a collection again. A small one takes one RESTORE. A large one is built
-/// page by page, because it may exceed both the memory and the largest request.</summary>
+/// <summary>Generates the ordinary commands that create a long string again, or a collection where the bulk commands
+/// cannot be used. A small collection takes one RESTORE. A large one is built page by page, because it may exceed both
+/// the memory and the largest request.</summary>
 internal static class RebuildCommands
 {
     /// <summary>The zeros of a Bloom filter or a paged string are not stored, but they are in its dump.</summary>
@@ -49,6 +50,7 @@ internal static class RebuildCommands
     private static IEnumerable<KvBytes[]> Adding(
         StoredCollection source, KvBytes key, RespReply[] page) => source.Type switch
         {
+            KeyType.String => [["APPEND", key, page[0].Bytes]],
             KeyType.Json => [["JSON.SET", key, "$", page[0].Bytes]],
             KeyType.BloomFilter => [["BF.LOADCHUNK", key, page[0].Text, page[1].Bytes]],
             KeyType.List => [["RPUSH", key, .. Words(page)]],

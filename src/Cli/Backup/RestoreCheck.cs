@@ -6,60 +6,74 @@ namespace ShardStore.Cli.Backup;
 
 /// <summary>Reads all shards before the first key is written, and checks that the cluster can store their keys.
 /// </summary>
-internal sealed class RestoreCheck(TargetDatabases target, KeyRules rules, WorkProgress progress) : IRecordVisitor
+internal sealed class RestoreCheck(
+    TargetDatabases target, KeyRules rules, WorkProgress progress, CancellationToken stop)
 {
-    private const int RecordsPerStep = 2048;
-
     private readonly Dictionary<(int Database, KeyType Type), KvBytes> _examples = [];
-    private long _bytes;
 
-    /// <summary>Returns the databases in which keys will be restored.</summary>
-    public async Task<int[]> RunAsync(IReadOnlyList<SourceShard> shards, CancellationToken stop)
+    /// <summary>The size of the keys and values that will be restored.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>Returns the databases in which keys will be restored. The first group is read last and stays open,
+    /// which saves unpacking it again.</summary>
+    public async Task<int[]> RunAsync(IReadOnlyList<ShardGroup> groups)
     {
-        progress.Begin("checking the keys", shards.Sum(shard => shard.Bytes));
-        foreach (var shard in shards)
+        progress.Begin("checking the keys", groups.SelectMany(group => group.Shards).Sum(shard => shard.Bytes));
+        foreach (var group in groups.Reverse())
         {
-            Read(await shard.OpenAsync(), stop);
-            progress.Add(shard.Bytes);
+            await group.OpenAsync(InspectAsync);
+            if (group.Start > 0)
+                group.Close();
         }
-        foreach (var ((database, type), key) in _examples)
+        foreach (var (number, ((database, type), key)) in _examples.Index())
         {
             var probe = new TargetProbe(await target.OpenAsync((ulong)database, stop), stop);
             await (type == KeyType.String
                 ? probe.RequireWriteAsync("SET", key, "SET", key, "", "PXAT", "0") : probe.RequireRestoreAsync(key));
             await probe.RequireTypeAsync(type, key);
+            if (number == 0)
+                await probe.EnableBulkAsync(key, progress);
         }
         // It is not known yet how many of the keys the cluster already has.
         if (!rules.KeepsExisting)
-            await new TargetProbe(target.First, stop).RequireRoomAsync(() => _bytes);
+            await new TargetProbe(target.First, stop).RequireRoomAsync(() => Bytes);
         return [.. _examples.Keys.Select(each => each.Database).Distinct()];
     }
 
-    public void Visit(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
+    private async Task<UnpackedShard> InspectAsync(SourceShard shard)
     {
-        if (space.Kind != KeySpace.User || !rules.Selects(key))
-            return;
-        if (!_examples.ContainsKey((space.Database, KeyTypes.Of(sequence))))
-            _examples[(space.Database, KeyTypes.Of(sequence))] = key.ToArray();
-        if (expireAtMs == 0 || expireAtMs > target.First.NowMs)
-            _bytes += key.Length + KeyTypes.ValueBytes(sequence, value);
+        var found = new Findings(rules, target.First.NowMs, stop);
+        var unpacked = await shard.InspectAsync(found);
+        lock (_examples)
+        {
+            foreach (var (kind, key) in found.Examples)
+                _examples[kind] = key;
+            Bytes += found.Bytes;
+        }
+        progress.Add(shard.Bytes);
+        return unpacked;
     }
 
-    private void Read(UnpackedShard unpacked, CancellationToken stop)
+    private sealed class Findings(KeyRules rules, long nowMs, CancellationToken stop) : IRecordVisitor
     {
-        try
+        private (int, KeyType)? _lastKind;
+
+        public Dictionary<(int Database, KeyType Type), KvBytes> Examples { get; } = [];
+
+        public long Bytes { get; private set; }
+
+        public void Visit(
+            KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
         {
-            var cursor = 0UL;
-            do
-            {
-                stop.ThrowIfCancellationRequested();
-                cursor = unpacked.Store.Scan(cursor, RecordsPerStep, this);
-            }
-            while (cursor != 0);
-        }
-        finally
-        {
-            unpacked.Close();
+            stop.ThrowIfCancellationRequested();
+            if (space.Kind != KeySpace.User || KeyTypes.Of(sequence) == KeyType.Unfinished || !rules.Selects(key))
+                return;
+            var kind = (space.Database, KeyTypes.Of(sequence));
+            if (kind != _lastKind && !Examples.ContainsKey(kind))
+                Examples[kind] = key.ToArray();
+            _lastKind = kind;
+            if (expireAtMs == 0 || expireAtMs > nowMs)
+                Bytes += key.Length + KeyTypes.ValueBytes(sequence, value);
         }
     }
 }

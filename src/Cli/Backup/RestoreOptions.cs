@@ -32,6 +32,9 @@ internal sealed record RestoreOptions
 
     public bool IsDryRun { get; init; }
 
+    /// <summary>The most shards that are restored at the same time.</summary>
+    public int Jobs { get; init; } = 1;
+
     public bool Resumes { get; init; }
 
     /// <summary>The option --at as it was typed, because an age means another time in each run.</summary>
@@ -44,6 +47,9 @@ internal sealed record KeyRules(byte[]? Pattern, bool KeepsExisting, bool Compar
     /// <summary>Other clients may use the keys, so each must appear at once, and may be gone again when it is
     /// read.</summary>
     public bool IsLive => Pattern is not null || KeepsExisting;
+
+    /// <summary>The keys are read back when all of the shard has been written, which also reveals evictions.</summary>
+    public bool ReadsBackLater => !IsLive && !IsDryRun;
 
     /// <summary>The existing keys are those that an earlier run has written, so they must match the backup.</summary>
     public bool ComparesKept { get; init; }

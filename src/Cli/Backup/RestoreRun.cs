@@ -1,13 +1,13 @@
 using System.Text;
+using ShardStore.Cli.Loading;
 using ShardStore.Engine;
 using ShardStore.Node.Control.Archive;
-using ShardStore.Storage;
 
 namespace ShardStore.Cli.Backup;
 
-/// <summary>Writes the keys of a backup into a cluster, which may have any other number of nodes and shards: the keys
-/// go in as a client's. The backup and the cluster are checked before the first byte is written; then shard by shard
-/// is unpacked, written and read back.</summary>
+/// <summary>Writes the keys of a backup into a cluster, which may have any other number of nodes and shards. The backup
+/// and the cluster are checked before the first byte is written. Then a few shards at a time are unpacked, written and
+/// read back.</summary>
 internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
 {
     private readonly RestoreTally _tally = new();
@@ -30,22 +30,39 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
             throw new BackupException($"--resume: the unfinished restore was into another cluster than {intoCluster}");
         await using var first = await RestoreTarget.ConnectAsync(options.Admin, options.Tls, progress, stop);
         await using var target = new TargetDatabases(first);
-        if (resumed is null && options.Match is null)
-            await CheckEmptyAsync(target, stop);
+        var isEmpty = resumed is null && options.Match is null && await CheckEmptyAsync(target, stop);
+        first.IsInUse = !isEmpty && (options.Merge || options.Match is not null);
         await metadata.CheckAsync(stop);
         using var work = new WorkDirectory(_journal.Prefix);
         var shards = await source.PrepareAsync(work.Path, stop);
-        _databases = await new RestoreCheck(target, _rules, progress).RunAsync(shards, stop);
-        if (!options.IsDryRun)
-            await metadata.BeginAsync(first, stop);
-        var start = resumed ?? _journal.Begin(intoCluster, source.Time.ToUnixTimeMilliseconds());
-        await WriteAsync(source, shards, target, start, stop);
+        var groups = ShardGroup.Divide(shards, options.Jobs, RoomIn(work));
+        try
+        {
+            var check = new RestoreCheck(target, _rules, progress, stop);
+            _databases = await check.RunAsync(groups);
+            if (!options.IsDryRun)
+                await metadata.BeginAsync(first, stop);
+            if (isEmpty && !options.IsDryRun)
+                await new ShardPreparation(options.Admin, progress).RunAsync(check.Bytes, first, stop);
+            var start = resumed ?? _journal.Begin(intoCluster, source.Time.ToUnixTimeMilliseconds());
+            progress.Begin("restoring", shards.Sum(shard => shard.Bytes));
+            foreach (var group in groups)
+                await WriteAsync(source, group, target, start, stop);
+        }
+        finally
+        {
+            groups.ForEach(group => group.Dispose());
+        }
         var users = options.IsDryRun ? 0 : await metadata.FinishAsync(stop);
         metadata.RequireFunctions();
         if (!options.IsDryRun)
             _journal.Delete();
         return ReportOf(source, shards.Count, intoCluster, metadata, users);
     }
+
+    /// <summary>Half of the free disk space, and no more than the memory can index.</summary>
+    private static long RoomIn(WorkDirectory work) => Math.Min(
+        new DriveInfo(work.Path).AvailableFreeSpace / 2, 2 * GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
     private async Task<IRestoreSource> OpenAsync(RestorePosition? resumed, CancellationToken stop)
     {
@@ -61,15 +78,13 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
     }
 
     private async Task WriteAsync(
-        IRestoreSource source, IReadOnlyList<SourceShard> shards, TargetDatabases target, RestorePosition start,
-        CancellationToken stop)
+        IRestoreSource source, ShardGroup group, TargetDatabases target, RestorePosition start, CancellationToken stop)
     {
-        progress.Begin("restoring", shards.Sum(shard => shard.Bytes));
-        foreach (var (place, shard) in shards.Index())
+        if (!options.IsDryRun)
+            _journal.Save(start with { ShardsDone = Math.Max(start.ShardsDone, group.Start) });
+        List<RestoredShard> shards = [];
+        foreach (var (shard, unpacked) in group.Shards.Zip(await group.OpenAsync(shard => shard.OpenAsync())))
         {
-            if (!options.IsDryRun && place >= start.ShardsDone)
-                _journal.Save(start with { ShardsDone = place });
-            using var unpacked = await shard.OpenAsync();
             // Within one cluster, versions only increase anyway.
             if (!options.IsDryRun && source.ClusterId != start.IntoClusterId)
             {
@@ -78,41 +93,39 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
                 await _versions.RaiseAsync(shard.Range, floor, stop);
             }
             // The missing keys of a finished shard are written, because the cluster may have been flushed since.
-            var rules = place >= start.ShardsDone ? _rules
+            var rules = group.Start + shards.Count >= start.ShardsDone ? _rules
                 : _rules with { KeepsExisting = true, ComparesKept = options.Verify && options.Match is null };
-            await RestoreAsync(target, shard, unpacked.Store, rules, stop);
+            shards.Add(new RestoredShard(shard, unpacked.Store, rules));
         }
+        foreach (var database in _databases)
+        {
+            if (shards.FindAll(shard => shard.Store.CountOf(database).Keys > 0) is { Count: > 0 } holders)
+                await new GroupRestore(await target.OpenAsync((ulong)database, stop), holders, progress).RunAsync(stop);
+        }
+        shards.ForEach(Report);
+        group.Dispose();
     }
 
-    private async Task CheckEmptyAsync(TargetDatabases target, CancellationToken stop)
+    private void Report(RestoredShard shard)
+    {
+        _tally.Add(shard.Tally);
+        var done = shard.Rules.IsDryRun ? "to write" : shard.Rules.IsLive ? "written" : "written and read back";
+        progress.Part(_ =>
+            $"shard {shard.Source.Range.Id}: {shard.Tally.Written} keys {done}, {shard.Tally.Expired} expired");
+    }
+
+    /// <summary>Returns false if the cluster has keys that may be merged with.</summary>
+    private async Task<bool> CheckEmptyAsync(TargetDatabases target, CancellationToken stop)
     {
         if (!await target.HoldKeysAsync(stop))
-            return;
+            return true;
         if (!options.Merge)
         {
             throw new BackupException($"{options.Admin}: this cluster contains keys; restore into an empty one, or use "
                 + "--merge to overwrite the keys that are in the backup and keep the others");
         }
         progress.Say("merging into a cluster that contains keys; keys in the backup overwrite existing ones");
-    }
-
-    private async Task RestoreAsync(
-        TargetDatabases target, SourceShard shard, IKeyValueStore store, KeyRules rules, CancellationToken stop)
-    {
-        var (written, expired) = (_tally.Written, _tally.Expired);
-        // What the checkpoint takes beside the users' bytes passes too, so that the end is at 100 %.
-        var userBytes = Math.Max(1, store.LiveBytes);
-        foreach (var database in _databases.Where(number => store.CountOf(number).Keys > 0))
-        {
-            var restore = new ShardRestore(await target.OpenAsync((ulong)database, stop), _tally, rules,
-                bytes => progress.Add((long)(bytes / (double)userBytes * shard.Bytes)));
-            await restore.WriteAsync(store, stop);
-            if (rules is { IsLive: false, IsDryRun: false })
-                await restore.ReadBackAsync(store, shard.Range.Id, stop);
-        }
-        var done = rules.IsDryRun ? "to write" : rules.IsLive ? "written" : "written and read back";
-        progress.Part(_ => $"shard {shard.Range.Id}: {_tally.Written - written} keys {done}, "
-            + $"{_tally.Expired - expired} expired");
+        return false;
     }
 
     private RestoreReport ReportOf(

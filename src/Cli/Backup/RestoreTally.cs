@@ -16,15 +16,24 @@ internal sealed class RestoreTally
     public long ReadBack => Interlocked.Read(ref _readBack);
     public long UserBytes => Interlocked.Read(ref _userBytes);
 
-    public void OnWritten(long bytes)
+    public void OnWritten(int keys, long bytes)
     {
-        Interlocked.Increment(ref _written);
+        Interlocked.Add(ref _written, keys);
         Interlocked.Add(ref _userBytes, bytes);
+    }
+
+    public void Add(RestoreTally other)
+    {
+        Interlocked.Add(ref _written, other.Written);
+        Interlocked.Add(ref _expired, other.Expired);
+        Interlocked.Add(ref _kept, other.Kept);
+        Interlocked.Add(ref _readBack, other.ReadBack);
+        Interlocked.Add(ref _userBytes, other.UserBytes);
     }
 
     public void OnExpired() => Interlocked.Increment(ref _expired);
 
-    public void OnKept() => Interlocked.Increment(ref _kept);
+    public void OnKept(int keys) => Interlocked.Add(ref _kept, keys);
 
-    public void OnReadBack() => Interlocked.Increment(ref _readBack);
+    public void OnReadBack(long keys) => Interlocked.Add(ref _readBack, keys);
 }

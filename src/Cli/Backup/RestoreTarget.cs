@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using System.Globalization;
 using ShardStore.Cli.Access;
+using ShardStore.Cli.Loading;
 using ShardStore.Client;
+using ShardStore.Engine;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Resp;
@@ -12,14 +14,13 @@ namespace ShardStore.Cli.Backup;
 /// sends a write again until its outcome is known.</summary>
 internal sealed class RestoreTarget : IAsyncDisposable
 {
-    /// <summary>One command carries little more than 30 MiB. Longer values go in parts.</summary>
-    private const int PartBytes = 16 << 20;
-
     /// <summary>Longer than the SDK's own: a restore rather waits for an election than breaks off.</summary>
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
     /// <summary>Busy nodes take seconds for a handshake and a login.</summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(2);
 
     private const int AttemptsMax = 100;
     private const int ClockMarginMs = 1_000;
@@ -28,6 +29,8 @@ internal sealed class RestoreTarget : IAsyncDisposable
     private readonly ClientOptions _options;
     private readonly long _connectedAt = Stopwatch.GetTimestamp();
     private long _connectedMs;
+
+    private ClusterFacts _cluster = new();
 
     private RestoreTarget(ShardStoreClient client, ClientOptions options) => (_client, _options) = (client, options);
 
@@ -38,6 +41,14 @@ internal sealed class RestoreTarget : IAsyncDisposable
     public long LatestMs => NowMs + ClockMarginMs;
 
     public int Database => _options.Database;
+
+    public TargetShards Shards => _cluster.Shards;
+
+    public bool LoadsInBulk => Shards != TargetShards.Unknown;
+
+    /// <summary>Other clients probably use the cluster, so their latency matters more than the speed of the load.
+    /// </summary>
+    public bool IsInUse { get => _cluster.IsInUse; set => _cluster.IsInUse = value; }
 
     public int NodeCount => _options.Endpoints.Count;
 
@@ -78,8 +89,12 @@ internal sealed class RestoreTarget : IAsyncDisposable
             stop);
     }
 
-    public Task<RestoreTarget> ConnectToAsync(int database, CancellationToken stop) =>
-        ConnectAsync(_options with { Database = database }, stop);
+    public async Task<RestoreTarget> ConnectToAsync(int database, CancellationToken stop)
+    {
+        var target = await ConnectAsync(_options with { Database = database }, stop);
+        target._cluster = _cluster;
+        return target;
+    }
 
     /// <summary>Reads the cluster's clock again. No command that has already returned ran later than the result.
     /// </summary>
@@ -99,6 +114,22 @@ internal sealed class RestoreTarget : IAsyncDisposable
         return false;
     }
 
+    /// <summary>Returns null if a node does not answer. The result may be wrong while leaders change.</summary>
+    public async Task<long?> CountKeysAsync(CancellationToken stop)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        patience.CancelAfter(CountTimeout);
+        try
+        {
+            return (await ExecuteOnLeadersAsync(["DBSIZE"], patience.Token)).Sum(reply => reply.Integer);
+        }
+        catch (Exception failure) when (
+            failure is ClientException || (failure is OperationCanceledException && !stop.IsCancellationRequested))
+        {
+            return null;
+        }
+    }
+
     public IAsyncEnumerable<KvBytes> ScanAsync(CancellationToken stop) => _client.ScanAsync(cancellationToken: stop);
 
     /// <summary>For a command without keys that may be repeated.</summary>
@@ -108,64 +139,23 @@ internal sealed class RestoreTarget : IAsyncDisposable
     public Task<RespReply[]> ExecuteOnLeadersAsync(KvBytes[] words, CancellationToken stop) =>
         _client.ExecuteOnLeadersAsync(WithoutKeys(words), stop);
 
-    public async Task WriteAsync(StoredRecord record, CancellationToken stop)
-    {
-        var end = record.ExpireAtMs.ToString(CultureInfo.InvariantCulture);
-        if (!NeedsParts(record))
-        {
-            KvBytes[] arguments = record.ExpireAtMs == 0
-                ? [record.Key, record.Value]
-                : [record.Key, record.Value, "PXAT", end];
-            await WriteAsync("SET", arguments, stop);
-            return;
-        }
-        for (var at = 0; at < record.Value.Length; at += PartBytes)
-        {
-            var part = new ReadOnlyMemory<byte>(record.Value, at, Math.Min(PartBytes, record.Value.Length - at));
-            await WriteAsync(at == 0 ? "SET" : "APPEND", [record.Key, part], stop);
-        }
-        if (record.ExpireAtMs != 0)
-            await WriteAsync("PEXPIREAT", [record.Key, end], stop);
-    }
-
-    /// <summary>Writes a value so that it appears at once. Returns false if the key exists and is kept.</summary>
-    public async Task<bool> PublishAsync(StoredRecord record, bool replaces, CancellationToken stop)
-    {
-        if (NeedsParts(record))
-        {
-            return await StagedKey.WriteAsync(
-                this, record.Key, replaces,
-                staged => WriteAsync(record with { Key = staged.Span.ToArray() }, stop), stop);
-        }
-        KvBytes[] expiry = record.ExpireAtMs == 0 ? [] : ["PXAT", $"{record.ExpireAtMs}"];
-        KvBytes[] set = ["SET", record.Key, record.Value, .. expiry];
-        return !(await ExecuteAsync(record.Key, replaces ? set : [.. set, "NX"], RawCommandKind.Write, stop)).IsNull;
-    }
+    /// <summary>Also enables the bulk commands, which need to know the shards.</summary>
+    public async Task ReadShardsAsync(CancellationToken stop) =>
+        _cluster.Shards = TargetShards.Parse(await ExecuteAnywhereAsync(["CLUSTER", "SLOTS"], stop));
 
     public async Task<bool> ExistsAsync(KvBytes key, CancellationToken stop) =>
         await _client.ExistsAsync(key, cancellationToken: stop);
 
-    /// <summary>Value and end as in the backup.</summary>
-    public async Task<bool> HasSameAsync(StoredRecord record, CancellationToken stop)
+    public ValueTask<RespReply> ExecuteAsync(
+        KvBytes key, KvBytes[] words, RawCommandKind kind, CancellationToken stop) =>
+        ExecuteAsync(words, Array.IndexOf(words, key, 1), kind, stop);
+
+    public ValueTask<RespReply> ExecuteAsync(KvBytes[] words, int keyAt, RawCommandKind kind, CancellationToken stop)
     {
-        if (await _client.GetAsync(record.Key, cancellationToken: stop) is not { } value
-            || !value.Span.SequenceEqual(record.Value))
-            return false;
-        var end = await _client.ExecuteAsync(
-            new RawCommand { Name = "PEXPIRETIME", Arguments = [record.Key], Kind = RawCommandKind.Read },
-            cancellationToken: stop);
-        return end.Integer == (record.ExpireAtMs == 0 ? -1 : record.ExpireAtMs);
+        var arguments = new ArraySegment<KvBytes>(words, 1, words.Length - 1);
+        var command = new RawCommand { Name = $"{words[0]}", Arguments = arguments, Kind = kind, KeyIndex = keyAt - 1 };
+        return _client.ExecuteAsync(command, null, stop);
     }
-
-    public ValueTask<RespReply> ExecuteAsync(KvBytes key, KvBytes[] words, RawCommandKind kind, CancellationToken stop)
-    {
-        var command = new RawCommand { Name = $"{words[0]}", Arguments = words[1..], Kind = kind };
-        return _client.ExecuteAsync(command with { KeyIndex = Array.IndexOf(words, key, 1) - 1 }, null, stop);
-    }
-
-    public static bool NeedsParts(StoredRecord record) => record.Value.Length > PartBytes;
-
-    public static string Show(StoredRecord record) => RespErrorText.Show(record.Key);
 
     private static RawCommand WithoutKeys(KvBytes[] words) =>
         new() { Name = $"{words[0]}", Arguments = words[1..], Kind = RawCommandKind.Read, KeyIndex = -1 };
@@ -177,10 +167,12 @@ internal sealed class RestoreTarget : IAsyncDisposable
         return target;
     }
 
-    private async Task WriteAsync(string command, KvBytes[] arguments, CancellationToken stop) =>
-        await _client.ExecuteAsync(
-            new RawCommand { Name = command, Arguments = arguments, Kind = RawCommandKind.Write },
-            cancellationToken: stop);
-
     public ValueTask DisposeAsync() => _client.DisposeAsync();
+
+    /// <summary>What all databases have in common.</summary>
+    private sealed class ClusterFacts
+    {
+        public TargetShards Shards { get; set; } = TargetShards.Unknown;
+        public bool IsInUse { get; set; }
+    }
 }

@@ -2,15 +2,22 @@ using System.Buffers;
 using ShardStore.Client;
 using ShardStore.Engine;
 using ShardStore.Resp;
+using ShardStore.Storage;
 
 namespace ShardStore.Cli.Backup;
 
-/// <summary>A collection or a paged string in an unpacked shard, which is read with ordinary commands as of one moment.
-/// All collections of a shard share its machine, and take turns.</summary>
-internal sealed record StoredCollection(ShardStateMachine Shard, KvBytes Key, KeyType Type, long Bytes, long ExpireAtMs)
+/// <summary>A collection or a long string of a backup or an import, which is read in pieces, or with ordinary commands
+/// as of one moment. All values of a shard share its reader, and take turns.</summary>
+internal sealed record StoredCollection(OfflineKeys Shard, KvBytes Key, KeyType Type, long Bytes, long ExpireAtMs)
 {
     /// <summary>About the most that one command writes, unless a single element is larger.</summary>
     public const int PageBytes = 256 << 10;
+
+    /// <summary>One command carries little more than 30 MiB, so a longer string goes in parts.</summary>
+    public const int StringPartBytes = 16 << 20;
+
+    /// <summary>An entry of a piece is at most half again as large as it is in a page.</summary>
+    public const int OnePieceBytesMax = PieceWriter.BytesMax / 2;
 
     private const int PageElementsMax = 2048;
     private const int PendingPerPage = 512;
@@ -37,10 +44,30 @@ internal sealed record StoredCollection(ShardStateMachine Shard, KvBytes Key, Ke
 
     public RespReply Read(params KvBytes[] words) => Parse(Execute(words));
 
+    /// <summary>Reads a collection as <see cref="BulkRecord"/>s.</summary>
+    public IEnumerable<KvBytes> Pieces()
+    {
+        var (writer, head, next) = (new PieceWriter(Shard.Records), new RecordBuffer(), 0L);
+        lock (Shard)
+            Shard.Records.TryRead(Databases.KeysOf(Database), Key.Span, head);
+        do
+        {
+            byte[] record;
+            lock (Shard)
+            {
+                var piece = writer.Write(Key.Span, head.Value, head.Sequence, ref next);
+                record = new BulkRecord(BulkForm.Piece, ExpireAtMs, piece).ToArray();
+            }
+            yield return record;
+        }
+        while (next != 0);
+    }
+
     /// <summary>Reads all elements, and returns each page with the command that has read it. The pages of a hash have
     /// only their items.</summary>
     public IEnumerable<(KvBytes[] Command, RespReply Reply, RespReply[] Items)> Pages() => Type switch
     {
+        KeyType.String => StringParts(),
         KeyType.PagedString => StringRanges(),
         KeyType.Json => Document(),
         KeyType.BloomFilter => FilterChunks(),
@@ -87,8 +114,20 @@ internal sealed record StoredCollection(ShardStateMachine Shard, KvBytes Key, Ke
         yield return ([], default, [.. items]);
     }
 
-    /// <summary>Reads a string in ranges, and between them counts the bits of each long gap, which must be 0. Such a
-    /// gap has no items.</summary>
+    private IEnumerable<(KvBytes[], RespReply, RespReply[])> StringParts()
+    {
+        var length = Read("STRLEN", Key);
+        yield return (["STRLEN", Key], length, []);
+        for (long at = 0; at < length.Integer; at += StringPartBytes)
+        {
+            KvBytes[] command = ["GETRANGE", Key, $"{at}", $"{at + StringPartBytes - 1}"];
+            var part = Read(command);
+            yield return (command, part, [part]);
+        }
+    }
+
+    /// <summary>Reads a paged string in ranges, and between them counts the bits of each long gap, which must be 0.
+    /// Such a gap has no items.</summary>
     private IEnumerable<(KvBytes[], RespReply, RespReply[])> StringRanges()
     {
         var length = Read("STRLEN", Key);

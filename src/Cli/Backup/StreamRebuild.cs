@@ -3,7 +3,7 @@ using ShardStore.Engine;
 
 namespace ShardStore.Cli.Backup;
 
-/// <summary>Generates the commands that build a large stream, for a restore and for an import. RESTORE creates an empty
+/// <summary>Generates the commands that build a large stream without the bulk commands. RESTORE creates an empty
 /// stream with all groups, and the entries are added to it. If even the groups are too large for that, their pending
 /// entries are claimed. XCLAIM ignores an entry that the stream no longer has, so a placeholder stands in for each of
 /// those until then.</summary>

@@ -1,3 +1,4 @@
+using ShardStore.Cli.Loading;
 using ShardStore.Client;
 using ShardStore.Engine;
 using ShardStore.Resp;
@@ -18,6 +19,27 @@ internal sealed class TargetProbe(RestoreTarget cluster, CancellationToken stop)
 
     public Task RequireRestoreAsync(KvBytes key) =>
         RequireWriteAsync("RESTORE", key, "RESTORE", key, "-1", "", "REPLACE");
+
+    /// <summary>Enables the bulk commands if the cluster and the user can use them. A malformed record is noticed only
+    /// after all other checks.</summary>
+    public async Task EnableBulkAsync(KvBytes key, WorkProgress progress)
+    {
+        KvBytes[][] probes = [[BulkCommands.LoadName, "REPLACE", key, ""], [BulkCommands.CompareName, key, ""]];
+        foreach (var probe in probes)
+        {
+            if (await RefusalOfAsync(key, probe, RawCommandKind.Read) is not { } refused
+                || refused.Message.Contains(RdbReader.BadFormat, StringComparison.Ordinal))
+                continue;
+            progress.Say("writing each key with its own commands, which is slow, because " + refused.ErrorCode switch
+            {
+                "NOPERM" => "the user lacks +admin|operate, +shardstore.load or +shardstore.compare",
+                "ERR" => "the cluster has not been upgraded to release 1.5.0 and finalized",
+                _ => $"the cluster rejects bulk loads: {refused.Message}",
+            });
+            return;
+        }
+        await cluster.ReadShardsAsync(stop);
+    }
 
     /// <summary>Older releases lack some types, and so does a cluster whose upgrade is not finalized.</summary>
     public async Task RequireTypeAsync(KeyType type, KvBytes key)
@@ -43,8 +65,7 @@ internal sealed class TargetProbe(RestoreTarget cluster, CancellationToken stop)
         if (!report.Contains("maxmemory_policy:noeviction") || !long.TryParse(limit?[1], out var bytesMax)
             || bytesMax == 0)
             return;
-        var replicas = (await cluster.ExecuteAnywhereAsync(["CLUSTER", "SLOTS"], stop)).Items.ToArray()
-            .Select(range => range.Items.Length - 2).DefaultIfEmpty(1).Min();
+        var replicas = TargetShards.Parse(await cluster.ExecuteAnywhereAsync(["CLUSTER", "SLOTS"], stop)).Replicas;
         if (measure() * replicas / cluster.NodeCount is var bytes && bytes > bytesMax)
         {
             throw new BackupException($"the data needs at least {Quantity.Bytes(bytes)} on each node, but maxmemory is "
@@ -65,12 +86,13 @@ internal sealed class TargetProbe(RestoreTarget cluster, CancellationToken stop)
         }
     }
 
-    private async Task<ClientException?> RefusalOfAsync(KvBytes? key, KvBytes[] command)
+    private async Task<ClientException?> RefusalOfAsync(
+        KvBytes? key, KvBytes[] command, RawCommandKind kind = RawCommandKind.Write)
     {
         try
         {
             await (key is null ? cluster.ExecuteAnywhereAsync(command, stop)
-                : cluster.ExecuteAsync(key.Value, command, RawCommandKind.Write, stop));
+                : cluster.ExecuteAsync(key.Value, command, kind, stop));
             return null;
         }
         catch (ClientException refused) when (refused.ErrorCode is not null)

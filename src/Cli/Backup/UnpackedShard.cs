@@ -5,7 +5,7 @@ namespace ShardStore.Cli.Backup;
 /// <summary>One shard of a backup as an open store in a temporary directory, which is gone afterwards.</summary>
 internal sealed class UnpackedShard : IDisposable
 {
-    public static readonly FasterStoreEngine Engine = new(new StoreOptions());
+    public static readonly FasterStoreEngine Engine = new(new StoreOptions { IsTemporary = true });
     private readonly string _directory;
 
     private UnpackedShard(string directory, IKeyValueStore store, CheckpointState state)
@@ -28,8 +28,13 @@ internal sealed class UnpackedShard : IDisposable
 
     /// <summary>Receives the file's chunks like a replica that is being seeded, and proves the content by its hash.
     /// </summary>
+    public static Task<UnpackedShard> OpenAsync(
+        string file, BackedShard shard, string directory, CancellationToken stop) =>
+        OpenAsync(file, shard, directory, store => store.ComputeContentHash(), stop);
+
+    /// <summary>The same, but the caller obtains the content hash.</summary>
     public static async Task<UnpackedShard> OpenAsync(
-        string file, BackedShard shard, string directory, CancellationToken stop)
+        string file, BackedShard shard, string directory, Func<IKeyValueStore, ulong> hashOf, CancellationToken stop)
     {
         var isOpen = false;
         IKeyValueStore? store = null;
@@ -37,7 +42,7 @@ internal sealed class UnpackedShard : IDisposable
         {
             await ReceiveAsync(file, directory, stop);
             store = Engine.Open(directory, out var state);
-            var hash = store.ComputeContentHash().ToString("x16");
+            var hash = hashOf(store).ToString("x16");
             if (hash != shard.ContentHash || state?.AppliedIndex != shard.Index)
             {
                 throw new StorageCorruptException(file, 0, $"content hash {shard.ContentHash} at index {shard.Index}, "

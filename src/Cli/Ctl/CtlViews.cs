@@ -76,6 +76,8 @@ internal static class CtlViews
             table.Row(Text("stalled"), Text(stall, "yellow"));
         table.Row(Text("demand"), Text(Quantity.Rate(cluster.OpsPerSecond)));
         table.Row(Text("stored"), Text(Quantity.Bytes(cluster.StoredBytes)));
+        if (cluster.DiskBytes > 0)
+            table.Row(Text("on disk"), Text(Quantity.Bytes(cluster.DiskBytes)));
         table.Row(Text("map epoch"), Text($"{cluster.MapEpoch}"));
         table.Row(Text("reported by"), Text($"{cluster.Node}, version {cluster.Version}"));
         screen.Write(table);

@@ -25,6 +25,13 @@ internal static class RestoreCommand
     private static readonly Setting<bool> Resume = SettingKinds.Flag("resume",
         "Continue an interrupted restore, at the time that it had chosen. Another --at is refused.");
 
+    private static readonly Setting<int> Jobs = SettingKinds.Whole(
+        "jobs", "count", Math.Clamp(Environment.ProcessorCount / 2, 1, 8), (1, 64),
+        "The most shards that are restored at the same time, as far as --temp has room for them.") with
+    {
+        DefaultWords = "half of the cores, at most 8",
+    };
+
     private static readonly Setting<bool> WithSettings = SettingKinds.Flag("with-settings",
         "Also restore the settings that CONFIG SET has stored in the cluster, such as maxmemory.");
 
@@ -35,8 +42,8 @@ internal static class RestoreCommand
     };
 
     private static readonly Setting<bool> Verify = SettingKinds.Flag("verify",
-        "Compare every value, TTL, consumer group and function after writing. Without this, only the presence of each "
-        + "key is checked.");
+        "Compare every value, TTL and function, and the restored users, settings and policy, after writing. Without "
+        + "this, only the presence of the keys is checked.");
 
     private static readonly Setting<bool> WithUsers = SettingKinds.Flag("with-users",
         "Also restore the users. They replace users of the same name, including the default user and its password.");
@@ -53,7 +60,7 @@ internal static class RestoreCommand
             command,
             [
                 .. BackupSourceSettings.All, Match, Merge, DryRun, Resume, Verify, WithUsers, WithPolicy, WithSettings,
-                .. ClientTls.OfCertificate,
+                Jobs, .. ClientTls.OfCertificate,
             ]);
         command.SetAction(async (parsed, stop) =>
         {
@@ -67,6 +74,7 @@ internal static class RestoreCommand
                 TemporaryDirectory = BackupSourceSettings.TemporaryDirectoryOf(values),
                 Match = values.TryGet(Match, out var pattern) ? pattern : null,
                 IsDryRun = values.Get(DryRun),
+                Jobs = values.Get(Jobs),
                 Resumes = values.Get(Resume),
                 AtText = options.Given(parsed).GetValueOrDefault("at")?.Trim(),
                 WithSettings = values.Get(WithSettings),

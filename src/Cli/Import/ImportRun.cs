@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ShardStore.Cli.Backup;
+using ShardStore.Cli.Loading;
 using ShardStore.Client;
 
 namespace ShardStore.Cli.Import;
@@ -8,6 +9,9 @@ internal sealed record ImportOptions
 {
     /// <summary>The only database to import, which becomes database 0. With null, all keep their numbers.</summary>
     public ulong? Database { get; init; }
+
+    /// <summary>The admin API of the cluster, through which its shards are split in advance.</summary>
+    public Uri? Admin { get; init; }
 
     public bool Merge { get; init; }
     public bool SkipUnsupported { get; init; }
@@ -23,6 +27,8 @@ internal sealed record ImportRun(
 {
     private const int BatchKeysMax = 20_000;
     private const long BatchBytesMax = 32 << 20;
+    private const long SavedEveryBytes = 32 << 20;
+    private const long ProgressEveryBytes = 1 << 20;
     private const int ExamplesMax = 10;
 
     private readonly List<string> _differentNames = [];
@@ -59,17 +65,17 @@ internal sealed record ImportRun(
     public async Task ImportFileAsync(string path, CancellationToken stop)
     {
         using var file = RdbFile.Open(path);
-        var source = $"file {file.Verify():x16}";
-        await CheckAsync([file], stop);
+        var source = $"file {await VerifyAndCheckAsync(file, stop):x16}";
         if (State.Find(source) is null && !Options.Merge)
             await RequireEmptyAsync("use --merge to overwrite the keys that are in the file and keep the others", stop);
         if (Options.DryRun)
             return;
+        await PrepareAsync([file], stop);
         await CopyAsync(file, source, State.Find(source) ?? new SourcePosition(), stop);
         await State.SaveAsync(source, position: null);
         if (!Options.Verify)
             return;
-        foreach (var batch in Batches(file, "verifying"))
+        foreach (var batch in Batches(file))
             await CompareAsync(batch, server: null, stop);
         await CompareAsync(new ImportedLibraries(file.Libraries), stop);
         ReportComparison();
@@ -85,11 +91,12 @@ internal sealed record ImportRun(
     public async Task CheckAsync(IReadOnlyList<RdbFile> files, CancellationToken stop)
     {
         var (keys, obstacles) = (0L, new SortedDictionary<string, (long Count, string Example)>());
-        var (check, losses) = (new TargetCheck(Target.Cluster, stop), new SortedSet<string>());
+        var (check, losses) = (new TargetCheck(Target.Cluster, Progress, stop), new SortedSet<string>());
+        ulong? database = null;
         foreach (var record in files.SelectMany(file => file.Records()))
         {
             stop.ThrowIfCancellationRequested();
-            if (!await ImportsAsync(record.Database, stop))
+            if (record.Database != database && !await ImportsAsync((database = record.Database).Value, stop))
                 _excluded.Add(record.Database);
             if (record.IsFilter() && record.Obstacle() is not null)
                 Progress.Say($"cannot import the filter {record.Name}; add its items to a new filter instead");
@@ -126,6 +133,16 @@ internal sealed record ImportRun(
         await check.RunAsync(importable, found.Loadable, deletesFirst: Options.Restart && !Options.DryRun);
     }
 
+    /// <summary>Splits the shards of an empty cluster, and slows the import down if the cluster has other keys.
+    /// </summary>
+    public async Task PrepareAsync(IReadOnlyList<RdbFile> files, CancellationToken stop)
+    {
+        if (await Databases.HoldKeysAsync(stop))
+            Target.Cluster.IsInUse = Options.Merge || Options.Database is not null;
+        else if (Options.Admin is { } admin)
+            await new ShardPreparation(admin, Progress).RunAsync(files.Sum(file => file.Length), Target.Cluster, stop);
+    }
+
     /// <summary>Writes a file that has been checked.</summary>
     public async Task CopyAsync(RdbFile file, string source, SourcePosition position, CancellationToken stop)
     {
@@ -133,23 +150,20 @@ internal sealed record ImportRun(
         await Target.LoadAsync(new ImportedLibraries(file.Libraries), stop);
         if (position.CopiedBytes > 0)
             Progress.Say($"resuming {file.Name} after {Quantity.Bytes(position.CopiedBytes)}");
-        var (written, expired) = (0L, 0L);
-        foreach (var batch in Batches(file, "copying"))
+        await using var copy = new FileCopy(this, stop);
+        var savedBytes = position.CopiedBytes;
+        foreach (var record in Importable(file, "copying"))
         {
             // The cluster may have been flushed since an earlier run has copied these keys.
-            var wasCopied = file.Position <= position.CopiedBytes;
-            expired += batch.RemoveAll(record => !record.ExistsAt(Target.Cluster.NowMs));
-            foreach (var database in batch.GroupBy(record => record.Database))
-            {
-                var target = await TargetOfAsync(database.Key, stop);
-                var records = wasCopied ? await target.FindMissingAsync(database, stop) : [.. database];
-                await target.WriteAsync(records, stop);
-                written += records.Count;
-            }
-            if (!wasCopied)
-                await State.SaveAsync(source, position with { CopiedBytes = file.Position });
+            await copy.AddAsync(record, keeps: file.Position <= position.CopiedBytes);
+            if (file.Position - savedBytes < SavedEveryBytes)
+                continue;
+            await copy.FlushAsync();
+            await State.SaveAsync(source, position with { CopiedBytes = savedBytes = file.Position });
         }
-        Progress.Say($"copied {Keys(written)} from {file.Name}; {expired} had expired");
+        await copy.FlushAsync();
+        await State.SaveAsync(source, position with { CopiedBytes = file.Position });
+        Progress.Say($"copied {Keys(copy.Written)} from {file.Name}; {copy.Expired} had expired");
     }
 
     public Task CompareAsync(ImportedLibraries libraries, CancellationToken stop) =>
@@ -192,25 +206,63 @@ internal sealed record ImportRun(
 
     private static string Keys(long count) => count == 1 ? "1 key" : $"{count} keys";
 
+    /// <summary>Computes the checksum on another thread. If it is wrong, it explains any other failure, but a record
+    /// that cannot be read also shows the place.</summary>
+    private async Task<ulong> VerifyAndCheckAsync(RdbFile file, CancellationToken stop)
+    {
+        var verifying = Task.Run(
+            () =>
+            {
+                using var same = RdbFile.Open(file.Name);
+                return same.Verify();
+            },
+            stop);
+        try
+        {
+            await CheckAsync([file], stop);
+        }
+        catch (BackupException failure)
+        {
+            await ((Task)verifying).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (verifying.Exception?.InnerException is not BackupException corrupt
+                || corrupt.Message == failure.Message)
+                throw;
+            throw new BackupException($"{corrupt.Message}; reading it stopped at offset {file.Position}", failure);
+        }
+        return await verifying;
+    }
+
     private string? ObstacleOf(RdbRecord record) =>
         _excluded.Contains(record.Database) ? DescribeExcluded(record.Database) : record.Obstacle();
 
-    private IEnumerable<List<RdbRecord>> Batches(RdbFile file, string doing)
+    private IEnumerable<List<RdbRecord>> Batches(RdbFile file)
     {
-        Progress.Begin(doing, file.Length);
         var (batch, from) = (new List<RdbRecord>(), 0L);
-        foreach (var record in file.Records())
+        foreach (var record in Importable(file, "verifying"))
         {
-            if (ObstacleOf(record) is null)
-                batch.Add(record);
+            batch.Add(record);
             if (batch.Count < BatchKeysMax && file.Position - from < BatchBytesMax)
                 continue;
             yield return batch;
-            Progress.Add(file.Position - from);
-            if (10 * file.Position / file.Length > 10 * from / file.Length)
-                Progress.Part(_ => $"{doing}: {Quantity.Share((double)file.Position / file.Length)}");
             (batch, from) = ([], file.Position);
         }
         yield return batch;
+    }
+
+    private IEnumerable<RdbRecord> Importable(RdbFile file, string doing)
+    {
+        Progress.Begin(doing, file.Length);
+        var from = 0L;
+        foreach (var record in file.Records())
+        {
+            if (ObstacleOf(record) is null)
+                yield return record;
+            if (file.Position - from < ProgressEveryBytes)
+                continue;
+            Progress.Add(file.Position - from);
+            if (10 * file.Position / file.Length > 10 * from / file.Length)
+                Progress.Part(_ => $"{doing}: {Quantity.Share((double)file.Position / file.Length)}");
+            from = file.Position;
+        }
     }
 }

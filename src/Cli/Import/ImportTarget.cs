@@ -10,8 +10,6 @@ namespace ShardStore.Cli.Import;
 internal sealed class ImportTarget(RestoreTarget cluster)
 {
     private const int KeysAtOnce = 1000;
-    private const int RestoreBytesMax = 8 << 20;
-    private const int RestoreExpandedBytesMax = 32 << 20;
 
     public RestoreTarget Cluster => cluster;
 
@@ -21,8 +19,13 @@ internal sealed class ImportTarget(RestoreTarget cluster)
             items, new ParallelOptions { MaxDegreeOfParallelism = KeysAtOnce, CancellationToken = stop }, action);
 
     /// <summary>Replaces or deletes the keys.</summary>
-    public Task WriteAsync(IEnumerable<RdbRecord> records, CancellationToken stop) =>
-        ForEachAsync(records, WriteAsync, stop);
+    public async Task WriteAsync(IEnumerable<RdbRecord> records, CancellationToken stop)
+    {
+        await using var writer = new RecordWriter(cluster, keeps: false, stop);
+        foreach (var record in records)
+            await writer.AddAsync(record);
+        await writer.FlushAsync();
+    }
 
     public async Task LoadAsync(ImportedLibraries libraries, CancellationToken stop)
     {
@@ -61,17 +64,6 @@ internal sealed class ImportTarget(RestoreTarget cluster)
         yield return [.. page];
     }
 
-    public async Task<List<RdbRecord>> FindMissingAsync(IEnumerable<RdbRecord> records, CancellationToken stop)
-    {
-        var missing = new ConcurrentQueue<RdbRecord>();
-        await ForEachAsync(records, async (record, token) =>
-        {
-            if (await ExpiryOfAsync(record.Key, token) is null)
-                missing.Enqueue(record);
-        }, stop);
-        return [.. missing];
-    }
-
     /// <summary>Returns the records that differ from the cluster's. Keys that expire meanwhile count as absent. The
     /// server is null for the records of a file.</summary>
     public async Task<RdbRecord[]> FindDifferentAsync(
@@ -91,26 +83,5 @@ internal sealed class ImportTarget(RestoreTarget cluster)
                 different.Enqueue(expected);
         }, stop);
         return [.. different];
-    }
-
-    private static bool FitsIntoRestore(RdbRecord record) => record.Value.Length <= RestoreBytesMax
-        && !(record.MayExpandTo(RestoreExpandedBytesMax) && record.Size().TotalBytes > RestoreExpandedBytesMax);
-
-    private async ValueTask WriteAsync(RdbRecord record, CancellationToken stop)
-    {
-        record = record.WithTextJson();
-        var commands = !record.ExistsAt(cluster.NowMs) ? [["DEL", record.Key]]
-            : !FitsIntoRestore(record) ? ValueCommands.Of(record)
-            : [["RESTORE", record.Key, $"{record.ExpireAtMs}", record.ToDump(), "REPLACE", "ABSTTL"]];
-        try
-        {
-            foreach (var command in commands)
-                await cluster.ExecuteAsync(record.Key, command, RawCommandKind.Write, stop);
-        }
-        catch (ClientException failure)
-        {
-            throw new BackupException(
-                $"could not write the key {record.Name}: {failure.Message}; run the import again to resume", failure);
-        }
     }
 }

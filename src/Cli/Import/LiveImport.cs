@@ -35,6 +35,8 @@ internal sealed class LiveImport(ImportRun run, IEnumerable<SourceServer> server
         }
         if (startsOver)
             await DeleteAllAsync(stop);
+        if (snapshots.Length > 0)
+            await run.PrepareAsync(snapshots, stop);
         await Task.WhenAll(_sources.Select(source => source.SaveAsync()));
         foreach (var source in _sources)
             await source.CopyAsync(stop);

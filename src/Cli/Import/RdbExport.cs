@@ -23,7 +23,7 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
 
     private readonly List<StoredCollection> _collections = [];
     private readonly long _nowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-    private ShardStateMachine? _shard;
+    private OfflineKeys? _shard;
     private int _database;
 
     public long KeyCount { get; private set; }
@@ -57,7 +57,7 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
 
     public void Visit(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
-        if (space.Kind != KeySpace.User)
+        if (space.Kind != KeySpace.User || KeyTypes.Of(sequence) == KeyType.Unfinished)
             return;
         if (KeyTypes.Of(sequence) is var type and not KeyType.String)
         {
@@ -92,7 +92,7 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
 
     private void Write(IKeyValueStore store, CancellationToken stop)
     {
-        (_shard, var cursor) = (new ShardStateMachine(store), 0UL);
+        (_shard, var cursor) = (new OfflineKeys(store), 0UL);
         do
         {
             stop.ThrowIfCancellationRequested();

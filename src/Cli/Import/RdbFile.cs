@@ -30,15 +30,23 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
 {
     private const int HeaderBytes = 9;
     private const int FirstVersionWithChecksum = 5;
-    private const int WindowBytes = 4 << 20;
+
+    /// <summary>Those of Redis 8.8 and Valkey 9.1. A newer file can be read unless it uses what is new.</summary>
+    private const int RedisVersionMax = 14;
+    private const int ValkeyVersionMax = 80;
+
+    /// <summary>Windows of this size are young objects, whose memory is reused at once.</summary>
+    private const int WindowBytes = 256 << 10;
 
     private static readonly RdbVisitor s_skip = new();
 
     private readonly bool[] _isBeingMigrated = new bool[HashSlot.Count];
     private bool _hasMigration;
     private bool _isValkey;
+    private int _version;
     private string? _requiredMetadata;
     private ReadOnlyMemory<byte> _window;
+    private long _windowEnd;
     private ulong _database;
     private long _expireAtMs;
 
@@ -46,7 +54,7 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
     public long Length => file.Length;
 
     /// <summary>The offset after the last record that was returned.</summary>
-    public long Position => file.Position - _window.Length;
+    public long Position => _windowEnd - _window.Length;
 
     /// <summary>This and the next two are complete after <see cref="Records"/>.</summary>
     public List<byte[]> Libraries { get; } = [];
@@ -96,7 +104,7 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
     {
         var tailBytes = ReadVersion() < FirstVersionWithChecksum ? 1 : 1 + sizeof(ulong);
         (file.Position, _window, _database, _expireAtMs) = (HeaderBytes, default, 0, 0);
-        (_hasMigration, _requiredMetadata) = (false, null);
+        (_hasMigration, _requiredMetadata, _windowEnd) = (false, null, HeaderBytes);
         Libraries.Clear();
         while (_window.Span is not [(byte)RdbOpcode.End, ..])
         {
@@ -123,7 +131,7 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
         header = header[..file.ReadAtLeast(header, HeaderBytes, throwOnEndOfStream: false)];
         _isValkey = header.StartsWith("VALKEY"u8);
         var digits = header.StartsWith("REDIS"u8) ? header[5..] : _isValkey ? header[6..] : [];
-        return header.Length == HeaderBytes && int.TryParse(digits, out var version) ? version
+        return header.Length == HeaderBytes && int.TryParse(digits, out _version) ? _version
             : throw Invalid(header is [0x1F, 0x8B, ..] ? "the file is compressed; unpack it with gunzip first"
                 : "this is not an RDB file, which begins with REDIS or VALKEY and a version");
     }
@@ -147,21 +155,23 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
                 throw Invalid($"the file is corrupt or truncated at offset {Position} ({failure.Message})");
             if (_window.Length == Array.MaxLength)
                 throw Invalid($"the value at offset {Position} is corrupt or larger than 2 GiB");
-            var larger = new byte[Math.Min(Array.MaxLength, _window.Length + more)];
+            var larger = GC.AllocateUninitializedArray<byte>((int)Math.Min(Array.MaxLength, _window.Length + more));
             _window.CopyTo(larger);
             file.ReadExactly(larger.AsSpan(_window.Length));
-            _window = larger;
+            (_window, _windowEnd) = (larger, file.Position);
             return null;
         }
     }
 
     private RdbRecord ReadRecord(RdbType type, ref RdbReader reader)
     {
-        var (key, left) = (reader.ReadString().ToArray(), reader.Rest.Length);
-        if (!Enum.IsDefined(type))
+        var text = reader.ReadString();
+        var key = _window.Span.Overlaps(text, out var at) ? _window.Slice(at, text.Length) : text.ToArray();
+        var left = reader.Rest.Length;
+        if (type != RdbType.String && !Enum.IsDefined(type))
         {
-            throw Invalid($"the key '{RespErrorText.Show(key)}' at offset {Position} has the RDB type {(byte)type}, "
-                + "which cannot be read or skipped; delete the keys of that type in the source");
+            throw Invalid($"the key '{RespErrorText.Show(key.Span)}' at offset {Position} has the RDB type "
+                + $"{(byte)type}, which cannot be read or skipped; delete the keys of that type in the source");
         }
         if (type == RdbType.Module)
             SkipModule(ref reader);
@@ -172,7 +182,7 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
         {
             Database = _database,
             RequiredMetadata = _requiredMetadata,
-            IsBeingMigrated = _hasMigration && _isBeingMigrated[HashSlot.Of(key)],
+            IsBeingMigrated = _hasMigration && _isBeingMigrated[HashSlot.Of(key.Span)],
         };
         (_expireAtMs, _requiredMetadata) = (0, null);
         return record;
@@ -235,5 +245,10 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
         return true;
     }
 
-    private BackupException Invalid(string problem) => new($"{name}: {problem}");
+    private BackupException Invalid(string problem)
+    {
+        var known = _isValkey ? ValkeyVersionMax : RedisVersionMax;
+        return new($"{name}: {problem}" + (_version <= known ? ""
+            : $"; the file has RDB version {_version}, and the newest version that can be read completely is {known}"));
+    }
 }

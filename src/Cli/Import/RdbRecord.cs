@@ -56,14 +56,6 @@ internal sealed record RdbRecord(KvBytes Key, RdbType Type, ReadOnlyMemory<byte>
     public bool ExistsAt(long nowMs) => !Value.IsEmpty && (Type == RdbType.String || Value.Span is not [0])
         && (ExpireAtMs == 0 || ExpireAtMs > nowMs);
 
-    public byte[] ToDump()
-    {
-        var payload = new RdbWriter(1 + Value.Length + (2 * DumpFormat.TailBytes));
-        payload.WriteByte((byte)Type);
-        payload.WriteRaw(Value.Span);
-        return DumpFormat.Finish(payload, DumpFormat.Redis74).ToArray();
-    }
-
     public T Visit<T>(T visitor) where T : RdbVisitor
     {
         var reader = new RdbReader(Value.Span, StringBytesMax);
@@ -87,7 +79,7 @@ internal sealed record RdbRecord(KvBytes Key, RdbType Type, ReadOnlyMemory<byte>
     public string? Obstacle() =>
         IsBeingMigrated ? "in slots that the source was still receiving from another node"
         : Type == RdbType.Module && ModuleObstacle() is { } obstacle ? obstacle
-        : !Enum.IsDefined(Type) ? $"of the unknown RDB type {(byte)Type}"
+        : Type != RdbType.String && !Enum.IsDefined(Type) ? $"of the unknown RDB type {(byte)Type}"
         : Key.Length > ShardCommands.KeyBytesMax ? $"with names of more than {ShardCommands.KeyBytesMax} bytes"
         : Type == RdbType.String && Value.Length > StringBytesMax && Size().TotalBytes > StringBytesMax
             ? $"with a value of more than {StringBytesMax >> 20} MiB"

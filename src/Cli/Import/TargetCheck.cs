@@ -5,7 +5,7 @@ using ShardStore.Engine;
 namespace ShardStore.Cli.Import;
 
 /// <summary>Finds out whether the cluster would accept an import. It changes nothing.</summary>
-internal sealed class TargetCheck(RestoreTarget cluster, CancellationToken stop)
+internal sealed class TargetCheck(RestoreTarget cluster, WorkProgress progress, CancellationToken stop)
 {
     private readonly TargetProbe _probe = new(cluster, stop);
     private readonly Dictionary<KeyType, KvBytes> _examples = [];
@@ -23,6 +23,8 @@ internal sealed class TargetCheck(RestoreTarget cluster, CancellationToken stop)
             await _probe.RequireRestoreAsync(_examples.Values.First());
         foreach (var (type, key) in _examples)
             await _probe.RequireTypeAsync(type, key);
+        if (_examples.Count > 0)
+            await _probe.EnableBulkAsync(_examples.Values.First(), progress);
         await _probe.RequireRoomAsync(() => records.Where(record => record.ExistsAt(cluster.NowMs))
             .Sum(record => record.Key.Length + record.Size().TotalBytes));
         if (libraries.Count == 0)

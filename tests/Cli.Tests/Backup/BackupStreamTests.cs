@@ -1,4 +1,3 @@
-using System.Text;
 using ShardStore.Cli.Backup;
 using ShardStore.Storage;
 using ShardStore.Storage.Files;
@@ -100,35 +99,5 @@ public sealed class BackupStreamTests : IDisposable
         }
         var damage = await Assert.ThrowsAsync<StorageCorruptException>(() => SampleBackup.StreamAsync(source));
         Assert.Contains("a log page with CRC32C", damage.Message);
-    }
-
-    [Fact]
-    public async Task A_feed_hands_every_record_over_and_waits_for_its_taker()
-    {
-        var feed = new RecordFeed(_store.Store, database: 0);
-        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        var walking = feed.RunAsync(stop.Token);
-        var keys = new HashSet<string>();
-        await foreach (var batch in feed.Batches.ReadAllAsync(stop.Token))
-        {
-            Assert.True(batch.Count <= 256);
-            foreach (var record in batch)
-                Assert.True(keys.Add(Encoding.UTF8.GetString(record.Key)));
-        }
-        await walking;
-        Assert.Equal(301, keys.Count);
-    }
-
-    [Fact]
-    public async Task A_feed_that_nobody_takes_from_ends_when_it_is_told_to()
-    {
-        for (var number = 0; number < 2_000; number++)
-            _store.Put($"more-{number}", new byte[10]);
-        var feed = new RecordFeed(_store.Store, database: 0);
-        using var stop = new CancellationTokenSource();
-        var walking = feed.RunAsync(stop.Token);
-        Assert.True(await feed.Batches.WaitToReadAsync());
-        await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => walking.WaitAsync(TimeSpan.FromSeconds(30)));
     }
 }

@@ -30,10 +30,9 @@ public sealed class CompleteImportTests(RestoreNode node)
         var (before, record) = (Report(), await DumpAsync(target));
         var entries = (await SendAsync(target, "XRANGE", "s", "-", "+")).Items.ToArray()
             .Select(entry => (StreamId.Parse(entry.Items.Span[0].Bytes.Span), (KvBytes[])["f", "x"]));
-        var commands = fitsIntoDump
-            ? ValueCommands.Of(record) : new StreamRebuild("s", record.Visit(new StreamState(0))).Commands(entries);
+        var state = record.Visit(fitsIntoDump ? new StreamState() : new StreamState(0));
 
-        foreach (var command in commands)
+        foreach (var command in new StreamRebuild("s", state).Commands(entries))
             await SendAsync(target, command);
 
         Assert.Equal(before, Report());
@@ -59,6 +58,21 @@ public sealed class CompleteImportTests(RestoreNode node)
         client.Call(change);
 
         Assert.Single(await target.FindDifferentAsync([record], server: null, CancellationToken.None));
+    }
+
+    [Theory]
+    [InlineData("+@all")]
+    [InlineData("-shardstore.load")]
+    public async Task Values_that_exceed_a_request_are_imported(string rule)
+    {
+        using var client = await node.ConnectToEmptyAsync();
+        var (text, file) = (new string('x', 15_000), node.NewPath());
+        client.Pipeline([.. LargeStream.Commands(text.Length), "setrange long 9000000 end", "pexpireat s 9999999999000",
+            .. Enumerable.Range(0, 600).Select(i => $"hsetex h pxat {9999999999000 + i} fields 1 {i} {text}")]);
+        await RestoreNode.RunAsync("", "export", "--admin", node.Admin, "--to", file);
+        client.Pipeline("flushall", "acl setuser default " + rule);
+
+        Assert.Contains("verified 3 keys", await node.ImportAsync("", file, "--verify"));
     }
 
     [Fact]

@@ -39,6 +39,29 @@ public sealed class CompleteRestoreTests(RestoreNode node)
     }
 
     [Fact]
+    public async Task A_flipped_byte_in_any_part_of_a_file_is_found_before_the_first_write()
+    {
+        using var client = await node.ConnectToEmptyAsync();
+        client.Pipeline(Enumerable.Range(0, 50).Select(i => $"set key-{i} {s_long[..(i + 1)]}"));
+        var backup = await node.BackUpAsync();
+        client.Call("flushall");
+        var file = Directory.GetFiles(backup, "*.ssb").Single();
+        var bytes = await File.ReadAllBytesAsync(file);
+        for (var part = 0; part < 16; part++)
+        {
+            var changed = (byte[])bytes.Clone();
+            changed[part * (bytes.Length - 1) / 15] ^= 0x10;
+            await File.WriteAllBytesAsync(file, changed);
+
+            var run = await CliRun.OfAsync("ctl", "--admin", node.Admin, "restore", "--from", backup);
+
+            Assert.Equal(1, run.ExitCode);
+            Assert.Contains(file, Assert.Single(run.Errors.TrimEnd('\n').Split('\n')));
+        }
+        Assert.Equal(":0", client.Call("dbsize"));
+    }
+
+    [Fact]
     public async Task A_resumed_restore_leaves_no_partial_value_and_refuses_another_time_or_backup()
     {
         using var client = await node.ConnectToEmptyAsync();
@@ -76,8 +99,10 @@ public sealed class CompleteRestoreTests(RestoreNode node)
         await node.RestoreAsync("", backup, "--match", "*");
     }
 
-    [Fact]
-    public async Task Large_values_keep_every_part_and_verification_notices_each_change()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Large_values_keep_every_part_and_verification_notices_each_change(bool loadsInBulk)
     {
         using var client = await node.ConnectToEmptyAsync();
         foreach (var name in "dcbae")
@@ -86,7 +111,7 @@ public sealed class CompleteRestoreTests(RestoreNode node)
             "hset small a 1 b 2", "set k 1", "pexpireat s 9999999999000", "bf.insert f capacity 300000 items a"]);
         string[] reads = ["xinfo stream s full count 0", "hkeys h", "hpexpiretime h fields 2 a b", "bf.info f"];
         var (before, backup) = (Read(), await node.BackUpAsync());
-        client.Call("flushall");
+        client.Pipeline("flushall", $"acl setuser default {(loadsInBulk ? '+' : '-')}shardstore.load");
 
         await node.RestoreAsync("", backup, "--verify");
 
@@ -97,8 +122,8 @@ public sealed class CompleteRestoreTests(RestoreNode node)
         await MarkAsFinishedAsync(backup);
         await node.RestoreAsync("s was written and acknowledged", backup, "--resume", "--verify");
 
-        string[] Read() =>
-            [.. client.Pipeline(reads).Select(reply => Regex.Replace(reply, @"active-time"", :-?\d+", ""))];
+        string[] Read() => [.. client.Pipeline(reads).Select(
+            reply => loadsInBulk ? reply : Regex.Replace(reply, @"active-time"", :-?\d+", ""))];
     }
 
     private async Task AssertChangesAreNoticedAsync(RespClient client, string backup)
@@ -114,7 +139,7 @@ public sealed class CompleteRestoreTests(RestoreNode node)
         using var unpacked = await UnpackedShard.OpenAsync(
             Path.Combine(backup, file.File), file, node.NewPath(), CancellationToken.None);
         await using var target = await RestoreTarget.ConnectAsync([node.Endpoint], null, CancellationToken.None);
-        var shard = new ShardStateMachine(unpacked.Store);
+        var shard = new OfflineKeys(unpacked.Store);
         foreach (var (key, type, lines) in changes)
         {
             var source = new StoredCollection(shard, key, type, Bytes: 0, ExpireAtMs: 0) { NowMs = target.NowMs };

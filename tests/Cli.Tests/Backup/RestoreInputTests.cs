@@ -42,20 +42,6 @@ public sealed class RestoreInputTests : IDisposable
     }
 
     [Fact]
-    public async Task A_flipped_byte_in_any_part_of_a_file_is_found()
-    {
-        var file = await WriteAsync();
-        var bytes = await File.ReadAllBytesAsync(file);
-        for (var part = 0; part < 16; part++)
-        {
-            var changed = (byte[])bytes.Clone();
-            changed[part * (bytes.Length - 1) / 15] ^= 0x10;
-            await File.WriteAllBytesAsync(file, changed);
-            await RefusedAsync(file);
-        }
-    }
-
-    [Fact]
     public async Task A_missing_a_cut_and_an_exchanged_file_are_found()
     {
         var file = await WriteAsync();

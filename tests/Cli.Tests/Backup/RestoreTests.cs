@@ -106,7 +106,7 @@ public sealed class RestoreTests : IAsyncLifetime
         Assert.Equal("nil", client.Call("acl getuser app"));
         Assert.Contains("\"reactive\"", await CtlAsync("policy", "get"));
 
-        Assert.Contains("restored 2 users", (await RestoreAsync("--with-users", "--with-policy")).Output);
+        Assert.Contains("restored 2 users", (await RestoreAsync("--with-users", "--with-policy", "--verify")).Output);
         Assert.Equal(rules, client.Call("acl getuser app"));
         Assert.Equal("[\"app\", \"default\", \"newer\"]", client.Call("acl users"));
         Assert.Equal("+OK", client.Call("auth app pw"));

@@ -2,6 +2,7 @@ using System.Text.Json;
 using ShardStore.Engine;
 using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Control.Archive.Objects;
+using ShardStore.Storage;
 
 namespace ShardStore.Cli.Backup.Continuous;
 
@@ -65,7 +66,8 @@ internal sealed class RepositorySource(
             progress.Part(done => $"{done} of {all.Length}: rebuilt shard {recipe.Id}");
         }
         return [.. wanted.Select(recipe => new SourceShard(
-            recipe.Shard.Range, sizes[recipe.Id], () => Task.FromResult(rebuild.Open(recipe.Id))))];
+            recipe.Shard.Range, sizes[recipe.Id], visitor => Task.FromResult(Inspect(rebuild.Open(recipe.Id), visitor)),
+            () => Task.FromResult(rebuild.Open(recipe.Id))))];
     }
 
     /// <summary>Reads every object that any restorable time needs, checks that they form one history, and returns
@@ -91,6 +93,23 @@ internal sealed class RepositorySource(
     }
 
     public void Dispose() => repository.Dispose();
+
+    /// <summary>The content was verified when the shard was rebuilt.</summary>
+    private static UnpackedShard Inspect(UnpackedShard shard, IRecordVisitor visitor)
+    {
+        try
+        {
+            for (var cursor = 0UL; (cursor = shard.Store.Scan(cursor, int.MaxValue, visitor)) != 0;)
+            {
+            }
+            return shard;
+        }
+        catch
+        {
+            shard.Dispose();
+            throw;
+        }
+    }
 
     /// <summary>If the newest manifests are unreadable, the newest time is unknown, but earlier ones are still
     /// exact.</summary>

@@ -6,6 +6,7 @@ namespace ShardStore.Cli.Tools.Bench;
 internal sealed class BenchFill(BenchRun run, int number) : IBenchCommands
 {
     private readonly byte[] _value = new byte[run.Options.ValueBytes];
+    private readonly Random _random = new(run.Options.Seed + number);
     private readonly BenchKeys _keys = new(KeysOf(run, number));
 
     internal long FailedCount => _keys.FailedCount;
@@ -17,6 +18,11 @@ internal sealed class BenchFill(BenchRun run, int number) : IBenchCommands
     public void Write(in BenchOperation operation, RespWriter output)
     {
         Span<byte> name = stackalloc byte[BenchRun.KeyBytesMax];
+        if (run.Options.Command is { } command)
+        {
+            command.Write(name[..run.Keys.Format(operation.Key, name)], _random, output);
+            return;
+        }
         run.Values.Fill(operation.Key, _value);
         output.WriteArrayHeader(3);
         output.WriteBulk("SET"u8);

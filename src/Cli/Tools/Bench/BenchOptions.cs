@@ -40,6 +40,9 @@ public sealed record BenchOptions
     /// <summary>Size of a written value. Unit: bytes. Default 100, range 1 to 64 MiB; at least 32 to verify.</summary>
     public int ValueBytes { get; init; } = 100;
 
+    /// <summary>The values of neighboring keys do not overlap, so that a store cannot compress them together.</summary>
+    public bool HasDistinctValues { get; init; }
+
     public KeyDistribution Distribution { get; init; }
 
     /// <summary>Operations per second to start, whatever the server does; latency then counts from the moment each

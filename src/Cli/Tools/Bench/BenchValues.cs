@@ -2,20 +2,19 @@ using System.Buffers.Text;
 
 namespace ShardStore.Cli.Tools.Bench;
 
-/// <summary>The value that belongs to a key: its number, then letters, no better to compress than text and readable in
-/// a dump.</summary>
+/// <summary>The value that belongs to a key: its number, and then a window into a sequence of random letters.</summary>
 internal sealed class BenchValues
 {
-    /// <summary>Neighbouring keys get other letters, so that a store cannot pack them together.</summary>
-    private const int Shifts = 1024;
-
     private readonly byte[] _letters;
     private readonly int _length;
+    private readonly int _shifts;
+    private readonly int _stride;
 
     public BenchValues(BenchOptions options)
     {
         _length = options.ValueBytes;
-        _letters = new byte[_length + Shifts];
+        (_shifts, _stride) = options.HasDistinctValues ? (1 << 20, _length | 1) : (1024, 1);
+        _letters = new byte[_length + _shifts];
         var random = new Random(options.Seed);
         for (var i = 0; i < _letters.Length; i++)
             _letters[i] = (byte)('a' + random.Next(26));
@@ -23,7 +22,7 @@ internal sealed class BenchValues
 
     public void Fill(long key, Span<byte> value)
     {
-        _letters.AsSpan((int)(key % Shifts), _length).CopyTo(value);
+        _letters.AsSpan((int)(key * _stride % _shifts), _length).CopyTo(value);
         Utf8Formatter.TryFormat(key, value, out _);
     }
 }
