@@ -19,7 +19,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
         var grown = await scene.UntilEvenAsync(6);
         await scene.CtlAsync("replicas", "5");
         var raised = await scene.UntilEvenAsync(6, replicas: 5);
-        Assert.All(await scene.Api.ShardsAsync(), shard => Assert.Equal(5, shard.Replicas.Count(r => r.IsVoter)));
+        await scene.UntilVotersAsync(5);
         Assert.EndsWith("All 12 shards have that many.", (await scene.CtlAsync("replicas", "3", "--watch")).Trim());
         foreach (var node in joined)
             await scene.Api.DrainAsync(node.Name);

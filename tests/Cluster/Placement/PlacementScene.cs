@@ -82,6 +82,20 @@ internal sealed class PlacementScene : IAsyncDisposable
         && active.All(node => Math.Abs(node.ShardsLed - ((double)_shards / count)) <= 1
             && Math.Abs(node.ReplicasHeld - ((double)_shards * replicas / count)) <= 1));
 
+    /// <summary>The controller's node lists the shards, and may apply the end of a move later than the node that has
+    /// reported it.</summary>
+    public async Task UntilVotersAsync(int count)
+    {
+        int[] voters = [];
+        await Waiting.UntilAsync(
+            async () =>
+            {
+                voters = [.. (await Api.ShardsAsync()).Select(shard => shard.Replicas.Count(one => one.IsVoter))];
+                return voters.Length == _shards && voters.All(found => found == count);
+            },
+            Patience, () => $"the shards have {string.Join(", ", voters)} voters");
+    }
+
     /// <summary>Stops the load, and requires that no call has failed and no write is lost.</summary>
     public async Task<string> EndLoadAsync()
     {
