@@ -61,9 +61,24 @@ internal sealed class BrowserPage : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns once the new document has replaced the old one.</summary>
-    public Task GoAsync(string path) =>
-        CallAsync("Page.navigate", new JsonObject { ["url"] = $"http://127.0.0.1:{_adminPort}{path}" });
+    /// <summary>Returns once the new document has replaced the old one. The browser cancels its connection attempts
+    /// whenever an address of the machine changes, as it does when another test starts a container.</summary>
+    public Task GoAsync(string path) => Waiting.UntilAsync(
+        async () =>
+        {
+            var url = $"http://127.0.0.1:{_adminPort}{path}";
+            var answer = await CallAsync("Page.navigate", new JsonObject { ["url"] = url });
+            return $"{answer["errorText"]}" != "net::ERR_NETWORK_CHANGED";
+        },
+        Patience, () => "the machine's network keeps changing");
+
+    /// <summary>Makes the requests for these URLs fail, and no others.</summary>
+    public async Task BlockAsync(params string[] patterns)
+    {
+        await CallAsync("Network.enable", []);
+        var urls = new JsonArray([.. patterns.Select(pattern => (JsonNode)pattern)]);
+        await CallAsync("Network.setBlockedURLs", new JsonObject { ["urls"] = urls });
+    }
 
     public Task ResizeAsync(int width, int height) => CallAsync(
         "Emulation.setDeviceMetricsOverride",

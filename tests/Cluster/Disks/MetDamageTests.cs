@@ -33,8 +33,8 @@ public sealed class MetDamageTests(ITestOutputHelper output)
         var first = await api.ShardAsync(FollowerShard);
         var follower = first.Replicas.Select(replica => replica.Node).First(node => node != first.Leader);
         var leader = (await api.ShardAsync(LeaderShard)).Leader!;
-        Flip(cluster, follower, FollowerShard, ofFollower);
-        Flip(cluster, leader, LeaderShard, ofLeader);
+        await FlipAsync(cluster, follower, FollowerShard, ofFollower);
+        await FlipAsync(cluster, leader, LeaderShard, ofLeader);
         foreach (var key in new[] { ofFollower, ofLeader })
             (await client.SetAsync(key, "new"u8.ToArray())).EnsureDone();
         var events = await WaitEventsAsync(
@@ -53,7 +53,7 @@ public sealed class MetDamageTests(ITestOutputHelper output)
         using var api = new AdminApi(cluster.AdminPorts);
         await using var client = await ConnectAsync(cluster);
         var key = await FillAsync(client, FollowerShard);
-        Flip(cluster, "n1", FollowerShard, key);
+        await FlipAsync(cluster, "n1", FollowerShard, key);
         var refused = await Assert.ThrowsAsync<ClientException>(async () => await client.GetAsync(key));
         Assert.Contains("SHARDSTORE.DAMAGED", refused.Message, StringComparison.Ordinal);
         foreach (var other in CheckedLoad.KeysOf(FollowerShard - 1, Shards, "bulk-", Values).Skip(1))
@@ -77,31 +77,40 @@ public sealed class MetDamageTests(ITestOutputHelper output)
     private static Task<ShardStoreClient> ConnectAsync(LiveCluster cluster) => ShardStoreClient.ConnectAsync(
         new ClientOptions { Endpoints = cluster.Endpoints, Deadline = Patience });
 
-    /// <summary>Returns the key of the shard's first record.</summary>
+    /// <summary>Returns the key of the shard's first record. The values are random, because a segment that can be
+    /// compressed is replaced by another file at any time.</summary>
     private static async Task<string> FillAsync(ShardStoreClient client, int shard)
     {
         var keys = CheckedLoad.KeysOf(shard - 1, Shards, "bulk-", Values).ToArray();
-        (await client.SetAsync(keys[0], new byte[ValueBytes])).EnsureDone();
+        var value = new byte[ValueBytes];
+        new Random(shard).NextBytes(value);
+        (await client.SetAsync(keys[0], value)).EnsureDone();
         await Parallel.ForEachAsync(
             keys[1..], new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (key, stop) =>
-                (await client.SetAsync(key, new byte[ValueBytes], cancellationToken: stop)).EnsureDone());
+                (await client.SetAsync(key, value, cancellationToken: stop)).EnsureDone());
         return keys[0];
     }
 
     /// <summary>Flips a bit of a key's value where the store's log holds it.</summary>
-    private static void Flip(LiveCluster cluster, string node, int shard, string key)
+    private static async Task FlipAsync(LiveCluster cluster, string node, int shard, string key)
     {
         var shards = Path.Combine(cluster.DirOf(node[1] - '1'), "shards");
         var store = Directory.GetDirectories(shards, $"g{shard:d5}-*").Single();
-        var log = Directory.GetFiles(store, "log.00000000", SearchOption.AllDirectories).Single();
-        using var file = new FileStream(
-            log, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        var (log, at) = ("", -1);
+        // A follower may be far behind the majority.
+        await Waiting.UntilAsync(
+            () => Directory.GetFiles(store, "log.00000000", SearchOption.AllDirectories) is [var first]
+                && (at = Find(log = first, key)) > 0,
+            Patience, () => $"{key} is not at the beginning of the log in {store}");
+        FileDamage.FlipBit(log, at + 1000, bit: 3);
+    }
+
+    private static int Find(string log, string key)
+    {
+        using var file = File.OpenHandle(log, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
         var head = new byte[64 << 10];
-        file.ReadExactly(head);
-        var at = head.AsSpan().IndexOf(Encoding.ASCII.GetBytes(key));
-        Assert.True(at > 0, $"{key} is not at the beginning of {log}");
-        file.Position = at + 1000;
-        file.WriteByte((byte)(head[at + 1000] ^ 8));
+        var isWritten = RandomAccess.Read(file, head, 0) == head.Length;
+        return !isWritten ? -1 : head.AsSpan().IndexOf(Encoding.ASCII.GetBytes(key));
     }
 
     private static async Task<EventView[]> WaitEventsAsync(AdminApi api, (string Kind, string Text)[] wanted)

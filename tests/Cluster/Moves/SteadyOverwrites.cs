@@ -12,6 +12,7 @@ internal sealed class SteadyOverwrites(ShardStoreClient client, int shards, long
 {
     private const int ValueBytes = 16 << 10;
     private const int Writers = 32;
+    private const int BytesPerSecondOfWriter = 100_000;
 
     private readonly KeyLedger[] _keys = [.. CheckedLoad.KeysOf(0, shards, "busy-", (int)(bytes / ValueBytes))
         .Select(key => new KeyLedger(key, ValueBytes))];
@@ -28,8 +29,14 @@ internal sealed class SteadyOverwrites(ShardStoreClient client, int shards, long
 
     public Task FillAsync() => ForEachKeyAsync(WriteAsync);
 
-    public void Start(double bytesPerSecond) => _writing = Task.WhenAll(_keys.Chunk((_keys.Length / Writers) + 1)
-        .Select(own => OverwriteAsync(own, TimeSpan.FromSeconds(Writers * ValueBytes / bytesPerSecond))));
+    /// <summary>Each writer waits for its reply, so a high rate needs more of them to hold when latency rises.
+    /// </summary>
+    public void Start(double bytesPerSecond)
+    {
+        var writers = Math.Max(Writers, (int)(bytesPerSecond / BytesPerSecondOfWriter));
+        _writing = Task.WhenAll(_keys.Chunk((_keys.Length / writers) + 1)
+            .Select(own => OverwriteAsync(own, TimeSpan.FromSeconds(writers * ValueBytes / bytesPerSecond))));
+    }
 
     public async Task VerifyAsync()
     {
@@ -54,7 +61,7 @@ internal sealed class SteadyOverwrites(ShardStoreClient client, int shards, long
     private async Task OverwriteAsync(KeyLedger[] keys, TimeSpan period)
     {
         var (random, clock) = (TestSeed.NewRandom(), Stopwatch.StartNew());
-        for (var due = period; !_isStopping; due += period)
+        for (var due = period * random.NextDouble(); !_isStopping; due += period)
         {
             await Waiting.LastAsync(due - clock.Elapsed);
             if (keys[random.Next(keys.Length)] is { MayWrite: true } key)

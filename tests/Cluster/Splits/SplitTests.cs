@@ -167,16 +167,18 @@ public sealed class SplitTests(ITestOutputHelper output)
         await api.SetPolicyAsync("""{ "format": 1, "splits": "automatic" }""");
         await using var load = await StartLoadAsync(cluster, new LoadShape { Shards = 32, WorkersAShard = 1 });
 
-        var (seen, waited) = ("", System.Diagnostics.Stopwatch.StartNew());
+        var (seen, why, waited) = ("", "", System.Diagnostics.Stopwatch.StartNew());
         await Waiting.UntilAsync(
             async () =>
             {
                 var nodes = await api.NodesAsync();
                 seen = string.Join(", ", nodes.Select(node => $"{node.ShardsLed} of {node.ReplicasHeld}"));
+                if (waited.Elapsed > 1.9 * Patience && why == "")
+                    why = await CtlAsync(cluster, "shards") + await CtlAsync(cluster, "migrations");
                 return nodes.Min(node => node.ShardsLed) is > 0 and var least
                     && nodes.Max(node => node.ShardsLed) <= least + 1;
             },
-            2 * Patience, () => $"the nodes lead {seen}");
+            2 * Patience, () => $"the nodes lead {seen}\n{why}");
 
         await EndAsync(load, cluster);
         _figures.Write($"after {waited.Elapsed.TotalSeconds:0} s the nodes lead {seen}");
