@@ -9,11 +9,13 @@ internal sealed record CompareOptions
           ./perf/compare [options]
 
           --stores A,B     of shardstore, 48-shards, valkey, redis, garnet, etcd (all that are installed), standalone,
-                           backup, one-port (one standalone port) and valkey-single (one primary)
+                           backup, one-port (one standalone port) and valkey-single (one primary); one-node and kvrocks
+                           for the data set cold, which needs root
           --against COMMIT compare with the build of a commit, or with the path of a shardstore.dll
-          --data A,B       data sets, of small, 1m, 10m, 4k, zipf, disk (small); each store is started once for each
+          --data A,B       data sets, of small, 1m, 10m, 4k, zipf, disk, cold (small); each store starts once for each
           --only A,B       loads, of get-p1, set-p1, get-p16, set-p16, one (these five), and of hset, hget, lpush,
-                           lindex, sadd, sismember, zadd, zscore, eval, set-1k, json.set, get-1k, json.get
+                           lindex, sadd, sismember, zadd, zscore, eval, set-1k, json.set, get-1k, json.get;
+                           everyday selects the twenty loads on large values and collections in perf/README.md
           --rounds N       how often each store is loaded with each load (5)
           --seconds N      length of one load (3)
           --warm-up N      seconds of load on each store before the first round (15)
@@ -47,6 +49,9 @@ internal sealed record CompareOptions
     public bool Cores { get; init; }
     public bool Record { get; init; }
 
+    private static IEnumerable<string> LoadNames =>
+        Workload.All.Select(load => load.Name).Append(EverydayWorkloads.GroupName);
+
     /// <exception cref="ArgumentException">An argument is not known or out of its range.</exception>
     public static CompareOptions Parse(string[] arguments)
     {
@@ -57,7 +62,7 @@ internal sealed record CompareOptions
             options = name switch
             {
                 "--stores" => options with { Stores = Choices(name, left, StoreList.Names) },
-                "--only" => options with { Loads = LoadsOf(Choices(name, left, Workload.All.Select(l => l.Name))) },
+                "--only" => options with { Loads = LoadsOf(Choices(name, left, LoadNames)) },
                 "--data" => options with { KeySets = SetsOf(Choices(name, left, KeySet.All.Select(d => d.Name))) },
                 "--rounds" => options with { Rounds = Whole(name, left, 1000) },
                 "--seconds" => options with { Seconds = Whole(name, left, 3600) },
@@ -89,7 +94,8 @@ internal sealed record CompareOptions
     }
 
     private static IReadOnlyList<Workload> LoadsOf(IReadOnlyList<string> names) =>
-        [.. Workload.All.Where(load => names.Contains(load.Name))];
+        [.. Workload.All.Where(load => names.Contains(load.Name)
+            || (names.Contains(EverydayWorkloads.GroupName) && EverydayWorkloads.All.Contains(load)))];
 
     private static IReadOnlyList<KeySet> SetsOf(IReadOnlyList<string> names) =>
         [.. KeySet.All.Where(keys => names.Contains(keys.Name))];

@@ -16,7 +16,7 @@ internal sealed class Comparison(CompareOptions options, Action<string> tell) : 
 
     public async Task RunAsync(IEnumerable<StoreKind> kinds, CancellationToken stop)
     {
-        var starts = from keys in options.KeySets from kind in kinds where kind.Holds(keys) select (kind, keys);
+        var starts = from keys in options.KeySets from kind in kinds where kind.Takes(keys) select (kind, keys);
         foreach (var (kind, keys) in starts)
         {
             tell($"{kind.Name} starts with {keys.Words} and gets {options.WarmUpSeconds} s of load to warm up");
@@ -57,6 +57,9 @@ internal sealed class Comparison(CompareOptions options, Action<string> tell) : 
         await store.DisposeAsync();
     }));
 
+    private static Task FillAsync(IStoreCluster store, Workload load, CancellationToken stop) =>
+        load.Fill is null ? Task.CompletedTask : store.FillAsync(load, stop);
+
     private async Task TakeTurnAsync(IStoreCluster store, CancellationToken stop)
     {
         await Child.SignalAsync("CONT", store.Processes);
@@ -64,6 +67,7 @@ internal sealed class Comparison(CompareOptions options, Action<string> tell) : 
         await LoadMixedAsync(store, options.SettleSeconds, stop);
         foreach (var load in options.Loads.Where(store.Takes))
         {
+            await FillAsync(store, load, stop);
             var measurement = await Measurement.TakeAsync(store, load, options.Seconds, stop);
             if (!_rounds.TryGetValue((store, load.Name), out var rounds))
                 _rounds[(store, load.Name)] = rounds = [];
@@ -82,6 +86,7 @@ internal sealed class Comparison(CompareOptions options, Action<string> tell) : 
         Workload[] loads = [.. options.Loads.Where(store.Takes)];
         foreach (var load in loads)
         {
+            await FillAsync(store, load, stop);
             Note(store, await store.LoadAsync(load, Math.Max(1, options.WarmUpSeconds / loads.Length), stop));
             stop.ThrowIfCancellationRequested();
         }

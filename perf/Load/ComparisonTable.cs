@@ -16,6 +16,8 @@ internal static class ComparisonTable
         {
             foreach (var line in options.Loads.SelectMany(load => Table(run, [.. sameKeys], load)))
                 yield return line;
+            foreach (var line in Means(run, [.. sameKeys], options.Loads))
+                yield return line;
         }
         yield return "";
         foreach (var store in run.Stores.DistinctBy(store => store.Name))
@@ -74,18 +76,38 @@ internal static class ComparisonTable
         }
     }
 
+    private static IEnumerable<string> Means(Comparison run, IStoreCluster[] stores, IReadOnlyList<Workload> loads)
+    {
+        foreach (var store in stores)
+        {
+            if (BaselineOf(store, stores) is not { } baseline || baseline == store)
+                continue;
+            var pairs = loads.Select(load => (Own: run.FiguresOf(store, load), Peer: run.FiguresOf(baseline, load)))
+                .Where(pair => pair is (not null, not null)).ToList();
+            if (pairs.Count < 2)
+                continue;
+            yield return "";
+            yield return Text($"{store.Name} relative to {baseline.Name}, geometric mean of {pairs.Count} loads: ")
+                + Text($"throughput {Mean(each => each.OpsPerSecond):F2}, CPU {Mean(each => each.CpuMicros):F2}");
+
+            double Mean(Func<Figures, double> figure) =>
+                Math.Exp(pairs.Average(pair => Math.Log(figure(pair.Own!) / figure(pair.Peer!))));
+        }
+    }
+
     /// <summary>An earlier build of the same store, or else its natural counterpart, or else the first peer.</summary>
     private static IStoreCluster? BaselineOf(IStoreCluster store, IStoreCluster[] stores)
     {
         var counterpart = store.Name switch
         {
+            LimitedNode.Ours => LimitedNode.Kvrocks,
             ShardStoreProcesses.OnePort => RedisProcesses.SingleValkey,
             ShardStoreProcesses.Standalone or ShardStoreProcesses.WithBackup => ShardStoreProcesses.Store,
             _ => null,
         };
         return Array.Find(stores, other => other.Name == store.Name + ShardStoreProcesses.Earlier)
             ?? Array.Find(stores, other => other.Name == counterpart)
-            ?? Array.Find(stores, other => other is not ShardStoreProcesses);
+            ?? Array.Find(stores, other => other is not (ShardStoreProcesses or LimitedNode));
     }
 
     private static string Row(string store, Figures figures, Figures? peer) =>

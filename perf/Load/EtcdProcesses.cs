@@ -43,9 +43,12 @@ internal sealed class EtcdProcesses : IStoreCluster
     }
 
     /// <summary>gRPC has calls, no pipelines.</summary>
-    public bool Takes(Workload load) => load.Pipeline == 1;
+    public bool Takes(Workload load) => load is { Pipeline: 1, Command: null };
 
     public Task FillAsync(CancellationToken stop) => EtcdLoad.FillAsync(Urls, stop);
+
+    public Task FillAsync(Workload load, CancellationToken stop) =>
+        throw new NotSupportedException($"etcd cannot run the load {load.Name}");
 
     public Task<BenchReport> LoadAsync(Workload load, int seconds, CancellationToken stop) =>
         EtcdLoad.RunAsync(Urls, load, seconds, stop);

@@ -27,6 +27,9 @@ internal interface IStoreCluster : IAsyncDisposable
     /// <summary>Writes every key once.</summary>
     Task FillAsync(CancellationToken stop);
 
+    /// <summary>Sends a load's <see cref="Workload.Fill"/>.</summary>
+    Task FillAsync(Workload load, CancellationToken stop);
+
     /// <summary>Loads it for some seconds.</summary>
     Task<BenchReport> LoadAsync(Workload load, int seconds, CancellationToken stop);
 

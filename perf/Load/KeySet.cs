@@ -15,12 +15,20 @@ internal sealed record KeySet(string Name, int Keys, int ValueBytes, string Word
         new("4k", 100_000, 4096, "100,000 keys of 4 KiB"),
         new("zipf", 1_000_000, 100, "1 million keys of 100 bytes, Zipf") { Distribution = KeyDistribution.Zipf },
         new("disk", 1_350_000, 1000, "1.35 million keys of 1,000 bytes in 128 MiB of memory") { MemoryMb = 128 },
+        new("cold", 1_350_000, 1000, "1.35 million random values of 1,000 bytes in 512 MiB with the page cache")
+        {
+            MemoryMb = 128,
+            LimitMb = 512,
+        },
     ];
 
     public KeyDistribution Distribution { get; init; }
 
     /// <summary>What each node may use for its data, in the stores that can keep the rest on disk.</summary>
     public int MemoryMb { get; init; } = 1024;
+
+    /// <summary>What the kernel allows the whole process, including its page cache.</summary>
+    public int? LimitMb { get; init; }
 
     public bool FitsInMemory => (long)Keys * ValueBytes < (long)MemoryMb << 20;
 }

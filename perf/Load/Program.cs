@@ -17,7 +17,7 @@ try
     var options = CompareOptions.Parse(args);
     var kinds = options.Cores
         ? PinnedNodes.Kinds(Console.Error.WriteLine)
-        : await StoreList.ChooseAsync(options.Stores, Console.Error.WriteLine);
+        : await StoreList.ChooseAsync(options, Console.Error.WriteLine);
     if (options.Against is { } program)
         kinds = StoreList.Against(program, kinds);
     await using var run = new Comparison(options, Console.Error.WriteLine);

@@ -67,6 +67,8 @@ internal sealed class RedisProcesses : IStoreCluster
 
     public Task FillAsync(CancellationToken stop) => RespStore.FillAsync(Endpoints, KeySet, stop);
 
+    public Task FillAsync(Workload load, CancellationToken stop) => RespStore.FillAsync(Endpoints, load, stop);
+
     public Task<BenchReport> LoadAsync(Workload load, int seconds, CancellationToken stop) =>
         RespStore.LoadAsync(Endpoints, load, KeySet, seconds, stop);
 

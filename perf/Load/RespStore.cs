@@ -13,6 +13,9 @@ internal static class RespStore
     public static Task FillAsync(IReadOnlyList<string> endpoints, KeySet keys, CancellationToken stop) =>
         LoadGenerator.FillAsync(OptionsFor(Workload.Mixed, keys, endpoints), stop);
 
+    public static Task FillAsync(IReadOnlyList<string> endpoints, Workload load, CancellationToken stop) =>
+        LoadGenerator.FillAsync(OptionsFor(load with { Command = load.Fill }, KeySet.Small, endpoints), stop);
+
     /// <summary>Returns when every part of the store takes writes.</summary>
     public static Task ProbeAsync(IReadOnlyList<string> endpoints, KeySet keys, CancellationToken stop) =>
         FillAsync(endpoints, keys with { Keys = ProbeKeys }, stop);
@@ -37,8 +40,9 @@ internal static class RespStore
         Pipeline = load.Pipeline,
         Reads = load.Reads,
         Command = load.Command,
-        Keys = load.Command is null ? keys.Keys : Workload.Collections,
+        Keys = load.Command is null ? keys.Keys : load.Keys,
         ValueBytes = keys.ValueBytes,
+        HasDistinctValues = keys.LimitMb is not null,
         OneNodeEach = true,
         // SADD must not find the members of the previous round. Checked values depend on the seed.
         Seed = load.Command is null ? 1 : Interlocked.Add(ref s_lastSeed, load.Connections),

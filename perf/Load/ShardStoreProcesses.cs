@@ -106,6 +106,8 @@ internal sealed class ShardStoreProcesses : IStoreCluster
         answer.EnsureSuccessStatusCode();
     }
 
+    public Task FillAsync(Workload load, CancellationToken stop) => RespStore.FillAsync(Endpoints, load, stop);
+
     public Task<BenchReport> LoadAsync(Workload load, int seconds, CancellationToken stop)
     {
         var standalone = EndpointsFrom(_port + StandaloneOffset)[..(_variant == Standalone ? _nodes : 1)];

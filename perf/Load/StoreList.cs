@@ -21,18 +21,25 @@ internal static class StoreList
         Variant(ShardStoreProcesses.WithBackup),
         Variant(ShardStoreProcesses.OnePort),
         InMemory(RedisProcesses.SingleValkey) with { IsDefault = false },
+        Limited(LimitedNode.Ours, "redis-cli"),
+        Limited(LimitedNode.Kvrocks, "redis-cli", "kvrocks"),
     ];
 
     public static IEnumerable<string> Names => All.Select(kind => kind.Name);
 
     /// <summary>Those asked for by name, or all that are installed; what is left out is told.</summary>
     /// <exception cref="ArgumentException">One that was asked for is not installed.</exception>
-    public static async Task<IReadOnlyList<StoreKind>> ChooseAsync(IReadOnlyList<string> names, Action<string> tell)
+    public static async Task<IReadOnlyList<StoreKind>> ChooseAsync(CompareOptions options, Action<string> tell)
     {
-        var chosen = new List<StoreKind>();
+        var (names, chosen) = (options.Stores, new List<StoreKind>());
         foreach (var kind in All.Where(kind => names.Count == 0 ? kind.IsDefault : names.Contains(kind.Name)))
         {
-            if (await kind.MissingAsync() is not { } reason)
+            if (!options.KeySets.Any(kind.Takes))
+            {
+                if (names.Count > 0)
+                    throw new ArgumentException($"--stores {kind.Name} cannot be measured with this --data");
+            }
+            else if (await kind.MissingAsync() is not { } reason)
                 chosen.Add(kind);
             else if (names.Count > 0)
                 throw new ArgumentException($"--stores {kind.Name}: {reason}");
@@ -61,6 +68,13 @@ internal static class StoreList
             Holds = keys => keys.FitsInMemory,
         };
 
+    private static StoreKind Limited(string name, params string[] programs) =>
+        new(name, () => Environment.IsPrivilegedProcess ? MissingAsync(programs)
+            : Task.FromResult<string?>("a memory limit needs root"), keys => new LimitedNode(name, keys))
+        {
+            IsLimited = true,
+        };
+
     private static Task<string?> MissingAsync(params string[] programs)
     {
         var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':');
@@ -81,4 +95,10 @@ internal sealed record StoreKind(string Name, Func<Task<string?>> MissingAsync, 
     public bool IsDefault { get; init; } = true;
 
     public bool IsOurs { get; init; }
+
+    /// <summary>It is measured with the data sets that have a <see cref="KeySet.LimitMb"/>, and no others are.
+    /// </summary>
+    public bool IsLimited { get; init; }
+
+    public bool Takes(KeySet keys) => IsLimited == keys.LimitMb.HasValue && Holds(keys);
 }

@@ -5,9 +5,6 @@ namespace ShardStore.Load;
 /// <summary>One way to load a store.</summary>
 internal sealed record Workload(string Name, double Reads, int Pipeline, int Connections, string Words)
 {
-    /// <summary>The number of collections of each type.</summary>
-    public const int Collections = 1_000;
-
     private const string RateLimiter = "local count = redis.call('incr', KEYS[1]) "
         + "redis.call('pexpire', KEYS[1], 600000) return count + redis.call('pttl', KEYS[1])";
 
@@ -40,6 +37,7 @@ internal sealed record Workload(string Name, double Reads, int Pipeline, int Con
         Of(reads: 0, "JSON.SET", "j{key}", "$", s_document),
         Of(reads: 1, "GET", "t{key}") with { Name = "get-1k" },
         Of(reads: 1, "JSON.GET", "j{key}", "$"),
+        .. EverydayWorkloads.All,
     ];
 
     /// <summary>The load on a store that has just been resumed.</summary>
@@ -48,6 +46,12 @@ internal sealed record Workload(string Name, double Reads, int Pipeline, int Con
 
     /// <summary>Replaces GET and SET, unless it is null.</summary>
     public CommandTemplate? Command { get; init; }
+
+    /// <summary>The number of keys that <see cref="Command"/> uses.</summary>
+    public int Keys { get; init; } = 1_000;
+
+    /// <summary>Is sent once for each of those keys before every load, and is not measured.</summary>
+    public CommandTemplate? Fill { get; init; }
 
     private static Workload Of(double reads, params string[] words) =>
         new(words[0].ToLowerInvariant(), reads, 16, 64, $"{words[0]} on 1,000 more keys, pipeline 16, 64 connections")

@@ -15,7 +15,7 @@ public sealed class ComparisonTests
     {
         var options = new CompareOptions
         {
-            Loads = [.. Workload.All.Where(load => load.Name is "get-p1" or "set-p16")],
+            Loads = [.. Workload.All.Where(load => load.Name is "get-p1" or "set-p16" or "zrank")],
             Rounds = 1,
             Seconds = 1,
             WarmUpSeconds = 1,
@@ -38,7 +38,7 @@ public sealed class ComparisonTests
                     Assert.True(figures.GetProperty(name).GetDouble() > 0, $"{name} in {line}");
                 Assert.Equal(1, figures.GetProperty("allocatedBytesPerOp").GetArrayLength());
             }
-            Assert.Equal(2, ComparisonTable.Lines(run, options).Count(line => line.StartsWith("  one-node")));
+            Assert.Equal(3, ComparisonTable.Lines(run, options).Count(line => line.StartsWith("  one-node")));
         }
         Assert.Throws<ArgumentException>(() => Process.GetProcessById(node));
     }
@@ -46,9 +46,9 @@ public sealed class ComparisonTests
     [Theory]
     [InlineData(
         "--stores mongo", "--stores 'mongo': allowed are shardstore, 48-shards, valkey, redis, garnet, etcd, "
-        + "standalone, backup, one-port, valkey-single")]
+        + "standalone, backup, one-port, valkey-single, one-node, kvrocks")]
     [InlineData("--cores --against old.dll", "--against cannot be combined with --cores")]
-    [InlineData("--data huge", "--data 'huge': allowed are small, 1m, 10m, 4k, zipf, disk")]
+    [InlineData("--data huge", "--data 'huge': allowed are small, 1m, 10m, 4k, zipf, disk, cold")]
     [InlineData("--cores --data 1m,4k", "--cores measures one data set; give --data only one")]
     [InlineData("--rounds 0", "--rounds 0 is not a whole number from 1 to 1000")]
     [InlineData("--seconds", "--seconds needs a value; see --help")]
