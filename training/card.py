@@ -38,8 +38,8 @@ LIMITS = """## Limitations
 PROTOCOL = """## Scores on held-out sources
 
 The bundled model was trained on all sources, so it cannot be scored fairly on them. Each table below shows a model that
-was trained in the same way but without that source. It forecasts 30 steps from every point in the last 40% of each of
-the source's individual series.
+was trained without that source, for the number of steps in its heading. It forecasts 30 steps from every point in the
+last 40% of each of the source's individual series.
 
 - relM is the mean absolute error relative to repeating the last value, as a geometric mean over series.
 - relP is the same ratio for the pinball loss of the 0.9 quantile.
